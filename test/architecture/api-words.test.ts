@@ -4,7 +4,7 @@ import {
   parseNodeId,
   parsePeerId,
   parseTxId,
-  parseValue,
+  parseValueInput,
   REFUSAL_REASONS,
   SLOT_MOVES,
   SUBMISSION_MOVES,
@@ -65,9 +65,18 @@ it("the document allows the values that core takes", () => {
   );
   const near = steps.flatMap((step) => [step, LIMITS.valueMax - step, LIMITS.valueMax + step]);
   const texts = [...near.map(String), "", "00", "007", "+7", " 7", "7\n", "1e3", "7.0"];
+  texts.push(
+    `${LIMITS.wideValueMax}`,
+    "1".repeat(79),
+    "0x",
+    "0xaF",
+    "0xg",
+    `0x${"f".repeat(64)}`,
+    `0x${"f".repeat(65)}`,
+  );
   const pattern = patternOf(NODE_API, "/v1/votes", "value");
   expect(texts.filter((text) => pattern.test(text))).toEqual(
-    texts.filter((text) => parseValue(text).ok),
+    texts.filter((text) => parseValueInput(text, 256).ok),
   );
 });
 

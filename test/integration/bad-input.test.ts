@@ -111,7 +111,18 @@ describe("HTTP", () => {
 
   // A slash would leave the id's place in etcd. The x of "tх1" only looks right. A JSON number could not hold 2^64-1.
   const ids = ["", "a/b", "../config", "a".repeat(129), "a\nb", "tх1", 7, undefined];
-  const values = ["-1", "18446744073709551616", "abc", "1.5", "01", "0x1", 1, null, undefined];
+  const values = [
+    "-1",
+    "18446744073709551616",
+    "abc",
+    "1.5",
+    "01",
+    "0x",
+    "0x10000000000000000",
+    1,
+    null,
+    undefined,
+  ];
   test.each<[object, string]>([
     ...ids.map((txId): [object, string] => [{ txId, value: "1" }, "TX_ID_INVALID"]),
     ...values.map((value): [object, string] => [{ txId: "t", value }, "VALUE_INVALID"]),

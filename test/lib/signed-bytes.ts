@@ -41,14 +41,20 @@ export function u64(n: bigint): Buffer {
   return bytes;
 }
 
+const word = (n: bigint): Buffer => Buffer.from(n.toString(16).padStart(64, "0"), "hex");
+
 /** A vote's bytes, whatever its fields hold. */
-export function writeVote(vote: RawVote, domain: Uint8Array = DOMAIN): Uint8Array {
+export function writeVote(
+  vote: RawVote,
+  domain: Uint8Array = DOMAIN,
+  valueBytes: 8 | 32 = 8,
+): Uint8Array {
   return Buffer.concat([
     field(domain),
     field(Buffer.from(vote.charter.slice(2), "hex")),
     field(u64(vote.epoch)),
     field(Buffer.from(vote.txId, "latin1")),
-    field(u64(vote.value)),
+    field(valueBytes === 8 ? u64(vote.value) : word(vote.value)),
     field(Buffer.from(vote.nodeId, "latin1")),
     field(u64(vote.issuedAtMs)),
   ]);
@@ -81,15 +87,17 @@ export function readFrame(bytes: Uint8Array): RawFrame | null {
 }
 
 /** Null unless it is a vote to the last byte, each field within its grammar. */
-export function readVote(leaf: Uint8Array): RawVote | null {
+export function readVote(leaf: Uint8Array, valueBits: 64 | 256 = 64): RawVote | null {
   const [domain, charter, epoch, tx, value, node, issued] = split(leaf, 7) ?? [];
   if (!domain?.equals(DOMAIN) || charter?.length !== 32 || !tx || !node) return null;
-  if (epoch?.length !== 8 || value?.length !== 8 || issued?.length !== 8) return null;
+  if (epoch?.length !== 8 || !value || issued?.length !== 8) return null;
+  const number = BigInt(`0x0${value.toString("hex")}`);
+  if (value.length !== (number < 2n ** 64n ? 8 : valueBits / 8)) return null;
   const vote = {
     charter: `0x${charter.toString("hex")}`,
     epoch: epoch.readBigUInt64BE(),
     txId: tx.toString("latin1"),
-    value: value.readBigUInt64BE(),
+    value: number,
     nodeId: node.toString("latin1"),
     issuedAtMs: issued.readBigUInt64BE(),
   };

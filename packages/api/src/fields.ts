@@ -83,14 +83,12 @@ export const flag = z.boolean();
 export const whole = z.int();
 /** A number beyond 2^53 as decimal text. */
 export const decimal = z.string().regex(/^(0|[1-9][0-9]*)$/);
-const U64_MAX = "18446744073709551615";
-export const value = decimal.describe(`Whole number from 0 to ${U64_MAX}, without leading zeros.`);
-/** Of the numbers with 20 digits, those that first differ from the largest at one place. */
-const belowMax = Array.from(U64_MAX).flatMap((digit, at) =>
-  at === 0 || digit === "0" ? [] : `${U64_MAX.slice(0, at)}[0-${+digit - 1}][0-9]{${19 - at}}`,
-);
-/** Exactly the values that a node takes. */
-export const u64 = text.regex(RegExp(`^(0|[1-9][0-9]{0,18}|${belowMax.join("|")}|${U64_MAX})$`));
+const VALUE_RANGE = "Whole number below 2^64, or below 2^256 where the cluster's valueBits is 256";
+export const value = decimal.describe(`${VALUE_RANGE}. In decimal, without leading zeros.`);
+/** The spellings that a node takes. The range depends on its cluster. */
+export const votedValue = text
+  .regex(/^(0|[1-9][0-9]{0,77}|0x[0-9a-fA-F]{1,64})$/)
+  .describe(`${VALUE_RANGE}. In decimal without leading zeros, or in hexadecimal after 0x.`);
 /** The format is not checked: an odd time in one trustee's vote must not spoil a whole answer. */
 export const time = z.string().meta({ format: "date-time" });
 

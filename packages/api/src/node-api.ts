@@ -11,8 +11,8 @@ import {
   trustee,
   txId,
   txStatus,
-  u64,
   violationType,
+  votedValue,
   WAIT_MS_MAX,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
@@ -24,7 +24,7 @@ import { certificate, submissionDetail } from "./submitter-answers.ts";
 /** Described here and checked by the node: a malformed vote gets a receipt, and spoils no other vote. */
 const vote = z.unknown().meta({
   type: "object",
-  properties: z.toJSONSchema(z.object({ txId, value: u64 })).properties,
+  properties: z.toJSONSchema(z.object({ txId, value: votedValue })).properties,
   required: ["txId", "value"],
 });
 

@@ -43,7 +43,10 @@ const ANY_ROUTE = {
 
 const VOTES = {
   TX_ID_INVALID: { ...detailed(400, "the transaction id is malformed"), reason: "malformed" },
-  VALUE_INVALID: { ...detailed(400, "the value is no u64 in decimal digits"), reason: "malformed" },
+  VALUE_INVALID: {
+    ...detailed(400, "the value is malformed, or too wide for the cluster"),
+    reason: "malformed",
+  },
   NOT_A_TRUSTEE: {
     ...detailed(403, "this node is no trustee of the transaction's epoch"),
     reason: "not_a_trustee",

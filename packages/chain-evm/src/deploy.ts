@@ -6,16 +6,17 @@ import {
   keccak256,
   parseEvmAddress,
   unwrap,
+  valueBitsOf,
 } from "@quorate/core";
 import type { AbortOptions, Hex } from "@quorate/ports";
-import { concatHex, encodeDeployData, getContractAddress } from "viem";
+import { concatHex, getContractAddress } from "viem";
 import { codeAt } from "./client/chain-reads.ts";
 import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { checkNotSyncing } from "./client/sync-status.ts";
 import { createPayer, type PayerOptions } from "./payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
 import { probeRecorderSupport } from "./recorder/recorder-support.ts";
-import { recorderAbi, recorderBytecode } from "./recorder/recorder.generated.ts";
+import { recorderCreationCode } from "./recorder/creation-code.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { quantity } from "./rpc/rpc-shapes.ts";
 
@@ -35,8 +36,7 @@ const SALT: Hex = `0x${"0".repeat(64)}`;
 
 function creationCodeOf(first: Charter): Hex {
   assert(first.epoch === 1, "a contract begins with the charter of epoch 1");
-  const args = [charterStruct(first)] as const;
-  return encodeDeployData({ abi: recorderAbi, bytecode: recorderBytecode, args });
+  return recorderCreationCode(valueBitsOf(first), charterStruct(first));
 }
 
 /**
@@ -86,7 +86,10 @@ export async function deployRecorder(
   let factory = given ?? WELL_KNOWN_FACTORY;
   const expected = recorderAddressOf(first, factory);
   if (await hasCode(expected)) return { address: expected, factory, made: null };
-  const support = await payer.pool.read(probeRecorderSupport, options);
+  const support = await payer.pool.read(
+    (call) => probeRecorderSupport(call, valueBitsOf(first)),
+    options,
+  );
   if (support.kind === "unsupported")
     throw lasting(
       "WRONG_CHAIN",

@@ -14,6 +14,7 @@ export { sendCall } from "./payer.ts";
 export { createAnchorReader, createAnchorSender } from "./recorder/anchors.ts";
 export { contractEventsAt, readRecordedEvents } from "./recorder/read-events.ts";
 export { recorderAbi } from "./recorder/recorder.generated.ts";
+export { recorder256Abi } from "./recorder/recorder256.generated.ts";
 export { createCertificateSigner, recoverSigner } from "./signer/certificate-signer.ts";
 export { loadKeyFile, readKeyFile } from "./signer/key-file.ts";
 export { createLocalSigner } from "./signer/local-signer.ts";

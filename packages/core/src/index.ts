@@ -98,6 +98,7 @@ export {
   type EnvelopeJson,
   envelopeSigningBytes,
   type Evidence,
+  namedVote,
   verifyEvidence,
 } from "./evidence/evidence.ts";
 export {
@@ -234,6 +235,7 @@ export {
 export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
 export { bytes32Of, signingDigest, type SigningDomain } from "./typed-data.ts";
 export {
+  allFitValueBits,
   fitsValueBits,
   formatValue,
   parseValueInput,

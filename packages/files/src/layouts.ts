@@ -38,17 +38,25 @@ export function whyCharterIsNewer(json: unknown, subject: string): string | null
   return whyNewer(json, "charter", subject);
 }
 
+const DOCUMENT_FIELDS = {
+  clusterId: asIs,
+  chainId: asIs,
+  trustees: each(ordered({ nodeId: asIs, publicKey: hex, evmAddress: hex })),
+  rules: ordered({ version: asIs, policy: asIs, settleMs: asIs, deadlineMs: asIs }),
+};
+
+/** Only the charters of a 256-bit cluster name their width. */
+const charterDocument: Normaliser = (input, at) => {
+  const width = isRecord(input) && "valueBits" in input ? { valueBits: asIs } : {};
+  return ordered({ ...DOCUMENT_FIELDS, ...width })(input, at);
+};
+
 const charterFields = marked("charter", {
   epoch: asIs,
   previous: hex,
   threshold: asIs,
   validUntil: asIs,
-  document: ordered({
-    clusterId: asIs,
-    chainId: asIs,
-    trustees: each(ordered({ nodeId: asIs, publicKey: hex, evmAddress: hex })),
-    rules: ordered({ version: asIs, policy: asIs, settleMs: asIs, deadlineMs: asIs }),
-  }),
+  document: charterDocument,
   signatures: each(hex),
 });
 

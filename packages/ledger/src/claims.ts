@@ -1,19 +1,24 @@
 import {
+  allFitValueBits,
   concatBytes,
   type Evidence,
   evidenceTxId,
+  fitsValueBits,
   framePartsOf,
+  fromBase64,
+  namedVote,
   type PeerId,
   type Receipt,
   receiptSigningBytes,
-  type SignedVote,
   sha256,
-  type TxId,
+  type SignedVote,
   toBase64,
+  type TxId,
   utf8,
   type Verify,
-  type VoteJson,
+  type Vote,
   voteFromJson,
+  type VoteJson,
 } from "@quorate/core";
 import type { Change } from "@quorate/ports";
 import { type Claim, DECISIONS_MAX, type Decision } from "./entry.ts";
@@ -78,6 +83,34 @@ function accusation(txId: TxId, peerId: PeerId, evidence: Evidence, verify: Veri
 function votesIn(evidence: Evidence): readonly VoteJson[] {
   if (evidence.type === "DOUBLE_VOTING") return [evidence.first, evidence.second];
   return evidence.type === "MINORITY_VOTE" ? [...evidence.majority, evidence.vote] : [];
+}
+
+/**
+ * Whether a change would claim a value beyond 64 bits. In a 64-bit cluster it must be left out
+ * before `claimsOf`: release 0.1.0 can't read it, and all trustees must count the same steps.
+ */
+export function claimsWideValue(change: Change): boolean {
+  if (change.kind === "vote") return !fitsValueBits(change.vote.vote.value, 64);
+  if (change.kind === "claim" && change.value !== null) return !fitsValueBits(change.value, 64);
+  if (change.kind === "violation")
+    return !allFitValueBits(readableVotes(change.violation.evidence), 64);
+  if (change.kind === "ban" && change.ban !== null)
+    return !allFitValueBits(votesOfBan(change.ban.evidence), 64);
+  return false;
+}
+
+function readableVotes(evidence: Evidence): Vote[] {
+  return votesIn(evidence)
+    .map(voteFromJson)
+    .flatMap((read) => (read.ok ? read.value.vote : []));
+}
+
+/** A ban for a forged frame takes its id from the frame's first vote. */
+function votesOfBan(evidence: Evidence): Vote[] {
+  if (evidence.type !== "INVALID_SIGNATURE") return readableVotes(evidence);
+  const frame = fromBase64(evidence.envelope.data);
+  const first = frame && namedVote(frame);
+  return first === null ? [] : [first];
 }
 
 /** SHA-256 over each receipt's signed bytes and its signature's text, in base64. */

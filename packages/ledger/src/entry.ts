@@ -20,7 +20,7 @@ import {
   parseNodeId,
   parsePeerId,
   parseTxId,
-  parseValue,
+  parseWideValue,
   type ReadBy,
   type Reader,
   type Result,
@@ -42,7 +42,7 @@ const base64Hash = textLike(/^[A-Za-z0-9+/]{43}=$/, "32 bytes in base64");
 const txId = parsedBy(parseTxId);
 const peerId = parsedBy(parsePeerId);
 const bytes32 = parsedBy(parseBytes32);
-const value = parsedBy(parseValue);
+const value = parsedBy(parseWideValue);
 const year: Reader<number> = (input, at) =>
   typeof input === "number" && /^\d{4}$/.test(String(input)) ? ok(input) : err(`${at} is no year`);
 

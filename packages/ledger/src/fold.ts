@@ -1,4 +1,5 @@
 import {
+  allFitValueBits,
   assert,
   assertNever,
   type Charter,
@@ -11,13 +12,14 @@ import {
   framePartsOf,
   isGenuinePart,
   ok,
-  type PeerId,
   parseEpoch,
+  type PeerId,
   type Recover,
   type Result,
   type TxId,
   utf8,
   type Value,
+  valueBitsOf,
   type Verify,
   votesOfPart,
 } from "@quorate/core";
@@ -280,6 +282,14 @@ export class Fold {
     return claim.type !== "gap" && isBefore(place, this.cursor);
   }
 
+  /** The values of other claims rest on verified votes. */
+  #isTooWide(claim: Claim): boolean {
+    if (claim.type !== "early" && claim.type !== "final") return false;
+    const items = claim.type === "early" ? claim.part.votes : claim.results;
+    const { charter } = this;
+    return charter !== null && !allFitValueBits(items, valueBitsOf(charter));
+  }
+
   /** Why no such claim may stand at this place. */
   #refusalOf(claim: Claim, place: Place): string | null {
     const { placed, revision, step } = place;
@@ -287,6 +297,7 @@ export class Fold {
     if (!placed && WRITERS_OWN.has(claim.type)) return "only the writer places such an entry";
     if (claim.type === "shard") return null;
     if (this.#state === null) return "a ledger begins with the entry of its shard";
+    if (this.#isTooWide(claim)) return "it has a value that is wider than the cluster's 64 bits";
     // Else the writer could stand still in etcd's order, and trustees would never reach a dissent.
     const { gap } = this.#state;
     const isAtGap = gap?.revision === revision && gap.step === step;

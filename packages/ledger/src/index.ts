@@ -1,6 +1,6 @@
 export { audit, type AuditOptions, type AuditReport, auditWithIndex } from "./audit.ts";
 export type { AuditIndex, AuditProgress, CountedVote } from "./audit-index.ts";
-export { claimsOf, receiptsDigest, voteClaims } from "./claims.ts";
+export { claimsOf, claimsWideValue, receiptsDigest, voteClaims } from "./claims.ts";
 export { beginsWith, LedgerCopy, StaleLedgerError } from "./copy.ts";
 export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
 export {

@@ -48,7 +48,7 @@ const SHARD = {
   timeMs: 0,
 } as const;
 
-async function begin() {
+async function begin(charter = set) {
   const store = createMemoryLedgerStore();
   const copy = await LedgerCopy.load(store, cluster);
   /** @returns the entry or its only decision, or why there is none */
@@ -64,8 +64,8 @@ async function begin() {
   };
   const open = (year: number): void => {
     const previous = copy.head && { ...copy.head, root: toBase64(copy.head.root) };
-    offer({ ...SHARD, year, previous, before: previous?.size ?? 0 });
-    offer({ type: "charter", charter: { charter: set, signatures: [] } });
+    offer({ ...SHARD, charter: charter.fingerprint, year, previous, before: previous?.size ?? 0 });
+    offer({ type: "charter", charter: { charter, signatures: [] } });
   };
   const cast = (txId: string, values: string): void => {
     for (const [i, value] of [...values.matchAll(/./g)].entries())
@@ -496,5 +496,38 @@ describe("the audit", () => {
       "PASS",
       ["hidden has no outcome two days after its votes"],
     ]);
+  });
+});
+
+describe("wide values", () => {
+  const value = LIMITS.wideValueMax;
+  const longest = Array.from({ length: LIMITS.votesPerFrameMax }, (_, i) => ({
+    txId: `${i}`.padEnd(LIMITS.txIdCharsMax, "x"),
+    value,
+  }));
+  const final = {
+    type: "final",
+    submission: null,
+    results: longest.slice(0, LIMITS.chainBatchMax),
+  };
+  const votesBy = (signers, trustee) =>
+    votes(...unwrap(openFrame(signedFrame(signers, trustee, longest))).votes);
+
+  test("fit the largest entries", async () => {
+    const wide = testCluster({ trustees: 5, threshold: 4, valueBits: 256 });
+    const { offer, copy } = await begin(wide.set);
+    for (const trustee of [0, 1, 2, 3])
+      expect(offer(votesBy(wide, trustee)).values).toEqual(longest.map(() => `${value}`));
+    const decisions = longest.slice(0, DECISIONS_MAX).map(({ txId }) => resultOf(txId, value));
+    expect(offer(decided(...decisions)).decisions).toHaveLength(DECISIONS_MAX);
+    expect(offer(final, copy, true).results).toHaveLength(LIMITS.chainBatchMax);
+  });
+
+  test("get no entry in a 64-bit cluster, not even an unverified one", async () => {
+    const { offer, copy } = await begin();
+    const later = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
+    expect(offer(votesBy(cluster, 0))).toBe("no trustee has signed these votes");
+    expect(offer(votesBy(later, 0))).toContain("64 bits");
+    expect(offer(final, copy, true)).toContain("64 bits");
   });
 });

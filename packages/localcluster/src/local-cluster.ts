@@ -9,6 +9,7 @@ import {
   type NodeId,
   type PeerId,
   type Rules,
+  type ValueBits,
 } from "@quorate/core";
 import { freePort, type LoggedProcess, type ProcessExit, startTogether } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
@@ -79,6 +80,8 @@ export interface StartClusterParameters {
   readonly clusterId: ClusterId;
   readonly trustees: number;
   readonly threshold: number;
+  /** Default 64. */
+  readonly valueBits?: ValueBits | undefined;
   /** What differs from the defaults. */
   readonly rules?: Partial<Rules>;
   /** Blocks on top of one that make it final. Default 2. */
@@ -141,6 +144,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
       clusterId,
       trustees,
       threshold: parameters.threshold,
+      valueBits: parameters.valueBits,
       rules: { ...DEFAULT_RULES, ...parameters.rules },
       servers: hasEtcd
         ? { etcdHosts: servers.etcd.endpoints, postgresUrl: servers.postgres.url }

@@ -3,18 +3,17 @@ import {
   bytesToHex,
   type Charter,
   type Charters,
-  DEFAULT_RULES,
   decide,
   decodeFrame,
-  type EnvelopeJson,
-  type EvmAddress,
+  DEFAULT_RULES,
   emptySnapshot,
   encodeFrame,
+  type EnvelopeJson,
   envelopeSigningBytes,
+  type EvmAddress,
   hash,
   makeCharter,
   type NodeId,
-  type PeerId,
   parseBytes32,
   parseClusterId,
   parseEpoch,
@@ -22,24 +21,26 @@ import {
   parseNodeId,
   parseSignature,
   parseTxId,
-  parseValue,
+  parseWideValue,
+  type PeerId,
   peerIdBytesOf,
   peerIdOf,
   type Recover,
   type Rules,
   type Signature,
   signFrame,
+  toBase64,
   type Trustee,
   type TxId,
-  toBase64,
   unwrap,
   utf8,
   type Value,
+  type ValueBits,
   type VerifiedVote,
   type Verify,
+  verifyFrame,
   type Vote,
   type VoteFrame,
-  verifyFrame,
 } from "@quorate/core";
 import type { CertificateSigner, StandaloneViolation, VoteSigner } from "@quorate/ports";
 import { nodeVerify, nodeVoteSigner } from "./node-ed25519.ts";
@@ -71,6 +72,8 @@ export interface TestClusterOptions {
   readonly clusterId?: string;
   readonly epoch?: number;
   readonly chainId?: number;
+  /** Default 64. */
+  readonly valueBits?: ValueBits | undefined;
   /** What differs from the defaults. */
   readonly rules?: Partial<Rules>;
   /** Other seeds give other keys. */
@@ -105,6 +108,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
     chainId: options.chainId ?? 31_337,
     previous: unwrap(parseBytes32(`0x${bytesToHex(hash(utf8(`${clusterId}/${epoch - 1}`)))}`)),
     rules: { ...DEFAULT_RULES, ...options.rules },
+    valueBits: options.valueBits,
     validUntilSeconds: 0,
   });
   const addresses = nodes.map((node) => node.trustee.evmAddress);
@@ -146,7 +150,7 @@ export function txIdOf(text: string): TxId {
 
 /** A value out of a literal. */
 export function valueOf(value: number | bigint): Value {
-  return unwrap(parseValue(BigInt(value)));
+  return unwrap(parseWideValue(BigInt(value)));
 }
 
 /** An account's address: one byte in hex, twenty times. */

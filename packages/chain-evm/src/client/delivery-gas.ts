@@ -8,7 +8,7 @@ import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { callContract, estimateGas } from "./chain-reads.ts";
 import { type EndpointPool, lasting, type Work } from "./endpoint-pool.ts";
 import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./gas.ts";
-import { estimateResultGas } from "./result-gas.ts";
+import { estimateResultGas, slotsOf } from "./result-gas.ts";
 
 /** The share of a block that a batch may take. Blocks hold other transactions, and their limit may fall. */
 const BLOCK_SHARE_PERCENT = 75n;
@@ -109,8 +109,9 @@ export class DeliveryGas {
     const view = recordsView(items.map(({ txId }) => recordKeyOf(clusterId, txId)));
     try {
       const records = view.decode(await callContract(call, this.#contract, view.data, "latest"));
-      const held = BigInt(records.filter((record) => record !== null).length);
-      return held === 0n ? 0n : held * ((await estimateResultGas(call, from)) ?? 0n);
+      const held = items.filter((_, i) => records[i] !== null);
+      const slots = held.reduce((sum, { value }) => sum + slotsOf(value), 0n);
+      return slots === 0n ? 0n : slots * ((await estimateResultGas(call, from)) ?? 0n);
     } catch (error) {
       if (error instanceof RpcFailure) return 0n;
       throw error;

@@ -1,3 +1,4 @@
+import type { ValueBits } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
 
 import { blockByNumber, finalBlock, newestBlock } from "./chain-reads.ts";
@@ -18,6 +19,13 @@ export interface ChainLook {
   readonly recorder: RecorderSupport;
 }
 
+interface LookParameters {
+  readonly url: string;
+  readonly timeoutMs: number;
+  /** Selects the recorder that is tried. Default 64. */
+  readonly valueBits?: ValueBits | undefined;
+}
+
 const BLOCKS = 100n;
 
 /**
@@ -25,13 +33,17 @@ const BLOCKS = 100n;
  * @throws ChainError; the message names the endpoint by host and port. RPC_UNREACHABLE: it may answer later as it is.
  */
 export async function lookAtChain(
-  { url, timeoutMs }: { readonly url: string; readonly timeoutMs: number },
+  { url, timeoutMs, valueBits = 64 }: LookParameters,
   dependencies: { readonly clock: Clock },
   options: AbortOptions = {},
 ): Promise<ChainLook> {
   const { call, label } = createRpcEndpoint({ url, timeoutMs }, dependencies);
   try {
-    return await look((method, params) => call(method, params, options), dependencies.clock);
+    return await look(
+      (method, params) => call(method, params, options),
+      valueBits,
+      dependencies.clock,
+    );
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     const { kind, httpStatus } = error;
@@ -43,7 +55,7 @@ export async function lookAtChain(
   }
 }
 
-async function look(call: RpcCall, clock: Clock): Promise<ChainLook> {
+async function look(call: RpcCall, valueBits: ValueBits, clock: Clock): Promise<ChainLook> {
   const chainId = Number(readQuantity(await call("eth_chainId", []), "chain id"));
   await checkCaughtUp(call, clock);
   const { number, timestampSeconds, baseFeePerGasWei } = await newestBlock(call);
@@ -58,6 +70,6 @@ async function look(call: RpcCall, clock: Clock): Promise<ChainLook> {
         : Number((timestampSeconds - earlier.timestampSeconds) * 1_000n) / Number(blocks),
     namesFinal: final !== null,
     baseFeePerGasWei,
-    recorder: await probeRecorderSupport(call),
+    recorder: await probeRecorderSupport(call, valueBits),
   };
 }

@@ -27,7 +27,12 @@ function sampleCode(index: number): Hex {
   ]);
 }
 
-/** About the gas that one more new result adds to a batch. Null if the endpoint refuses to estimate a creation. */
+/** The storage slots that a value's record fills. See `Stored` in QuorateRecorder256.sol. */
+export function slotsOf(value: bigint): bigint {
+  return value >> 176n === 0n ? 1n : 2n;
+}
+
+/** About the gas that one more new result of one slot adds to a batch. Null if the endpoint refuses to estimate a creation. */
 export async function estimateResultGas(call: RpcCall, from: string): Promise<bigint | null> {
   const samples = concatHex(Array.from({ length: SAMPLES }, (_, index) => sampleCode(index)));
   try {

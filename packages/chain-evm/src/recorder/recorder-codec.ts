@@ -3,15 +3,17 @@ import {
   type Bytes32,
   type Charter,
   type Epoch,
+  fitsValueBits,
   isRecord,
   LIMITS,
   parseBytes32,
   parseEpoch,
-  parseValue,
+  parseWideValue,
   recordKeyOf,
   type Signature,
   type SignedCharter,
   unwrap,
+  type ValueBits,
 } from "@quorate/core";
 import type { ChainRecord, CharterInForce, Delivery, Hex, RecordEvent } from "@quorate/ports";
 import {
@@ -24,9 +26,18 @@ import { addressHex, parseHex } from "../rpc/hex.ts";
 import { malformed } from "../rpc/json-rpc.ts";
 import type { EventShape } from "../rpc/rpc-shapes.ts";
 import { recorderAbi as abi } from "./recorder.generated.ts";
+import { recorder256Abi } from "./recorder256.generated.ts";
 
-const [RECORDED_TOPIC] = encodeEventTopics({ abi, eventName: "Recorded" });
-const [DUPLICATE_TOPIC] = encodeEventTopics({ abi, eventName: "Duplicate" });
+// Both recorders take the same calls and answer in the same words. Only these events differ.
+const RECORD_EVENTS = new Map<Hex | undefined, { words: number; bits: ValueBits }>();
+for (const [eventName, words] of [
+  ["Recorded", 1],
+  ["Duplicate", 2],
+] as const) {
+  const [narrow] = encodeEventTopics({ abi, eventName });
+  const [wide] = encodeEventTopics({ abi: recorder256Abi, eventName });
+  RECORD_EVENTS.set(narrow, { words, bits: 64 }).set(wide, { words, bits: 256 });
+}
 
 const RECORDS_OF = encodeFunctionData({ abi, functionName: "recordsOf", args: [[]] }).slice(2, 10);
 /** Where a list begins that is the only argument or result, in bytes. */
@@ -120,13 +131,13 @@ export const charterAtView = (epoch: Epoch): View<Bytes32 | null> => ({
 export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | null)[]> => ({
   data: `0x${RECORDS_OF}${[LIST_AT, keys.length].map(wordOf).join("")}${keys.map(digitsOf).join("")}`,
   decode: (data) => {
-    const [at, count, ...words] = u64Words(data, 2 + 3 * keys.length, "recordsOf result");
+    const [at, count, ...words] = readWords(data, 2 + 3 * keys.length, 256, "recordsOf result");
     if (at !== BigInt(LIST_AT) || count !== BigInt(keys.length))
       throw malformed("has another number of records than was asked");
     return keys.map((_, i) => {
       const [value = 0n, blockNumber = 0n, set = 0n] = words.slice(3 * i, 3 * i + 3);
-      if (set > 1n) throw malformed("has a bad recordsOf result");
-      return set === 1n ? { value: unwrap(parseValue(value)), blockNumber } : null;
+      if (set > 1n || blockNumber >> 64n !== 0n) throw malformed("has a bad recordsOf result");
+      return set === 1n ? { value: unwrap(parseWideValue(value)), blockNumber } : null;
     });
   },
 });
@@ -134,12 +145,12 @@ export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | 
 /** Reads one log of the contract; null when it is an event of another kind (a new charter, an anchor). */
 export function decodeRecordEvent(log: EventShape): RecordEvent | null {
   const [topic, key] = log.topics;
-  if (topic !== RECORDED_TOPIC && topic !== DUPLICATE_TOPIC) return null;
+  const event = RECORD_EVENTS.get(topic);
+  if (event === undefined) return null;
   if (key === undefined || log.topics.length !== 2)
     throw malformed("has a bad event of the contract");
-  const count = topic === RECORDED_TOPIC ? 1 : 2;
-  const [standing, refused] = u64Words(log.data, count, "event of the contract");
-  const value = unwrap(parseValue(standing));
+  const [standing, refused] = readWords(log.data, event.words, event.bits, "event of the contract");
+  const value = unwrap(parseWideValue(standing));
   if (refused === undefined) return { kind: "recorded", key, value };
   return { kind: "duplicate", key, value, same: standing === refused };
 }
@@ -148,11 +159,11 @@ const wordOf = (number: number): string => number.toString(16).padStart(64, "0")
 const digitsOf = (hex: Hex): string => hex.slice(2);
 
 /** Records and their events are read by hand: every node reads each one, and viem took a tenth of its CPU. */
-function u64Words(data: Hex, count: number, what: string): bigint[] {
+function readWords(data: Hex, count: number, bits: ValueBits, what: string): bigint[] {
   if (data.length !== 2 + 64 * count) throw malformed(`has a bad ${what}`);
   return Array.from({ length: count }, (_, i) => {
     const word = BigInt(`0x${data.slice(2 + 64 * i, 66 + 64 * i)}`);
-    if (word >> 64n !== 0n) throw malformed("has a value beyond 64 bits");
+    if (!fitsValueBits(word, bits)) throw malformed(`has a value beyond ${bits} bits`);
     return word;
   });
 }

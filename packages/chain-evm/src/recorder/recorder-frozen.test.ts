@@ -7,6 +7,7 @@ import { testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { recorderAddressOf } from "../deploy.ts";
 import { recorderBytecode } from "./recorder.generated.ts";
+import { recorder256Bytecode } from "./recorder256.generated.ts";
 
 test("the recorder's source and bytecode are those of release 0.1.0", () => {
   const source = readFileSync(new URL("../../contracts/QuorateRecorder.sol", import.meta.url));
@@ -21,4 +22,12 @@ test("the recorder's source and bytecode are those of release 0.1.0", () => {
 test("a charter leads to the address that it had in release 0.1.0", () => {
   const { set } = testCluster({ trustees: 5, threshold: 4 });
   expect(recorderAddressOf(set)).toBe("0x226e19930f174cd49252227dbb24c20ecce06022");
+});
+
+test("the 256-bit recorder's bytecode and address are those of release 0.2.0", () => {
+  const { set } = testCluster({ trustees: 5, threshold: 4, valueBits: 256 });
+  expect([hash("sha256", recorder256Bytecode), recorderAddressOf(set)]).toEqual([
+    "f7342ccd3550ee9dba5fc2ab08ee1d4c3cb45d3a440449287797bac41e642f3b",
+    "0xe0d838d01d9f6671b0d5d8433437d01a35748e70",
+  ]);
 });

@@ -1,10 +1,11 @@
+import type { ValueBits } from "@quorate/core";
 import { ChainError, type Hex } from "@quorate/ports";
-import { encodeDeployData, pad, zeroAddress, zeroHash } from "viem";
+import { pad, zeroAddress, zeroHash } from "viem";
 import { blockGasLimit, estimateGas } from "../client/chain-reads.ts";
 import { checkNotSyncing } from "../client/sync-status.ts";
 import { isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isRateLimited } from "../rpc/rpc-errors.ts";
-import { recorderAbi, recorderBytecode } from "./recorder.generated.ts";
+import { recorderCreationCode } from "./creation-code.ts";
 
 /** Whether a chain can run the recorder. "unknown": the endpoint does not let it be tried. */
 export type RecorderSupport =
@@ -28,10 +29,13 @@ const TRIAL_CHARTER = {
  * Has the endpoint simulate a deployment of the recorder. Nothing is sent.
  * @throws RpcFailure when the endpoint is still syncing: its old blocks have old rules
  */
-export async function probeRecorderSupport(call: RpcCall): Promise<RecorderSupport> {
+export async function probeRecorderSupport(
+  call: RpcCall,
+  bits: ValueBits,
+): Promise<RecorderSupport> {
   let support: RecorderSupport;
   try {
-    support = await probe(call);
+    support = await probe(call, bits);
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     return { kind: "unknown", why: error.message };
@@ -40,11 +44,8 @@ export async function probeRecorderSupport(call: RpcCall): Promise<RecorderSuppo
   return support;
 }
 
-async function probe(call: RpcCall): Promise<RecorderSupport> {
-  const deployment = await simulateCreation(
-    call,
-    encodeDeployData({ abi: recorderAbi, bytecode: recorderBytecode, args: [TRIAL_CHARTER] }),
-  );
+async function probe(call: RpcCall, bits: ValueBits): Promise<RecorderSupport> {
+  const deployment = await simulateCreation(call, recorderCreationCode(bits, TRIAL_CHARTER));
   if (typeof deployment === "bigint") {
     const block = await blockGasLimit(call);
     if (block === null || deployment <= block) return { kind: "supported" };
@@ -53,10 +54,11 @@ async function probe(call: RpcCall): Promise<RecorderSupport> {
   // Clients word an invalid opcode in many ways, so two programs are compared instead.
   const control = await simulateCreation(call, PUSH1_ZERO);
   if (control instanceof Error) return { kind: "unknown", why: control.message };
-  if ((await simulateCreation(call, PUSH0)) instanceof Error)
+  // The 256-bit recorder is compiled for London.
+  if (bits === 64 && (await simulateCreation(call, PUSH0)) instanceof Error)
     return {
       kind: "unsupported",
-      why: "it lacks the instruction PUSH0: activate the Shanghai fork there, or choose another chain",
+      why: "it lacks the instruction PUSH0: activate the Shanghai fork there, choose another chain, or create the cluster with --value-bits 256",
     };
   if (deployment instanceof ChainError && deployment.code === "BATCH_TOO_LARGE")
     return tooLarge(deployment.message);

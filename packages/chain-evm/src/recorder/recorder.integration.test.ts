@@ -9,21 +9,15 @@ import {
   unwrap,
 } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
-import {
-  concatHex,
-  decodeFunctionResult,
-  encodeDeployData,
-  keccak256,
-  numberToHex,
-  stringToHex,
-} from "viem";
+import { concatHex, decodeFunctionResult, keccak256, numberToHex, stringToHex } from "viem";
 import { describe, expect, test } from "vitest";
 import { parseHex } from "../rpc/hex.ts";
 import { useAnvilWorld } from "../testing/anvil-world.ts";
 import { type Batch, nextCharter, recorderStage, revertOf } from "../testing/recorder-stage.ts";
 import { item, items, mirrored } from "../testing/test-world.ts";
 import { charterStruct, recordsView } from "./recorder-codec.ts";
-import { recorderAbi, recorderBytecode, recorderRuntimeBytecode } from "./recorder.generated.ts";
+import { recorderAbi, recorderRuntimeBytecode } from "./recorder.generated.ts";
+import { recorderCreationCode } from "./creation-code.ts";
 
 // The contract itself, on a real EVM, as somebody sees it who means it harm.
 
@@ -33,8 +27,16 @@ const world = await useAnvilWorld();
 let clusters = 0;
 
 /** A contract of its own: 3 of 4 unless told otherwise. */
-const stage = (shape = {}) =>
-  recorderStage(world, { trustees: 4, threshold: 3, clusterId: `cluster-${clusters++}`, ...shape });
+const stageOf =
+  (valueBits) =>
+  (shape = {}) =>
+    recorderStage(world, {
+      trustees: 4,
+      threshold: 3,
+      clusterId: `cluster-${clusters++}`,
+      valueBits,
+      ...shape,
+    });
 
 const inSeconds = async (more: number) =>
   Number((await world.chain.head()).timestampSeconds) + more;
@@ -46,6 +48,8 @@ const batch = (...values: readonly bigint[]): Batch => ({
 const upTo = (count: number): readonly number[] => [...Array(count).keys()];
 
 describe("records", () => {
+  const stage = stageOf(64);
+
   test("of a batch go through though some of its keys are taken, or come twice", async () => {
     const recorder = await stage();
     const [a = "0x", b = "0x", c = "0x"] = batch(1n, 2n, 3n).keys;
@@ -104,8 +108,8 @@ describe("records", () => {
     expect(records).toHaveLength(404);
   });
 
-  test("are refused when the batch is malformed, signed or not", async () => {
-    const recorder = await stage();
+  test.for([64, 256])("of %i bits are refused when the batch is malformed", async (valueBits) => {
+    const recorder = await stage({ valueBits });
     const [key = "0x"] = batch(1n).keys;
     const many = Array.from({ length: 201 }, () => key);
     const refusals: readonly (readonly [Batch, string])[] = [
@@ -119,7 +123,9 @@ describe("records", () => {
   });
 });
 
-describe("signatures", () => {
+describe.for([64, 256])("with %i bits, signatures", (valueBits) => {
+  const stage = stageOf(valueBits);
+
   const value = batch(7n);
 
   test("count in the order of their signers, each once, and only of trustees", async () => {
@@ -206,7 +212,9 @@ describe("signatures", () => {
   });
 });
 
-describe("a charter", () => {
+describe.for([64, 256])("with %i bits, a charter", (valueBits) => {
+  const stage = stageOf(valueBits);
+
   test("that says something else than the one in force is none", async () => {
     const recorder = await stage();
     const value = batch(1n);
@@ -320,8 +328,7 @@ describe("a charter", () => {
       [{ signers: [a, a, ...rest] }, "SignersNotAscending(1)"],
       [{ signers: [numberToHex(0, { size: 20 }), a, b, ...rest] }, "SignersNotAscending(0)"],
     ];
-    const creation = (first: typeof good): Hex =>
-      encodeDeployData({ abi, bytecode: recorderBytecode, args: [first] });
+    const creation = (first: typeof good): Hex => recorderCreationCode(valueBits, first);
     for (const [changes, refusal] of bad) {
       expect(await recorder.revertOf(recorder.advanceRaw({ ...good, ...changes }))).toBe(refusal);
       const data = creation({ ...good, epoch: 1n, ...changes });
@@ -332,7 +339,9 @@ describe("a charter", () => {
   });
 });
 
-describe("an anchor", () => {
+describe.for([64, 256])("with %i bits, an anchor", (valueBits) => {
+  const stage = stageOf(valueBits);
+
   test("stands until a larger one comes", async () => {
     const recorder = await stage();
     const anchor = (size: bigint): Hex => recorder.anchor(size, [0, 1, 2]);

@@ -29,6 +29,10 @@ async function signerThat(answer) {
 
 test.for([
   RESULTS,
+  batchDocument(
+    { kind: "results", charter, items: [...items, { txId: "c", value: 2n ** 255n }] },
+    set,
+  ),
   batchDocument({ kind: "aborts", charter, txIds: ["a", "b"] }, set),
   anchorDocument(charter, 70_000, set.document),
   charterDocument(set),

@@ -1,6 +1,6 @@
 import { mkdir, rm, stat } from "node:fs/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
-import { parseBytes32 } from "@quorate/core";
+import { formatValue, parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
 import { parseSavedJson } from "@quorate/files";
@@ -179,7 +179,8 @@ async function verifyProof(file: string, policy: Policy | undefined, out: Output
   const [verdict, problem] =
     decisions.length > 0 ? (["PASS", null] as const) : (["FAIL", why] as const);
   const lines = decisions.map(
-    ({ txId, value, reason }) => `  ${txId}  ${value ?? `aborted, ${reason}`}`,
+    ({ txId, value, reason }) =>
+      `  ${txId}  ${value === null ? `aborted, ${reason}` : formatValue(value)}`,
   );
   const said = `${verdict}: ${problem ?? `the certified entry ${index} decides`}`;
   out.answer({ verdict, problem, entry: index, decisions }, [said, ...lines].join("\n"));

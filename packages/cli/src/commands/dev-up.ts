@@ -18,6 +18,7 @@ import { supervise } from "../dev/supervise.ts";
 import { CliError, usageErrors } from "../failure.ts";
 import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER } from "../options.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
+import { VALUE_BITS } from "./cluster/value-bits.ts";
 
 export const ETCD = flagOr(1, "--etcd <members>", "etcd members, 1 or 3", (text): 1 | 3 => {
   if (text === "1" || text === "3") return text === "1" ? 1 : 3;
@@ -39,6 +40,7 @@ export const up = command({
     threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),
     etcd: ETCD,
     order: ORDER,
+    valueBits: VALUE_BITS,
     keep: toggle("--keep", "resume the last cluster with its chain; without this it is deleted"),
     detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
     dir: flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "where data, keys and logs go"),
@@ -49,6 +51,7 @@ export const up = command({
     "quorate dev up",
     "quorate dev up --keep",
     "quorate dev up --order trustees",
+    "quorate dev up --value-bits 256",
     "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
   ],
   notes: "Servers that this machine lacks are fetched first. That needs no root.",

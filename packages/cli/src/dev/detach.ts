@@ -7,13 +7,14 @@ import { CliError } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import type { DevSummary } from "./summary.ts";
 import type { SuperviseOptions } from "./supervise.ts";
+import { flagOf } from "./last-run.ts";
 
 /** Starts a supervisor in a process of its own, and waits for its summary. Each step of its start has a deadline. */
 export async function startDetached(options: SuperviseOptions, terminal: Terminal) {
   await mkdir(options.dir, { recursive: true });
   const logFile = join(options.dir, "supervisor.log");
   await using log = await open(logFile, "w", 0o600);
-  const flags = Object.entries(options.shape).map(([name, value]) => `--${name}=${value}`);
+  const flags = Object.entries(options.shape).map(([name, value]) => `${flagOf(name)}=${value}`);
   flags.push(`--dir=${options.dir}`);
   if (options.last !== null) flags.push("--keep");
   const child = spawn(process.execPath, [...appCommand("@quorate/cli"), "dev", "up", ...flags], {

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { type ValueBits, valueBitsOf } from "@quorate/core";
 import { listenProblem } from "@quorate/devkit";
 import type { LocalServers } from "@quorate/localcluster";
 import { CliError, usageError } from "../failure.ts";
@@ -20,7 +21,11 @@ export interface ClusterShape {
   readonly threshold: number;
   readonly etcd: 1 | 3;
   readonly order: LocalServers["order"];
+  readonly valueBits: ValueBits;
 }
+
+/** The flag of a field of the shape. */
+export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, "-$&").toLowerCase()}`;
 
 export const chainFileOf = (run: string): string => join(run, "chain.json");
 export const portOf = (url: string): number => Number(new URL(url).port);
@@ -99,11 +104,12 @@ export function shapeOf(last: DevSummary, asked: Partial<ClusterShape>): Cluster
     threshold: last.threshold,
     etcd: members === 3 ? 3 : 1,
     order: last.etcd ? "etcd" : "trustees",
+    valueBits: valueBitsOf(last),
   };
-  for (const name of ["order", "trustees", "threshold", "etcd"] as const)
+  for (const name of ["order", "trustees", "threshold", "etcd", "valueBits"] as const)
     if (asked[name] !== undefined && asked[name] !== shape[name])
       throw usageError(
-        `the last cluster was made with --${name} ${shape[name]}, not ${asked[name]}: leave --${name} out to resume it. ${BEGIN_ANEW}`,
+        `the last cluster was made with ${flagOf(name)} ${shape[name]}, not ${asked[name]}: leave ${flagOf(name)} out to resume it. ${BEGIN_ANEW}`,
       );
   return shape;
 }

@@ -1,4 +1,5 @@
 import { dirname, join, resolve } from "node:path";
+import { valueBitsOf } from "@quorate/core";
 import { locateEtcd } from "@quorate/devkit";
 import type { LocalCluster, LocalServers } from "@quorate/localcluster";
 import { schemaOf } from "@quorate/store-postgres";
@@ -21,6 +22,7 @@ export async function summaryOf(directory: string, servers: LocalServers, cluste
     warnings: [] as string[],
     supervisorPid: process.pid,
     threshold: cluster.set.threshold,
+    valueBits: valueBitsOf(cluster.set),
     // With a token that only reads.
     pageUrl: cluster.nodes[0]?.pageUrl ?? "",
     nodes: cluster.nodes.map(({ nodeId, url, pid, logFile }) => ({ nodeId, url, pid, logFile })),
@@ -72,6 +74,7 @@ export function renderSummary(summary: DevSummary, style: Style): string {
         : []),
       ["chain", `${chain.rpcUrl} (chain id ${chain.chainId})`],
       ["contract", chain.contractAddress],
+      ["values", `${valueBitsOf(summary)} bits`],
       ["files", summary.directory],
     ]),
     "",

@@ -68,6 +68,7 @@ export function supervise(
           clusterId: CLUSTER_ID,
           trustees: shape.trustees,
           threshold: shape.threshold,
+          valueBits: shape.valueBits,
           ledger: { anchorMs: 60_000 },
           ...(await usualPorts(shape.trustees, terminal)),
           onProgress: terminal.note,

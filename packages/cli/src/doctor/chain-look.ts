@@ -1,4 +1,4 @@
-import { assert, type EvmAddress } from "@quorate/core";
+import { assert, type EvmAddress, type ValueBits } from "@quorate/core";
 import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
 import {
   type DoctorCheck,
@@ -15,6 +15,8 @@ export interface ChainWorld {
   readonly pollMs: number;
   /** Results in a full batch. */
   readonly batchMax: number;
+  /** Undefined while the charter is unknown. */
+  readonly valueBits?: ValueBits | undefined;
   readonly feeCapWei: bigint;
   /** Asks whichever endpoint answers. */
   readonly chain: Pick<
@@ -82,8 +84,9 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
     checkPolling(look),
   ]);
   const endpoints = reports.map((report) => checkEndpoint(look, report));
-  const batchGas =
-    resultGas.ok && resultGas.value !== null ? resultGas.value * BigInt(world.batchMax) : null;
+  // A hash fills two storage slots, and the estimate is for one.
+  const slots = BigInt(world.batchMax) * (world.valueBits === 256 ? 2n : 1n);
+  const batchGas = resultGas.ok && resultGas.value !== null ? resultGas.value * slots : null;
   const checks = [
     ...endpoints,
     ...asked,

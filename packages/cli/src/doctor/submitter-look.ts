@@ -1,3 +1,4 @@
+import { valueBitsOf } from "@quorate/core";
 import { createEvmChain, openSigner, readKeyFile } from "@quorate/chain-evm";
 import { type Clock, SILENT } from "@quorate/ports";
 import { readSeed, type SubmitterSettings, securityOf, weiOfGwei } from "@quorate/settings";
@@ -57,6 +58,7 @@ export async function lookAtSubmitter(
       pollMs,
 
       batchMax: sender.batchMax,
+      valueBits: look.config.ok ? valueBitsOf(look.config.value.set) : undefined,
       feeCapWei: weiOfGwei(sender.feeCapGwei),
       address: async () => {
         const opened = await openSigner(settings.signer, dependencies);

@@ -1,4 +1,11 @@
-import { type Charter, faultBounds, quorumOf, signaturesNeeded, type Trustee } from "@quorate/core";
+import {
+  type Charter,
+  faultBounds,
+  quorumOf,
+  signaturesNeeded,
+  type Trustee,
+  valueBitsOf,
+} from "@quorate/core";
 
 /** A charter as a document for scripts. */
 export function charterSummary(charter: Charter): object {
@@ -12,6 +19,7 @@ export function charterSummary(charter: Charter): object {
     quorum: quorumOf(charter),
     faultBounds: faultBounds(trustees.length, threshold),
     rules,
+    valueBits: valueBitsOf(charter),
     trustees: trustees.map(({ nodeId, peerId, evmAddress }) => ({ nodeId, peerId, evmAddress })),
   };
 }

@@ -1,5 +1,5 @@
 import type { SenderView, SlotView, SubmissionDetailView, SubmissionView } from "@quorate/api";
-import type { SubmissionState } from "@quorate/core";
+import { formatValue, type SubmissionState } from "@quorate/core";
 import type { Style } from "../terminal.ts";
 import { fields, table } from "./table.ts";
 
@@ -17,7 +17,7 @@ export function renderSubmissions(submissions: readonly SubmissionView[], style:
     ["TRANSACTION", "VALUE", "STATE", "NONCE", "BLOCK", "TRIES", "QUEUED", "REASON"],
     submissions.map((s) => [
       s.txId,
-      s.value,
+      formatValue(s.value),
       paintState(s.state, style),
       s.nonce ?? "-",
       s.blockNumber ?? "-",
@@ -38,7 +38,7 @@ export function renderSubmission(submission: SubmissionDetailView, style: Style)
     ["transaction", style.bold(submission.txId)],
     ["state", paintState(submission.state, style)],
     ["reason", submission.reason],
-    ["value", submission.value],
+    ["value", formatValue(submission.value)],
     ["epoch", String(submission.epoch)],
     ["contract key", submission.key],
     ["chain", chain === "" ? null : chain],

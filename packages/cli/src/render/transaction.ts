@@ -1,5 +1,5 @@
 import type { NodeStatus, TransactionView } from "@quorate/api";
-import type { TxStatus } from "@quorate/core";
+import { formatValue, type TxStatus } from "@quorate/core";
 import type { SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
 import { paintHealth } from "./status.ts";
@@ -43,7 +43,7 @@ export function renderTransaction(
   const head = fields([
     ["transaction", style.bold(tx.txId)],
     ["status", `${paintStatus(tx.status, style)}${tx.final ? ", for good" : ""}`],
-    ["value", tx.value],
+    ["value", tx.value && formatValue(tx.value)],
     ["reason", tx.reason],
     ["epoch", tx.epoch === null ? null : String(tx.epoch)],
     ["opened", tx.openedAt],
@@ -55,7 +55,7 @@ export function renderTransaction(
   ]);
   const votes = table(
     ["VOTER", "VALUE", "ISSUED"],
-    tx.votes.map((vote) => [vote.nodeId, vote.value, vote.issuedAt]),
+    tx.votes.map((vote) => [vote.nodeId, formatValue(vote.value), vote.issuedAt]),
     style.dim,
   );
   const violations = table(

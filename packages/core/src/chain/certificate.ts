@@ -6,7 +6,7 @@ import {
   type ClusterId,
   parseBytes32,
   parseTxId,
-  parseValue,
+  parseWideValue,
   type TxId,
   type Value,
 } from "../ids.ts";
@@ -32,6 +32,7 @@ import {
   wordOfHash,
   wordOfNumber,
 } from "../typed-data.ts";
+import { allFitValueBits, valueBitsOf } from "../vote/value.ts";
 
 const RECORD_DOMAIN = keccak256(utf8("quorate/record/v1"));
 const encoded = new Uint8Array(7 * 32 + LIMITS.clusterIdCharsMax + LIMITS.txIdCharsMax);
@@ -80,7 +81,6 @@ export interface Certificate<B extends Batch = Batch> {
 export type ResultBatch = Extract<Batch, { readonly kind: "results" }>;
 export type ResultCertificate = Certificate<ResultBatch>;
 
-const RESULTS_TYPE = typeHash("Results(bytes32 charter,bytes32[] keys,uint64[] values)");
 const ABORTS_TYPE = typeHash("Aborts(bytes32 charter,bytes32[] keys)");
 
 const ANCHOR_TYPE = typeHash("Anchor(bytes32 charter,uint64 size,bytes32 root)");
@@ -94,12 +94,17 @@ export function txIdsOf(batch: Batch): readonly TxId[] {
   return batch.kind === "results" ? batch.items.map(({ txId }) => txId) : batch.txIds;
 }
 
+/** The EIP-712 type of a batch's values. Like a vote's encoding, it follows from the values alone. */
+export function valuesTypeOf({ items }: ResultBatch): "uint64[]" | "uint256[]" {
+  return allFitValueBits(items, 64) ? "uint64[]" : "uint256[]";
+}
+
 /** Names a batch: the hash of its struct by EIP-712. The same items in another order are another batch. */
 export function batchIdOf(batch: Batch, clusterId: ClusterId): Bytes32 {
   const keys = hashOfWords(txIdsOf(batch).map((id) => recordKeyWord(clusterId, id)));
   return batch.kind === "results"
     ? structHash(
-        RESULTS_TYPE,
+        typeHash(`Results(bytes32 charter,bytes32[] keys,${valuesTypeOf(batch)} values)`),
         wordOfHash(batch.charter),
         keys,
         hashOfWords(batch.items.map(({ value }) => wordOfNumber(value))),
@@ -127,6 +132,8 @@ export function checkCertificate(
 ): Result<unknown, string> {
   if (batch.charter !== charter.fingerprint)
     return err(`it is signed under charter ${batch.charter}, not under ${charter.fingerprint}`);
+  if (batch.kind === "results" && !allFitValueBits(batch.items, valueBitsOf(charter)))
+    return err("it has a value that is wider than the cluster's 64 bits");
   const digest = signingDigest(batchIdOf(batch, charter.clusterId), domain);
   const needed = signaturesNeeded(batch.kind, charter);
   return checkSignatures(digest, signatures, { signers: charter.signers, needed }, recover);
@@ -137,6 +144,8 @@ export function checkFollows(current: Charter, next: Charter): Result<unknown, s
   const named = `charter ${next.epoch} (${next.fingerprint})`;
   if (next.epoch !== current.epoch + 1 || next.previous !== current.fingerprint)
     return err(`${named} does not follow charter ${current.epoch} (${current.fingerprint})`);
+  if (valueBitsOf(next) !== valueBitsOf(current))
+    return err(`${named} has valueBits ${valueBitsOf(next)}, but a cluster's width never changes`);
   return next.clusterId === current.clusterId && next.chainId === current.chainId
     ? ok(undefined)
     : err(`${named} is of another cluster or chain, which never change`);
@@ -232,7 +241,7 @@ export const readCertificate: Reader<Certificate> = (input, at) => {
     if (rest.length > 0 || (digits === undefined) !== (kind === "aborts"))
       return err(`${at}.items.${i} is not as long as an item of ${kind}`);
     if (digits === undefined) continue;
-    const value = parsedBy(parseValue)(digits, `${at}.items.${i}`);
+    const value = parsedBy(parseWideValue)(digits, `${at}.items.${i}`);
     if (!value.ok) return value;
     results.push({ txId: txId.value, value: value.value });
   }

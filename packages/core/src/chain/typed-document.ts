@@ -1,7 +1,14 @@
 import type { Charter } from "../charter/charter.ts";
 import type { Bytes32 } from "../ids.ts";
 import { type SigningDomain, structHash, typeHash, wordOfNumber } from "../typed-data.ts";
-import { anchorIdOf, type Batch, batchIdOf, recordKeyOf, txIdsOf } from "./certificate.ts";
+import {
+  anchorIdOf,
+  type Batch,
+  batchIdOf,
+  recordKeyOf,
+  txIdsOf,
+  valuesTypeOf,
+} from "./certificate.ts";
 
 // A key in memory signs a document's hash. A remote signer wants its fields, and hashes them itself.
 
@@ -26,7 +33,7 @@ export function batchDocument(batch: Batch, { clusterId }: Charter): TypedDocume
         ["bytes32[]", "keys", txIdsOf(batch).map((txId) => recordKeyOf(clusterId, txId))],
       ];
       if (batch.kind === "results")
-        fields.push(["uint64[]", "values", batch.items.map(({ value }) => `${value}`)]);
+        fields.push([valuesTypeOf(batch), "values", batch.items.map(({ value }) => `${value}`)]);
       return fields;
     },
   };

@@ -7,6 +7,7 @@ import type { Rules } from "./rules.ts";
 import { parseSignature, type Signature } from "../signature.ts";
 import {
   epochNumber,
+  isRecord,
   listOf,
   objectOf,
   parsedBy,
@@ -58,6 +59,22 @@ export const rulesJson: Reader<Rules> = objectOf<Rules>({
   deadlineMs: wholeNumber,
 });
 
+const DOCUMENT_FIELDS = {
+  clusterId: parsedBy(parseClusterId),
+  chainId: wholeNumber,
+  trustees: listOf(trusteeJson, LIMITS.trusteesMax),
+  rules: rulesJson,
+};
+const wideBits: Reader<256> = (input, at) =>
+  input === 256 ? ok(input) : err(`${at} must be 256, or be left out for 64`);
+const narrowDocument = objectOf(DOCUMENT_FIELDS);
+const wideDocument = objectOf({ ...DOCUMENT_FIELDS, valueBits: wideBits });
+
+type DocumentJson = ReadBy<typeof narrowDocument> & { readonly valueBits?: 256 };
+
+const documentJson: Reader<DocumentJson> = (input, at) =>
+  isRecord(input) && "valueBits" in input ? wideDocument(input, at) : narrowDocument(input, at);
+
 /** The exact shape; whether it can be a charter is `charterFromJson`'s matter. */
 export const charterJson = objectOf({
   format: wordOf([FORMAT]),
@@ -66,12 +83,7 @@ export const charterJson = objectOf({
   threshold: wholeNumber,
   /** In seconds since the Unix epoch. */
   validUntil: wholeNumber,
-  document: objectOf({
-    clusterId: parsedBy(parseClusterId),
-    chainId: wholeNumber,
-    trustees: listOf(trusteeJson, LIMITS.trusteesMax),
-    rules: rulesJson,
-  }),
+  document: documentJson,
   signatures: listOf(parsedBy(parseSignature), LIMITS.trusteesMax),
 });
 

@@ -127,11 +127,26 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
     wordOfNumber(validUntilSeconds),
   );
   const said = { clusterId: terms.clusterId, chainId, epoch, previous, threshold, trustees, rules };
-  return ok({ ...said, validUntilSeconds, byNodeId, byPeerId, signers, document, fingerprint });
+  return ok({
+    ...said,
+    ...widthField(terms),
+    validUntilSeconds,
+    byNodeId,
+    byPeerId,
+    signers,
+    document,
+    fingerprint,
+  });
+}
+
+/** It is absent at 64 bits, so the charters of release 0.1.0 keep their fingerprints. */
+function widthField({ valueBits }: CharterTerms): { readonly valueBits?: 256 } {
+  return valueBits === 256 ? { valueBits } : {};
 }
 
 /** What the contract holds only the hash of, in the one order and spelling in which it is hashed. */
-export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms) {
+export function documentOf(terms: CharterTerms) {
+  const { clusterId, chainId, trustees, rules } = terms;
   const { version, policy, settleMs, deadlineMs } = rules;
   return {
     clusterId,
@@ -142,6 +157,7 @@ export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms
       evmAddress,
     })),
     rules: { version, policy, settleMs, deadlineMs },
+    ...widthField(terms),
   };
 }
 

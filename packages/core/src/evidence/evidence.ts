@@ -13,6 +13,7 @@ import {
   type Vote,
 } from "../vote/vote.ts";
 import { type VoteJson, voteFromJson, voteToJson } from "../vote/vote-json.ts";
+import { fitsValueBits, valueBitsOf } from "../vote/value.ts";
 
 /** The outer signature of a gossip message, base64 throughout: it proves who published `data`. */
 export interface EnvelopeJson {
@@ -221,6 +222,7 @@ function verifyInvalidSignature(
   if (named === null) return err("the published bytes are no vote");
   const set = sets.get(named.epoch);
   if (set === undefined) return err(`the charter of epoch ${named.epoch} is not known`);
+  if (!fitsValueBits(named.value, valueBitsOf(set))) return err("the published bytes are no vote");
   const author = authorOf(from, set, sets);
   if (author === undefined) return err("the publisher is not a trustee");
   const signed = envelopeSigningBytes({ from, data, sequenceNumber, topic: envelope.topic });

@@ -1,4 +1,4 @@
-import { parseBytes32, parseNodeId, parseValue } from "../ids.ts";
+import { parseBytes32, parseNodeId, parseWideValue } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok } from "../result.ts";
 import {
@@ -33,7 +33,7 @@ export const recordFromJson = fieldsOf<TxRecord>({
   excluded: nodeIds,
   openedAtMs: timeMs,
   deadlineAtMs: nullable(timeMs),
-  value: nullable(parsedBy(parseValue)),
+  value: nullable(parsedBy(parseWideValue)),
   unanimous: trueOrFalse,
   thresholdAtMs: nullable(timeMs),
   reason: nullable(wordOf(ABORT_REASONS)),

@@ -12,6 +12,7 @@ import {
   type Verify,
   type Vote,
 } from "./vote.ts";
+import { allFitValueBits, valueBitsOf } from "./value.ts";
 
 /**
  * Some votes of one frame under one Merkle multiproof. So either all of them are genuine, or none is.
@@ -112,7 +113,7 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
   const [first] = part.votes;
   const isUnder = first.epoch === set.epoch && first.charter === set.fingerprint;
   const key = isUnder ? set.byNodeId.get(first.nodeId)?.publicKey : undefined;
-  if (key === undefined) return false;
+  if (key === undefined || !allFitValueBits(part.votes, valueBitsOf(set))) return false;
   const before = known.get(part);
   if (before === verify) return true;
   const root = before instanceof Uint8Array ? before : treeOf(part)?.root;

@@ -19,6 +19,14 @@ export function fitsValueBits(value: bigint, bits: ValueBits): boolean {
   return value <= (bits === 64 ? LIMITS.valueMax : LIMITS.wideValueMax);
 }
 
+/** Whether the values of all these votes or results fit. */
+export function allFitValueBits(
+  items: readonly { readonly value: bigint }[],
+  bits: ValueBits,
+): boolean {
+  return items.every(({ value }) => fitsValueBits(value, bits));
+}
+
 /**
  * Reads a value that a person or a client gives: decimal digits without leading zeros, or `0x` and
  * up to 64 hexadecimal digits. Stored and signed texts are always decimal: see `parseWideValue`.

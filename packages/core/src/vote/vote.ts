@@ -8,14 +8,15 @@ import {
   parseEpoch,
   parseNodeId,
   parseTxId,
-  parseValue,
+  parseWideValue,
   type TxId,
   type Value,
 } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { leafHash, merkleTree, rootFromPath } from "./merkle.ts";
 import { assert, err, ok, type Result } from "../result.ts";
-import { bytes32Of, wordOfHash } from "../typed-data.ts";
+import { bytes32Of, wordOfHash, wordOfNumber } from "../typed-data.ts";
+import { fitsValueBits, valueBitsOf } from "./value.ts";
 
 /** One trustee's word on one transaction. */
 export interface Vote {
@@ -111,7 +112,7 @@ function writeLeaf(vote: Vote, leaf: Uint8Array): Uint8Array {
     written = { charter, epoch, bytes: concatBytes(...fields.map(lengthPrefixed)) };
   }
   leaf.set(written.bytes);
-  const afterValue = writeU64(leaf, writeId(leaf, HEAD_BYTES, txId), value);
+  const afterValue = writeValue(leaf, writeId(leaf, HEAD_BYTES, txId), value);
   writeU64(leaf, writeId(leaf, afterValue, nodeId), BigInt(issuedAtMs));
   return leaf;
 }
@@ -122,6 +123,7 @@ interface Head extends Pick<Vote, "charter" | "epoch"> {
 }
 
 const U64_FIELD_BYTES = 2 + 8;
+const WORD_FIELD_BYTES = 2 + 32;
 const HEAD_BYTES = 2 + VOTE_DOMAIN.length + 2 + 32 + U64_FIELD_BYTES;
 
 // Nearly all votes begin alike, so the last head and name are kept. No result depends on them.
@@ -131,8 +133,12 @@ let lastNodeId = parseNodeId("");
 const codesByLength: number[][] = [];
 const number = new DataView(new ArrayBuffer(8));
 
-const leafBytesOf = ({ txId, nodeId }: Vote): number =>
-  HEAD_BYTES + 2 + txId.length + 2 + nodeId.length + 2 * U64_FIELD_BYTES;
+/** A value has one encoding: 8 bytes below 2^64, else 32. */
+const valueFieldBytes = (value: bigint): number =>
+  fitsValueBits(value, 64) ? U64_FIELD_BYTES : WORD_FIELD_BYTES;
+
+const leafBytesOf = ({ txId, value, nodeId }: Vote): number =>
+  HEAD_BYTES + 2 + txId.length + valueFieldBytes(value) + 2 + nodeId.length + U64_FIELD_BYTES;
 
 /** Ids are ASCII by their grammars, and shorter than 256. @returns where the next field begins */
 function writeId(leaf: Uint8Array, at: number, id: string): number {
@@ -147,6 +153,13 @@ function writeU64(leaf: Uint8Array, at: number, value: bigint): number {
   leaf[at + 1] = 8;
   for (let i = 0; i < 8; i++) leaf[at + 2 + i] = number.getUint8(i);
   return at + U64_FIELD_BYTES;
+}
+
+function writeValue(leaf: Uint8Array, at: number, value: Value): number {
+  if (fitsValueBits(value, 64)) return writeU64(leaf, at, value);
+  leaf[at + 1] = 32;
+  leaf.set(wordOfNumber(value), at + 2);
+  return at + WORD_FIELD_BYTES;
 }
 
 /** Where the field that begins at `at` ends. Past the bytes when it does not fit. */
@@ -167,7 +180,18 @@ function u64At(leaf: Uint8Array, at: number): bigint | null {
   return number.getBigUint64(0);
 }
 
-/** Reads canonical vote bytes. Exactly one byte string decodes to a given vote. */
+/** Null unless the field is its value's one encoding. */
+function readValue(leaf: Uint8Array, at: number): bigint | null {
+  const end = fieldEnd(leaf, at);
+  if (end !== at + WORD_FIELD_BYTES) return u64At(leaf, at);
+  const value = BigInt(bytes32Of(leaf.subarray(at + 2, end)));
+  return fitsValueBits(value, 64) ? null : value;
+}
+
+/**
+ * Reads canonical vote bytes. Exactly one byte string decodes to a given vote.
+ * Whether the charter allows the value's width is checked when the vote is verified.
+ */
 export function decodeVote(leaf: Uint8Array): Result<Vote, VoteError> {
   if (leaf.length > LIMITS.voteLeafBytesMax) return refuse("TOO_LARGE", "vote is too large");
   const txAt = fieldEnd(leaf, fieldEnd(leaf, fieldEnd(leaf, 0)));
@@ -182,7 +206,7 @@ export function decodeVote(leaf: Uint8Array): Result<Vote, VoteError> {
   const name = textAt(leaf, nodeAt);
   if (!lastNodeId.ok || lastNodeId.value !== name) lastNodeId = parseNodeId(name);
   const nodeId = lastNodeId;
-  const value = parseValue(u64At(leaf, valueAt));
+  const value = parseWideValue(readValue(leaf, valueAt));
   const issued = u64At(leaf, issuedAt);
   if (!value.ok || issued === null) return refuse("MALFORMED", "a number field is not 8 bytes");
   if (!txId.ok) return refuse("MALFORMED", txId.error.message);
@@ -368,6 +392,8 @@ export function signOwnVotes(
 export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
 
 function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
+  if (!fitsValueBits(vote.value, valueBitsOf(set)))
+    return refuse("MALFORMED", "the value is wider than the cluster's 64 bits");
   if (vote.epoch !== set.epoch)
     return refuse("WRONG_EPOCH", `vote is for epoch ${vote.epoch}, the set is of ${set.epoch}`);
   if (vote.charter !== set.fingerprint)

@@ -1,5 +1,12 @@
-import type { Verify } from "@quorate/core";
-import { type Claim, claimsOf, isBefore, type Place, positionAfter } from "@quorate/ledger";
+import { valueBitsOf, type Verify } from "@quorate/core";
+import {
+  type Claim,
+  claimsOf,
+  claimsWideValue,
+  isBefore,
+  type Place,
+  positionAfter,
+} from "@quorate/ledger";
 import {
   type ChangeSet,
   type Clock,
@@ -7,7 +14,7 @@ import {
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
-import type { Options } from "../dependencies/uses.ts";
+import type { Options, Uses } from "../dependencies/uses.ts";
 import { News } from "../util/news.ts";
 
 /** A claim at its place in the order of commits. */
@@ -27,11 +34,16 @@ const WAITING_MAX = 50_000;
 const CLAIMS_PER_READ = 10_000;
 const READ_MS = 10_000;
 
+interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
+  readonly store: OrderSource;
+}
+
 /** The claims of all commits, in order. It shares the process's watch, and opens another one only to catch up. */
 export class ClaimFeed {
   readonly #source: OrderSource;
   readonly #clock: Clock;
   readonly #verify: Verify;
+  readonly #config: FeedDependencies["config"];
   readonly #news = new News();
   /** It grows after a failure. etcd answers a watch in the past with up to 1,000 revisions at once. */
   #readMs = READ_MS;
@@ -40,10 +52,11 @@ export class ClaimFeed {
   /** All claims from `position` on, up to the revision `through`. The first one is last. */
   #read = { position: { revision: 1, step: 0 }, through: 0, claims: [] as OwnClaim[] };
 
-  constructor({ store, clock, verify }: { store: OrderSource; clock: Clock; verify: Verify }) {
+  constructor({ store, clock, verify, config }: FeedDependencies) {
     this.#source = store;
     this.#clock = clock;
     this.#verify = verify;
+    this.#config = config;
   }
 
   /** The newest revision that the process's watch has told. */
@@ -60,7 +73,7 @@ export class ClaimFeed {
 
   onChanges(set: ChangeSet): void {
     const revision = Number(set.revision);
-    const claims = claimsIn(set, this.#verify);
+    const claims = this.#claimsIn(set);
     if (this.#live.weight > WAITING_MAX) this.restart();
     this.#live.from = Math.min(this.#live.from, revision - 1);
     this.#live.through = revision;
@@ -137,7 +150,7 @@ export class ClaimFeed {
           (set) => {
             if (signal.aborted) return;
             read.through = Number(set.revision);
-            const claims = claimsIn(set, this.#verify);
+            const claims = this.#claimsIn(set);
             read.claims.push(...claims);
             read.weight += weightOf(claims);
             // Far beyond what was asked for: etcd takes 100 ms to begin a watch in the past.
@@ -155,11 +168,19 @@ export class ClaimFeed {
     if (read.through === after) throw new Error(`etcd shows no revision after ${after}`);
     return read;
   }
-}
 
-function claimsIn({ revision, changes }: ChangeSet, verify: Verify): OwnClaim[] {
-  const [at, claims] = [Number(revision), claimsOf(changes, verify)];
-  return claims.map((claim, step) => ({ revision: at, step, placed: false, claim }));
+  #claimsIn({ revision, changes }: ChangeSet): OwnClaim[] {
+    const readable = changes.filter(
+      (change) => !claimsWideValue(change) || valueBitsOf(this.#config().set) === 256,
+    );
+    const claims = claimsOf(readable, this.#verify);
+    return claims.map((claim, step) => ({
+      revision: Number(revision),
+      step,
+      placed: false,
+      claim,
+    }));
+  }
 }
 
 /** As so many votes. Evidence may be a hundred times as long as one. */

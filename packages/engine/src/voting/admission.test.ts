@@ -346,3 +346,9 @@ describe("who is to blame", () => {
     expect([verdicts, door.blamed.length]).toEqual([["REJECT", "ACCEPT", "IGNORE"], 1]);
   });
 });
+
+test("a 64-bit cluster rejects a wide value as malformed, and blames no trustee for it", () => {
+  const frame = door.frame(0, "wide", 2n ** 64n);
+  expect([door.hear(0, frame), door.hear(0, tamper(frame, 1))]).toEqual(["REJECT", "REJECT"]);
+  expect([door.refused("malformed"), verifications(), door.blamed]).toEqual([2, 0, []]);
+});

@@ -1,25 +1,28 @@
 import {
+  allFitValueBits,
   type Charter,
   decodeFrame,
   type EnvelopeJson,
-  type Epoch,
   envelopeSigningBytes,
+  type Epoch,
   LIMITS,
   type NodeId,
   type OpenedFrame,
   openFrame,
   type PeerId,
   publicKeyOf,
-  type RefusalReason,
   readFrame,
+  type RefusalReason,
   type SignedVote,
-  type TxId,
   toBase64,
+  type TxId,
   unwrap,
   type Value,
+  type ValueBits,
+  valueBitsOf,
   type VerifiedVote,
-  type Vote,
   verifyOpenedFrame,
+  type Vote,
 } from "@quorate/core";
 import type {
   GossipEnvelope,
@@ -132,6 +135,9 @@ export class Admission {
     const read = frame.ok ? readFrame(frame.value) : frame;
     if (!frame.ok || !read.ok) return this.#refuse("REJECT", "malformed", message);
     const votes = read.value;
+    // [REJECT] a value beyond the cluster's width is no vote, so it is no evidence either.
+    if (!allFitValueBits(votes, this.#valueBits()))
+      return this.#refuse("REJECT", "malformed", message);
     const refuse: Refuse = (verdict, reason) => this.#refuse(verdict, reason, message, votes);
     if (votes.every((vote) => this.#isRepeated(vote))) return refuse("IGNORE", "duplicate");
     // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
@@ -145,6 +151,12 @@ export class Admission {
     const opened = unwrap(openFrame(frame.value, read));
     const heard = { opened, stale, heardAtMs };
     return this.#checkSignature(message, heard, refuse);
+  }
+
+  /** All charters of a cluster have the same. */
+  #valueBits(): ValueBits {
+    const [charter] = this.#deps.sets().values();
+    return valueBitsOf(charter ?? {});
   }
 
   #isRepeated(vote: Vote): boolean {

@@ -1,7 +1,9 @@
 import {
+  assert,
   type Charter,
   encodeFrame,
   equalBytes,
+  fitsValueBits,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   isArchived,
@@ -11,6 +13,7 @@ import {
   type TxId,
   type TxSnapshot,
   type Value,
+  valueBitsOf,
   type VerifiedVote,
   type Vote,
 } from "@quorate/core";
@@ -109,6 +112,10 @@ export class VotePublisher {
     const { view, journal, store } = this.#deps;
     const { nodeId } = this.#options;
     let set = this.#setFor(txId);
+    assert(
+      fitsValueBits(value, valueBitsOf(set)),
+      "the journal takes only values of the cluster's width",
+    );
     if (!this.#isMember(set)) return { kind: "NOT_A_TRUSTEE" };
     if (this.#stopped) return { kind: "STOPPED" };
     if (view.isArchived(txId)) return { kind: "ARCHIVED" };

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { parseEpoch, parseTxId, parseValue, type TxId } from "@quorate/core";
+import { parseEpoch, parseTxId, parseWideValue, type TxId } from "@quorate/core";
 import type { Outcome } from "@quorate/ports";
 
 // The outcome journal is text. Its first line is the fingerprint of the cluster's first charter.
@@ -57,6 +57,6 @@ export function parseOutcome(text: string): Outcome | null {
   const epoch = parseEpoch(Number(number));
   if (!epoch.ok) return null;
   if (digits === undefined) return { kind: "abort", final: false, certifiedUnder: epoch.value };
-  const value = parseValue(digits);
+  const value = parseWideValue(digits);
   return value.ok ? { kind: "result", value: value.value, epoch: epoch.value } : null;
 }

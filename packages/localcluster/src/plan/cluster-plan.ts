@@ -4,10 +4,10 @@ import {
   type Bytes32,
   bytesToHex,
   type Charter,
-  type ClusterId,
   charterToJson,
-  type EvmAddress,
+  type ClusterId,
   err,
+  type EvmAddress,
   makeCharter,
   type NodeId,
   ok,
@@ -16,9 +16,10 @@ import {
   parseNodeId,
   type Result,
   type Rules,
-  type Trustee,
   thresholdProblems,
+  type Trustee,
   unwrap,
+  type ValueBits,
 } from "@quorate/core";
 import { createApiToken } from "@quorate/telemetry/api-tokens";
 import type { AddressPlan, NodeAddresses } from "./addresses.ts";
@@ -41,6 +42,8 @@ export interface ClusterRequest {
   readonly trustees: readonly Trustee[] | number;
   readonly threshold: number;
   readonly rules: Rules;
+  /** Default 64. */
+  readonly valueBits?: ValueBits | undefined;
   /** Null: the trustees order the votes themselves, and there is no submitter. */
   readonly servers: { readonly etcdHosts: readonly string[]; readonly postgresUrl: string } | null;
   readonly chain: ChainPlace;
@@ -98,6 +101,7 @@ export function planCluster(
     threshold,
     trustees,
     rules,
+    valueBits: request.valueBits,
     validUntilSeconds: 0,
   });
   if (!made.ok) return made;

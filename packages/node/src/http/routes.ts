@@ -11,12 +11,13 @@ import {
   isArchived,
   isRecord,
   parseTxId,
-  parseValue,
+  parseValueInput,
+  TX_STATUSES,
   type TxId,
   type TxSnapshot,
   type TxStatus,
-  TX_STATUSES,
   unwrap,
+  valueBitsOf,
 } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { TallyStore } from "@quorate/ports";
@@ -113,7 +114,7 @@ async function castOne(
 ): Promise<CastVote | Refusal> {
   const fields = isRecord(vote) ? vote : {};
   const txId = parseTxId(fields["txId"]);
-  const value = parseValue(fields["value"]);
+  const value = parseValueInput(fields["value"], valueBitsOf(context.node.set));
   const refused = (refusal: Refusal): Refusal =>
     withReceipt(context, refusal, vote, txId.ok ? txId.value : null);
   if (!txId.ok) return refused(refuse("TX_ID_INVALID", { why: txId.error.message }));

@@ -1,6 +1,6 @@
 import { appendFileSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { assert, parseValue, unwrap } from "@quorate/core";
+import { assert, parseWideValue, unwrap } from "@quorate/core";
 import { SPENT_INDEX } from "@quorate/files/journals";
 import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
 import { openSqlite, SqliteFileError } from "@quorate/sqlite";
@@ -33,7 +33,7 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
       const { select } = opened();
       try {
         const row = select.get(bytesOf(key));
-        return row === undefined ? undefined : unwrap(parseValue(row["value"]));
+        return row === undefined ? undefined : unwrap(parseWideValue(row["value"]));
       } catch (cause) {
         throw new SqliteFileError(path, SPENT_INDEX, cause);
       }

@@ -1,5 +1,5 @@
 import { appendFile, type FileHandle, open } from "node:fs/promises";
-import { assert, parseEpoch, parseValue, unwrap } from "@quorate/core";
+import { assert, parseEpoch, parseWideValue, unwrap } from "@quorate/core";
 import { VOTE_JOURNAL } from "@quorate/files/journals";
 import type { VoteJournal } from "@quorate/ports";
 import { openSqlite, SqliteFileError } from "@quorate/sqlite";
@@ -45,7 +45,7 @@ export function createVoteJournal(
       const row = query(() => select.get(txId));
       if (row === undefined) return undefined;
       const { value, epoch } = row;
-      return { txId, value: unwrap(parseValue(value)), epoch: unwrap(parseEpoch(epoch)) };
+      return { txId, value: unwrap(parseWideValue(value)), epoch: unwrap(parseEpoch(epoch)) };
     },
     append: async (entries) => {
       const { insert, log } = opened();

@@ -63,7 +63,7 @@ test.each([
   "/quorate/c1/votes//node-1",
   "/quorate/c1/votes/tx/NODE",
   "/quorate/c1/vote_counts/tx/-1",
-  "/quorate/c1/vote_counts/tx/18446744073709551616",
+  `/quorate/c1/vote_counts/tx/${2n ** 256n}`,
   "/quorate/c1/vote_counts/tx/07",
   `/quorate/c1/violations/tx/${PEER}/BOREDOM`,
   "/quorate/c1/banned/nobody",

@@ -11,7 +11,7 @@ import {
   parseNodeId,
   parsePeerId,
   parseTxId,
-  parseValue,
+  parseWideValue,
   type Result,
   type TxId,
   type Value,
@@ -140,7 +140,7 @@ function parseParts({ 1: section = "", 2: first, 3: second, 4: third, 5: rest }:
   if (count !== (PARTS.get(section) ?? 1)) return null;
   switch (section) {
     case "vote_counts": {
-      const value = valueOr(parseValue(second));
+      const value = valueOr(parseWideValue(second));
       return value === null ? null : txId && ({ kind: "vote-count", txId, value } as const);
     }
     case "votes": {

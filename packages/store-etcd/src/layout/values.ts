@@ -15,7 +15,7 @@ import {
   parseNodeId,
   parsePeerId,
   parseSignature,
-  parseValue,
+  parseWideValue,
   type PeerId,
   readCertificate,
   type Receipt,
@@ -61,7 +61,7 @@ export function readCount(text: string): Read<number> {
 
 /** The value of a claim, in decimal digits. */
 export function readClaim(text: string): Read<Value> {
-  const value = parseValue(text);
+  const value = parseWideValue(text);
   return value.ok ? value : err(value.error.message);
 }
 
@@ -90,7 +90,7 @@ export function readDecision(text: string): Read<FinalDecision> {
   const colon = text.indexOf(":");
   const rest = text.slice(colon + 1);
   if (text.slice(0, colon) === "SUBMIT") {
-    const value = parseValue(rest);
+    const value = parseWideValue(rest);
     return value.ok ? ok({ kind: "SUBMIT", value: value.value }) : err(value.error.message);
   }
   const reason = ABORT_REASONS.find((word) => word === rest);

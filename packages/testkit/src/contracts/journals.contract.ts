@@ -31,7 +31,7 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
   const [one, two] = [txIdOf("tx-1"), txIdOf("tx-2")];
   const [three, four] = [txIdOf("tx-3"), txIdOf("tx-4")];
   const epoch = unwrap(parseEpoch(2));
-  const result: Outcome = { kind: "result", value: valueOf(2n ** 64n - 1n), epoch };
+  const result: Outcome = { kind: "result", value: valueOf(2n ** 256n - 1n), epoch };
   const aborted: Outcome = { kind: "abort", final: false };
   const final: Outcome = { kind: "abort", final: true };
 
@@ -75,7 +75,7 @@ export function voteJournalContract(name: string, open: () => VoteJournal): void
     epoch: unwrap(parseEpoch(epoch)),
   });
   test(`${name}: a vote journal keeps each first value, its last epoch, and that it has gaps`, async () => {
-    const [largest, again] = [entry("007", 2n ** 64n - 1n, 1), entry("7", 0n, 2)];
+    const [largest, again] = [entry("007", 2n ** 256n - 1n, 1), entry("7", 0n, 2)];
     const first = open();
     await first.open();
     await first.open();

@@ -105,7 +105,7 @@ function judgeVotes(truth: Truth, found: Found, broken: Broken): Spoken {
     const stored: { readonly value: string } = JSON.parse(json);
     const proof = readProofJson(stored);
     const message = messageBy(proof);
-    const vote = message && isSigned(nodeId, message, proof.signature) && readVote(proof.leaf);
+    const vote = message && isSigned(nodeId, message, proof.signature) && readVote(proof.leaf, 256);
     if (!vote) {
       broken("votes are signed", `${place} is not signed by ${nodeId}`);
       continue;

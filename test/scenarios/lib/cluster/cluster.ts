@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { parseClusterId, type Rules, unwrap } from "@quorate/core";
+import { parseClusterId, type Rules, unwrap, type ValueBits } from "@quorate/core";
 import {
   type AppPlace,
   appCommand,
@@ -22,6 +22,8 @@ export interface ClusterOptions {
   readonly trustees?: number;
   /** Identical votes that decide. Default 3. */
   readonly threshold?: number;
+  /** Default 64. */
+  readonly valueBits?: ValueBits | undefined;
   /** One leads, the others stand by; 0 starts none, and leaves one to be started. Default 1. */
   readonly submitters?: number;
   readonly protocol?: Partial<Rules>;
@@ -108,6 +110,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     clusterId: unwrap(parseClusterId(request.clusterId)),
     trustees,
     threshold,
+    valueBits: request.valueBits,
     submitters: Math.max(1, submitters),
     withSubmitter: submitters > 0,
     ledger: ledger ? { anchorMs } : undefined,

@@ -1,5 +1,5 @@
 import { type ChainLook, lookAtChain } from "@quorate/chain-evm";
-import { hostOf } from "@quorate/core";
+import { hostOf, type ValueBits } from "@quorate/core";
 import type { ClusterRequest } from "@quorate/localcluster";
 import { ChainError } from "@quorate/ports";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
@@ -33,8 +33,10 @@ export async function chooseChain(given: {
   readonly rpc: readonly string[];
   readonly chainId?: number | undefined;
   readonly finality?: Finality | undefined;
+  /** Default 64. */
+  readonly valueBits?: ValueBits | undefined;
 }): Promise<ChainChoice> {
-  const look = await askFirst(given.rpc);
+  const look = await askFirst(given.rpc, given.valueBits);
   if ("recorder" in look && look.recorder.kind === "unsupported")
     throw usageError(`chain ${look.chainId} can't run the contract: ${look.recorder.why}`);
   if (given.chainId !== undefined && DEVELOPMENT_CHAINS.includes(given.chainId))
@@ -81,9 +83,11 @@ function paceOf({ blockMs, baseFeePerGasWei, recorder }: ChainLook) {
 }
 
 /** The first answer, or why there is none. `mayComeLater`: none of them answered, so that nothing is known against their URLs. */
-async function askFirst(urls: readonly string[]) {
+async function askFirst(urls: readonly string[], valueBits: ValueBits | undefined) {
   const clock = systemClock();
-  const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, { clock }));
+  const looks = urls.map((url) =>
+    lookAtChain({ url, timeoutMs: TIMEOUT_MS, valueBits }, { clock }),
+  );
   return await Promise.any(looks).catch(({ errors }: AggregateError) => ({
     problem: errors.map(messageOf).join("; "),
     mayComeLater: errors.every((error: unknown) => error instanceof ChainError && error.retryable),

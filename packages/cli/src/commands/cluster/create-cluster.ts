@@ -24,6 +24,7 @@ import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
 import { chooseChain, type Finality } from "./chain-choice.ts";
 import { COMPOSE_ADDRESSES, COMPOSE_TRUSTEES, writeComposeFiles } from "./compose-files.ts";
+import { VALUE_BITS } from "./value-bits.ts";
 
 /** Servers on this machine, where a new cluster is told of no others. */
 const SERVER_DEFAULTS = {
@@ -43,6 +44,7 @@ const INPUTS = {
   out: required("--out <dir>", "directory to make; must not exist or be empty"),
   name: flagOr("quorate", "--name <id>", "the cluster's id"),
   order: ORDER,
+  valueBits: VALUE_BITS,
   etcd: flag(
     "--etcd <urls>",
     "etcd endpoints, separated by commas; else on this machine",
@@ -112,6 +114,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     clusterId,
     trustees: isCompose ? COMPOSE_TRUSTEES : cards.map(({ trustee }) => trustee),
     threshold: options.threshold,
+    valueBits: options.valueBits,
     rules: { ...DEFAULT_RULES, ...rulesFrom(options) },
     servers: given.order === "etcd" ? { etcdHosts: etcd, postgresUrl: postgres } : null,
     chain: { rpcUrls: options.rpc, ...chain },
@@ -144,6 +147,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
       `${options.out}: cluster ${clusterId}, ${charter.threshold} of ${charter.trustees.length} trustees`,
       `first charter: ${charter.fingerprint}`,
       `tolerates ${boundsText(charter)}`,
+      `values: ${options.valueBits} bits, which can't be changed later`,
       `contract, once it is deployed: ${contractAddress}`,
       request.servers
         ? `submitter account: ${submitterAddress}`
