@@ -27,6 +27,8 @@ const SPAN = { first: 1_000n, max: 100_000n } as const;
 /** Larger answers narrow the span, because storing one blocks the event loop. */
 const KEYS_PER_READ = 1_000;
 
+type Direction = "newer" | "older";
+
 const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
 /**
@@ -37,7 +39,9 @@ const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
  */
 export class SpentIndexer {
   readonly #deps: IndexerDependencies;
-  #span: bigint = SPAN.first;
+  /** One for each direction: an endpoint that refuses old blocks may well serve new ones. */
+  readonly #spans: Record<Direction, bigint> = { newer: SPAN.first, older: SPAN.first };
+  #hasSearchedAgain = false;
   /** By the monotonic clock. */
   #currentAtMs = Number.NEGATIVE_INFINITY;
 
@@ -112,8 +116,9 @@ export class SpentIndexer {
       index.add([], renewed);
       return renewed;
     }
-    const throughBlock = min(final, before.throughBlock + this.#span);
+    const throughBlock = min(final, before.throughBlock + this.#spans.newer);
     const { keys, hasDeployment } = await this.#read(
+      "newer",
       before.throughBlock + 1n,
       throughBlock,
       options,
@@ -128,31 +133,58 @@ export class SpentIndexer {
   }
 
   async #readOlder(before: SpentCoverage, options: Options): Promise<SpentCoverage> {
-    const fromBlock = before.fromBlock - min(before.fromBlock, this.#span);
-    const { keys, hasDeployment } = await this.#read(fromBlock, before.fromBlock - 1n, options);
-    if (fromBlock === 0n && !hasDeployment)
-      throw new Error(
-        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: see docs/RETIREMENT.md#rebuild-the-index",
-      );
+    const fromBlock = before.fromBlock - min(before.fromBlock, this.#spans.older);
+    const { keys, hasDeployment } = await this.#read(
+      "older",
+      fromBlock,
+      before.fromBlock - 1n,
+      options,
+    );
+    if (fromBlock === 0n && !hasDeployment) return this.#searchAgain(before);
     const coverage = { ...before, fromBlock: hasDeployment ? 0n : fromBlock };
     this.#deps.index.add(keys, coverage);
     return coverage;
   }
 
+  /**
+   * The search has passed the deployment without seeing it, so other events may be missing too. It
+   * begins anew once in each run: the endpoints may have recovered, or been replaced.
+   */
+  #searchAgain(before: SpentCoverage): SpentCoverage {
+    if (this.#hasSearchedAgain)
+      throw new Error(
+        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: see docs/RETIREMENT.md#rebuild-the-index",
+      );
+    const coverage = { ...before, fromBlock: before.throughBlock + 1n };
+    this.#deps.index.add([], coverage);
+    this.#hasSearchedAgain = true;
+    return coverage;
+  }
+
   /** Endpoints refuse a wide range in many different words, so every failure halves the span. */
-  async #read(fromBlock: bigint, toBlock: bigint, options: Options): Promise<RecordedKeys> {
+  async #read(
+    direction: Direction,
+    fromBlock: bigint,
+    toBlock: bigint,
+    options: Options,
+  ): Promise<RecordedKeys> {
+    const spans = this.#spans;
     const blocks = toBlock - fromBlock + 1n;
     const half = (blocks + 1n) / 2n;
+    const ask = (): Promise<RecordedKeys> =>
+      this.#deps.chain.recordedIn(fromBlock, toBlock, { ...options, agreed: true });
     try {
-      const read = await this.#deps.chain.recordedIn(fromBlock, toBlock, {
-        ...options,
-        agreed: true,
-      });
-      if (read.keys.length > KEYS_PER_READ) this.#span = half;
-      else if (blocks === this.#span) this.#span = min(SPAN.max, blocks + blocks / 4n + 1n);
+      let read = await ask();
+      // Behind a load balancer, a server that lacks the logs answers with none. A node that keeps
+      // up notices that when the result leaves etcd. One that catches up may have missed the moment.
+      const isEmpty = read.keys.length === 0 && !read.hasDeployment;
+      if (isEmpty && !this.isFresh) read = await ask();
+      if (read.keys.length > KEYS_PER_READ) spans[direction] = half;
+      else if (blocks === spans[direction])
+        spans[direction] = min(SPAN.max, blocks + blocks / 4n + 1n);
       return read;
     } catch (error) {
-      this.#span = half;
+      spans[direction] = half;
       throw error;
     }
   }
