@@ -15,7 +15,7 @@ import {
   type TallyRetirement,
   type TallyStore,
 } from "@quorate/ports";
-import { raiseDataVersion } from "./admin/data-version.ts";
+import { mayRaiseDataVersion, raiseDataVersion } from "./admin/data-version.ts";
 import { maintenanceOf } from "./admin/maintenance.ts";
 import {
   type CallOptions,
@@ -58,6 +58,7 @@ export interface EtcdTallyStoreOptions extends HostsOptions {
 /** What an upgrade needs of etcd. */
 interface Upgrades {
   readSubmitters(options?: AbortOptions): Promise<readonly RunningSubmitter[]>;
+  mayRaiseDataVersion(options?: AbortOptions): Promise<boolean>;
   raiseDataVersion(version: number, options?: AbortOptions): Promise<void>;
 }
 
@@ -123,6 +124,7 @@ export function createEtcdTallyStore(
     revision: async (options) => (await readLineage(etcd, options)).revision,
     lineage: (options) => readLineage(etcd, options),
     readSubmitters: (options) => readSubmitters(etcd, options),
+    mayRaiseDataVersion: (options) => mayRaiseDataVersion(etcd, options),
     raiseDataVersion: (version, options) => raiseDataVersion(etcd, version, options),
     leader: async (name, options) =>
       (await readQueue(etcd, name, options)).queue[0]?.candidate ?? null,

@@ -1,4 +1,5 @@
-import type { AbortOptions } from "@quorate/ports";
+import { type AbortOptions, StoreError } from "@quorate/ports";
+import { EtcdPermissionDeniedError } from "etcd3";
 import * as op from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { dataVersionOf } from "../tally/cluster-config.ts";
@@ -22,5 +23,21 @@ export async function raiseDataVersion(
     const compare = [op.unchanged(keys.dataVersion, BigInt(mark?.mod_revision ?? 0))];
     const success = [op.put(keys.dataVersion, String(version))];
     if ((await hosts.write("config", { compare, success }, options)).succeeded) return;
+  }
+}
+
+/** Whether this user may write the mark. etcd checks that even for a branch that can never run. */
+export async function mayRaiseDataVersion(
+  { hosts, keys }: Etcd,
+  options?: AbortOptions,
+): Promise<boolean> {
+  const compare = [op.absent(keys.dataVersion), op.present(keys.dataVersion)];
+  try {
+    await hosts.txn("config", { compare, success: [op.put(keys.dataVersion, "")] }, options);
+    return true;
+  } catch (error) {
+    if (error instanceof StoreError && error.cause instanceof EtcdPermissionDeniedError)
+      return false;
+    throw error;
   }
 }

@@ -1,8 +1,8 @@
 import { startEtcd } from "@quorate/devkit";
 import { signFormats } from "@quorate/engine";
 import { toolDependencies } from "@quorate/localcluster";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { testCluster } from "@quorate/testkit";
+import { createEtcdTallyStore, secureEtcd } from "@quorate/store-etcd";
+import { castVotes, TallyFixture, testCluster } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { once } from "node:events";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
@@ -116,4 +116,40 @@ test("--without leaves out only the process that it names", async () => {
   await expect(upgrade({ without: ["node-3"] })).rejects.toThrow("node-3 names no process");
   expect(await upgrade({ without: ["node-001"] })).toEqual([1, "blocked", 2, "node-003 offline"]);
   expect(await upgrade({ without: ["node-003"] })).toEqual([0, "upgraded", 3, "node-003 left-out"]);
+});
+
+test("in a secured etcd the submitter's user upgrades, and a node's is told so before any work", async () => {
+  const server = await startEtcd({ dataDir: scratch("secured"), members: 1 });
+  onTestFinished(() => server.stop());
+  const where = { hosts: [...server.endpoints], clusterId: "secured" };
+  const users = ["node", "submitter"].map((role) => ({ name: role, role, password: role }));
+  const [anonymous, node, submitter] = [undefined, ...users].map((user) => {
+    const options = { ...where, security: { user }, requestTimeoutMs: 5_000, dialTimeoutMs: 5_000 };
+    const store = createEtcdTallyStore(options, toolDependencies());
+    onTestFinished(() => store.stop());
+    return store;
+  });
+  const fixture = new TallyFixture(where.clusterId, 3);
+  await anonymous.initCluster(fixture.charter);
+  const raw = new Etcd3({ hosts: where.hosts });
+  await raw.put("/quorate/secured/config/data_version").value("2");
+  raw.close();
+  await secureEtcd({ ...where, rootPassword: "root", users }, toolDependencies());
+  const config = await node.readConfig();
+  const votes = [fixture.vote(0, "open", 7n)];
+  await castVotes(node, fixture.charter, config.epochVersion, { txId: "open", votes });
+
+  const out = recordingTerminal();
+  const without = config.set.trustees.map(({ nodeId }) => nodeId);
+  const upgrade = (etcd, dryRun = false) =>
+    upgradeAction({ without, dryRun }, out, { etcd, config, bans: new Map() });
+  await expect(upgrade(node)).rejects.toThrow("the submitter's configuration");
+  expect(await upgrade(submitter, true)).toBe(0);
+  expect(out.stderr()).not.toMatch(/indexing|configuration/);
+  expect(await upgrade(node, true)).toBe(0);
+  expect(out.stderr()).toContain("the submitter's configuration");
+  expect((await node.readConfig()).dataVersion).toBe(2);
+  expect(await upgrade(submitter)).toBe(0);
+  expect(out.stderr()).toContain("1 of 1 ids are open");
+  expect((await node.readConfig()).dataVersion).toBe(3);
 });

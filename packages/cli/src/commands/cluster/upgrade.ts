@@ -76,6 +76,12 @@ export async function upgradeAction(
     report("current", `etcd has data version ${to} already`);
     return EXIT.ok;
   }
+  if (!(await etcd.mayRaiseDataVersion())) {
+    const problem =
+      "this user of etcd may not switch the cluster: give --config the submitter's configuration";
+    if (!dryRun) throw usageError(problem);
+    out.warn(problem);
+  }
   if (processes.some(isBlocking)) return reportBlocked();
   for (const { name, state } of processes)
     if (state === "left-out") out.warn(`${name} must stay stopped until it has this release`);
