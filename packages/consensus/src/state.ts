@@ -1,6 +1,5 @@
 import type { PeerId } from "@quorate/core";
 import type { Block, Certified, Committee, Packet, PacketOf, Statement } from "./messages.ts";
-import { quorumSizeOf, signedText } from "./messages.ts";
 
 /** All times of the protocol, in ms. Safety rests on none of them. */
 export const TIMES = {
@@ -138,79 +137,3 @@ export const newHeight = (): Height => ({
   hasWanted: false,
   behindMs: null,
 });
-
-const STRANGER: Peer = {
-  height: 0,
-  newest: null,
-  rejoin: null,
-  hasRecalled: false,
-  askedMs: -Infinity,
-  shunnedUntilMs: -Infinity,
-};
-
-/** One step in the making. */
-export class Turn {
-  readonly state: { -readonly [Field in keyof Replica]: Replica[Field] };
-  readonly context: Context;
-  readonly committee: Committee;
-  /** c. */
-  readonly quorum: number;
-  readonly effects: Effect[] = [];
-  dueMs = Infinity;
-
-  constructor(before: Replica, committee: Committee, context: Context) {
-    this.state = { ...before, committee };
-    this.context = context;
-    this.committee = committee;
-    this.quorum = quorumSizeOf(committee.length);
-  }
-
-  /** Whether a moment has come. If not, the next tick is due by then. */
-  hasCome(atMs: number): boolean {
-    if (atMs <= this.context.nowMs) return true;
-    this.dueMs = Math.min(this.dueMs, atMs);
-    return false;
-  }
-
-  isMember(peer: PeerId): boolean {
-    return this.committee.includes(peer);
-  }
-
-  leaderOf(round: number): PeerId | undefined {
-    return this.committee[(this.state.height + round) % this.committee.length];
-  }
-
-  isGenuine(one: Statement): boolean {
-    return this.context.verify(one.from, signedText(this.state.log, one), one.signature);
-  }
-
-  /** Whether these are c statements of different members, all of one round of this height. */
-  isQuorum(all: readonly Statement[], type: Statement["type"], hash?: string): boolean {
-    const fits = (one: Statement): boolean =>
-      one.type === type &&
-      one.height === this.state.height &&
-      one.round === all[0]?.round &&
-      one.hash === (hash ?? one.hash) &&
-      this.isMember(one.from);
-    const isDistinct = new Set(all.map(({ from }) => from)).size === all.length;
-    if (all.length !== this.quorum || !isDistinct || !all.every(fits)) return false;
-    return all.every((one) => this.isGenuine(one));
-  }
-
-  send(to: PeerId | null, packet: Packet): void {
-    this.effects.push({ kind: "send", to, packet });
-  }
-
-  persist(journal: Journal | null): void {
-    this.state.journal = journal;
-    this.effects.push({ kind: "persist", journal });
-  }
-
-  peer(peer: PeerId): Peer {
-    return this.state.peers.get(peer) ?? STRANGER;
-  }
-
-  note(peer: PeerId, news: Partial<Peer>): void {
-    this.state.peers = new Map(this.state.peers).set(peer, { ...this.peer(peer), ...news });
-  }
-}

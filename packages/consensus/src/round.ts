@@ -1,0 +1,138 @@
+import { type Certified, hashOf, type PacketOf, type Statement } from "./messages.ts";
+import { waitingRejoins } from "./rejoin.ts";
+import { hasSigned, journalOf, sign } from "./signing.ts";
+import { TIMES } from "./state.ts";
+import type { Transition } from "./transition.ts";
+import {
+  findQuorum,
+  heardOfType,
+  highestPrepared,
+  isQuorum,
+  namesLock,
+  provesLock,
+} from "./votes.ts";
+
+// The rules on which agreement rests, under the names that tla/Consensus.tla gives them.
+
+type Proposal = PacketOf<"proposal">;
+
+/**
+ * The model's `IsValidProposal`. If a block is final in some round, c trustees had it locked. Any c
+ * CHANGEs of a later round include an honest one of them. So the highest lock among them is that block.
+ */
+function isValidProposal(next: Transition, proposal: Proposal): boolean {
+  const { statement, block, changes, prepares } = proposal;
+  const { round } = statement;
+  if (round > 1) {
+    if (changes[0]?.round !== round || !isQuorum(next, changes, "CHANGE")) return false;
+    const highest = highestPrepared(changes);
+    if (highest !== undefined)
+      return highest.prepared < round && provesLock(next, highest, { block, statements: prepares });
+  }
+  return block.proposer === statement.from && next.context.isValid(block);
+}
+
+/** Keeps a leader's valid proposal, and follows it into a later round. Its statement is verified. */
+export function onProposal(next: Transition, proposal: Proposal): void {
+  const { state, context } = next;
+  const { statement, block } = proposal;
+  const { round } = statement;
+  if (statement.type !== "PREPARE" || statement.from !== next.leaderOf(round)) return;
+  if (statement.hash !== hashOf(block)) return;
+  if (block.height !== state.height || block.parent !== state.parent) return;
+  if (round <= (state.proposal?.statement.round ?? 0)) return;
+  if (!isValidProposal(next, proposal)) return;
+  // The proposal of an earlier round is kept too, because its COMMITs may still come.
+  state.proposal = proposal;
+  state.proposedMs = context.nowMs;
+  if (round > state.round) enterRound(next, round);
+}
+
+function enterRound({ state }: Transition, round: number): void {
+  state.round = round;
+  state.timerMs = null;
+}
+
+/**
+ * The model's `Prepare`, by the round's leader: its PREPARE is the proposal.
+ * @param activeMs since when anything waits to be ordered
+ */
+export function propose(next: Transition, activeMs: number): void {
+  const { state, context } = next;
+  const { self, round, height, parent } = state;
+  if (hasSigned(next, "PREPARE")) return;
+  // A CHANGE that names a lock and does not show it must not hold up the round.
+  const changes = heardOfType(next, "CHANGE")
+    .filter((one) => one.round === round && (one.prepared === 0 || shownLock(next, one) !== null))
+    .slice(0, next.quorum);
+  if (round === 1) {
+    const dueMs = Math.max(activeMs + TIMES.gather, state.proposedMs + TIMES.pace);
+    if (next.waitUntil(dueMs) === "waiting") return;
+  } else if (changes.length < next.quorum) return;
+
+  const highest = highestPrepared(changes);
+  const lock = highest && shownLock(next, highest);
+  const block = lock?.block ?? {
+    height,
+    parent,
+    proposer: self,
+    rejoins: waitingRejoins(next),
+    payload: context.payload(),
+  };
+  const unsigned = { kind: "proposal", block, changes, prepares: lock?.statements ?? [] } as const;
+  const fields = { type: "PREPARE", hash: hashOf(block), prepared: 0 } as const;
+  const statement = sign(next, fields, (own) => ({ proposal: { ...unsigned, statement: own } }));
+  state.proposal = { ...unsigned, statement };
+  state.proposedMs = context.nowMs;
+  next.send(null, state.proposal);
+}
+
+function shownLock(next: Transition, statement: Statement): Certified | null {
+  const { self, locks } = next.state;
+  const lock = statement.from === self ? journalOf(next).lock : locks.get(statement.from);
+  return lock && namesLock(statement, lock) ? lock : null;
+}
+
+/** The model's `Prepare`: once a round, for that round's valid proposal. */
+export function prepare(next: Transition): void {
+  const { round, proposal } = next.state;
+  if (proposal?.statement.round !== round || hasSigned(next, "PREPARE")) return;
+  const { hash } = proposal.statement;
+  const statement = sign(next, { type: "PREPARE", hash, prepared: 0 }, () => ({ proposal }));
+  next.send(null, { kind: "statement", statement, lock: null });
+}
+
+/** The model's `Commit`: c PREPAREs of the present round lock its block. Call it after `prepare`. */
+export function commit(next: Transition): void {
+  const { round, proposal } = next.state;
+  if (proposal?.statement.round !== round || hasSigned(next, "COMMIT")) return;
+  const { hash } = proposal.statement;
+  const prepares = findQuorum(next, "PREPARE", round, hash);
+  if (prepares === null) return;
+  const lock = { block: proposal.block, statements: prepares };
+  const statement = sign(next, { type: "COMMIT", hash, prepared: 0 }, () => ({ lock }));
+  next.send(null, { kind: "statement", statement, lock: null });
+}
+
+/** The model's `Change`: enters a later round, and names the lock. The pacemaker sends the statement. */
+export function change(next: Transition, round: number): void {
+  const { lock } = journalOf(next);
+  enterRound(next, round);
+  const hash = lock ? hashOf(lock.block) : "";
+  sign(next, { type: "CHANGE", hash, prepared: lock?.statements[0]?.round ?? 0 });
+}
+
+/**
+ * The model's `IsFinal`: c COMMITs of one round, whichever round this trustee is in.
+ * Null also if it lacks that block, which it then fetches.
+ */
+export function findFinal(next: Transition): Certified | null {
+  const blocks = [next.state.proposal?.block, journalOf(next).lock?.block];
+  for (const { round, hash } of heardOfType(next, "COMMIT")) {
+    const statements = findQuorum(next, "COMMIT", round, hash);
+    if (statements === null) continue;
+    const block = blocks.find((one) => one && hashOf(one) === hash);
+    if (block) return { block, statements };
+  }
+  return null;
+}

@@ -1,0 +1,79 @@
+import type { PeerId } from "@quorate/core";
+import { type Certified, hashOf, type Statement, signedText } from "./messages.ts";
+import type { Transition } from "./transition.ts";
+
+// The vote keeper: it holds the statements of one height, and finds and verifies quorums of them.
+
+type Type = Statement["type"];
+
+/** The sender's newest statement of this type. */
+export function heardFrom({ state }: Transition, from: PeerId, type: Type): Statement | undefined {
+  return state.heard.find((one) => one.from === from && one.type === type);
+}
+
+export function heardOfType({ state }: Transition, type: Type): Statement[] {
+  return state.heard.filter((one) => one.type === type);
+}
+
+/** Adds a statement, and drops its sender's earlier one of that type. */
+export function withNewest(all: readonly Statement[], newest: Statement): Statement[] {
+  const others = all.filter(({ from, type }) => from !== newest.from || type !== newest.type);
+  return [...others, newest];
+}
+
+/** Counts a verified statement. */
+export function keep({ state }: Transition, statement: Statement): void {
+  state.heard = withNewest(state.heard, statement);
+}
+
+export function isGenuine({ state, context }: Transition, statement: Statement): boolean {
+  return context.verify(statement.from, signedText(state.log, statement), statement.signature);
+}
+
+/** c heard statements for one round and block: the model's `IsPrepared` or `IsFinalIn`. */
+export function findQuorum(
+  next: Transition,
+  type: Type,
+  round: number,
+  hash: string,
+): Statement[] | null {
+  const same = heardOfType(next, type).filter((one) => one.round === round && one.hash === hash);
+  return same.length < next.quorum ? null : same.slice(0, next.quorum);
+}
+
+/**
+ * The model's `IsQuorum`, for statements that a peer shows: c genuine ones of different members,
+ * all of one round of this height.
+ * @param hash the block that all must name. CHANGEs may name different ones
+ */
+export function isQuorum(
+  next: Transition,
+  all: readonly Statement[],
+  type: Type,
+  hash?: string,
+): boolean {
+  const fits = (one: Statement): boolean =>
+    one.type === type &&
+    one.height === next.state.height &&
+    one.round === all[0]?.round &&
+    (hash === undefined || one.hash === hash) &&
+    next.isMember(one.from);
+  const senders = new Set(all.map(({ from }) => from));
+  if (all.length !== next.quorum || senders.size !== all.length) return false;
+  return all.every(fits) && all.every((one) => isGenuine(next, one));
+}
+
+/** Whether a CHANGE names this lock's round and block. */
+export function namesLock(change: Statement, { block, statements }: Certified): boolean {
+  return change.prepared === statements[0]?.round && change.hash === hashOf(block);
+}
+
+/** Whether c PREPAREs prove the lock that a CHANGE names. */
+export function provesLock(next: Transition, change: Statement, lock: Certified): boolean {
+  return namesLock(change, lock) && isQuorum(next, lock.statements, "PREPARE", change.hash);
+}
+
+/** The CHANGE with the highest prepared round, the model's `p`. Undefined if none names a lock. */
+export function highestPrepared(changes: readonly Statement[]): Statement | undefined {
+  return changes.toSorted((a, b) => b.prepared - a.prepared).find(({ prepared }) => prepared > 0);
+}
