@@ -11,6 +11,7 @@ FROM ${NODE_IMAGE} AS built
 ENV CI=true
 WORKDIR /app
 COPY LICENSE package.json pnpm-lock.yaml pnpm-workspace.yaml ./
+COPY contracts contracts
 COPY packages packages
 COPY sql sql
 COPY scripts scripts

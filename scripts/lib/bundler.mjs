@@ -3,12 +3,13 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 
+import { bundleConsumerKit } from "./consumer-kit.mjs";
 import { compileServices } from "./grpc-services.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
 const RELEASE = { node: "node", submitter: "submitter", quorate: "cli" };
-/** Files of the checkout that a release carries as they are. */
-const SHIPPED = ["LICENSE", "sql/grants.sql"];
+/** Files and folders of the checkout that a release carries as they are. */
+const SHIPPED = ["LICENSE", "contracts", "sql/grants.sql"];
 /** A release has libsodium's addon for each, so that it can be packed on one and installed on another. */
 const PLATFORMS = ["linux-x64", "linux-arm64", "darwin-x64", "darwin-arm64"];
 const BUNDLES = join(CACHE, "bundles");
@@ -45,7 +46,9 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
     execFileSync(process.execPath, [join(directory, `${name}.cjs`), "--help"]);
   }
   await bundleRelaunch(directory);
-  for (const file of SHIPPED) fs.cpSync(join(ROOT, file), join(directory, file));
+  await bundleConsumerKit(join(directory, "consumer"));
+  for (const file of SHIPPED)
+    fs.cpSync(join(ROOT, file), join(directory, file), { recursive: true });
   const { name, version, description, license, engines } = JSON.parse(
     read(join(ROOT, "package.json")),
   );
@@ -56,6 +59,7 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
     license,
     engines,
     bin: { quorate: "quorate.cjs" },
+    exports: { "./consumer": "./consumer/kit.mjs", "./*": "./*" },
   };
   fs.writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
   fs.rmSync(release, { recursive: true, force: true });

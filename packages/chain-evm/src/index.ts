@@ -1,3 +1,5 @@
+export { payoutAbi, vaultAbi } from "./bridge/bridge.generated.ts";
+export { type Bridge, DEPOSIT_EVENT, deployBridge } from "./bridge/deploy-bridge.ts";
 export { createEvmChain } from "./client/evm-chain.ts";
 export { type ChainLook, lookAtChain } from "./client/look-at-chain.ts";
 export {

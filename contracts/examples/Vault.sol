@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity ^0.8.20;
+
+/// @title The source side of the example bridge.
+/// @notice The example goes one way: ether that is deposited here stays here for ever.
+contract Vault {
+    event Deposit(address indexed to, uint256 amount);
+
+    error NoAmount();
+    error NoRecipient();
+
+    /// @param to The recipient on the destination chain.
+    function deposit(address to) external payable {
+        if (msg.value == 0) revert NoAmount();
+        if (to == address(0)) revert NoRecipient();
+        emit Deposit(to, msg.value);
+    }
+}

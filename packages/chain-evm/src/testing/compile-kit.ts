@@ -1,0 +1,29 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import solc from "solc";
+import { expect } from "vitest";
+
+const ROOT = join(import.meta.dirname, "../../../..");
+
+/** Compiles a source that imports from "contracts/". Returns all its contracts by name. */
+export function compileWithKit(body: string, { optimize = true } = {}) {
+  const content = `// SPDX-License-Identifier: Apache-2.0\npragma solidity ^0.8.20;\n${body}`;
+  const settings = {
+    optimizer: { enabled: optimize },
+    evmVersion: "london",
+    metadata: { appendCBOR: false },
+    outputSelection: { "*": { "*": ["abi", "evm.bytecode.object"] } },
+  };
+  const input = { language: "Solidity", sources: { "Main.sol": { content } }, settings };
+  const load = (path) => ({ contents: readFileSync(join(ROOT, path), "utf8") });
+  const { errors = [], contracts } = JSON.parse(
+    solc.compile(JSON.stringify(input), { import: load }),
+  );
+  // Warnings too: users would see them in each of their builds.
+  expect(errors.map((error) => error.formattedMessage)).toEqual([]);
+  return Object.fromEntries(
+    Object.values(contracts)
+      .flatMap((file) => Object.entries(file))
+      .map(([name, { abi, evm }]) => [name, { abi, bytecode: `0x${evm.bytecode.object}` }]),
+  );
+}
