@@ -393,6 +393,9 @@ importers:
       '@humanwhocodes/momoa':
         specifier: 3.3.15
         version: 3.3.15
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
@@ -402,6 +405,9 @@ importers:
       '@quorate/sqlite':
         specifier: workspace:*
         version: link:../sqlite
+      csv-parse:
+        specifier: 7.0.3
+        version: 7.0.3
 
   packages/http:
     dependencies:
@@ -2227,6 +2233,9 @@ packages:
   cookie@2.0.2:
     resolution: {integrity: sha512-SL0cVuEdETEp7pN0FuZb01toc3vnODEfVUCooxG1SJN0yIirh7JMb9X9bvfCFf0vzzbT68RdbKDHYTiWy7a7iw==}
     engines: {node: '>=22'}
+
+  csv-parse@7.0.3:
+    resolution: {integrity: sha512-YFd3QM/yo17vH91L1IOZuvl09zM0zEEtdfTcOCKWcMdM++MNaQSyp09slXyFCLaPXvHstQFx/xC8myiFHSMUvw==}
 
   datastore-core@12.0.1:
     resolution: {integrity: sha512-pfgIE5LG0Z5oyc6TxiLaF/0j4Gh1Yrs2+Ck/qssf9Oxw4s4YKC3zpqifuzThnKakAFWONr/vRv+66Koc0yJvyA==}
@@ -4439,6 +4448,8 @@ snapshots:
   commander@8.3.0: {}
 
   cookie@2.0.2: {}
+
+  csv-parse@7.0.3: {}
 
   datastore-core@12.0.1:
     dependencies:

@@ -70,7 +70,12 @@ describe("the command line", () => {
     // A vote is refused before any node is asked: a request would end with another message and code.
     ["vote a/b 1", "transaction id must be"],
     ["vote tx -1", 'but got "-1"'],
-    ["vote tx 18446744073709551616", "from 0 to 18446744073709551615"],
+    [`vote tx ${2n ** 256n}`, "from 0 to 2^256 - 1"],
+    ["vote tx --file votes.csv", "give no id"],
+    ["vote tx 1 --hash report.pdf", "not both"],
+    ["vote tx --hash /dev/null", "it is empty"],
+    ["vote tx 1 --timeout 2d", "from 1s to 24h"],
+    ["trustee rules --deadline-ms 8hrs", "a duration such as"],
     ["vote tx abc", 'but got "abc"'],
     ["vote - 1e3", "transaction id must be", 'but got "1e3"'],
     ["status --node no-url", "must be a URL"],

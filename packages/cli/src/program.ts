@@ -19,7 +19,10 @@ const MODULES = [
     dev: "run a whole cluster on this machine",
     demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
   }),
-  words(() => import("./commands/vote.ts"), { vote: "cast the vote of a node's trustee" }),
+  words(() => import("./commands/vote.ts"), { vote: "cast a trustee's vote, or a file of votes" }),
+  words(() => import("./commands/pending.ts"), {
+    pending: "list the ids that await this trustee's vote",
+  }),
   words(() => import("./commands/query.ts"), {
     tx: "show a transaction: status, votes, violations, place on the chain",
     status: "show a node and its cluster: trustees, bans, and what is wrong",

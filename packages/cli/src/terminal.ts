@@ -1,4 +1,5 @@
 import { createInterface } from "node:readline/promises";
+import { isatty } from "node:tty";
 import { styleText } from "node:util";
 
 type Format = Parameters<typeof styleText>[0];
@@ -11,6 +12,8 @@ export interface Terminal {
   readonly note: (text: string) => void;
   /** Asks for a yes before what can't be undone. True where no person sits at a terminal: a script has decided already. */
   readonly confirm: (question: string) => Promise<boolean>;
+  /** Whether `confirm` would ask a person. */
+  readonly isInteractive?: boolean;
   /** Colours for `note`; plain text when stderr is no terminal or NO_COLOR is set. */
   readonly style: Style;
   /** Colours for `data`. */
@@ -49,11 +52,13 @@ export function processTerminal(): Terminal {
       if (error.code === "EPIPE") process.exit(0);
       throw error;
     });
+  const isInteractive = isatty(0) && isatty(2);
   return {
+    isInteractive,
     data: (text) => void process.stdout.write(`${printable(text)}\n`),
     note: (text) => void process.stderr.write(`${printable(text)}\n`),
     confirm: async (question) => {
-      if (!process.stdin.isTTY || !process.stderr.isTTY) return true;
+      if (!isInteractive) return true;
       const asking = createInterface({ input: process.stdin, output: process.stderr });
       const answer = await asking
         .question(`${printable(question)} [y/N] `)

@@ -1,72 +1,173 @@
 import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
-import { parseTxId, parseValue, TX_STATUSES, type TxStatus } from "@quorate/core";
+import {
+  fitsValueBits,
+  formatValue,
+  parseTxId,
+  parseValueInput,
+  TX_STATUSES,
+  type TxStatus,
+} from "@quorate/core";
+import { bytesOf, HASH_ALGORITHMS, hashFile, InputError } from "@quorate/files/votes";
 import { localNodeUrls, nodeClientFrom } from "../clients.ts";
-import { argument, command, flag, flagOr, toggle } from "../command.ts";
+import { argument, choice, command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
+import { timeoutSeconds } from "../duration-flags.ts";
 import { CliError, describeError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
-import { httpUrl, wholeNumber } from "../options.ts";
+import { httpUrl } from "../options.ts";
 import { receiptLine } from "../render/receipts.ts";
 import { isLone, missingVotes, paintStatus, renderTransaction } from "../render/transaction.ts";
 import type { Output } from "../terminal.ts";
+import { answerDryRun, confirmConflicts, findConflicts } from "../voting/conflicts.ts";
+import { firstAnswering } from "../voting/look-up.ts";
+import { nameOfInput, voteFile } from "../voting/vote-file.ts";
 
 const LONG_POLL_MS = 10_000;
 
 /** Where a transaction has arrived when it ends. */
 const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
 
+const INPUTS = {
+  tx: argument<string | undefined>("[tx]", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -"),
+  number: argument<string | undefined>(
+    "[value]",
+    "whole number of the cluster's 64 or 256 bits, in decimal or as 0x and hexadecimal",
+  ),
+  file: flag("-f, --file <file>", "cast each row of a CSV or JSON Lines file; - is standard input"),
+  idColumn: flag("--id-column <name>", 'with --file: the column of the ids, if not "id"'),
+  valueColumn: flag("--value-column <name>", 'with --file: that of the values, if not "value"'),
+  hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
+  algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),
+  dryRun: toggle("--dry-run", "check, compare with the recorded votes, and cast nothing"),
+  yes: toggle("-y, --yes", "do not ask before a vote against other trustees"),
+  node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
+  all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
+  wait: toggle("-w, --wait", "follow each transaction to its end; exit code 1 if one is aborted"),
+  timeout: flagOr(
+    120,
+    "-t, --timeout <duration>",
+    "how long to retry a busy node and to --wait, or with --file to go without progress: in seconds, or such as 8h",
+    timeoutSeconds,
+  ),
+};
+type Given = ValuesOf<typeof INPUTS>;
+
 const vote = command({
-  inputs: {
-    tx: argument("<tx>", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -"),
-    number: argument("<value>", "whole number from 0 to 18446744073709551615"),
-    node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
-    all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
-    wait: toggle("-w, --wait", "follow the transaction to its end; exit code 1 if it is aborted"),
-    timeout: flagOr(
-      120,
-      "-t, --timeout <seconds>",
-      "how long to retry a busy node, and how long --wait waits",
-      wholeNumber(1, 86_400),
-    ),
-  },
+  inputs: INPUTS,
   examples: [
     "quorate vote tx-1 42 --all --wait",
     "quorate vote tx-2 7",
     "quorate vote tx-3 42 --node http://127.0.0.1:7702 --json",
   ],
-  notes:
-    "One vote decides nothing: each trustee votes through its own node. An id is used once.\nWith --all, the exit code is 1 when a node did not take its vote.",
-  run: async ({ tx, number, node, all, wait, timeout }, out) => {
-    const ballot = { ...checkVote(tx, number), timeout };
-    const { txId } = ballot;
-    if (all && node !== undefined) throw usageError("give --all or --node, not both");
-    const clients = (all ? localNodeUrls() : [node]).map(nodeClientFrom);
-    const casts = await Promise.allSettled(clients.map((client) => cast(client, ballot, out)));
-    const taken = casts.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-    const failures = casts.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
-    if (taken[0] === undefined)
-      throw (
-        failures[0] ??
-        new CliError(`no local cluster is found; set QUORATE_CLUSTER_DIR, or: ${COMMAND} dev up`)
-      );
-    for (const failure of failures) out.warn(describeError(failure));
-    const { client, receipt } = taken[0];
-    const answer = all ? { votes: taken.map((one) => one.receipt) } : receipt;
-    const lines = taken.map((one) => one.line).join("\n");
-    if (wait) out.note(lines);
-    else out.answer(answer, lines);
-    if (!out.json && taken.every((one) => one.receipt.status === "COLLECTING"))
-      await sayMissing(client, txId, out);
-    if (!wait) return exitCodeIf(failures.length === 0);
-    const end = await follow(client, txId, {
-      timeoutMs: timeout * 1_000,
-      onStatus: (now) => out.note(`${txId} is ${paintStatus(now.status, out.style)}`),
-    });
-    out.answer({ ...answer, transaction: end }, renderTransaction(end, out.dataStyle));
-    return exitCodeIf(end.status === "CONFIRMED");
+  notes: `Many votes:    quorate vote --file payouts.csv    (its header is id,value)
+A file's hash: quorate vote report-7 --hash report.pdf
+
+One vote decides nothing: each trustee votes through its own node. An id is used once.
+A vote can't be changed, and one against the deciding majority gets the trustee banned.
+To say no, do not vote. With --all, the exit code is 1 when a node did not take its vote.`,
+  run: async (given, out) => {
+    checkFlags(given);
+    const { file, yes, timeout } = given;
+    const asks = out.isInteractive === true && !yes;
+    if (file === undefined) return await voteOnce(given, asks, out);
+    const timeoutMs = Math.round(timeout * 1_000);
+    return await voteFile(clientsOf(given), { ...given, file, asks, timeoutMs }, out);
   },
 });
 
 export const COMMANDS = { vote };
+
+function checkFlags(given: Given): void {
+  const has = (name: keyof Given): boolean => given[name] !== undefined;
+  if (has("all") && has("node")) throw usageError("give --all or --node, not both");
+  if (has("file") && (has("tx") || has("hash")))
+    throw usageError("--file takes ids and values from the file: give no id, value or --hash");
+  if (has("hash") && has("number")) throw usageError("give a value or --hash, not both");
+  if (has("algorithm") && !has("hash")) throw usageError("--algorithm needs --hash");
+  if ((has("idColumn") || has("valueColumn")) && !has("file"))
+    throw usageError("--id-column and --value-column need --file");
+}
+
+function clientsOf({ all, node }: Given): NodeClient[] {
+  const clients = (all ? localNodeUrls() : [node]).map(nodeClientFrom);
+  if (clients.length > 0) return clients;
+  throw new CliError(`no local cluster is found; set QUORATE_CLUSTER_DIR, or: ${COMMAND} dev up`);
+}
+
+async function voteOnce(given: Given, asks: boolean, out: Output): Promise<number> {
+  if (given.tx === undefined) throw usageError("missing required argument 'tx', or --file");
+  const text = await valueTextOf(given, out);
+  const { txId, value } = checkVote(given.tx, text);
+  const clients = clientsOf(given);
+  if (!fitsValueBits(value, 64)) {
+    const { status } = await firstAnswering(clients);
+    const fitting = parseValueInput(text, status.valueBits ?? 64);
+    if (!fitting.ok)
+      throw usageError(
+        given.hash === undefined
+          ? fitting.error.message
+          : "a hash is too wide for this 64-bit cluster, and needs one created with --value-bits 256",
+      );
+  }
+  const ballot = { txId, value: value.toString() };
+  if (given.dryRun || asks) {
+    const { client } = await firstAnswering(clients);
+    const conflicts = await findConflicts(client, [{ txId, value }], out);
+    if (given.dryRun) {
+      answerDryRun(1, conflicts, out, ballot);
+      return exitCodeIf(conflicts.length === 0);
+    }
+    // What the only node will refuse needs no question. With --all, another node may take it.
+    await confirmConflicts(
+      conflicts.filter(({ refused }) => given.all || !refused),
+      out,
+    );
+  }
+  return await castAndFollow(clients, { ...ballot, timeout: given.timeout }, given, out);
+}
+
+async function valueTextOf(
+  { number, hash, algorithm = "sha256" }: Given,
+  out: Output,
+): Promise<string> {
+  if (number !== undefined) return number;
+  if (hash === undefined) throw usageError("missing required argument 'value', or --hash");
+  try {
+    const digest = await hashFile(bytesOf(hash), algorithm);
+    out.note(`${algorithm} of ${nameOfInput(hash)} is ${digest}`);
+    return digest;
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    throw usageError(`no vote was cast for ${nameOfInput(hash)}: ${error.message}`);
+  }
+}
+
+async function castAndFollow(
+  clients: readonly NodeClient[],
+  ballot: { txId: string; value: string; timeout: number },
+  { all, wait }: Given,
+  out: Output,
+): Promise<number> {
+  const { txId, timeout } = ballot;
+  const casts = await Promise.allSettled(clients.map((client) => cast(client, ballot, out)));
+  const taken = casts.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  const failures = casts.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
+  if (taken[0] === undefined) throw failures[0];
+  for (const failure of failures) out.warn(describeError(failure));
+  const { client, receipt } = taken[0];
+  const answer = all ? { votes: taken.map((one) => one.receipt) } : receipt;
+  const lines = taken.map((one) => one.line).join("\n");
+  if (wait) out.note(lines);
+  else out.answer(answer, lines);
+  if (!out.json && taken.every((one) => one.receipt.status === "COLLECTING"))
+    await sayMissing(client, txId, out);
+  if (!wait) return exitCodeIf(failures.length === 0);
+  const end = await follow(client, txId, {
+    timeoutMs: timeout * 1_000,
+    onStatus: (now) => out.note(`${txId} is ${paintStatus(now.status, out.style)}`),
+  });
+  out.answer({ ...answer, transaction: end }, renderTransaction(end, out.dataStyle));
+  return exitCodeIf(end.status === "CONFIRMED");
+}
 
 async function cast(
   client: NodeClient,
@@ -87,7 +188,7 @@ async function cast(
     throw new CliError(`${refused}: ${cause.message}`, { cause });
   });
   const state = `, status ${receipt.status ?? "unknown"}`;
-  const line = `${receipt.nodeId} voted ${value} on ${txId}: ${receipt.outcome}${state}`;
+  const line = `${receipt.nodeId} voted ${formatValue(value)} on ${txId}: ${receipt.outcome}${state}`;
   return { client, receipt, line };
 }
 
@@ -107,8 +208,8 @@ const loneNote = (tx: TransactionView): string =>
 /** The arguments as ids, or all that is wrong with them, before any node is asked. */
 function checkVote(tx: string, valueText: string) {
   const txId = parseTxId(tx);
-  const value = parseValue(valueText);
-  if (txId.ok && value.ok) return { txId: txId.value, value: value.value.toString() };
+  const value = parseValueInput(valueText, 256);
+  if (txId.ok && value.ok) return { txId: txId.value, value: value.value };
   throw usageErrors([txId, value].flatMap((result) => (result.ok ? [] : [result.error.message])));
 }
 

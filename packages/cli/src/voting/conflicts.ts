@@ -1,0 +1,111 @@
+import type { NodeClient, NodeStatus, TransactionView } from "@quorate/api";
+import { formatValue } from "@quorate/core";
+import { CliError } from "../failure.ts";
+import type { Output } from "../terminal.ts";
+import { lookUp } from "./look-up.ts";
+import { listSome, progressOf } from "./progress.ts";
+
+interface Ballot {
+  readonly txId: string;
+  readonly value: bigint;
+  readonly line?: number;
+}
+
+export interface Conflict {
+  readonly txId: string;
+  readonly line: number | undefined;
+  /** The node would refuse this vote, so it can do no harm. */
+  readonly refused: boolean;
+  readonly message: string;
+}
+
+const READS_AT_ONCE = 16;
+
+/** Compares votes with those that the node has recorded so far. It casts nothing. */
+export async function findConflicts(
+  client: NodeClient,
+  ballots: readonly Ballot[],
+  out: Output,
+): Promise<Conflict[]> {
+  const status = await client.status();
+  const progress = progressOf(out);
+  const conflicts: Conflict[] = [];
+  for (let from = 0; from < ballots.length; from += READS_AT_ONCE) {
+    const some = ballots.slice(from, from + READS_AT_ONCE);
+    const found = await Promise.all(some.map((ballot) => conflictOf(client, ballot, status)));
+    conflicts.push(...found.filter((conflict) => conflict !== null));
+    progress(`compared ${from + some.length} of ${ballots.length} with the recorded votes`);
+  }
+  return conflicts;
+}
+
+async function conflictOf(
+  client: NodeClient,
+  { txId, value, line }: Ballot,
+  status: NodeStatus,
+): Promise<Conflict | null> {
+  const tx = await lookUp(client, txId);
+  if (tx === null) return null;
+  const wanted = value.toString();
+  if (tx.status === "ARCHIVED" || tx.archived)
+    return tx.value === wanted
+      ? null
+      : { txId, line, refused: true, message: usedBefore(txId, tx.value) };
+  const own = tx.votes.find(({ nodeId }) => nodeId === status.nodeId);
+  if (own?.value === wanted) return null;
+  if (own !== undefined) {
+    const message = `${status.nodeId} has voted ${formatValue(own.value)} on ${txId} already, and can't change that`;
+    return { txId, line, refused: true, message };
+  }
+  const message = describeDissent(tx, wanted, status);
+  return message === null ? null : { txId, line, refused: false, message };
+}
+
+/** For an archived id that did not end with the wanted value. */
+export function usedBefore(txId: string, value: string | null): string {
+  const end = value === null ? "was aborted" : `has the value ${formatValue(value)}`;
+  return `${txId} is archived and ${end}; an id is used once`;
+}
+
+/** What a vote risks against the strongest other value. Null if there is none, or this one has won. */
+function describeDissent(tx: TransactionView, value: string, status: NodeStatus): string | null {
+  if (tx.value === value) return null;
+  const others = tx.votes.filter(
+    (vote) => vote.value !== value && !tx.offenders.includes(vote.nodeId),
+  );
+  const [strongest] = [...Map.groupBy(others, (vote) => vote.value)].sort(
+    ([, a], [, b]) => b.length - a.length,
+  );
+  if (strongest === undefined) return null;
+  const [rival, { length: count }] = strongest;
+  const { nodeId, threshold, totalNodes } = status;
+  const fact = `${count} of the trustees voted ${formatValue(rival)} on ${tx.txId}. Voting ${formatValue(value)}`;
+  // Only a majority convicts (R6). An id of an earlier charter has a threshold that is unknown here.
+  if (tx.epoch !== status.epoch) return `${fact} may get ${nodeId} banned`;
+  if (2 * threshold <= totalNodes) return `${fact} may abort the id`;
+  if (count >= threshold) return `${fact} gets ${nodeId} banned`;
+  return `${fact} gets ${nodeId} banned if they become ${threshold}`;
+}
+
+/** Shows the conflicts, if there are any, and asks once. @throws CliError unless the answer is yes */
+export async function confirmConflicts(conflicts: readonly Conflict[], out: Output): Promise<void> {
+  if (conflicts.length === 0) return;
+  // The list is cut short, and a ban must not hide behind harmless refusals.
+  out.warn(listSome(conflicts.toSorted((a, b) => Number(a.refused) - Number(b.refused))));
+  if (!(await out.confirm("A vote can't be taken back. Vote anyway?")))
+    throw new CliError("no vote was cast");
+}
+
+/** Prints the result of `--dry-run`. */
+export function answerDryRun(
+  votes: number,
+  conflicts: readonly Conflict[],
+  out: Output,
+  more: object,
+): void {
+  const summary = `${votes} checked, ${conflicts.length} in conflict with recorded votes; no vote was cast`;
+  out.answer(
+    { dryRun: true, votes, ...more, conflicts },
+    `${listSome(conflicts)}\n${summary}`.trim(),
+  );
+}

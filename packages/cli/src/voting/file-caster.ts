@@ -1,0 +1,234 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { ApiError, type NodeClient, RETRY_AFTER_SECONDS } from "@quorate/api";
+import { LIMITS } from "@quorate/core";
+import type { FileVote } from "@quorate/files/votes";
+import { formatDuration } from "@quorate/settings/duration";
+import { CliError } from "../failure.ts";
+import { usedBefore } from "./conflicts.ts";
+import { lookUp } from "./look-up.ts";
+
+/** Ids that may be undecided at once: half of a trustee's quota of lone ids, and seconds of work. */
+export const WINDOW = 1_024;
+/** The window of a larger file until an id is decided. A start with too few trustees loses only these. */
+const FIRST_WINDOW = 16;
+/** An overloaded node prefers small requests, so a refused batch is halved down to this. */
+const BATCH_MIN = 32;
+const BATCH_MAX = LIMITS.votesPerFrameMax;
+
+export interface RowFailure {
+  readonly line: number;
+  readonly txId: string;
+  readonly code: string;
+  readonly message: string;
+}
+
+export interface CasterOptions {
+  /** How long nothing may move before it gives up. */
+  readonly timeoutMs: number;
+  readonly onProgress: (text: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Casts a file's votes through one node, no faster than the cluster decides them.
+ *
+ * A few trustees' votes start an id's deadline. Two that ran ahead of the others would get the
+ * whole file aborted. So only a window of ids is undecided at once. An id that aborts in the window
+ * keeps its place until another is decided: single aborts pass, and a full window of them stops.
+ *
+ * A vote goes unsent → unrecorded → undecided → unconfirmed → confirmed, or fails. It keeps no
+ * state on disk, because a repeated vote counts once. A repeat also tells the id's status.
+ */
+export class FileCaster {
+  readonly failures: RowFailure[] = [];
+  readonly #client: NodeClient;
+  readonly #votes: readonly FileVote[];
+  readonly #options: CasterOptions;
+  readonly #unrecorded = new Set<FileVote>();
+  readonly #undecided = new Set<FileVote>();
+  readonly #unconfirmed = new Set<FileVote>();
+  #confirmed = 0;
+  /** Index of the first unsent vote. */
+  #next = 0;
+  #window: number;
+  #abortsInARow = 0;
+  #batchSize: number = BATCH_MAX;
+  /** The last temporary refusal of this round. */
+  #refusal: string | null = null;
+
+  constructor(client: NodeClient, votes: readonly FileVote[], options: CasterOptions) {
+    this.#client = client;
+    this.#votes = votes;
+    this.#options = options;
+    this.#window = votes.length <= WINDOW ? WINDOW : FIRST_WINDOW;
+  }
+
+  /** As last seen. `recorded`, `failed` and `remaining` add up to the file's votes. */
+  get counts(): Record<"recorded" | "decided" | "confirmed" | "failed" | "remaining", number> {
+    const confirmed = this.#confirmed;
+    const decided = confirmed + this.#unconfirmed.size;
+    const recorded = decided + this.#undecided.size;
+    const failed = this.failures.length;
+    return {
+      recorded,
+      decided,
+      confirmed,
+      failed,
+      remaining: this.#votes.length - recorded - failed,
+    };
+  }
+
+  /** Resolves when each vote is recorded or has failed. @throws when it has to stop before that */
+  async cast(): Promise<void> {
+    await this.#repeat(
+      () => this.counts.remaining === 0,
+      async () => {
+        for (const batch of batchesOf(this.#undecided)) {
+          if (this.#room() >= Math.min(BATCH_MAX, this.#votes.length - this.#next)) break;
+          await this.#send(batch);
+        }
+        if (this.#abortsInARow >= this.#window)
+          throw new CliError(
+            `${this.#abortsInARow} ids in a row were aborted, so the rest is held back. Enough trustees must cast the same votes within the deadline`,
+          );
+        await this.#sendNextBatch();
+      },
+    );
+  }
+
+  /** Resolves when each id is confirmed or has failed. */
+  async awaitResults(): Promise<void> {
+    await this.#repeat(
+      () => this.#undecided.size + this.#unconfirmed.size === 0,
+      async () => {
+        for (const batch of batchesOf(this.#undecided)) await this.#send(batch);
+        for (const batch of batchesOf(this.#unconfirmed)) {
+          await this.#send(batch);
+          // Results reach the chain roughly in order, so the later ones need no request yet.
+          if (batch.every((vote) => this.#unconfirmed.has(vote))) break;
+        }
+      },
+    );
+  }
+
+  async #repeat(isDone: () => boolean, round: () => Promise<void>): Promise<void> {
+    const { timeoutMs, onProgress, signal } = this.#options;
+    let movedAtMs = performance.now();
+    while (!isDone()) {
+      const before = this.#describeCounts();
+      this.#refusal = null;
+      await round();
+      if (this.#describeCounts() !== before) {
+        movedAtMs = performance.now();
+        continue;
+      }
+      const cause = this.#describeWait();
+      if (performance.now() - movedAtMs >= timeoutMs)
+        throw new CliError(`no progress for ${formatDuration(timeoutMs)} (--timeout): ${cause}`);
+      await sleep(RETRY_AFTER_SECONDS * 1_000);
+      signal.throwIfAborted();
+      onProgress(`${before}; ${cause}`);
+    }
+  }
+
+  #room(): number {
+    return this.#window - this.#unrecorded.size - this.#undecided.size - this.#abortsInARow;
+  }
+
+  async #sendNextBatch(): Promise<void> {
+    while (this.#room() > 0 && this.#unrecorded.size < this.#batchSize) {
+      const vote = this.#votes[this.#next];
+      if (vote === undefined) break;
+      this.#unrecorded.add(vote);
+      this.#next++;
+    }
+    const batch = [...this.#unrecorded].slice(0, this.#batchSize);
+    if (batch.length === 0) return;
+    await this.#send(batch);
+    const wasRefused = batch.every((vote) => this.#unrecorded.has(vote));
+    this.#batchSize = wasRefused
+      ? Math.max(BATCH_MIN, this.#batchSize / 2)
+      : Math.min(BATCH_MAX, this.#batchSize * 2);
+  }
+
+  /** Casts or repeats votes, and files each by its answer. After a temporary refusal it stays put. */
+  async #send(batch: readonly FileVote[]): Promise<void> {
+    const { signal, onProgress } = this.#options;
+    const before = this.#describeCounts();
+    try {
+      const votes = batch.map(({ txId, value }) => ({ txId, value: value.toString() }));
+      const { results } = await this.#client.voteBatch(votes, { signal });
+      for (const [at, vote] of batch.entries()) {
+        const result = results[at];
+        if (result === undefined) throw new CliError("the node has answered only part of a batch");
+        if ("error" in result) {
+          const { code, message } = result.error;
+          await this.#onRefused(
+            vote,
+            new ApiError(code, message, { httpStatus: result.httpStatus }),
+          );
+        } else if (result.outcome === "RECORDED") this.#onRecorded(vote, result.status);
+        else this.#refusal = "votes are signed, but the cluster has not recorded them yet";
+      }
+    } catch (error) {
+      if (!(error instanceof ApiError && error.retryable)) throw error;
+      this.#refusal = error.message;
+    }
+    if (this.#describeCounts() !== before) onProgress(this.#describeCounts());
+  }
+
+  #onRecorded(vote: FileVote, status: string | null): void {
+    if (status === null || status === "COLLECTING") return this.#move(vote, this.#undecided);
+    this.#window = WINDOW;
+    this.#abortsInARow = 0;
+    if (status !== "CONFIRMED") return this.#move(vote, this.#unconfirmed);
+    this.#move(vote, null);
+    this.#confirmed++;
+  }
+
+  async #onRefused(vote: FileVote, refusal: ApiError): Promise<void> {
+    const { code, message } = refusal;
+    if (code === "BANNED") throw refusal;
+    if (refusal.retryable) this.#refusal = message;
+    else if (code === "TX_ARCHIVED") await this.#onArchived(vote);
+    else this.#fail(vote, code, message);
+  }
+
+  /** An old file that is repeated is done. A new file that reuses an old id is not. */
+  async #onArchived(vote: FileVote): Promise<void> {
+    const value = (await lookUp(this.#client, vote.txId))?.value ?? null;
+    if (value === vote.value.toString()) this.#onRecorded(vote, "CONFIRMED");
+    else this.#fail(vote, "TX_ARCHIVED", usedBefore(vote.txId, value));
+  }
+
+  #fail(vote: FileVote, code: string, message: string): void {
+    // Ids that an earlier run lost were never undecided in this one, so a repeat gets past them.
+    if (this.#undecided.has(vote)) this.#abortsInARow++;
+    this.#move(vote, null);
+    this.failures.push({ line: vote.line, txId: vote.txId, code, message });
+  }
+
+  /** A vote that is there already keeps its place, so each stage stays oldest first. */
+  #move(vote: FileVote, to: Set<FileVote> | null): void {
+    for (const stage of [this.#unrecorded, this.#undecided, this.#unconfirmed])
+      if (stage !== to) stage.delete(vote);
+    to?.add(vote);
+  }
+
+  #describeCounts(): string {
+    const { recorded, decided, confirmed, failed } = this.counts;
+    return `${recorded} of ${this.#votes.length} recorded, ${decided} decided, ${confirmed} confirmed, ${failed} failed`;
+  }
+
+  #describeWait(): string {
+    if (this.#refusal !== null) return this.#refusal;
+    if (this.#undecided.size === 0) return "waiting for the chain";
+    return `waiting for other trustees to vote on ${this.#undecided.size} of the ids`;
+  }
+}
+
+/** Batches of a copy, so that the set may change meanwhile. */
+function* batchesOf(votes: ReadonlySet<FileVote>): Generator<FileVote[]> {
+  const all = [...votes];
+  for (let from = 0; from < all.length; from += BATCH_MAX) yield all.slice(from, from + BATCH_MAX);
+}

@@ -1,0 +1,121 @@
+import type { NodeClient, NodeStatus } from "@quorate/api";
+import { bytesOf, type FileVote, readVotes } from "@quorate/files/votes";
+import { formatDuration } from "@quorate/settings/duration";
+import { COMMAND } from "../command-name.ts";
+import { CliError, describeError, exitCodeIf, usageError } from "../failure.ts";
+import { exitCodeAfter, interruptible } from "../signals.ts";
+import type { Output } from "../terminal.ts";
+import { answerDryRun, confirmConflicts, findConflicts } from "./conflicts.ts";
+import { FileCaster, type RowFailure, WINDOW } from "./file-caster.ts";
+import { firstAnswering, readPatiently } from "./look-up.ts";
+import { listSome, progressOf } from "./progress.ts";
+
+export interface FileOptions {
+  readonly file: string;
+  readonly idColumn: string | undefined;
+  readonly valueColumn: string | undefined;
+  readonly dryRun: true | undefined;
+  readonly wait: true | undefined;
+  /** Whether a person is there to answer a question. */
+  readonly asks: boolean;
+  readonly timeoutMs: number;
+}
+
+type NodeReport = FileCaster["counts"] & {
+  readonly url: string;
+  readonly nodeId: string | null;
+  /** What ended the run, unless it was the end of the file. */
+  readonly stopped: string | null;
+  readonly failures: readonly RowFailure[];
+};
+
+export const nameOfInput = (path: string): string => (path === "-" ? "standard input" : path);
+
+/** Checks a whole file, and then casts it through each node. @returns the exit code */
+export async function voteFile(
+  clients: readonly NodeClient[],
+  options: FileOptions,
+  out: Output,
+): Promise<number> {
+  const { client, status } = await firstAnswering(clients);
+  const name = nameOfInput(options.file);
+  const read = await readVotes(bytesOf(options.file), {
+    ...options,
+    valueBits: status.valueBits ?? 64,
+  });
+  if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));
+  const { votes, duplicates } = read.value;
+  out.note(`${name} is valid; votes: ${votes.length}, repeated rows: ${duplicates}`);
+
+  if (options.dryRun) {
+    const conflicts = await findConflicts(client, votes, out);
+    answerDryRun(votes.length, conflicts, out, { duplicates });
+    return exitCodeIf(conflicts.length === 0);
+  }
+  if (options.asks) await confirmConflicts(await findConflicts(client, votes, out), out);
+  if (votes.length > WINDOW && clients.length < status.threshold)
+    out.note(
+      `A file of this size is cast in step with the other trustees: ${status.threshold} must start it within the deadline of ${formatDuration(status.rules.deadlineMs)}.`,
+    );
+
+  return await interruptible(
+    (signal) => new CliError(`interrupted by ${signal}`, { exitCode: exitCodeAfter(signal) }),
+    async (signal) => {
+      const nodes = await Promise.all(
+        clients.map((one) => castThrough(one, votes, { ...options, signal }, out)),
+      );
+      out.answer(
+        { votes: votes.length, duplicates, nodes },
+        nodes.map((node) => renderReport(node, options)).join("\n"),
+      );
+      if (nodes.some(({ remaining }) => remaining > 0))
+        out.note("To continue, run the same command again: a repeated vote counts once.");
+      signal.throwIfAborted();
+      return exitCodeIf(nodes.every(({ stopped, failed }) => stopped === null && failed === 0));
+    },
+  );
+}
+
+/** Never rejects: the report says how far it came. */
+async function castThrough(
+  client: NodeClient,
+  votes: readonly FileVote[],
+  { wait, timeoutMs, signal }: FileOptions & { readonly signal: AbortSignal },
+  out: Output,
+): Promise<NodeReport> {
+  let nodeId: string | null = null;
+  let stopped: string | null = null;
+  const progress = progressOf(out);
+  const onProgress = (text: string): void => progress(`${nodeId}: ${text}`);
+  const caster = new FileCaster(client, votes, { timeoutMs, signal, onProgress });
+  try {
+    const status = await readPatiently(() => client.status({ signal }));
+    nodeId = status.nodeId;
+    refuseIfBanned(status);
+    await caster.cast();
+    if (wait) await caster.awaitResults();
+    // A vote against a confirmed result is answered RECORDED, like any other.
+    refuseIfBanned(await readPatiently(() => client.status({ signal })));
+  } catch (error) {
+    stopped = describeError(error);
+  }
+  const failures = caster.failures.toSorted((a, b) => a.line - b.line);
+  return { url: client.url, nodeId, ...caster.counts, stopped, failures };
+}
+
+function refuseIfBanned({ nodeId, trustees }: NodeStatus): void {
+  if (trustees.some((trustee) => trustee.nodeId === nodeId && trustee.banned))
+    throw new CliError(`this trustee is banned: see \`${COMMAND} bans\``);
+}
+
+function renderReport(report: NodeReport, { wait }: FileOptions): string {
+  const { recorded, confirmed, failed, remaining, stopped, failures } = report;
+  const name = report.nodeId ?? report.url;
+  const onChain = wait ? `, ${confirmed} confirmed` : "";
+  const lines = [
+    `${name}: ${recorded} recorded${onChain}, ${failed} failed, ${remaining} remaining`,
+  ];
+  if (failed > 0) lines.push(listSome(failures));
+  if (stopped !== null) lines.push(`${name} stopped: ${stopped}`);
+  return lines.join("\n");
+}

@@ -1,0 +1,47 @@
+import { err, ok, type Result } from "@quorate/core";
+
+/** The names that the user has chosen instead of the usual ones. */
+export interface ColumnNames {
+  readonly idColumn?: string | undefined;
+  readonly valueColumn?: string | undefined;
+}
+
+export interface Columns {
+  readonly idAt: number;
+  readonly valueAt: number;
+}
+
+/** A row's two texts before they are checked, or why it has none. */
+export interface Row {
+  readonly line: number;
+  readonly cells: Result<{ readonly id: string; readonly value: string }, string>;
+}
+
+const ID_NAMES = ["id", "txid", "tx", "transaction", "transactionid"];
+
+const plainName = (name: string): string => name.toLowerCase().replaceAll(/[\s_-]/g, "");
+
+/** Finds both columns among a header's names or an object's keys. Null if one is missing. */
+export function findColumns(
+  header: readonly string[],
+  { idColumn, valueColumn = "value" }: ColumnNames,
+): Result<Columns, string> | null {
+  const names = header.map(plainName);
+  const placesOf = (wanted: readonly string[]): number[] =>
+    names.flatMap((name, at) => (wanted.includes(name) ? [at] : []));
+  const [idAt, secondId] = placesOf(idColumn === undefined ? ID_NAMES : [plainName(idColumn)]);
+  const [valueAt, secondValue] = placesOf([plainName(valueColumn)]);
+  if (idAt === undefined || valueAt === undefined) return null;
+  if (idAt === valueAt) return err("the id and the value must be different columns");
+  if (secondId !== undefined)
+    return err(
+      `both "${header[idAt]}" and "${header[secondId]}" could be the id: rename one, or choose with --id-column`,
+    );
+  if (secondValue !== undefined) return err(`two columns are named "${valueColumn}": rename one`);
+  return ok({ idAt, valueAt });
+}
+
+/** For a message about missing columns. */
+export function wantedColumns({ idColumn = "id", valueColumn = "value" }: ColumnNames): string {
+  return `"${idColumn}" and "${valueColumn}" (--id-column and --value-column choose other names)`;
+}

@@ -1,0 +1,123 @@
+import { pipeline } from "node:stream";
+import { err, ok, parseTxId, parseValueInput } from "@quorate/core";
+import { CsvError, parse as createParser, type Info } from "csv-parse";
+import { parse } from "csv-parse/sync";
+import { type ColumnNames, type Columns, findColumns, type Row, wantedColumns } from "./columns.ts";
+import { InputError, ROW_CHARS_MAX } from "./stream.ts";
+
+interface Header extends Columns {
+  readonly line: number;
+  readonly delimiter: string;
+  readonly names: readonly string[];
+}
+
+const DELIMITERS = [",", ";", "\t", "|"];
+/** A spreadsheet's sum has the form of a vote. */
+const TOTAL = /^(?:(?:sub|grand)?totals?|sum|summe|gesamt):?$/i;
+
+/**
+ * Reads the rows below the header. The header decides the delimiter, so none is guessed from data.
+ * @param head the file's first lines, in which the header must stand
+ * @throws InputError
+ */
+export async function* csvRows(
+  head: readonly string[],
+  tail: AsyncIterable<string>,
+  names: ColumnNames,
+): AsyncGenerator<Row> {
+  const header = findHeader(head, names);
+  for (const [at, title] of head.slice(0, header.line - 1).entries())
+    if (looksLikeVote(title, header))
+      yield {
+        line: at + 1,
+        cells: err("it looks like a vote, but stands above the header: move or remove it"),
+      };
+
+  async function* body(): AsyncGenerator<string> {
+    for (const text of head.slice(header.line)) yield `${text}\n`;
+    for await (const text of tail) yield `${text}\n`;
+  }
+  // Counted as the parser goes: on an error it drops the records that were not taken yet.
+  let parsedLines = 0;
+  const parser = createParser({
+    delimiter: header.delimiter,
+    record_delimiter: "\n",
+    max_record_size: ROW_CHARS_MAX,
+    relax_column_count: true,
+    // The library would trim a tab that delimits an empty cell.
+    trim: header.delimiter !== "\t",
+    on_record: (record: string[], { lines }: Info) => {
+      const line = header.line + parsedLines + 1;
+      parsedLines = lines;
+      const cells = record.map((cell) => cell.trim());
+      if (isData(cells, header)) parser.push({ line, cells: pickCells(cells, header) });
+      return null;
+    },
+  });
+  try {
+    // An error of either side surfaces in this iteration.
+    yield* pipeline(body, parser, () => {});
+  } catch (cause) {
+    if (!(cause instanceof CsvError)) throw cause;
+    const line = header.line + parsedLines + 1;
+    throw new InputError(
+      `line ${line}: a quote is misplaced or never closed; quote the whole cell, and double each quote inside it`,
+      { cause },
+    );
+  }
+}
+
+function findHeader(head: readonly string[], wanted: ColumnNames): Header {
+  for (const [at, text] of head.entries())
+    for (const delimiter of DELIMITERS) {
+      const names = splitLine(text, delimiter);
+      const columns = findColumns(names, wanted);
+      if (columns === null) continue;
+      if (!columns.ok) throw new InputError(`line ${at + 1}: ${columns.error}`);
+      return { ...columns.value, line: at + 1, delimiter, names };
+    }
+  throw new InputError(
+    `it has no header: add a first line with the columns ${wantedColumns(wanted)}`,
+  );
+}
+
+/** Empty if the line is no CSV with this delimiter. A title need not be. */
+function splitLine(text: string, delimiter: string): string[] {
+  try {
+    const [cells = []] = parse(text, { delimiter, trim: delimiter !== "\t" });
+    return cells.map((cell) => cell.trim());
+  } catch (error) {
+    if (error instanceof CsvError) return [];
+    throw error;
+  }
+}
+
+function looksLikeVote(text: string, { delimiter, idAt, valueAt }: Header): boolean {
+  const cells = splitLine(text, delimiter);
+  return parseTxId(cells[idAt]).ok && parseValueInput(cells[valueAt], 256).ok;
+}
+
+/** False for an empty row, and for the header that joined files repeat. */
+function isData(cells: readonly string[], { names }: Header): boolean {
+  return cells.some((cell) => cell !== "") && cells.some((cell, at) => cell !== names[at]);
+}
+
+function pickCells(cells: readonly string[], { names, idAt, valueAt }: Header): Row["cells"] {
+  const id = cells[idAt] ?? "";
+  const value = cells[valueAt] ?? "";
+  // An unquoted 1,000 becomes two cells. It then overflows the row, or fills a nameless column.
+  const spillsOver = !names[valueAt + 1] && Boolean(cells[valueAt + 1]);
+  const isOnlyPadded =
+    valueAt === names.length - 1 && cells.slice(names.length).every((cell) => cell === "");
+  if (spillsOver || (cells.length > names.length && !isOnlyPadded))
+    return err(
+      "it has more cells than the header names: write numbers without separators, as 1000 and not 1,000",
+    );
+  if (cells.length < names.findLastIndex((name) => name !== "") + 1)
+    return err(
+      `it has ${cells.length} of the header's ${names.length} cells: complete or remove it`,
+    );
+  if (TOTAL.test(id))
+    return err(`"${id}" looks like a sum and not an id: remove the row, or vote on that id alone`);
+  return ok({ id, value });
+}

@@ -1,0 +1,124 @@
+import {
+  err,
+  formatValue,
+  ok,
+  parseTxId,
+  parseValueInput,
+  type Result,
+  type TxId,
+  type Value,
+  type ValueBits,
+} from "@quorate/core";
+import type { ColumnNames, Row } from "./columns.ts";
+import { csvRows } from "./csv-rows.ts";
+import { jsonRows } from "./json-rows.ts";
+import { type Bytes, InputError, linesOf } from "./stream.ts";
+
+export interface FileVote {
+  readonly txId: TxId;
+  readonly value: Value;
+  /** Where its row begins, as an editor counts. */
+  readonly line: number;
+}
+
+export interface VoteFile {
+  /** One for each id, sorted by id. Trustees then cast in one order, however their rows are sorted. */
+  readonly votes: readonly FileVote[];
+  /** Rows that repeat an earlier id with the same value. */
+  readonly duplicates: number;
+}
+
+/** Every vote stays in memory, so that what is cast is what was checked. */
+const VOTES_MAX = 1_000_000;
+/** A screenful. A wrongly formatted column would give one problem for each row. */
+const PROBLEMS_SHOWN_MAX = 20;
+/** How far down the header may stand. */
+const HEAD_LINES = 100;
+
+/** What spreadsheets make of numbers, and what to do about it. The first match counts. */
+const MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [
+    /^\d[\d.,]*e[+-]\d+$|^\d[.,]\d+e\d+$/i,
+    "is in scientific notation, which loses digits: export the column as text, with every digit",
+  ],
+  [
+    /^\d+(?:[.,'’_\s]\d+)+$/,
+    "has a separator, which may mean thousands or decimals: write a whole number in digits only",
+  ],
+  [/^(?=.*[a-f])[\da-f]{32,64}$/i, "looks hexadecimal: write 0x before it"],
+];
+
+/** Reads and checks a whole file of CSV or JSON Lines. With any problem it gives no votes at all. */
+export async function readVotes(
+  bytes: Bytes,
+  options: ColumnNames & { readonly valueBits: ValueBits },
+): Promise<Result<VoteFile, readonly string[]>> {
+  const votes = new Map<TxId, FileVote>();
+  const problems: string[] = [];
+  let badRows = 0;
+  let duplicates = 0;
+  try {
+    for await (const row of rowsOf(bytes, options)) {
+      const vote = checkRow(row, options.valueBits, votes);
+      if (!vote.ok) {
+        if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
+      } else if (votes.has(vote.value.txId)) duplicates++;
+      else votes.set(vote.value.txId, vote.value);
+      if (votes.size > VOTES_MAX)
+        throw new InputError(`it has more than ${VOTES_MAX} votes: split it`);
+    }
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    problems.push(error.message);
+  }
+  if (badRows > PROBLEMS_SHOWN_MAX) problems.push(`and ${badRows - PROBLEMS_SHOWN_MAX} more`);
+  if (problems.length > 0) return err(problems);
+  if (votes.size === 0) return err(["it holds no votes"]);
+  return ok({ votes: [...votes.values()].sort((a, b) => (a.txId < b.txId ? -1 : 1)), duplicates });
+}
+
+/** The content decides the format, because standard input has no name. */
+async function* rowsOf(bytes: Bytes, names: ColumnNames): AsyncGenerator<Row> {
+  const lines = linesOf(bytes);
+  try {
+    const head: string[] = [];
+    while (head.length < HEAD_LINES) {
+      const next = await lines.next();
+      if (next.done) break;
+      head.push(next.value);
+    }
+    const first = head.find((text) => text.trim() !== "")?.trim() ?? "";
+    if (first === "" && head.length < HEAD_LINES) return;
+    if (/^(?:[[{]$|\[\s*[{[\]])/.test(first))
+      throw new InputError(
+        "it is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
+      );
+    yield* first.startsWith("{") ? jsonRows(head, lines, names) : csvRows(head, lines, names);
+  } finally {
+    await lines.return(undefined);
+  }
+}
+
+function checkRow(
+  { line, cells }: Row,
+  valueBits: ValueBits,
+  earlier: ReadonlyMap<TxId, FileVote>,
+): Result<FileVote, string> {
+  if (!cells.ok) return cells;
+  const txId = parseTxId(cells.value.id);
+  if (!txId.ok) return err(txId.error.message);
+  const value = parseValueInput(cells.value.value, valueBits);
+  if (!value.ok) return err(explainValue(cells.value.value) ?? value.error.message);
+  const first = earlier.get(txId.value);
+  if (first !== undefined && first.value !== value.value)
+    return err(
+      `${txId.value} has two values, ${formatValue(value.value)} here and ${formatValue(first.value)} on line ${first.line}: keep one`,
+    );
+  return ok({ txId: txId.value, value: value.value, line });
+}
+
+function explainValue(text: string): string | null {
+  if (text === "") return "the value is empty: to abstain, remove the row";
+  const mistake = text.length > 120 ? undefined : MISTAKES.find(([form]) => form.test(text));
+  return mistake === undefined ? null : `the value ${JSON.stringify(text)} ${mistake[1]}`;
+}

@@ -1,0 +1,58 @@
+import { createReadStream } from "node:fs";
+import { whyUnreadable } from "@quorate/core";
+import { encodingOf } from "../read-file.ts";
+
+export type Bytes = AsyncIterable<Uint8Array>;
+
+/** A vote takes about 200 characters. The rest is room for other columns. */
+export const ROW_CHARS_MAX = 262_144;
+
+/** A fault after which a file can't be read any further. The message follows the file's name. */
+export class InputError extends Error {
+  override readonly name = "InputError";
+}
+
+/** Streams a file, or standard input for `-`. @throws InputError */
+export async function* bytesOf(path: string): Bytes {
+  try {
+    yield* path === "-" ? process.stdin : createReadStream(path);
+  } catch (cause) {
+    throw new InputError(`it ${whyUnreadable(cause, process.getuid?.())}`, { cause });
+  }
+}
+
+/** Streams the lines of UTF-8 or UTF-16 text with any line ends. @throws InputError */
+export async function* linesOf(bytes: Bytes): AsyncGenerator<string> {
+  let rest = "";
+  let count = 0;
+  for await (const text of textOf(bytes)) {
+    if (text.includes("\0"))
+      throw new InputError(
+        "it is not text in UTF-8 or UTF-16: unpack an archive, or save a workbook as CSV",
+      );
+    // A final CR waits for the next piece, which may begin with its LF.
+    const lines = (rest + text).split(/\r\n|\n|\r(?!$)/);
+    rest = lines.pop() ?? "";
+    count += lines.length;
+    yield* lines;
+    if (rest.length > ROW_CHARS_MAX)
+      throw new InputError(
+        `line ${count + 1}: it is longer than ${ROW_CHARS_MAX} characters; write one vote on each line`,
+      );
+  }
+  if (rest !== "") yield rest.replace(/\r$/, "");
+}
+
+async function* textOf(bytes: Bytes): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let undecoded = Buffer.alloc(0);
+  for await (const chunk of bytes) {
+    undecoded = Buffer.concat([undecoded, chunk]);
+    // The first two bytes tell the encoding, and a pipe may deliver them apart.
+    if (undecoded.length < 2) continue;
+    decoder ??= new TextDecoder(encodingOf(undecoded));
+    yield decoder.decode(undecoded, { stream: true });
+    undecoded = Buffer.alloc(0);
+  }
+  yield (decoder ?? new TextDecoder()).decode(undecoded);
+}
