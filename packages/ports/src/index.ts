@@ -98,6 +98,9 @@ export type {
   Sender,
   SenderLease,
   SenderState,
+  SenderStore,
+  OwnSenderStore,
+  SubmissionsPage,
   Slot,
   SlotTransition,
   Submission,
@@ -174,3 +177,11 @@ export type {
 } from "./transaction-lists.ts";
 export type { SpentCoverage, SpentIndex, SpentKey } from "./journals/spent-index.ts";
 export type { RetirementMark, TallyRetirement } from "./retirement.ts";
+export type {
+  BatchSignatures,
+  Courier,
+  CourierCheck,
+  OpenResult,
+  OpenOutcomes,
+  SignatureRequests,
+} from "./courier.ts";

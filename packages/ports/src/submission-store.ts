@@ -170,13 +170,14 @@ export interface FinalizedItem {
 }
 
 /**
- * The submitter's durable memory. Every write that moves a nonce runs in one
+ * The sender's durable memory: PostgreSQL in the submitter, SQLite in a node.
+ * Every write that moves a nonce runs in one
  * transaction which locks the sender row and checks the leader epoch; a deposed
  * leader gets "fenced" and has changed nothing. Calls are idempotent: repeating
  * one that already took effect is a no-op. I/O failures reject with StoreError.
  * @see spec §8.1
  */
-export interface SubmissionStore {
+export interface SenderStore {
   /**
    * Makes this process the leader for the sender: `epoch = epoch + 1`. Creates the sender row with
    * `nextNonceFloor`, or raises it to that. Open results under nonces of other accounts on this
@@ -199,8 +200,8 @@ export interface SubmissionStore {
   /** The oldest QUEUED results: trustees are to sign them. */
   peekQueued(sender: Sender, limit: number, options?: AbortOptions): Promise<readonly ResultItem[]>;
   /**
-   * Stores what t trustees have signed, and in the same transaction moves its results QUEUED → CERTIFIED, or notes it at
-   * its aborted ids. Results that are not QUEUED, or have another value, stay as they are.
+   * Stores what t trustees have signed, and in the same transaction moves its results QUEUED → CERTIFIED. A
+   * `SubmissionStore` notes it at its aborted ids too. Results that are not QUEUED, or have another value, stay as they are.
    * @param certificate was checked by the caller. It stands under `certificateIdOf`, so that nothing else can take its place.
    */
   certify(
@@ -216,8 +217,6 @@ export interface SubmissionStore {
   ): Promise<readonly (CertifiedBatch | UnreadableBatch)[]>;
   /** Takes a batch's CERTIFIED results back to QUEUED, to be signed anew: in smaller batches, or under a charter that counts. */
   uncertify(lease: SenderLease, id: Bytes32, options?: AbortOptions): Promise<FencedOutcome>;
-  /** What trustees have signed of this id, a result or an abort; null while they have not. Also of an archived one. */
-  certificateOf(txId: TxId, options?: AbortOptions): Promise<Certificate | null>;
   /**
    * The durable step before any send, in ONE transaction: lock sender, check epoch and window,
    * claim what of the batch is CERTIFIED, take the next nonce, call `sign`, store slot
@@ -305,6 +304,37 @@ export interface SubmissionStore {
     reason: string,
     options?: AbortOptions,
   ): Promise<FencedOutcome>;
+  /** Raises the next nonce to `floor`, never lowers it: somebody else used what lies below. Bounded as in `becomeLeader`. */
+  raiseFloor(lease: SenderLease, floor: bigint, options?: AbortOptions): Promise<FencedOutcome>;
+  senderState(sender: Sender, options?: AbortOptions): Promise<SenderState | null>;
+  /** Stops the taking of nonces. An earlier reason stays. @returns false when there is no such sender */
+  freeze(sender: Sender, reason: string, options?: AbortOptions): Promise<boolean>;
+  /** A `SubmissionStore` logs who did it. @returns false when there is no such sender */
+  unfreeze(sender: Sender, by: string, options?: AbortOptions): Promise<boolean>;
+  /** Active submissions of the sender's chain, by default oldest first. @param page `after` is the `next` of the page before */
+  list(
+    page: {
+      readonly states?: readonly SubmissionState[];
+      readonly order?: "oldest" | "newest" | undefined;
+      readonly after: string | null;
+      readonly limit: number;
+    },
+    options?: AbortOptions,
+  ): Promise<SubmissionsPage>;
+  /** Also finds an archived one. */
+  get(txId: TxId, options?: AbortOptions): Promise<Submission | null>;
+}
+
+/** A store that one process has opened for itself. */
+export interface OwnSenderStore extends SenderStore {
+  /** Waits for the calls under way. */
+  close(): Promise<void>;
+}
+
+/** What only the submitter keeps besides: aborts, confirmations in etcd, history and operators' decisions. */
+export interface SubmissionStore extends SenderStore {
+  /** What trustees have signed of this id, a result or an abort; null while they have not. Also of an archived one. */
+  certificateOf(txId: TxId, options?: AbortOptions): Promise<Certificate | null>;
   /**
    * Keeps for ever that these ids are aborted: none of them can be queued any more, and one that is QUEUED becomes ABORTED.
    * What trustees have signed as a result stays. Comes before anybody is asked to sign the abort.
@@ -326,8 +356,6 @@ export interface SubmissionStore {
   peekAborted(limit: number, options?: AbortOptions): Promise<readonly TxId[]>;
   /** A person's decision: QUARANTINED to QUEUED. Kept in the operator's log of the database. Idempotent. */
   release(txId: TxId, by: string, reason: string, options?: AbortOptions): Promise<ReleaseOutcome>;
-  /** Raises the next nonce to `floor`, never lowers it: somebody else used what lies below. Bounded as in `becomeLeader`. */
-  raiseFloor(lease: SenderLease, floor: bigint, options?: AbortOptions): Promise<FencedOutcome>;
   /**
    * A person's way back from a next nonce that will never be reached: lowers it to `floor`, or to the nonce after the highest
    * that ever had a slot. Deposes the leader, so that the next one asks the chain. Kept in the operator's log. Idempotent.
@@ -340,24 +368,7 @@ export interface SubmissionStore {
     by: string,
     options?: AbortOptions,
   ): Promise<bigint | null>;
-  senderState(sender: Sender, options?: AbortOptions): Promise<SenderState | null>;
-  /** Stops the taking of nonces. An earlier reason stays. @returns false when there is no such sender */
-  freeze(sender: Sender, reason: string, options?: AbortOptions): Promise<boolean>;
-  /** Kept in the operator's log. @returns false when there is no such sender */
-  unfreeze(sender: Sender, by: string, options?: AbortOptions): Promise<boolean>;
-  /** Active submissions of the sender's chain, by default oldest first. @param page `after` is the `next` of the page before */
-  list(
-    page: {
-      readonly states?: readonly SubmissionState[];
-      readonly order?: "oldest" | "newest" | undefined;
-      readonly after: string | null;
-      readonly limit: number;
-    },
-    options?: AbortOptions,
-  ): Promise<SubmissionsPage>;
   detail(txId: TxId, options?: AbortOptions): Promise<SubmissionDetail | null>;
-  /** Also finds an archived one. */
-  get(txId: TxId, options?: AbortOptions): Promise<Submission | null>;
   /** Finalized submissions whose etcd status has not been confirmed yet, oldest first. */
   unconfirmed(limit: number, options?: AbortOptions): Promise<readonly Submission[]>;
   /** Notes that etcd says CONFIRMED. */

@@ -113,3 +113,4 @@ export { TallyFold } from "./tally/tally-fold.ts";
 export type { TallyClient } from "./tally/tally-streams.ts";
 export { JSON_SAVINGS, TEXT_SAVINGS } from "./savings.ts";
 export { memorySpentIndex } from "./memory-spent-index.ts";
+export { senderStoreContract } from "./contracts/sender-store.contract.ts";

@@ -18,6 +18,7 @@ import type {
   NewSubmission,
   Sender,
   SenderLease,
+  SenderStore,
   Slot,
   Submission,
   SubmissionStore,
@@ -29,23 +30,26 @@ import type { OperatorLogEntry } from "../database/memory-submission-tables.ts";
 import { expectLost, fail } from "./laws.ts";
 
 /** One database, empty at first, as one test sees it. */
-export interface SubmissionStoreWorld {
-  readonly store: SubmissionStore;
+export interface SenderStoreWorld<Store extends SenderStore = SenderStore> {
+  readonly store: Store;
   /** The same database as another process would open it. */
-  readonly other: SubmissionStore;
+  readonly other: Store;
   /** The same, over a network that can lose a reply. */
-  readonly lossy: SubmissionStore;
+  readonly lossy: Store;
   /** The next call of `lossy` that changes something takes effect, and rejects as retryable. */
   loseNextReply(): void;
+  close(): Promise<void>;
+}
+
+export interface SubmissionStoreWorld extends SenderStoreWorld<SubmissionStore> {
   /** Moves a confirmed submission to the archive, as retention does. */
   archive(txId: TxId): Promise<void>;
   /** What operators did, oldest first. */
   operatorLog(): Promise<readonly OperatorLogEntry[]>;
-  close(): Promise<void>;
 }
 
-type Request = Parameters<SubmissionStore["assign"]>[1];
-type Final = Parameters<SubmissionStore["markFinalized"]>[2];
+type Request = Parameters<SenderStore["assign"]>[1];
+type Final = Parameters<SenderStore["markFinalized"]>[2];
 
 export const SENDER: Sender = { chainId: 31337, address: addressOf("a1") };
 export const GAS_LIMIT = 500_000n;
@@ -120,7 +124,7 @@ export function request(items: readonly ResultItem[], changes: Partial<Request> 
 }
 
 /** Steps on one store that many laws begin with. */
-function submissionSteps(on: SubmissionStore) {
+function submissionSteps(on: SenderStore) {
   return {
     /** Queues the ids, and has trustees sign them in one batch. */
     certify: async (under: SenderLease, ...names: readonly string[]) => {
@@ -149,12 +153,12 @@ export const submissionRows = {
 };
 
 /** The running test's database, its store, and the lease that `lead` took last. */
-export let world: SubmissionStoreWorld;
-export let store: SubmissionStore;
+export let world: SenderStoreWorld;
+export let store: SenderStore;
 export let lease: SenderLease;
 
 /** Gives each test of the enclosing suite an empty database. */
-export function useWorld(makeWorld: () => Promise<SubmissionStoreWorld>): void {
+export function useWorld(makeWorld: () => Promise<SenderStoreWorld>): void {
   beforeEach(async () => {
     world = await makeWorld();
     store = world.store;
@@ -214,7 +218,7 @@ export async function expectState(
 }
 
 /** The call takes effect, and its caller does not hear of it. */
-export function loseReply(call: (lossy: SubmissionStore) => Promise<unknown>): Promise<void> {
+export function loseReply(call: (lossy: SenderStore) => Promise<unknown>): Promise<void> {
   world.loseNextReply();
   return expectLost(call(world.lossy));
 }

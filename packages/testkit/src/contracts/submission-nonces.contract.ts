@@ -171,7 +171,6 @@ function assignLaws(): void {
     expect([
       (await store.assign(old, request(waiting, { sign: signer }))).kind,
       (await store.reserve(old, request(waiting))).kind,
-      (await store.abort(old, [C], "late")).kind,
       await store.addAttempt(old, 0n, attempt("BUMP")),
       await store.markIncluded(old, 0n, inclusion(hashAt(0n), 1n)),
       await store.markReorged(old, 0n, "late"),
@@ -181,7 +180,7 @@ function assignLaws(): void {
       await store.uncertify(old, certifiedBatch(waiting).id),
       await store.certify(old, certifiedBatch(itemsOf(C)).certificate),
       await store.raiseFloor(old, 9n),
-    ]).toEqual(Array(12).fill("fenced"));
+    ]).toEqual(Array(11).fill("fenced"));
     expect(signer).not.toHaveBeenCalled();
     expect([await liveSlots(), await store.senderState(SENDER)]).toEqual(before);
     await expectState(A, "ASSIGNED");

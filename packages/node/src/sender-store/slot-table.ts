@@ -1,0 +1,234 @@
+import {
+  type AttemptKind,
+  type Bytes32,
+  carriesBatch,
+  equalBytes,
+  isLiveSlot,
+  SLOT_MOVES,
+  type SlotState,
+} from "@quorate/core";
+import type { Attempt, Hex, NewAttempt, SenderStore, Slot, TakeRequest } from "@quorate/ports";
+import { IS_LIVE, refused, type SenderFile } from "./sender-file.ts";
+import type { SubmissionTable } from "./submission-table.ts";
+
+type Inclusion = Parameters<SenderStore["markIncluded"]>[2];
+type Final = Parameters<SenderStore["markFinalized"]>[2];
+
+interface SlotRow {
+  readonly nonce: bigint;
+  readonly state: SlotState;
+  readonly gas_limit: bigint;
+  readonly certificate: Bytes32 | null;
+  /** These three are of the last inclusion. Read them only while the slot is INCLUDED or final. */
+  readonly tx_hash: Hex;
+  readonly block_number: bigint;
+  readonly block_hash: Hex;
+}
+
+interface AttemptRow {
+  readonly hash: Hex;
+  readonly account: string;
+  readonly nonce: bigint;
+  readonly kind: AttemptKind;
+  readonly max_fee_wei: string;
+  readonly tip_wei: string;
+  readonly created_at_ms: bigint;
+  readonly sent_count: bigint;
+  readonly raw: Uint8Array;
+}
+
+/** Stored for a nonce that is only filled. The signed bytes hold the real limit. */
+const TRANSFER_GAS = 21_000n;
+const OF_SLOT = "account = ? AND nonce = ?";
+
+/** One account's nonces and what was signed for them. Every method runs inside the caller's transaction. */
+export class SlotTable {
+  readonly #account: string;
+  readonly #file: SenderFile;
+  readonly #submissions: SubmissionTable;
+  readonly #nowMs: () => number;
+
+  constructor(
+    account: string,
+    file: SenderFile,
+    submissions: SubmissionTable,
+    nowMs: () => number,
+  ) {
+    this.#account = account;
+    this.#file = file;
+    this.#submissions = submissions;
+    this.#nowMs = nowMs;
+  }
+
+  get(nonce: bigint): Slot {
+    return this.#slotOf(this.#require(nonce));
+  }
+
+  live(): Slot[] {
+    return this.#liveRows().map((row) => this.#slotOf(row));
+  }
+
+  countUnmined(): number {
+    return this.#liveRows().filter(({ state }) => state !== "INCLUDED").length;
+  }
+
+  gaps(from: bigint, nextNonce: bigint, limit: number): bigint[] {
+    const gaps: bigint[] = [];
+    for (let nonce = from; nonce < nextNonce && gaps.length < limit; nonce++)
+      if (this.#find(nonce) === undefined) gaps.push(nonce);
+    return gaps;
+  }
+
+  reserve(nonce: bigint, { batch, gasLimit }: TakeRequest): void {
+    this.#insert(nonce, "RESERVED", gasLimit, batch);
+    for (const row of this.#submissions.certifiedBy(batch))
+      this.#submissions.move(row, "ASSIGNED", { account: this.#account, nonce });
+  }
+
+  /** Makes a slot for a skipped nonce, unless it has one. */
+  openGap(nonce: bigint): void {
+    if (this.#find(nonce) === undefined) this.#insert(nonce, "SIGNED", TRANSFER_GAS, null);
+  }
+
+  addAttempt(nonce: bigint, attempt: NewAttempt): void {
+    const { hash, kind, raw } = attempt;
+    const [stored] = this.#file.all<AttemptRow>("SELECT * FROM attempt WHERE hash = ?", hash);
+    if (stored !== undefined) {
+      const isSameSlot = stored.account === this.#account && stored.nonce === nonce;
+      if (isSameSlot && equalBytes(stored.raw, raw)) return;
+      throw refused(`attempt ${hash} is stored with other bytes or another nonce`);
+    }
+    const slot = this.#require(nonce);
+    if (!isLiveSlot(slot.state) || (kind === "ORIGINAL") !== (slot.state === "RESERVED"))
+      throw refused(`slot ${nonce} is ${slot.state} and takes no ${kind}`);
+    if (kind === "GAPFILL" && slot.certificate !== null)
+      throw refused(`slot ${nonce} carries a batch and takes no ${kind}`);
+    if (slot.state === "RESERVED") this.#move(slot, "SIGNED");
+    this.#file.run(
+      `INSERT INTO attempt (hash, account, nonce, kind, max_fee_wei, tip_wei, created_at_ms, raw)
+       VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
+      hash,
+      this.#account,
+      nonce,
+      kind,
+      attempt.maxFeePerGasWei.toString(),
+      attempt.maxPriorityFeePerGasWei.toString(),
+      this.#nowMs(),
+      raw,
+    );
+  }
+
+  include(nonce: bigint, { hash, blockNumber, blockHash, status }: Inclusion): void {
+    const slot = this.#require(nonce);
+    if (!isLiveSlot(slot.state) && slot.tx_hash === hash) return;
+    const mined = this.#attempts(nonce).find((attempt) => attempt.hash === hash);
+    if (mined === undefined) throw refused(`${hash} is no open attempt of nonce ${nonce}`);
+    if (slot.state !== "INCLUDED") this.#move(slot, "INCLUDED");
+    const sql = `UPDATE slot SET tx_hash = ?, block_number = ?, block_hash = ? WHERE ${OF_SLOT}`;
+    this.#file.run(sql, hash, blockNumber, blockHash, this.#account, nonce);
+    const hasDelivered = carriesBatch(mined.kind) && status === "success";
+    const place = { tx_hash: hash, block_number: blockNumber };
+    for (const row of this.#submissions.assignedTo(this.#account, nonce))
+      if (hasDelivered) this.#submissions.move(row, "INCLUDED", place);
+      else this.#submissions.move(row, "ASSIGNED");
+  }
+
+  reorg(nonce: bigint): void {
+    const slot = this.#require(nonce);
+    if (slot.state === "RESERVED" || slot.state === "SIGNED") return;
+    this.#move(slot, "SIGNED");
+    for (const row of this.#submissions.assignedTo(this.#account, nonce))
+      this.#submissions.move(row, "ASSIGNED");
+  }
+
+  /** Also drops the signed bytes: a final nonce is never sent again. */
+  finalize(nonce: bigint, final: Final): void {
+    const slot = this.#require(nonce);
+    if (slot.state === final.state) return;
+    const inBatch = new Set(this.#slotOf(slot).items.map(({ txId }) => txId));
+    const stranger = final.items.find(({ txId }) => !inBatch.has(txId));
+    if (stranger) throw refused(`submission ${stranger.txId} is not in the batch of ${nonce}`);
+    this.#move(slot, final.state);
+    this.#settleResults(nonce, final);
+    this.#file.run(`DELETE FROM attempt WHERE ${OF_SLOT}`, this.#account, nonce);
+  }
+
+  #settleResults(nonce: bigint, { state, blockNumber, items, requeuesMax }: Final): void {
+    const submissions = this.#submissions;
+    const byId = new Map(items.map((item) => [item.txId, item]));
+    const ended = `nonce ${nonce} became ${state}`;
+    for (const row of submissions.assignedTo(this.#account, nonce)) {
+      const item = byId.get(row.tx_id);
+      if (item === undefined) throw refused(`nothing is said of ${row.tx_id} in nonce ${nonce}`);
+      if (item.outcome === "finalized")
+        submissions.move(row, "FINALIZED", { tx_hash: item.txHash, block_number: blockNumber });
+      else if (item.outcome === "quarantine")
+        submissions.move(row, "QUARANTINED", { reason: `found when ${ended}` });
+      else if (requeuesMax === null) submissions.move(row, "CERTIFIED");
+      else if (row.tries < requeuesMax)
+        submissions.move(row, "CERTIFIED", { tries: row.tries + 1n });
+      else {
+        const reason = `${ended} without recording it, after ${row.tries} earlier tries`;
+        submissions.move(row, "QUARANTINED", { reason });
+      }
+    }
+  }
+
+  #insert(nonce: bigint, state: SlotState, gasLimit: bigint, certificate: Bytes32 | null): void {
+    const sql =
+      "INSERT INTO slot (account, nonce, state, gas_limit, certificate) VALUES (?, ?, ?, ?, ?)";
+    this.#file.run(sql, this.#account, nonce, state, gasLimit, certificate);
+  }
+
+  #move({ nonce, state }: SlotRow, to: SlotState): void {
+    if (!SLOT_MOVES[state].includes(to))
+      throw refused(`slot ${nonce} is ${state} and can't become ${to}`);
+    this.#file.run(`UPDATE slot SET state = ? WHERE ${OF_SLOT}`, to, this.#account, nonce);
+  }
+
+  #find(nonce: bigint): SlotRow | undefined {
+    return this.#file.all<SlotRow>(`SELECT * FROM slot WHERE ${OF_SLOT}`, this.#account, nonce)[0];
+  }
+
+  #require(nonce: bigint): SlotRow {
+    const row = this.#find(nonce);
+    if (row === undefined) throw refused(`nonce ${nonce} has no slot`);
+    return row;
+  }
+
+  #liveRows(): SlotRow[] {
+    const sql = `SELECT * FROM slot INDEXED BY live_slot WHERE account = ? AND ${IS_LIVE} ORDER BY nonce`;
+    return this.#file.all(sql, this.#account);
+  }
+
+  #attempts(nonce: bigint): Attempt[] {
+    const sql = `SELECT * FROM attempt WHERE ${OF_SLOT} ORDER BY seq`;
+    return this.#file.all<AttemptRow>(sql, this.#account, nonce).map((row) => ({
+      hash: row.hash,
+      raw: row.raw,
+      kind: row.kind,
+      maxFeePerGasWei: BigInt(row.max_fee_wei),
+      maxPriorityFeePerGasWei: BigInt(row.tip_wei),
+      createdAtMs: Number(row.created_at_ms),
+      sentCount: Number(row.sent_count),
+    }));
+  }
+
+  #slotOf(row: SlotRow): Slot {
+    const certified = row.certificate === null ? null : this.#submissions.batch(row.certificate);
+    const inclusion = {
+      hash: row.tx_hash,
+      blockNumber: row.block_number,
+      blockHash: row.block_hash,
+    };
+    return {
+      nonce: row.nonce,
+      state: row.state,
+      gasLimit: row.gas_limit,
+      certified,
+      items: certified?.certificate?.batch.items ?? [],
+      attempts: this.#attempts(row.nonce),
+      included: row.state === "INCLUDED" ? inclusion : null,
+    };
+  }
+}

@@ -1,0 +1,65 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { StoreError } from "@quorate/ports";
+import { senderStoreContract, submissionRows } from "@quorate/testkit";
+import { afterAll, expect, test } from "vitest";
+import { openSenderStore } from "./sqlite-sender-store.ts";
+
+const { SENDER, GAS_LIMIT, certifiedBatch, sign, submissionSteps } = submissionRows;
+const root = mkdtempSync(join(tmpdir(), "quorate-sender-"));
+afterAll(() => rmSync(root, { recursive: true }));
+const newPath = () => join(mkdtempSync(join(root, "node-")), "sender.db");
+const open = (path: string) => openSenderStore(path, { nowMs: () => Date.now() });
+
+senderStoreContract("SQLite", async () => {
+  const store = open(newPath());
+  let losesReply = false;
+  const lossy = new Proxy(store, {
+    get:
+      (_, method) =>
+      async (...values: unknown[]) => {
+        const result = await Reflect.get(store, method)(...values);
+        if (!losesReply) return result;
+        losesReply = false;
+        throw new StoreError("UNAVAILABLE", "the reply is lost", { retryable: true });
+      },
+  });
+  // The file's lock allows no second connection.
+  return {
+    store,
+    other: store,
+    lossy,
+    loseNextReply: () => (losesReply = true),
+    close: () => store.close(),
+  };
+});
+
+test("the files of a process that never closed them hold its signed bytes and its next nonce", async () => {
+  const [path, copy] = [newPath(), newPath()];
+  const store = open(path);
+  const lease = await store.becomeLeader(SENDER, 4n);
+  const batch = certifiedBatch(await submissionSteps(store).certify(lease, "a")).id;
+  await store.assign(lease, { batch, windowMax: 1, gasLimit: GAS_LIMIT, sign });
+  cpSync(dirname(path), dirname(copy), { recursive: true });
+  const restarted = open(copy);
+  expect(await restarted.liveSlots(SENDER)).toMatchObject([{ attempts: [await sign(4n)] }]);
+  expect(await restarted.senderState(SENDER)).toMatchObject({ nextNonce: 5n });
+  await Promise.all([store.close(), restarted.close()]);
+});
+
+test("a file that is in use, newer or damaged is refused by name, and left as it is", async () => {
+  const path = newPath();
+  const store = open(path);
+  expect(() => open(path)).toThrow(/sender\.db .* another process uses it/);
+  await store.close();
+  const database = new DatabaseSync(path);
+  database.exec("UPDATE schema_version SET version = 99");
+  database.close();
+  const newer = readFileSync(path);
+  expect(() => open(path)).toThrow(/sender\.db.* 99/);
+  expect(readFileSync(path).equals(newer)).toBe(true);
+  writeFileSync(path, Buffer.alloc(8_192));
+  expect(() => open(path)).toThrow(/sender\.db .* move it and its -wal file aside/);
+});
