@@ -31,3 +31,4 @@ export type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 export { verifyOnce } from "./util/verify-once.ts";
 export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";
 export { Retirer } from "./retirement/retirer.ts";
+export { NodeCourier } from "./sending/node-courier.ts";

@@ -32,16 +32,19 @@ export interface CertifierOptions {
   readonly batchWindowMs: number;
 }
 
+export type CertifierExchange = Pick<SignatureExchange, "ask" | "asked" | "withdraw">;
+export type CertifierQueue = Pick<
+  SubmissionStore,
+  "peekQueued" | "peekCertified" | "peekAborted" | "certify"
+>;
+
 export interface CertifierDependencies
   extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "problems" | "charters"> {
-  readonly exchange: SignatureExchange;
+  readonly exchange: CertifierExchange;
   readonly chain: Pick<Chain, "domain" | "recordsOf">;
-  readonly submissions: Pick<
-    SubmissionStore,
-    "peekQueued" | "peekCertified" | "peekAborted" | "certify"
-  >;
+  readonly submissions: CertifierQueue;
   readonly batchSize: BatchSize;
-  /** Whether this node runs, as etcd says. */
+  /** Whether this node runs. */
   readonly isPresent: (peerId: PeerId) => boolean;
   /** Results may have a nonce now. */
   readonly onCertified: () => void;
@@ -83,7 +86,7 @@ const STORED_MAX = 16;
 
 /**
  * Gets trustees' signatures for queued results and for aborted ids, and stores them with what they are for. Only then is a
- * result given a nonce. What was asked for stands in etcd, so a new leader goes on with it.
+ * result given a nonce. A submitter's requests stand in etcd, so a new leader goes on with it.
  *
  * A batch is signed as a whole. When enough trustees run and do not sign, something in it is not as they see it: it is asked
  * for again in halves, until what is right is signed and what is not is alone.
@@ -133,6 +136,11 @@ export class Certifier implements Running {
       else if (change.kind === "batch" && change.batch === null && this.#asked.delete(change.id))
         this.#jobs.ask.wake();
     }
+  }
+
+  /** Takes signatures that came by another way than the change stream. */
+  noteSignatures(id: Bytes32, signatures: ReadonlyMap<EvmAddress, Signature>): void {
+    for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
   }
 
   #untilDueMs(): number {
@@ -233,7 +241,7 @@ export class Certifier implements Running {
     for (const id of this.#asked.keys()) if (!ids.has(id)) this.#asked.delete(id);
     for (const { id, batch, signatures } of stored) {
       if (!this.#asked.has(id)) this.#take(id, batch);
-      for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
+      this.noteSignatures(id, signatures);
     }
   }
 
@@ -267,7 +275,7 @@ export class Certifier implements Running {
         if (txIds.length === 1 && batch.kind === "results" && before !== undefined)
           otherwise.push({ ...batch, charter: before.fingerprint });
         if (txIds.length === 1)
-          logger.error("trustees run and do not sign what PostgreSQL says of a transaction", {
+          logger.error("trustees run and do not sign the stored outcome of a transaction", {
             txIds,
             kind: batch.kind,
           });
@@ -382,7 +390,7 @@ export class Certifier implements Running {
     const late = [...this.#asked.values()].filter(({ isLate }) => isLate);
     const refused = [...this.#putOff.values()].filter(({ isRefused }) => isRefused);
     const count = late.reduce((sum, { batch }) => sum + txIdsOf(batch).length, refused.length);
-    const words = `${count} transactions wait for trustees' signatures: too few trustees run, or they do not see what etcd and PostgreSQL say of them`;
+    const words = `${count} transactions wait for trustees' signatures: too few trustees run, or they do not see the same outcomes`;
     this.#deps.problems.set("signatures", count === 0 ? null : words);
   }
 }

@@ -1,4 +1,4 @@
-import type { Chain, Sender, SenderLease, SenderState, SubmissionStore } from "@quorate/ports";
+import type { Chain, Sender, SenderLease, SenderState, SenderStore } from "@quorate/ports";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 
@@ -10,9 +10,11 @@ import { throwIfFenced } from "../util/fenced-error.ts";
 
 export interface AccountDependencies extends SubmitterUses<"logger" | "metrics" | "problems"> {
   readonly chain: Pick<Chain, "nonceFloor" | "transactionCount">;
-  readonly submissions: Pick<SubmissionStore, "senderState" | "becomeLeader" | "raiseFloor">;
+  readonly submissions: Pick<SenderStore, "senderState" | "becomeLeader" | "raiseFloor">;
   /** The chain's count at the last report. A freeze keeps the database behind, and a nonce counts once. */
   readonly reported: { used: bigint };
+  /** Other programs are expected to use the key, as a trustee's commands do. */
+  readonly isKeyShared?: boolean;
 }
 
 /** Becomes the leader. Unless frozen, it skips every nonce that the chain or an endpoint's pool knows. */
@@ -66,8 +68,10 @@ function reportBehind(used: bigint, nextNonce: bigint, deps: AccountDependencies
   // A count that fell was a lie or a reorg. It must not hide what follows.
   const from = last > nextNonce && last < used ? last : nextNonce;
   deps.metrics.foreignNonces.inc({}, Number(used - from));
+  const nonces = { chain: used.toString(), database: nextNonce.toString() };
+  if (deps.isKeyShared) return deps.logger.info("another program has paid with this key", nonces);
   deps.logger.error(
     "the chain knows nonces that the database does not; a sender that is not frozen skips them. Unless the database was restored, another program uses the key: replace it",
-    { chain: used.toString(), database: nextNonce.toString() },
+    nonces,
   );
 }

@@ -6,6 +6,7 @@ import {
   type ChainSigner,
   type Delivery,
   type SenderLease,
+  type SenderStore,
   type Slot,
   type UnreadableBatch,
 } from "@quorate/ports";
@@ -28,7 +29,8 @@ export interface BatchSenderOptions {
 }
 
 export interface BatchSenderDependencies
-  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "submissions" | "charters"> {
+  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "charters"> {
+  readonly submissions: SenderStore;
   readonly chain: Pick<
     Chain,
     | "domain"

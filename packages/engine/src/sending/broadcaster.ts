@@ -6,7 +6,7 @@ import type {
   SenderLease,
   SendOutcome,
   Slot,
-  SubmissionStore,
+  SenderStore,
 } from "@quorate/ports";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
@@ -15,7 +15,7 @@ import { FencedError } from "../util/fenced-error.ts";
 export interface BroadcasterDependencies
   extends SubmitterUses<"clock" | "logger" | "metrics" | "problems" | "spans"> {
   readonly chain: Pick<Chain, "send">;
-  readonly submissions: Pick<SubmissionStore, "isLeader" | "liveSlots" | "noteSent">;
+  readonly submissions: Pick<SenderStore, "isLeader" | "liveSlots" | "noteSent">;
   readonly batchSize: BatchSize;
 }
 

@@ -15,7 +15,7 @@ import {
   type Fees,
   type SenderLease,
   type Slot,
-  type SubmissionStore,
+  type SenderStore,
 } from "@quorate/ports";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { type Broadcaster, REACTIONS, type Reaction } from "./broadcaster.ts";
@@ -32,6 +32,8 @@ export interface RepricerOptions {
   readonly cancelAfterMs: number;
   /** Most ever offered as max fee, in wei per gas. */
   readonly feeCapWei: bigint;
+  /** How an operator resets a sender that has stopped. Absent: by `quorate submissions`. */
+  readonly resetAdvice?: string;
 }
 
 export interface RepricerDependencies
@@ -48,10 +50,12 @@ export interface RepricerDependencies
   >;
   readonly signer: Pick<ChainSigner, "address">;
   readonly signing: SlotSigning;
-  readonly submissions: Pick<SubmissionStore, "addAttempt" | "liveSlots" | "gaps" | "senderState">;
+  readonly submissions: Pick<SenderStore, "addAttempt" | "liveSlots" | "gaps" | "senderState">;
   readonly broadcaster: Broadcaster;
 }
 
+const LOWER_NONCE_ADVICE =
+  "freeze the sender, and run: quorate submissions lower-nonce --reason TEXT";
 const GAPS_FILLED_AT_ONCE = 16;
 
 /**
@@ -118,11 +122,12 @@ export class Repricer {
     const { address } = signer;
     const count = await this.#usedNonces(options);
     const { pooledNoncesMax } = LIMITS;
+    const { resetAdvice = LOWER_NONCE_ADVICE } = this.#options;
     const gaps = await submissions.gaps(this.#lease, count, pooledNoncesMax + 1, options);
     // No pool ever held so many: an endpoint has lied about the account's nonces, and to fill them would only cost money.
     if (gaps.length > pooledNoncesMax)
       throw new Error(
-        `more than ${pooledNoncesMax} nonces from ${gaps[0]} on were never used, so nothing above them can be mined; none is filled. See that the chain endpoints agree, freeze the sender, and run: quorate submissions lower-nonce --reason TEXT. If the nonce stays high, a transaction is signed up there: change the submitter's key`,
+        `more than ${pooledNoncesMax} nonces from ${gaps[0]} on were never used, so nothing above them can be mined; none is filled. See that the chain endpoints agree, ${resetAdvice}. If the nonce stays high, a transaction is signed up there: change the submitter's key`,
       );
     const nowMs = clock.monotonicMs();
     for (const nonce of this.#gapSinceMs.keys())

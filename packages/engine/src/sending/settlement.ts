@@ -1,18 +1,18 @@
 import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
-import type { SenderLease, Submission, SubmissionStore } from "@quorate/ports";
+import type { SenderLease, Submission, SenderStore } from "@quorate/ports";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
 
 export interface SettlementDependencies extends SubmitterUses<"clock" | "logger" | "metrics"> {
-  readonly submissions: Pick<SubmissionStore, "list" | "markAlreadyRecorded" | "quarantine">;
+  readonly submissions: Pick<SenderStore, "list" | "markAlreadyRecorded" | "quarantine">;
   readonly finality: Finality;
   readonly stages: StageClock;
   /** Results are final. */
-  readonly onProgress: () => void;
+  readonly onProgress?: () => void;
   /** The contract holds none of these at this final block. */
-  readonly onUnrecorded: (waiting: readonly Submission[], final: bigint) => void;
+  readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
 }
 
 /** What waits for longer may have been delivered by somebody else, in ms. What is mined is followed by its receipt. */
@@ -62,7 +62,7 @@ export class Settlement {
     const txIds = waiting.map(({ txId }) => txId);
     const records = await finality.records.recordsOf(txIds, final, options);
     const unrecorded = waiting.filter((_, i) => (records[i] ?? null) === null);
-    onUnrecorded(unrecorded, final.number);
+    onUnrecorded?.(unrecorded, final.number);
     for (const [i, { txId, value }] of waiting.entries()) {
       const record = records[i] ?? null;
       if (record === null || record.blockNumber > final.number) continue;
@@ -81,7 +81,7 @@ export class Settlement {
         stages.forget(txId);
         logger.error("the contract holds another value for a queued result", { txId, reason });
       }
-      onProgress();
+      onProgress?.();
     }
   }
 }

@@ -13,7 +13,7 @@ import type {
   FinalizedItem,
   SenderLease,
   Slot,
-  SubmissionStore,
+  SenderStore,
 } from "@quorate/ports";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
@@ -30,7 +30,7 @@ export interface ReconcilerDependencies extends SubmitterUses<"logger" | "metric
   readonly chain: Pick<Chain, "receipt" | "blockAt" | "transactionCount">;
   readonly signer: Pick<ChainSigner, "address">;
   readonly submissions: Pick<
-    SubmissionStore,
+    SenderStore,
     "liveSlots" | "markIncluded" | "markReorged" | "markFinalized"
   >;
   readonly finality: Finality;

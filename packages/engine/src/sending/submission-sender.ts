@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { BlockRef, SenderLease, Submission } from "@quorate/ports";
+import type { BlockRef, SenderLease, SenderStore, Submission } from "@quorate/ports";
 import type { Options, SubmitterUses, Uses } from "../dependencies/uses.ts";
 import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
@@ -19,17 +19,16 @@ export interface SenderOptions extends BatchSenderOptions, RepricerOptions, Reco
 
 export interface SenderDependencies
   extends Uses<"clock" | "logger" | "recover" | "chain">,
-    SubmitterUses<
-      "metrics" | "problems" | "clusterId" | "signer" | "submissions" | "charters" | "spans"
-    > {
+    SubmitterUses<"metrics" | "problems" | "clusterId" | "signer" | "charters" | "spans"> {
+  readonly submissions: SenderStore;
   readonly finality: Finality;
   readonly batchSize: BatchSize;
   /** Results may be final. */
-  readonly onProgress: () => void;
+  readonly onProgress?: () => void;
   /** Results are to be signed anew. */
   readonly onUncertified: () => void;
   /** The contract holds none of these at this final block. */
-  readonly onUnrecorded: (waiting: readonly Submission[], final: bigint) => void;
+  readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
 }
 
 /** A job that gets no news runs so often, in ms. */
@@ -49,6 +48,7 @@ export class SubmissionSender implements Running {
   >;
   readonly #lease: SenderLease;
   readonly #deps: SenderDependencies;
+  readonly #unfreezeAdvice: string;
   readonly #stages: StageClock;
   readonly #reconciler: SlotReconciler;
   readonly #settlement: Settlement;
@@ -59,6 +59,7 @@ export class SubmissionSender implements Running {
     const { chain, signer, clock } = dependencies;
     const nowMs = clock.monotonicMs();
     this.#lease = lease;
+    this.#unfreezeAdvice = options.resetAdvice ?? "unfreeze with: quorate submissions unfreeze";
     this.#deps = dependencies;
     this.#seenMs = { head: nowMs, final: nowMs };
     this.#stages = new StageClock(dependencies);
@@ -84,7 +85,7 @@ export class SubmissionSender implements Running {
       onProgress: () => {
         // There may be room in the window, or a batch that goes again.
         this.#jobs.send.wake();
-        dependencies.onProgress();
+        dependencies.onProgress?.();
       },
     });
     const { resendMs, bumpAfterMs } = options;
@@ -157,7 +158,7 @@ export class SubmissionSender implements Running {
     const broken = await finality.findBroken(options);
     if (broken === null) return;
     logger.error("finality was broken; the sender is frozen", { broken });
-    const reason = `${broken}: results that were confirmed may be gone; look, and unfreeze with: quorate submissions unfreeze`;
+    const reason = `${broken}: results that were confirmed may be gone; look, and ${this.#unfreezeAdvice}`;
     await submissions.freeze(this.#lease, reason, options);
     finality.noteBroken();
   }

@@ -1,0 +1,215 @@
+import type { ClusterId, PeerId, TxId } from "@quorate/core";
+import type {
+  Courier,
+  CourierCheck,
+  FinalityMode,
+  MetricsFactory,
+  OpenOutcomes,
+  OwnSenderStore,
+  SenderLease,
+  SenderStore,
+  SignatureRequests,
+} from "@quorate/ports";
+import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/runtime";
+import { BatchSize } from "../certificates/batch-size.ts";
+import {
+  Certifier,
+  type CertifierOptions,
+  type CertifierQueue,
+} from "../certificates/certifier.ts";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
+import { leadAccount, refreshAccount } from "./account.ts";
+import { Finality } from "./finality.ts";
+import { type SenderOptions, SubmissionSender } from "./submission-sender.ts";
+import { submitterMetrics } from "../telemetry/metrics.ts";
+import { recoverOnce } from "../util/verify-once.ts";
+import { queueDueResults } from "./queue-due.ts";
+import { RequestedBatches } from "./requested-batches.ts";
+
+export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
+  readonly clusterId: ClusterId;
+  readonly finality: FinalityMode;
+  /** Results in one chain transaction. */
+  readonly batchMax: number;
+  /** False leaves results to the other trustees. Aborts are certified all the same. */
+  readonly delivers: boolean;
+  readonly resetAdvice: string;
+}
+
+export interface NodeCourierDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer" | "charters"> {
+  readonly outcomes: OpenOutcomes;
+  readonly requests: SignatureRequests;
+  /** Called again for as long as it throws. Votes go on meanwhile. */
+  readonly openStore: () => OwnSenderStore;
+  readonly isPresent: (peerId: PeerId) => boolean;
+  /** Makes the node watch the contract for this result. */
+  readonly watchResult: (txId: TxId) => void;
+}
+
+/** Between two looks for due outcomes, while any is open. */
+const TURN_POLL_MS = 250;
+const CHECK_MS = 10_000;
+/** Open results given back to the node's watch at each check. It holds four times as many. */
+const WATCH_PAGE = 5_000;
+
+/** Alerts and dashboards take a process with the sender's metrics for a submitter, so a node exports none. */
+const UNEXPORTED: MetricsFactory = {
+  counter: () => ({ inc: () => {} }),
+  gauge: () => ({ set: () => {} }),
+  histogram: () => ({ observe: () => {} }),
+};
+
+/**
+ * Runs the submitter's certifier and sender inside a node, for the trustees' order.
+ *
+ *     due result → store ─┐
+ *                         ├→ certifier → sender → chain
+ *     due abort ──────────┘
+ */
+export class NodeCourier implements Courier {
+  readonly #options: NodeCourierOptions;
+  readonly #deps: NodeCourierDependencies & SubmitterUses<"problems" | "metrics" | "clusterId">;
+  /** Both do nothing until the store is open and the account's nonce is known. */
+  #onOutcome = (): void => {};
+  #onHead = (): void => {};
+
+  constructor(options: NodeCourierOptions, dependencies: NodeCourierDependencies) {
+    this.#options = options;
+    this.#deps = {
+      ...dependencies,
+      clusterId: options.clusterId,
+      recover: recoverOnce(dependencies.recover),
+      problems: new Problems(dependencies),
+      metrics: submitterMetrics(UNEXPORTED),
+    };
+  }
+
+  async run(options: Options): Promise<void> {
+    const { chain, outcomes, watchResult } = this.#deps;
+    const parts: Running[] = [
+      this.#job("delivering", (call) => this.#deliver(call)),
+      this.#job("checking the endpoints", (call) => this.#checkEndpoints(call)),
+      // This also finds the endpoints that lag, which all reads then avoid.
+      this.#job("watching heads", (call) => chain.watchHeads(() => this.#onHead(), call)),
+      // The node's watch is bounded. It drops the oldest results during a long outage of the chain.
+      this.#job("watching open results", async () => {
+        for (const txId of outcomes.nextUnconfirmed(WATCH_PAGE)) watchResult(txId);
+      }),
+    ];
+    await runTogether(parts, options);
+  }
+
+  wake(): void {
+    this.#onOutcome();
+  }
+
+  checks(): readonly CourierCheck[] {
+    const byCheck = Map.groupBy(this.#deps.problems.all, ({ name }) =>
+      name === "chain endpoint" ? name : "delivery",
+    );
+    return (["delivery", "chain endpoint"] as const).map((name) => {
+      const texts = byCheck.get(name)?.map(({ text }) => text);
+      return { name, ok: !texts, detail: texts?.join("; ") ?? "nothing fails", advisory: true };
+    });
+  }
+
+  async #deliver(options: Options): Promise<void> {
+    const { chain, signer, openStore, problems } = this.#deps;
+    const submissions = openStore();
+    problems.noteTask("delivering", null);
+    try {
+      const payer = { chainId: chain.chainId, address: signer.address };
+      const account = { ...this.#deps, submissions, reported: { used: 0n }, isKeyShared: true };
+      const lead = (call: Options): Promise<SenderLease> => leadAccount(payer, account, call);
+      const lease = await untilDone("reading the account's nonce", lead, this.#deps, options);
+      const refresh = (call: Options): Promise<void> => refreshAccount(lease, account, call);
+      await this.#runParts(lease, submissions, refresh, options);
+    } finally {
+      await submissions.close();
+    }
+  }
+
+  async #runParts(
+    lease: SenderLease,
+    submissions: SenderStore,
+    refreshNonce: (call: Options) => Promise<void>,
+    options: Options,
+  ): Promise<void> {
+    const { clusterId, delivers, batchMax, finality } = this.#options;
+    const { chain, outcomes, requests } = this.#deps;
+    const shared = { ...this.#deps, submissions, batchSize: new BatchSize(batchMax) };
+    const exchange = new RequestedBatches(clusterId, requests, (id, signatures) =>
+      certifier.noteSignatures(id, signatures),
+    );
+    const certifier: Certifier = new Certifier(lease, this.#options, {
+      ...shared,
+      exchange,
+      submissions: certifierQueue(submissions, outcomes),
+      onCertified: () => sender.resume(),
+      onRecorded: (txIds) => sender.noteRecorded(txIds),
+    });
+    const wakeCertifier = (): void => certifier.wake();
+    const sender = new SubmissionSender(lease, this.#options, {
+      ...shared,
+      finality: new Finality(finality, lease.address, chain),
+      onUncertified: wakeCertifier,
+    });
+    const takeDue = async (call: Options): Promise<void> => {
+      if (outcomes.dueAborts(1).length > 0) wakeCertifier();
+      if (!delivers || outcomes.dueResults(1).length === 0) return;
+      // A command of the trustee may just have paid with this key. `account` reports a failure.
+      await refreshNonce(call).catch(() => {});
+      await queueDueResults(lease, { ...shared, onQueued: wakeCertifier }, call);
+    };
+    const everyMs = (): number | null => (outcomes.isEmpty ? null : TURN_POLL_MS);
+    const turn = new Job({ name: "queueing due results", everyMs, work: takeDue }, this.#deps);
+    const account = this.#job("reading the account's nonce", refreshNonce);
+    const review = this.#job("reading the queue", (call) =>
+      this.#checkQuarantine(submissions, call),
+    );
+    this.#onOutcome = () => turn.wake();
+    this.#onHead = () => sender.noteHead();
+    const paying = delivers ? [sender, account, review] : [];
+    await runTogether([turn, certifier, ...paying], options).finally(() => exchange.withdraw());
+  }
+
+  /** Confirmations need two endpoints that agree, so each one that fails or lags is named. */
+  async #checkEndpoints(options: Options): Promise<void> {
+    const { chain, signer, problems, outcomes } = this.#deps;
+    const reports = await chain.endpointReports(signer.address, this.#options.finality, options);
+    if (reports.every(({ head }) => head === null)) outcomes.restartTurns();
+    const faults = reports.flatMap(({ endpoint, problem }) => {
+      if (problem === null) return [];
+      return problem.includes(endpoint) ? problem : `${endpoint}: ${problem}`;
+    });
+    const text = `${faults.length} of ${reports.length} can't be used: ${faults.join("; ")}`;
+    problems.set("endpoints", faults.length === 0 ? null : text, "chain endpoint");
+  }
+
+  async #checkQuarantine(store: SenderStore, options: Options): Promise<void> {
+    const page = await store.list({ states: ["QUARANTINED"], after: null, limit: 1 }, options);
+    const [first] = page.submissions;
+    const advice = `When the cause is fixed, ${this.#options.resetAdvice}`;
+    const text = first && `${first.txId} is quarantined: ${first.reason}. ${advice}`;
+    this.#deps.problems.set("quarantine", text ?? null);
+  }
+
+  #job(name: string, work: (options: Options) => Promise<void>): Job {
+    return new Job({ name, everyMs: () => CHECK_MS, work }, this.#deps);
+  }
+}
+
+/** Results wait in the store. Aborts wait in the log, and each node's journal notes their certificates. */
+function certifierQueue(store: SenderStore, outcomes: OpenOutcomes): CertifierQueue {
+  return {
+    peekQueued: (sender, limit, call) => store.peekQueued(sender, limit, call),
+    peekCertified: (sender, limit, call) => store.peekCertified(sender, limit, call),
+    peekAborted: async (limit) => outcomes.dueAborts(limit),
+    certify: async (lease, certificate, call) => {
+      if (certificate.batch.kind === "results") return store.certify(lease, certificate, call);
+      outcomes.markHandled(certificate.batch.txIds);
+      return "done";
+    },
+  };
+}
