@@ -114,6 +114,7 @@ describe("queued results", () => {
   });
 
   test("do not wait for an endpoint that does not answer", async () => {
+    await stage.pass(MINUTE_MS);
     vi.spyOn(stage.chain, "recordsOf").mockReturnValue(new Promise(() => {}));
     await queue(["a"], 300);
     await expectState("CERTIFIED", "a");
@@ -202,7 +203,22 @@ describe("queued results", () => {
     expect([trustees.asked, stage.recorded]).toEqual([[["b"]], ["a"]]);
   });
 
+  test("that the contract holds stay out of a new leader's batch, though the endpoint is slow", async () => {
+    stage.chain.plant(tx("a"), SEVEN);
+    const recordsOf = stage.chain.recordsOf.bind(stage.chain);
+    stage.chain.recordsOf = (...args) => stage.clock.sleep(1_000).then(() => recordsOf(...args));
+    await queue(["a", "b"], 2_100);
+    expect(trustees.asked).toEqual([["b"]]);
+  });
+
+  test("of a new leader wait only once for a silent endpoint", async () => {
+    vi.spyOn(stage.chain, "recordsOf").mockReturnValue(new Promise(() => {}));
+    await queue(["a", "b", "c", "d", "e", "f", "g", "h"], 5_400);
+    await expectState("CERTIFIED", "a", "h");
+  });
+
   test("that the contract holds are reported also when the endpoint answers late", async () => {
+    await stage.pass(MINUTE_MS);
     stage.chain.plant(tx("a"), SEVEN);
     const late = Promise.withResolvers<void>();
     const recordsOf = stage.chain.recordsOf.bind(stage.chain);

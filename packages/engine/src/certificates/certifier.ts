@@ -25,7 +25,7 @@ import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "./batch-size.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import { Job, type Running, runTogether } from "../util/job.ts";
-import { newestRecords } from "../contract/recent-records.ts";
+import { RecordedCheck } from "./recorded-check.ts";
 
 export interface CertifierOptions {
   /** How long queued results gather before trustees are asked, in ms. */
@@ -70,8 +70,6 @@ interface Asked {
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;
 const SOON_MS = 50;
-/** The contract is asked for so long, in ms. The sender asks again. */
-const LOOK_MS = 250;
 /** Trustees that run sign within so long, in ms. */
 const PATIENCE_MS = 10_000;
 /** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
@@ -95,6 +93,7 @@ export class Certifier implements Running {
   readonly #options: CertifierOptions;
   readonly #deps: CertifierDependencies;
   readonly #lease: SenderLease;
+  readonly #recorded: RecordedCheck;
   readonly #jobs: Readonly<Record<"ask" | "store", Job>>;
   readonly #asked = new Map<Bytes32, Asked>();
   /** What is not to be asked for before a time, and whether trustees did not sign it. */
@@ -110,6 +109,7 @@ export class Certifier implements Running {
     this.#lease = lease;
     this.#options = options;
     this.#deps = dependencies;
+    this.#recorded = new RecordedCheck(dependencies);
     const ask = { name: "asking trustees for signatures", everyMs: () => this.#untilDueMs() };
     const store = { name: "storing certificates", everyMs: () => EVERY_MS };
     this.#jobs = {
@@ -313,23 +313,14 @@ export class Certifier implements Running {
     await this.#askUnrecorded(fingerprint, rest, options);
   }
 
-  /** Asks for what the contract does not hold already. An endpoint that is away or slow holds up no signature. */
+  /** Asks for what the contract does not hold already. */
   async #askUnrecorded(
     charter: Bytes32,
     items: readonly ResultItem[],
     options: Options,
   ): Promise<void> {
-    const { chain, clock, onRecorded } = this.#deps;
     const txIds = items.map(({ txId }) => txId);
-    // A late answer still counts.
-    const looking = newestRecords(chain, txIds, options)
-      .then((records) => {
-        const found = txIds.filter((_, i) => (records[i] ?? null) !== null);
-        if (found.length > 0) onRecorded(found);
-        return found;
-      })
-      .catch((): TxId[] => []);
-    const recorded = (await Promise.race([looking, clock.sleep(LOOK_MS, options)])) ?? [];
+    const recorded = await this.#recorded.recordedAmong(txIds, options);
     this.#putOffFor(REFUSED_MS, recorded, false);
     const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
     if (unrecorded.length > 0)
