@@ -67,6 +67,7 @@ async function playOne(
 ): Promise<ScenarioResult> {
   const startedMs = performance.now();
   const over = AbortSignal.timeout((scenario.minutesMax ?? MINUTES_MAX) * 60_000);
+  const failed = new AbortController();
   const directory = join(request.directory, scenario.name);
   await mkdir(directory, { recursive: true });
   const tasks: (() => Promise<unknown>)[] = [];
@@ -75,7 +76,7 @@ async function playOne(
     short: request.short,
     settings: Object.fromEntries(own.map(([key, value]) => [key, request.settings[key] ?? value])),
     directory,
-    signal: AbortSignal.any([request.signal, over]),
+    signal: AbortSignal.any([request.signal, over, failed.signal]),
     say: (text) => request.say(`${scenario.name}: ${text}`),
     atEnd: (task) => void tasks.push(task),
     servers,
@@ -90,6 +91,8 @@ async function playOne(
   }
   for (const task of tasks.toReversed())
     await task().catch((error: unknown) => context.say(`clearing up: ${String(error)}`));
+  // Its other waits would keep the process alive until they end.
+  if (outcome === null) failed.abort(failure);
   request.signal.throwIfAborted();
   const trace = checkTrace(stepsOf(directory));
   const broken = failure instanceof Error ? failure.message : String(failure);
