@@ -277,6 +277,9 @@ importers:
       '@quorate/node':
         specifier: workspace:*
         version: link:../node
+      '@quorate/observer':
+        specifier: workspace:*
+        version: link:../observer
       '@quorate/ordering':
         specifier: workspace:*
         version: link:../ordering
@@ -669,6 +672,9 @@ importers:
       '@quorate/network-libp2p':
         specifier: workspace:*
         version: link:../network-libp2p
+      '@quorate/observer':
+        specifier: workspace:*
+        version: link:../observer
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
@@ -688,6 +694,37 @@ importers:
       '@grafana/schema':
         specifier: 11.6.0
         version: 11.6.0
+
+  packages/observer:
+    dependencies:
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/chain-evm':
+        specifier: workspace:*
+        version: link:../chain-evm
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/settings':
+        specifier: workspace:*
+        version: link:../settings
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
+      '@quorate/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/ordering:
     dependencies:

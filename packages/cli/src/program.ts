@@ -23,6 +23,9 @@ const MODULES = [
   words(() => import("./commands/pending.ts"), {
     pending: "list the ids that await this trustee's vote",
   }),
+  words(() => import("./commands/observe.ts"), {
+    observe: "turn the final logs of a source chain into this trustee's votes",
+  }),
   words(() => import("./commands/query.ts"), {
     tx: "show a transaction: status, votes, violations, place on the chain",
     status: "show a node and its cluster: trustees, bans, and what is wrong",

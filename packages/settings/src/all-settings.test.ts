@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { z } from "zod";
 import { envNameOf } from "./environment.ts";
+import { observerSchema } from "./observer/schema.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
 import { ADDRESS, fileOf, KEYLESS, NODE, runWith } from "./testing/fixtures.ts";
@@ -188,6 +189,7 @@ test("the tables of docs/SETTINGS.md are what the schemas say", async () => {
     "Node and submitter": node.filter((row) => submitter.includes(row)),
     Node: node.filter((row) => !submitter.includes(row)),
     Submitter: submitter.filter((row) => !node.includes(row)),
+    Observer: settingsOf(observerSchema).map((setting) => rowOf({ ...setting, flag: undefined })),
   });
   const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
   const page = join(import.meta.dirname, "../../../docs/SETTINGS.md");

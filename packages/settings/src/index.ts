@@ -2,6 +2,7 @@ export { createCharterFile } from "./charter-file.ts";
 export { envNameOf } from "./environment.ts";
 export { readFirstCharter } from "./first-charter.ts";
 export { describeProblems, loadSettings } from "./load-settings.ts";
+export { type ObserverSettings, observerSchema } from "./observer/schema.ts";
 export { readExisting, replaceFile } from "./replace-file.ts";
 export { type App, runMain } from "./run-app.ts";
 export {

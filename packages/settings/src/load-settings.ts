@@ -4,6 +4,7 @@ import { readJson } from "@quorate/files";
 import type { z } from "zod";
 import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
+import { observerSchema } from "./observer/schema.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
@@ -74,7 +75,9 @@ export function loadSettings<Schema extends z.ZodType>({
 }
 
 const allPaths = (): string[] =>
-  [nodeSchema, submitterSchema].flatMap((schema) => settingsOf(schema).map(({ path }) => path));
+  [nodeSchema, submitterSchema, observerSchema].flatMap((schema) =>
+    settingsOf(schema).map(({ path }) => path),
+  );
 
 function readTree(file: string, problems: Problem[]): Tree {
   const problem = (message: string): Tree => {

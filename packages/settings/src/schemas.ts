@@ -212,6 +212,17 @@ const signer = z.discriminatedUnion(
   { error: "must be keyFile, keystore or remote" },
 );
 
+/** The kinds of settings that observer/schema.ts shares. */
+export const FIELDS = {
+  finality,
+  httpUrl,
+  log: common.log,
+  parsed,
+  path,
+  urlWithoutPassword,
+  whole,
+};
+
 const node = z.strictObject({
   ...common,
   etcd: etcd

@@ -1,0 +1,23 @@
+import { err, ok, type Result } from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import { parseAbiItem, toEventSelector } from "viem";
+
+const EXPECTED =
+  "must be an event's signature, such as Deposit(address indexed to, uint256 amount). " +
+  "Write a struct as a tuple, an enum as uint8 and a contract as address. Anonymous events can't be observed";
+
+/** The first topic of an event's logs, from its signature or its declaration in Solidity. */
+export function eventTopicOf(signature: string): Result<Hex, string> {
+  const bare = signature
+    .replaceAll(/\s+/g, " ")
+    .replace(/^ ?(event )?/, "")
+    .replace(/ ?;? ?$/, "")
+    .replace(/^(\w+) \(/, "$1(");
+  try {
+    const declaration: string = `event ${bare}`;
+    const item = parseAbiItem(declaration);
+    return item.type === "event" ? ok(toEventSelector(item)) : err(EXPECTED);
+  } catch {
+    return err(EXPECTED);
+  }
+}

@@ -1,0 +1,68 @@
+import { ApiError } from "@quorate/api";
+import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
+import { backoffMs } from "@quorate/core";
+import type { Connections } from "./compose.ts";
+import { Doubt } from "./errors.ts";
+import { OBSERVER_LIMITS } from "./limits.ts";
+import { eventsOf } from "./source/events-of.ts";
+import type { SourceEvent } from "./state.ts";
+import { readStanding, readStatus, type Standing } from "./voting/standing.ts";
+
+/** An event, and how its newest attempt stands. */
+export interface Finding extends SourceEvent, ObservedLog {
+  readonly attempt: number;
+  readonly txId: string;
+  /** `conflict`: the cluster has decided another hash. */
+  readonly standing: Standing["kind"] | "conflict";
+}
+
+export interface DryRunPage {
+  /** The last block that has been read, and the last that will be. */
+  readonly block: number;
+  readonly final: number;
+  readonly findings: readonly Finding[];
+}
+
+/** With the pauses between them, these tries outlast a provider's limit for each second. */
+const TRIES = 4;
+const RETRY_MS = 500;
+
+/** Compares the events up to the present final block with the cluster's results. It casts and stores nothing. */
+export async function* dryRun(
+  connections: Connections,
+  fromBlock: number,
+  signal: AbortSignal,
+): AsyncGenerator<DryRunPage> {
+  const { source, node, route, clock } = connections;
+  const retrying = async <T>(work: () => Promise<T>): Promise<T> => {
+    for (let failures = 0; ; failures++) {
+      try {
+        return await work();
+      } catch (error) {
+        const mayPass = error instanceof Doubt || (error instanceof ApiError && error.retryable);
+        if (!mayPass || failures + 1 === TRIES) throw error;
+        await clock.sleep(backoffMs(failures, RETRY_MS, OBSERVER_LIMITS.retryMsMax), { signal });
+      }
+    }
+  };
+  const { nodeId } = await readStatus(node, signal);
+  const compare = async (event: SourceEvent & ObservedLog): Promise<Finding> => {
+    for (let attempt = FIRST_ATTEMPT; ; attempt++) {
+      const txId = attemptIdOf(event.key, attempt);
+      const standing = await retrying(() => readStanding(node, nodeId, txId, signal));
+      if (standing.kind === "aborted" && standing.isFinal) continue;
+      const decided = "value" in standing ? standing.value : null;
+      const differs = decided !== null && decided !== BigInt(event.hash);
+      return { ...event, attempt, txId, standing: differs ? "conflict" : standing.kind };
+    }
+  };
+  const final = await retrying(() => source.finalBlock(signal));
+  if (fromBlock > final) yield { block: final, final, findings: [] };
+  for (let next = fromBlock; next <= final; ) {
+    const { block, logs } = await retrying(() => source.read(next, final, signal));
+    const findings: Finding[] = [];
+    for (const event of eventsOf(route, logs)) findings.push(await compare(event));
+    yield { block, final, findings };
+    next = block + 1;
+  }
+}

@@ -1,0 +1,110 @@
+import { ApiError } from "@quorate/api";
+import { backoffMs } from "@quorate/core";
+import type { ObserverSettings } from "@quorate/settings";
+import type { Connections } from "./compose.ts";
+import { Doubt } from "./errors.ts";
+import { OBSERVER_LIMITS } from "./limits.ts";
+import { observerGauges } from "./metrics.ts";
+import { Scanner } from "./source/scanner.ts";
+import type { ObserverState } from "./state.ts";
+import { Agenda } from "./voting/agenda.ts";
+import { Voter } from "./voting/voter.ts";
+
+const RETRY_MS = 1_000;
+
+/**
+ * Connects the steps. The scanner and the voter run side by side, so an outage stops only one.
+ *
+ *     endpoints → AgreedSource → Scanner → state file → Agenda → Voter → node
+ */
+export class Observer {
+  readonly #connections: Connections;
+  readonly #pollMs: number;
+  readonly #agenda: Agenda;
+  readonly #scanner: Scanner;
+  readonly #voter: Voter;
+  #failedReads = 0;
+
+  constructor({ source }: ObserverSettings, state: ObserverState, connections: Connections) {
+    const { clock, route, metrics } = connections;
+    const agenda = new Agenda(clock);
+    agenda.add(state.openEvents());
+    this.#connections = connections;
+    this.#pollMs = source.pollMs;
+    this.#agenda = agenda;
+    this.#scanner = new Scanner(
+      { route, recheckMs: source.recheckMs },
+      { ...connections, state, onEvents: (events) => agenda.add(events) },
+    );
+    this.#voter = new Voter({ ...connections, state, agenda });
+    const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;
+    observerGauges(metrics, {
+      lagSeconds: () => this.#scanner.lagSeconds,
+      blockAgeSeconds: () => secondsSince(state.cursor().timeMs ?? Infinity),
+      openEvents: () => agenda.size,
+      oldestOpenSeconds: () =>
+        secondsSince(
+          agenda.entries().reduce((least, { seenMs }) => Math.min(least, seenMs), Infinity),
+        ),
+    });
+  }
+
+  /** Runs until the signal aborts. It outlasts outages, and rejects on any other failure. */
+  async run(stop: AbortSignal): Promise<void> {
+    const failure = new AbortController();
+    const signal = AbortSignal.any([stop, failure.signal]);
+    const repeat = async (step: () => Promise<number>): Promise<void> => {
+      try {
+        for (;;) await this.#connections.clock.sleep(await step(), { signal });
+      } catch (error) {
+        if (!signal.aborted) failure.abort(error);
+      }
+    };
+    await Promise.all([
+      repeat(() => this.read(signal)),
+      repeat(() => this.vote(signal)),
+      repeat(() => this.#listen(signal)),
+    ]);
+    failure.signal.throwIfAborted();
+  }
+
+  /** One step of the scanner. @returns the pause before the next, in ms */
+  async read(signal: AbortSignal): Promise<number> {
+    const isBehind = await this.#check("source", () => {
+      if (this.#agenda.size < OBSERVER_LIMITS.openEventsMax) return this.#scanner.scan(signal);
+      throw new Doubt(
+        `reading pauses until some of ${this.#agenda.size} open events are confirmed`,
+      );
+    });
+    if (isBehind === null)
+      return backoffMs(this.#failedReads++, this.#pollMs, OBSERVER_LIMITS.retryMsMax);
+    this.#failedReads = 0;
+    const hasMore = isBehind || (await this.#check("recheck", () => this.#scanner.recheck(signal)));
+    return hasMore ? 0 : this.#pollMs;
+  }
+
+  /** One round of the voter. @returns the pause before the next, in ms */
+  async vote(signal: AbortSignal): Promise<number> {
+    const outcome = await this.#check("node", () => this.#voter.round(signal));
+    return outcome === null ? RETRY_MS : OBSERVER_LIMITS.roundPauseMs;
+  }
+
+  async #listen(signal: AbortSignal): Promise<number> {
+    await this.#check("feed", () => this.#voter.listen(signal));
+    return RETRY_MS;
+  }
+
+  /** Does the work, and reports how it went under this name. Null if the source or the node failed. */
+  async #check<T>(name: string, work: () => Promise<T>): Promise<T | null> {
+    const { health } = this.#connections;
+    try {
+      const result = await work();
+      health.report(name, null);
+      return result;
+    } catch (error) {
+      if (!(error instanceof Doubt || error instanceof ApiError)) throw error;
+      health.report(name, error.message);
+      return null;
+    }
+  }
+}

@@ -1,0 +1,87 @@
+import { text } from "node:stream/consumers";
+import { Refusal, refuse, type TransactionView } from "@quorate/api";
+import { loopbackServer } from "@quorate/testkit";
+
+export const DEADLINE_MS = 30_000;
+
+const STATUS = {
+  clusterId: "test",
+  nodeId: "self",
+  peerId: "",
+  version: "",
+  epoch: 1,
+  charter: "",
+  rules: { version: 1, policy: "strict-abort", settleMs: 0, deadlineMs: DEADLINE_MS },
+  threshold: 4,
+  totalNodes: 5,
+  faultBounds: { specified: 1, safety: 1, liveness: 1, warnings: [] },
+  ready: true,
+  checks: [],
+  trustees: [],
+  openTransactions: 0,
+  pendingVotes: 0,
+};
+
+const COLLECTING = {
+  status: "COLLECTING",
+  settled: false,
+  final: false,
+  archived: false,
+  value: null,
+  reason: null,
+  epoch: 1,
+  openedAt: null,
+  deadlineAt: null,
+  unanimous: false,
+  offenders: [],
+  absent: null,
+  violations: [],
+  chain: null,
+};
+
+/** A node's API with answers that a test sets. The real client checks them against the contract. */
+export class ScriptedNode {
+  url = "";
+  valueBits = 256;
+  /** The votes that it took, in order. */
+  readonly votes: { readonly txId: string; readonly value: string }[] = [];
+  /** How an id differs from a collecting one. An id without an entry and a vote is unknown. */
+  readonly views = new Map<string, Partial<TransactionView> | Refusal>();
+  refuseVote: (txId: string) => Refusal | null = () => null;
+
+  async start(): Promise<this> {
+    const server = await loopbackServer((request, response) => {
+      void text(request).then((body) => {
+        const answer = this.#answer(request.url ?? "", body);
+        if (answer instanceof Refusal)
+          response.writeHead(answer.status).end(JSON.stringify(answer.body));
+        else response.end(JSON.stringify(answer));
+      });
+    });
+    this.url = server.url;
+    return this;
+  }
+
+  #answer(path: string, body: string): object {
+    if (path === "/v1/status") return { ...STATUS, valueBits: this.valueBits };
+    if (path === "/v1/votes/batch") return this.#take(JSON.parse(body).votes);
+    const txId = decodeURIComponent(path.slice("/v1/transactions/".length));
+    const view = this.views.get(txId);
+    if (view instanceof Refusal) return view;
+    const votes = this.votes
+      .filter((vote) => vote.txId === txId)
+      .map(({ value }) => ({ nodeId: "self", value, issuedAt: "" }));
+    if (view === undefined && votes.length === 0) return refuse("TX_UNKNOWN", { txId });
+    return { ...COLLECTING, txId, votes, ...view };
+  }
+
+  #take(votes: ScriptedNode["votes"]): object {
+    const results = votes.map((vote) => {
+      const refusal = this.refuseVote(vote.txId);
+      if (refusal !== null) return { httpStatus: refusal.status, ...refusal.body };
+      this.votes.push(vote);
+      return { ...vote, httpStatus: 200, outcome: "RECORDED", status: "COLLECTING" };
+    });
+    return { nodeId: "self", results };
+  }
+}

@@ -1,0 +1,78 @@
+import { writeFileSync } from "node:fs";
+import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
+import { observerSchema } from "@quorate/settings";
+import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
+import { onTestFinished } from "vitest";
+import { connect } from "../compose.ts";
+import { Observer } from "../observer.ts";
+import { ObserverState } from "../state.ts";
+import { ScriptedNode } from "./scripted-node.ts";
+import { EVENT, type RawLog, ScriptedEndpoint, VAULT } from "./scripted-source.ts";
+
+const ROUTE = {
+  sourceChainId: 1,
+  source: VAULT,
+  destinationChainId: 2,
+  consumer: `0x${"bb".repeat(20)}`,
+} as const;
+export const { signal } = new AbortController();
+
+export function voteOn(
+  log: RawLog,
+  { attempt = 1, ordinal = 0 } = {},
+): { txId: string; value: string } {
+  const observed = { ...log, ordinal };
+  return {
+    txId: attemptIdOf(logKeyOf(ROUTE, observed), attempt),
+    value: BigInt(logHashOf(ROUTE, observed)).toString(),
+  };
+}
+
+/** An observer between scripted servers, which the test moves step by step. Block 100 is final. */
+export async function setStage(logs: RawLog[], endpointCount = 1) {
+  const chain = { final: 100, fork: 0, logs };
+  const start = (): Promise<ScriptedEndpoint> => new ScriptedEndpoint(chain).start();
+  const endpoints = await Promise.all([start(), start(), start()]);
+  const node = await new ScriptedNode().start();
+  const tokenFile = scratchFile("vote.token");
+  writeFileSync(tokenFile, "qrt_vote_test", { mode: 0o600 });
+  const rpcUrls = endpoints.slice(0, endpointCount).map(({ url }) => url);
+  const settings = observerSchema.parse({
+    node: { url: node.url, tokenFile },
+    source: { rpcUrls, chainId: 1, address: VAULT, event: EVENT, startBlock: 0 },
+    destination: { chainId: 2, consumer: ROUTE.consumer },
+    stateFile: scratchFile("observer.db"),
+  });
+  const clock = new SimClock();
+  const open = (fromBlock?: number) => {
+    const metrics = memoryMetrics();
+    const connections = connect(settings, { clock, logger: memoryLogger(), metrics });
+    const state = new ObserverState(settings.stateFile, 0);
+    if (fromBlock !== undefined) state.restartAt(fromBlock);
+    return { metrics, connections, state, observer: new Observer(settings, state, connections) };
+  };
+  let run = open();
+  onTestFinished(() => run.state.close());
+  return {
+    chain,
+    endpoints,
+    node,
+    settings,
+    connections: () => run.connections,
+    state: () => run.state,
+    metric: (name: string, labels?: Record<string, string>) =>
+      run.metrics.value(`observer_${name}`, labels),
+    check: (name: string) =>
+      run.connections.health.checks().find((check) => check.name.startsWith(name))?.detail,
+    restart: (fromBlock?: number): void => {
+      run.state.close();
+      run = open(fromBlock);
+    },
+    /** Lets time pass, reads as far as it can, and makes a few rounds. */
+    work: async (afterMs = 0): Promise<void> => {
+      await clock.advance(afterMs);
+      while ((await run.observer.read(signal)) === 0);
+      for (let round = 0; round < 4; round++) await run.observer.vote(signal);
+    },
+  };
+}

@@ -1,0 +1,124 @@
+import type { TransactionView } from "@quorate/api";
+import { attemptIdOf } from "@quorate/chain-evm";
+import type { Clock } from "@quorate/ports";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import type { OpenEvent } from "../state.ts";
+import type { Standing } from "./standing.ts";
+
+/** An open event, with what is known of its present attempt. */
+export interface Entry extends OpenEvent {
+  attempt: number;
+  /** `unread` until the attempt has been looked up. */
+  phase: Standing["kind"] | "unread";
+  /** These three are times of the monotonic clock. */
+  phaseSinceMs: number;
+  lookUpAtMs: number;
+  /** Before this time the observer joins the attempt, but does not open it. */
+  opensAtMs: number;
+  /** Why the last lookup or vote failed. */
+  problem: string | null;
+  hasConflict: boolean;
+}
+
+export const idOf = ({ key, attempt }: OpenEvent): string => attemptIdOf(key, attempt);
+
+/** The open events in the order of the chain, and when each is looked up next. */
+export class Agenda {
+  readonly #entries = new Map<string, Entry>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  entries(): readonly Entry[] {
+    return [...this.#entries.values()];
+  }
+
+  add(events: readonly OpenEvent[]): void {
+    const nowMs = this.#clock.monotonicMs();
+    const times = { phaseSinceMs: nowMs, lookUpAtMs: nowMs, opensAtMs: nowMs };
+    for (const event of events)
+      this.#entries.set(event.key, {
+        ...event,
+        ...times,
+        phase: "unread",
+        problem: null,
+        hasConflict: false,
+      });
+  }
+
+  remove({ key }: Entry): void {
+    this.#entries.delete(key);
+  }
+
+  setPhase(entry: Entry, phase: Entry["phase"]): void {
+    if (entry.phase !== phase) entry.phaseSinceMs = this.#clock.monotonicMs();
+    entry.phase = phase;
+  }
+
+  /**
+   * How many more ids this observer may open now. An id that still collects after two deadlines is
+   * lone, and does not count: events that only this trustee sees must not hold up the others.
+   */
+  room(deadlineMs: number): number {
+    const sinceMs = this.#clock.monotonicMs() - 2 * deadlineMs;
+    const collecting = this.entries().filter(
+      (entry) => entry.phase === "collecting" && entry.phaseSinceMs > sinceMs,
+    );
+    return Math.max(0, OBSERVER_LIMITS.collectingMax - collecting.length);
+  }
+
+  mayOpen(entry: Entry): boolean {
+    return entry.phase === "unopened" && entry.opensAtMs <= this.#clock.monotonicMs();
+  }
+
+  /** Takes the entries of one round, the longest due first, and sets the time of their next lookup. */
+  takeDue(room: number): readonly Entry[] {
+    const { lookupMs, roundEventsMax } = OBSERVER_LIMITS;
+    const nowMs = this.#clock.monotonicMs();
+    const all = this.entries();
+    const openable = all.filter((entry) => this.mayOpen(entry) && entry.problem === null);
+    for (const entry of openable.slice(0, room))
+      entry.lookUpAtMs = Math.min(entry.lookUpAtMs, nowMs);
+    const due = all
+      .filter((entry) => entry.lookUpAtMs <= nowMs)
+      .sort((a, b) => a.lookUpAtMs - b.lookUpAtMs)
+      .slice(0, roundEventsMax);
+    for (const entry of due) entry.lookUpAtMs = nowMs + lookupMs.max;
+    return due;
+  }
+
+  /** The longer an entry has been unchanged, the less often it is looked up. */
+  lookUpLater(entry: Entry): void {
+    const nowMs = this.#clock.monotonicMs();
+    const pauseMs = Math.max(OBSERVER_LIMITS.lookupMs.min, nowMs - entry.phaseSinceMs);
+    entry.lookUpAtMs = Math.min(entry.lookUpAtMs, nowMs + pauseMs);
+  }
+
+  lookUpNow(entry: Entry): void {
+    entry.lookUpAtMs = Math.min(entry.lookUpAtMs, this.#clock.monotonicMs());
+  }
+
+  /** News from the node's feed. It only decides when an id is looked up, never what is voted. */
+  hear(txId: string, status: TransactionView["status"] | null): void {
+    const entry = this.#entries.get(txId.slice(0, txId.lastIndexOf(":")));
+    if (entry === undefined || status === null) return;
+    if (txId === idOf(entry) && entry.phase === PHASE_OF[status]) return;
+    // A deadline may be running, so it goes before all that is merely due.
+    if (status === "COLLECTING") entry.lookUpAtMs = Number.MIN_SAFE_INTEGER;
+    else this.lookUpNow(entry);
+  }
+}
+
+const PHASE_OF: Readonly<Record<TransactionView["status"], Standing["kind"]>> = {
+  COLLECTING: "collecting",
+  THRESHOLD_REACHED: "decided",
+  SUBMITTED: "decided",
+  CONFIRMED: "confirmed",
+  ABORTED_BYZANTINE: "aborted",
+};

@@ -1,0 +1,66 @@
+import { ApiError, type NodeClient, type NodeStatus, type TransactionView } from "@quorate/api";
+import { ObserverError } from "../errors.ts";
+
+/** How one attempt's id stands in the cluster. */
+export type Standing =
+  | { readonly kind: "unopened" }
+  | { readonly kind: "collecting"; readonly hasOwnVote: boolean }
+  | {
+      /** t trustees agree. `confirmed`: the contract holds the value at a final block. */
+      readonly kind: "decided" | "confirmed";
+      readonly value: bigint | null;
+      /** Without a vote, this trustee would be recorded as absent. */
+      readonly awaitsOwnVote: boolean;
+    }
+  | { readonly kind: "aborted"; readonly isFinal: boolean; readonly hasOwnVote: boolean };
+
+/** The node's status. @throws ObserverError if its cluster can't take a hash */
+export async function readStatus(node: NodeClient, signal: AbortSignal): Promise<NodeStatus> {
+  const status = await node.status({ signal });
+  if (status.valueBits === 256) return status;
+  throw new ObserverError(
+    `cluster ${status.clusterId} has 64-bit values, and an event's hash needs 256. Create a cluster with --value-bits 256`,
+  );
+}
+
+export async function readStanding(
+  node: NodeClient,
+  nodeId: string,
+  txId: string,
+  signal: AbortSignal,
+): Promise<Standing> {
+  try {
+    const view = await node.transaction(txId, { signal });
+    return view === null ? { kind: "unopened" } : standingOf(view, nodeId);
+  } catch (error) {
+    if (error instanceof ApiError && error.code === "TX_ARCHIVED")
+      return archivedStanding(error.message);
+    throw error;
+  }
+}
+
+function standingOf(view: TransactionView, nodeId: string): Standing {
+  const hasOwnVote = view.votes.some((vote) => vote.nodeId === nodeId);
+  if (view.status === "COLLECTING") return { kind: "collecting", hasOwnVote };
+  if (view.status === "ABORTED_BYZANTINE")
+    return { kind: "aborted", isFinal: view.final, hasOwnVote };
+  return {
+    kind: view.status === "CONFIRMED" && view.final ? "confirmed" : "decided",
+    value: view.value === null ? null : BigInt(view.value),
+    awaitsOwnVote: !hasOwnVote && !view.archived && view.absent === null,
+  };
+}
+
+/**
+ * The outcome of an id whose retention has ended. The node reports it only in the refusal's text.
+ *
+ * Such an abort counts as final, since a trustee that joined later can't get its certificate. If
+ * etcd lied, the event is recorded under a second attempt, and the consumer still spends its key once.
+ */
+function archivedStanding(message: string): Standing {
+  const [, held] = /the contract holds (\d+|0x[0-9a-f]+) for it/.exec(message) ?? [];
+  if (held !== undefined) return { kind: "confirmed", value: BigInt(held), awaitsOwnVote: false };
+  if (message.includes("it was aborted"))
+    return { kind: "aborted", isFinal: true, hasOwnVote: false };
+  return { kind: "decided", value: null, awaitsOwnVote: false };
+}

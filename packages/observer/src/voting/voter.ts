@@ -1,0 +1,215 @@
+import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
+import { FIRST_ATTEMPT } from "@quorate/chain-evm";
+import { backoffMs } from "@quorate/core";
+import type { Clock, Logger } from "@quorate/ports";
+import type { Health } from "../health.ts";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import type { ObserverCounters } from "../metrics.ts";
+import type { ObserverState } from "../state.ts";
+import { type Agenda, type Entry, idOf } from "./agenda.ts";
+import { readStanding, readStatus, type Standing } from "./standing.ts";
+
+export interface VoterDependencies {
+  readonly node: NodeClient;
+  readonly agenda: Agenda;
+  readonly state: ObserverState;
+  readonly health: Health;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly counters: ObserverCounters;
+}
+
+/**
+ * Follows each open event until the contract holds its hash. It reads an attempt's standing before
+ * it acts, so a restart or a lost state file needs no path of its own.
+ *
+ *     unopened ─ vote ─► collecting ─► decided ─► confirmed: the event is closed
+ *        ▲                   └────────────┴─► aborted
+ *        └─── the next attempt, once the abort is final ┘
+ */
+export class Voter {
+  readonly #deps: VoterDependencies;
+  #status: { readonly value: NodeStatus; readonly atMs: number } | null = null;
+
+  constructor(dependencies: VoterDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Looks up the events that are due, and casts their votes. @throws ApiError, ObserverError */
+  async round(signal: AbortSignal): Promise<void> {
+    const { agenda, state } = this.#deps;
+    const status = await this.#refreshStatus(signal);
+    if (state.cursor().isReorged) return;
+    const room = agenda.room(status.rules.deadlineMs);
+    const due = agenda.takeDue(room);
+    try {
+      const joining: Entry[] = [];
+      const opening: Entry[] = [];
+      for (const [entry, standing] of await this.#lookUp(due, status.nodeId, signal)) {
+        if (this.#apply(entry, standing, status.rules.deadlineMs)) joining.push(entry);
+        else if (agenda.mayOpen(entry)) opening.push(entry);
+      }
+      await this.#cast([...joining, ...opening.slice(0, room)], signal);
+      for (const entry of due) agenda.lookUpLater(entry);
+    } catch (error) {
+      this.#status = null;
+      for (const entry of due) agenda.lookUpNow(entry);
+      throw error;
+    }
+    this.#reportWaits();
+  }
+
+  /** Passes the node's news to the agenda. @throws ApiError when the feed can't be opened */
+  async listen(signal: AbortSignal): Promise<void> {
+    const { node, agenda, health } = this.#deps;
+    for await (const message of node.events({ signal, retryMs: 0 })) {
+      if (message.type === "hello") {
+        health.report("feed", null);
+        for (const entry of agenda.entries()) agenda.lookUpNow(entry);
+        continue;
+      }
+      for (const event of message.events)
+        if (event.type === "transaction")
+          agenda.hear(event.transaction.txId, event.transaction.status);
+    }
+  }
+
+  async #refreshStatus(signal: AbortSignal): Promise<NodeStatus> {
+    const { node, clock, state } = this.#deps;
+    const atMs = clock.monotonicMs();
+    if (this.#status === null || atMs - this.#status.atMs >= OBSERVER_LIMITS.statusMs) {
+      const value = await readStatus(node, signal);
+      state.bind({ cluster: value.clusterId });
+      this.#status = { value, atMs };
+    }
+    return this.#status.value;
+  }
+
+  /** An id that the node refuses to report is left out, and does not hold up the others. */
+  async #lookUp(
+    entries: readonly Entry[],
+    nodeId: string,
+    signal: AbortSignal,
+  ): Promise<readonly [Entry, Standing][]> {
+    const lookUpOne = async (entry: Entry): Promise<[Entry, Standing][]> => {
+      try {
+        const standing = await readStanding(this.#deps.node, nodeId, idOf(entry), signal);
+        entry.problem = null;
+        return [[entry, standing]];
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
+        entry.problem = error.message;
+        return [];
+      }
+    };
+    const found: [Entry, Standing][] = [];
+    for (let at = 0; at < entries.length; at += OBSERVER_LIMITS.lookupsMax) {
+      const some = entries.slice(at, at + OBSERVER_LIMITS.lookupsMax);
+      found.push(...(await Promise.all(some.map(lookUpOne))).flat());
+    }
+    return found;
+  }
+
+  /** Acts on an attempt's standing. @returns whether it is open and awaits this trustee's vote */
+  #apply(entry: Entry, standing: Standing, deadlineMs: number): boolean {
+    this.#deps.agenda.setPhase(entry, standing.kind);
+    if (standing.kind === "unopened") return false;
+    if (standing.kind === "collecting") return !standing.hasOwnVote;
+    if (standing.kind === "aborted") {
+      // An observer that missed the attempt may be the one that the others wait for, so it does not pause.
+      const pauseMs = backoffMs(
+        entry.attempt - FIRST_ATTEMPT,
+        deadlineMs,
+        OBSERVER_LIMITS.attemptPauseMsMax,
+      );
+      if (standing.isFinal) this.#beginNextAttempt(entry, standing.hasOwnVote ? pauseMs : 0);
+      return false;
+    }
+    const agrees = standing.value === BigInt(entry.hash);
+    if (!agrees && standing.value !== null)
+      this.#reportConflict(
+        entry,
+        `the cluster has decided 0x${standing.value.toString(16).padStart(64, "0")}`,
+      );
+    if (standing.kind === "confirmed") this.#close(entry);
+    return agrees && standing.awaitsOwnVote;
+  }
+
+  #beginNextAttempt(entry: Entry, pauseMs: number): void {
+    const { agenda, state, clock, counters, logger } = this.#deps;
+    state.setAttempt(entry.key, entry.attempt + 1);
+    counters.events.inc({ step: "aborted" });
+    logger.info("an attempt is aborted, and the next one follows", { ...fieldsOf(entry), pauseMs });
+    entry.attempt += 1;
+    entry.opensAtMs = clock.monotonicMs() + pauseMs;
+    agenda.setPhase(entry, "unread");
+    agenda.lookUpNow(entry);
+  }
+
+  #close(entry: Entry): void {
+    const { agenda, state, counters, logger } = this.#deps;
+    state.closeEvent(entry.key);
+    agenda.remove(entry);
+    counters.events.inc({ step: "confirmed" });
+    logger.info("an event is confirmed", fieldsOf(entry));
+  }
+
+  async #cast(entries: readonly Entry[], signal: AbortSignal): Promise<void> {
+    const { node, agenda, state, counters } = this.#deps;
+    if (entries.length === 0 || state.cursor().isReorged) return;
+    const votes = entries.map((entry) => ({
+      txId: idOf(entry),
+      value: BigInt(entry.hash).toString(),
+    }));
+    const { results } = await node.voteBatch(votes, { signal }).catch((error: unknown) => {
+      // An overloaded node refuses new ids only. The rounds must go on for the open ones.
+      if (!(error instanceof ApiError && error.code === "OVERLOADED")) throw error;
+      return { results: votes.map(() => ({ error })) };
+    });
+    for (const [at, entry] of entries.entries()) {
+      const result = results[at];
+      if (result === undefined) continue;
+      if (!("error" in result)) {
+        if (result.outcome === "RECORDED") counters.events.inc({ step: "voted" });
+        if (entry.phase === "unopened") agenda.setPhase(entry, "collecting");
+      } else if (result.error.code === "ALREADY_VOTED") {
+        entry.problem = result.error.message;
+        this.#reportConflict(entry, result.error.message);
+      } else if (result.error.code !== "TX_ABORTED") entry.problem = result.error.message;
+    }
+  }
+
+  #reportConflict(entry: Entry, other: string): void {
+    if (entry.hasConflict) return;
+    entry.hasConflict = true;
+    this.#deps.counters.conflicts.inc({});
+    const fields = { ...fieldsOf(entry), hash: entry.hash, other };
+    this.#deps.logger.error("an event has two hashes: compare its log at other endpoints", fields);
+  }
+
+  #reportWaits(): void {
+    const { agenda, health, clock } = this.#deps;
+    const entries = agenda.entries();
+    const refused = entries.filter(({ problem }) => problem !== null);
+    health.report(
+      "votes",
+      refused[0] ? `the node refuses ${refused.length} ids: ${refused[0].problem}` : null,
+    );
+    const beforeMs = clock.monotonicMs() - OBSERVER_LIMITS.abortPatienceMs;
+    const waiting = entries.filter(
+      (entry) => entry.phase === "aborted" && entry.phaseSinceMs < beforeMs,
+    );
+    health.report(
+      "aborts",
+      waiting[0]
+        ? `${waiting.length} events wait for their abort to become final, first ${idOf(waiting[0])}. After a change of charter that takes a day. Otherwise see \`quorate status\``
+        : null,
+    );
+  }
+}
+
+const fieldsOf = (entry: Entry): Readonly<Record<string, unknown>> => ({
+  txId: idOf(entry),
+  block: entry.block,
+  transactionHash: entry.transactionHash,
+});
