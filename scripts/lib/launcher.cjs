@@ -14,11 +14,15 @@ const BUSY = { share: 0.05, everyMs: 20_000 };
 const MIB = 2 ** 20;
 /**
  * The young generation's largest size, and up to where garbage may fill the old one. Less costs CPU.
- * A busy service then stays under 400 MiB resident, and an audit under 300.
+ * A busy service then stays under 400 MiB resident, an audit under 300, and 100,000 votes from a file under 200.
  */
-const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename)
-  ? { youngBytes: 32 * MIB, oldBytes: 48 * MIB }
-  : { youngBytes: 64 * MIB, oldBytes: 130 * MIB };
+const HEAPS = {
+  service: { youngBytes: 64 * MIB, oldBytes: 130 * MIB },
+  command: { youngBytes: 32 * MIB, oldBytes: 48 * MIB },
+  vote: { youngBytes: 8 * MIB, oldBytes: 24 * MIB },
+};
+const COMMAND_HEAP = process.argv.includes("vote") ? HEAPS.vote : HEAPS.command;
+const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename) ? COMMAND_HEAP : HEAPS.service;
 /** How far the old generation may outgrow its live objects. The least keeps a large heap from collecting all the time. */
 const GROWTH_PERCENT = { least: 25, most: 100 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
