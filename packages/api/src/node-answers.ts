@@ -96,6 +96,9 @@ export const nodeStatus = z.object({
     settleMs: whole,
     deadlineMs: whole,
   }),
+  contractAddress: text
+    .optional()
+    .describe("The recorder that holds the results. Absent in 0.1.0."),
   valueBits: z
     .literal([64, 256])
     .optional()

@@ -244,6 +244,10 @@ export class TrusteeNode {
     return this.config.set;
   }
 
+  get contractAddress(): string {
+    return this.#deps.chain.contractAddress;
+  }
+
   get openTransactions(): number {
     return (this.#parts?.deadlines.openTransactions ?? 0) + (this.#parts?.lone.size ?? 0);
   }

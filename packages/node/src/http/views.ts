@@ -22,7 +22,14 @@ export const PARTICIPATION_WINDOW = 100;
 export interface StatusContext {
   readonly node: Pick<
     TrusteeNode,
-    "checks" | "set" | "view" | "openTransactions" | "pendingVotes" | "clockOffsetMs" | "absences"
+    | "checks"
+    | "set"
+    | "view"
+    | "openTransactions"
+    | "pendingVotes"
+    | "clockOffsetMs"
+    | "absences"
+    | "contractAddress"
   >;
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -135,6 +142,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     epoch: set.epoch,
     charter: set.fingerprint,
     rules: set.rules,
+    contractAddress: node.contractAddress,
     valueBits: valueBitsOf(set),
     threshold: set.threshold,
     totalNodes: set.trustees.length,
