@@ -1,13 +1,15 @@
 import { once } from "node:events";
 import { chmod } from "node:fs/promises";
+import { createServer as createHttpServer } from "node:http";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import { withClusterStore } from "@quorate/localcluster";
 import { systemClock } from "@quorate/telemetry";
 import { nodeAt, testCluster } from "@quorate/testkit";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { done, failure, lineOf, quorate, startWorld } from "../testing/fixtures.ts";
 import { diagnose } from "./diagnose.ts";
 
@@ -102,6 +104,21 @@ it("names an RPC endpoint that is on another chain", async () => {
   const { failed } = await ofSubmitter(`chain.rpcUrls=${servers.anvil.rpcUrl},${other.rpcUrl}`);
   await other.stop();
   expect(failed).toEqual(only(new RegExp(`^fail rpc 127.0.0.1:${other.port}: .*4242`)));
+});
+
+it("names a node's endpoint that serves no logs", async () => {
+  const provider = createHttpServer(async (request, response) => {
+    const { id, method, params } = await json(request);
+    const answer =
+      method === "eth_getLogs"
+        ? { error: { code: -32_601, message: "not in your plan" } }
+        : await askRpc(servers.anvil.rpcUrl, method, params);
+    response.end(JSON.stringify({ ...answer, id }));
+  });
+  await once(provider.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => provider.close().closeAllConnections());
+  const { warned } = await ofNode(`chain.rpcUrls=http://127.0.0.1:${provider.address().port}`);
+  expect(warned).toEqual(only(/^warn chain logs: .*not in your plan.*eth_getLogs/));
 });
 
 it("names an account without enough money", async () => {

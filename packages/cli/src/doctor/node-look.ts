@@ -11,6 +11,7 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import { type NodeSettings, readSeed } from "@quorate/settings";
+import { checkChainLogs } from "./chain-logs.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
@@ -25,7 +26,7 @@ export async function lookAtNode(
   tally: TallyStore | null,
   clock: Clock,
 ): Promise<readonly DoctorCheck[]> {
-  const { clusterId, api, network } = settings;
+  const { api, network } = settings;
   const keyFile = await checkSecretFile("key file", settings.keyFile, readSeed);
   const seed = await readSeedFile(settings.keyFile);
   const peerId = seed.ok ? peerIdOf(createVoteSigner(seed.value).publicKey) : null;
@@ -43,12 +44,11 @@ export async function lookAtNode(
   ];
   if (tally === null || look === null)
     return [...local, ...(runsHere ? await askProcess(api, clock.nowMs()) : [])];
-  const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
   return [
     ...local,
     look.etcd,
     look.cluster,
-    await checkContract(settings, look.config, chain).finally(() => chain.stop()),
+    ...(await checkChain(settings, look.config, clock)),
     await checkMembership(settings.nodeId, peerId, look.config, tally),
     look.clock,
     look.others.ok
@@ -57,6 +57,21 @@ export async function lookAtNode(
     look.versions,
     ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
   ];
+}
+
+async function checkChain(
+  settings: NodeSettings,
+  config: Probe<ClusterConfig>,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const { clusterId } = settings;
+  const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
+  try {
+    const contract = await checkContract(settings, config, chain);
+    return contract.level === "ok" ? [contract, await checkChainLogs(chain)] : [contract];
+  } finally {
+    await chain.stop();
+  }
 }
 
 /**
