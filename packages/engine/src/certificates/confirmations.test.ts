@@ -82,6 +82,17 @@ test("a false confirmation is reported though the view has dropped its id", asyn
   expect(confirmations.missing).toBe(1);
 });
 
+test("with one endpoint, a recorded id whose votes are purged is not read for ever", async () => {
+  const { tally, calls, plant, after } = await start(1);
+  await tally.confirm("a");
+  await tally.purge("a");
+  plant("a", 2);
+  expect(await after(60_000)).toEqual(SUBMITTED);
+  calls.count = 0;
+  await tally.pass(600_000);
+  expect(calls.count).toBe(0);
+});
+
 describe("a transaction", () => {
   test.for([2, 1_000])(
     "is confirmed when the contract holds its value %i blocks deep, whatever etcd says, and without old state",

@@ -203,7 +203,7 @@ export class Confirmations {
       const records = await this.#records.recordsOf(txIds, final, options);
       const unsure = txIds.filter((_, i) => (records[i]?.blockNumber ?? 0n) > final.number);
       const missed = await this.#missed.finalAmong(unsure, final, options);
-      const found = new Set<TxId>();
+      const shown = new Map<TxId, Value>();
       for (const [i, txId] of txIds.entries()) {
         const record = records[i] ?? null;
         // A full view drops confirmed ids first. That must not end the alarm.
@@ -213,12 +213,9 @@ export class Confirmations {
         if (record === null) continue;
         const { value } = record;
         if (record.blockNumber > final.number && missed.get(txId) !== value) continue;
-        if (!(await this.#isCredible(txId, value, signal))) continue;
-        this.#confirmed.set(txId, value);
-        forgetOldest(this.#confirmed);
-        this.#awaited.delete(txId);
-        found.add(txId);
+        shown.set(txId, value);
       }
+      const found = await this.#confirm(shown, signal);
       if (found.size > 0) onConfirmed(found, final.number);
     }
     metrics.confirmationsWait.set({}, this.#awaited.size);
@@ -267,10 +264,26 @@ export class Confirmations {
     );
   }
 
-  async #isCredible(txId: TxId, value: Value, signal: AbortSignal): Promise<boolean> {
-    if (this.#options.endpoints > 1) return true;
+  /** Confirms values that the endpoints show as final. A single endpoint's word also needs t votes. */
+  async #confirm(shown: ReadonlyMap<TxId, Value>, signal: AbortSignal): Promise<ReadonlySet<TxId>> {
     const { charters, verify } = this.#deps;
-    const { snapshot } = await currentSnapshot(txId, this.#deps, { signal });
-    return votedUnder(snapshot, value, [...charters().values()], verify) !== null;
+    const toVerify = this.#options.endpoints > 1 ? [] : [...shown.keys()];
+    const reads = await Promise.all(
+      toVerify.map((txId) => currentSnapshot(txId, this.#deps, { signal })),
+    );
+    const found = new Set<TxId>();
+    for (const [i, [txId, value]] of [...shown].entries()) {
+      const snapshot = reads[i]?.snapshot;
+      if (snapshot && votedUnder(snapshot, value, [...charters().values()], verify) === null) {
+        // Purged votes do not return. A later change of the id, or a client, makes it awaited again.
+        if (snapshot.votes.size === 0) this.#awaited.delete(txId);
+        continue;
+      }
+      this.#confirmed.set(txId, value);
+      forgetOldest(this.#confirmed);
+      this.#awaited.delete(txId);
+      found.add(txId);
+    }
+    return found;
   }
 }
