@@ -141,7 +141,8 @@ export async function withCluster<T>(
   }
 }
 
-function settingsIn(file: string): NodeSettings | SubmitterSettings {
+/** Loads a node's or the submitter's configuration. @throws CliError */
+export function settingsIn(file: string): NodeSettings | SubmitterSettings {
   const schema = kindOf(file) === "node" ? nodeSchema : submitterSchema;
   const loaded = loadSettings({ schema, file, env: process.env });
   if (loaded.ok) return loaded.value;

@@ -32,6 +32,9 @@ const MODULES = [
     receipts: "show what was refused in the last hour: by which node, why, how often",
     bans: "who is banned: since when, why, how sure, and the evidence",
   }),
+  words(() => import("./commands/result.ts"), {
+    result: "read the value of an id from the chain alone",
+  }),
   words(() => import("./commands/doctor.ts"), {
     doctor: "check all that a node or a submitter needs, from its configuration",
   }),

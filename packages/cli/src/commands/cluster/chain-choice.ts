@@ -4,10 +4,18 @@ import type { ClusterRequest } from "@quorate/localcluster";
 import { ChainError } from "@quorate/ports";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
+import { InvalidArgumentError } from "commander";
 import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
 import { messageOf, usageError } from "../../failure.ts";
 
 export type Finality = ClusterRequest["chain"]["finality"];
+
+/** For commander: the value of `--finality`. */
+export function finalityFrom(text: string): Finality {
+  if (text === "finalized" || text === "safe") return text;
+  if (/^[0-9]{1,4}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be finalized, safe or a number of confirmations.");
+}
 
 /** Settings that fit a chain, with the reasons for a person. */
 export interface ChainChoice {

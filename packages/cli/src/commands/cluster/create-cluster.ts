@@ -12,7 +12,6 @@ import {
   writeCluster,
 } from "@quorate/localcluster";
 import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
-import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from "../../command.ts";
 import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
 import { COMMAND } from "../../command-name.ts";
@@ -22,7 +21,7 @@ import { readCharterFile } from "../../signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
 import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
-import { chooseChain, type Finality } from "./chain-choice.ts";
+import { chooseChain, finalityFrom } from "./chain-choice.ts";
 import { COMPOSE_ADDRESSES, COMPOSE_TRUSTEES, writeComposeFiles } from "./compose-files.ts";
 import { VALUE_BITS } from "./value-bits.ts";
 
@@ -241,8 +240,3 @@ function nextSteps({ out, order }: CreateOptions): string {
 }
 
 /** For commander: when a block counts as final, as `chain.finality` has it. */
-function finalityFrom(text: string): Finality {
-  if (text === "finalized" || text === "safe") return text;
-  if (/^[0-9]{1,4}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("It must be finalized, safe or a number of confirmations.");
-}

@@ -1,0 +1,231 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createEvmChain, lookAtChain } from "@quorate/chain-evm";
+import {
+  type ClusterId,
+  type EvmAddress,
+  formatValue,
+  parseClusterId,
+  parseEvmAddress,
+  recordKeyOf,
+  type TxId,
+} from "@quorate/core";
+import { toolDependencies } from "@quorate/localcluster";
+import { type Chain, ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
+import { CONFIG, settingsIn } from "../cluster-access.ts";
+import { command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
+import { runningState } from "../dev/state.ts";
+import { DEVELOPMENT_CHAINS } from "../doctor/chain-look.ts";
+import { timeoutSeconds } from "../duration-flags.ts";
+import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
+import { DEV_DIRECTORY_DEFAULT, httpUrls, parsedBy, TX } from "../options.ts";
+import { fields } from "../render/table.ts";
+import type { Output } from "../terminal.ts";
+import { type Finality, finalityFrom } from "./cluster/chain-choice.ts";
+
+const TIMEOUT_MS = 10_000;
+const POLL_MS = 1_000;
+/** As `dev up` and `cluster create` choose it. */
+const DEVELOPMENT_CONFIRMATIONS = 2;
+const AGREED = { agreed: true };
+
+const PLACE = {
+  rpc: flag(
+    "--rpc <urls>",
+    "EVM endpoints, separated by commas; of several, two must agree",
+    httpUrls,
+  ),
+  contract: flag("--contract <address>", "the cluster's recorder", parsedBy(parseEvmAddress)),
+  clusterId: flag("--cluster-id <id>", "the cluster's name", parsedBy(parseClusterId)),
+  finality: flag(
+    "--finality <depth>",
+    "finalized, safe or a number of confirmations",
+    finalityFrom,
+  ),
+  config: CONFIG,
+};
+
+interface Place {
+  readonly rpcUrls: readonly string[];
+  readonly chainId: number;
+  readonly contractAddress: EvmAddress;
+  readonly clusterId: ClusterId;
+  readonly finality: FinalityMode;
+  readonly timeoutMs: number;
+}
+
+interface Reading {
+  readonly record: ChainRecord | null;
+  /** Null if the endpoints can't tell. */
+  readonly final: boolean | null;
+}
+
+const result = command({
+  inputs: {
+    txId: TX,
+    ...PLACE,
+    wait: toggle("-w, --wait", "wait until the result is final"),
+    timeout: flagOr(
+      1_800,
+      "-t, --timeout <duration>",
+      "how long --wait waits: in seconds, or such as 2h",
+      timeoutSeconds,
+    ),
+  },
+  examples: [
+    "quorate result tx-1 --wait",
+    "quorate result tx-1 --rpc https://… --contract 0x… --cluster-id my-cluster",
+    "quorate result tx-1 --config node.json --json | jq -r .value",
+  ],
+  notes: `It needs no node and no token. Without --contract it reads a configuration, or that of \`dev up\`.
+The chain knows no aborts: \`quorate tx\` says why an id has no result.
+Exit code 0: the result is final, 1: there is none, it is not final, or the chain can't be read.`,
+  run: async ({ txId, wait, timeout, ...given }, out) => {
+    const place = await findPlace(given);
+    const { clusterId, chainId, contractAddress } = place;
+    const chain = createEvmChain(place, toolDependencies());
+    const read = (): Promise<Reading> => readResult(chain, place, txId);
+    const reading = wait ? untilFinal(read, timeout * 1_000, out) : read();
+    const { record, final } = await reading.finally(() => chain.stop());
+    const key = recordKeyOf(clusterId, txId);
+    const finalText = final ? "yes" : "not yet: a reorg can undo it";
+    const found: readonly (readonly [string, string])[] =
+      record === null
+        ? [["value", "none: the id is unused, open or aborted"]]
+        : [
+            ["value", formatValue(record.value)],
+            [
+              "final",
+              final === null
+                ? "unknown: ask an endpoint that keeps the final block's state"
+                : finalText,
+            ],
+            ["block", String(record.blockNumber)],
+          ];
+    out.answer(
+      {
+        txId,
+        recorded: record !== null,
+        value: record?.value ?? null,
+        valueHex: record && `0x${record.value.toString(16).padStart(64, "0")}`,
+        final,
+        blockNumber: record?.blockNumber ?? null,
+        key,
+        clusterId,
+        chainId,
+        contractAddress,
+      },
+      fields([
+        ["id", `${txId} of cluster ${clusterId}`],
+        ...found,
+        ["key", key],
+        ["contract", `${contractAddress} on chain ${chainId}`],
+      ]),
+    );
+    return exitCodeIf(final === true);
+  },
+});
+
+export const COMMANDS = { result };
+
+/** Resolves to the last reading if the time runs out. Endpoints may fail or differ meanwhile. */
+async function untilFinal(
+  read: () => Promise<Reading>,
+  timeoutMs: number,
+  out: Output,
+): Promise<Reading> {
+  const deadlineMs = performance.now() + timeoutMs;
+  let told = "";
+  while (performance.now() < deadlineMs) {
+    let progress: string;
+    try {
+      const reading = await read();
+      if (reading.final !== false) return reading;
+      progress = reading.record === null ? "waiting for a result…" : "waiting until it is final…";
+    } catch (error) {
+      if (!(error instanceof ChainError) || !error.retryable) throw error;
+      progress = `retrying: ${error.message}`;
+    }
+    if (progress !== told) out.note(progress);
+    told = progress;
+    await sleep(POLL_MS);
+  }
+  return await read();
+}
+
+async function readResult(chain: Chain, place: Place, txId: TxId): Promise<Reading> {
+  await chain.start();
+  const [record = null] = await chain.recordsOf([txId], "latest", AGREED);
+  const block = record === null ? null : await chain.finalizedHead(place.finality, AGREED);
+  if (record === null || block === null) return { record, final: false };
+  try {
+    const [settled = null] = await chain.recordsOf([txId], block.number, AGREED);
+    return { record: settled ?? record, final: settled !== null };
+  } catch (error) {
+    // Endpoints word a pruned state in many ways. Any other failure recurs below.
+    if (!(error instanceof ChainError)) throw error;
+  }
+  // Endpoints keep logs longer than states. On some rollups the stored number is the parent
+  // chain's, so it counts only if the event is in that block.
+  if (record.blockNumber > (await chain.head()).number) return { record, final: null };
+  const { keys } = await chain.recordedIn(record.blockNumber, record.blockNumber, AGREED);
+  const wanted = recordKeyOf(place.clusterId, txId);
+  const isThere = keys.some(({ key, value }) => key === wanted && value === record.value);
+  return { record, final: isThere ? record.blockNumber <= block.number : null };
+}
+
+async function findPlace(given: ValuesOf<typeof PLACE>): Promise<Place> {
+  const { rpc, contract, clusterId, finality } = given;
+  if (contract === undefined && clusterId === undefined) {
+    const { chain, ...settings } = settingsIn(given.config ?? (await findConfig()));
+    return {
+      ...chain,
+      clusterId: settings.clusterId,
+      rpcUrls: rpc ?? chain.rpcUrls,
+      finality: finality === undefined ? chain.finality : modeOf(finality),
+    };
+  }
+  if (given.config !== undefined)
+    throw usageError("--config names the cluster already: leave out --contract and --cluster-id");
+  if (rpc === undefined || contract === undefined || clusterId === undefined)
+    throw usageError("give all of --rpc, --contract and --cluster-id");
+  const chainId = await chainIdAt(rpc);
+  const usual = DEVELOPMENT_CHAINS.includes(chainId) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
+  return {
+    rpcUrls: rpc,
+    chainId,
+    contractAddress: contract,
+    clusterId,
+    finality: modeOf(finality ?? usual),
+    timeoutMs: TIMEOUT_MS,
+  };
+}
+
+async function findConfig(): Promise<string> {
+  const own = process.env["QUORATE_CONFIG"] ?? ["node.json", "submitter.json"].find(existsSync);
+  if (own !== undefined) return own;
+  const directory = process.env["QUORATE_CLUSTER_DIR"] ?? (await devClusterDirectory()) ?? ".";
+  const files = ["trustee-1/node.json", "submitter/submitter.json"];
+  const found = files.map((file) => join(directory, file)).find(existsSync);
+  if (found !== undefined) return found;
+  throw usageError("name the cluster: give --rpc, --contract and --cluster-id, or --config");
+}
+
+async function devClusterDirectory(): Promise<string | undefined> {
+  const summary = (await runningState(resolve(DEV_DIRECTORY_DEFAULT)))?.summary;
+  return summary && join(summary.directory, "cluster");
+}
+
+/** The first answer counts. The chain client then refuses endpoints of any other chain. */
+async function chainIdAt(urls: readonly string[]): Promise<number> {
+  const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, toolDependencies()));
+  const { chainId } = await Promise.any(looks).catch(({ errors }: AggregateError) => {
+    throw new CliError(`no endpoint of --rpc answers: ${errors.map(messageOf).join("; ")}`);
+  });
+  return chainId;
+}
+
+function modeOf(depth: Finality): FinalityMode {
+  return typeof depth === "number" ? { kind: "confirmations", blocks: depth } : { kind: depth };
+}
