@@ -45,7 +45,8 @@ function standingOf(view: TransactionView, nodeId: string): Standing {
   if (view.status === "ABORTED_BYZANTINE")
     return { kind: "aborted", isFinal: view.final, hasOwnVote };
   return {
-    kind: view.status === "CONFIRMED" && view.final ? "confirmed" : "decided",
+    // The node has then read the contract itself. With one chain endpoint it never adds `final`.
+    kind: view.status === "CONFIRMED" ? "confirmed" : "decided",
     value: view.value === null ? null : BigInt(view.value),
     awaitsOwnVote: !hasOwnVote && !view.archived && view.absent === null,
   };

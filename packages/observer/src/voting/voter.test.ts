@@ -12,14 +12,14 @@ const log = rawLog(5, 1);
 const other = rawLog(6, 2);
 const [first, second, third] = [1, 2, 3].map((attempt) => voteOn(log, { attempt }));
 const ABORTED = { status: "ABORTED_BYZANTINE", final: true };
-const confirmed = (value) => ({ status: "CONFIRMED", final: true, value });
+const confirmed = (value) => ({ status: "CONFIRMED", final: false, value });
 
 describe("attempts", () => {
-  test("an event stays open over a restart, until its result is final", async () => {
+  test("an event stays open over a restart, until its result is confirmed", async () => {
     const { work, node, restart, metric, endpoints } = await setStage([log]);
     await work();
     const requests = endpoints[0].ranges.length;
-    node.views.set(first.txId, { ...confirmed(first.value), final: false });
+    node.views.set(first.txId, { status: "SUBMITTED", value: first.value });
     restart();
     await work(5_000);
     expect(metric("oldest_open_seconds")).toBe(5);
