@@ -24,6 +24,9 @@ scrape_configs:
   - job_name: quorate-submitter
     file_sd_configs:
       - files: [targets/submitters.yml]
+  - job_name: quorate-observer
+    file_sd_configs:
+      - files: [targets/observers.yml]
   - job_name: etcd
     file_sd_configs:
       - files: [targets/etcd.yml]

@@ -31,3 +31,30 @@ services:
     restart: unless-stopped
     stop_grace_period: 30s
     mem_limit: 512m
+
+  # Runs only with COMPOSE_PROFILES=observer. See docs/OBSERVER.md#in-containers.
+  observer:
+    profiles: [observer]
+    image: ${QUORATE_IMAGE:-quorate:local}
+    command: ["observe"]
+    user: "${TRUSTEE_USER:?write TRUSTEE_USER=UID:GID of the owner of ./node into .env}"
+    volumes:
+      # Its configuration, token and state. It must not see the node's keys.
+      - { type: bind, source: ./observer, target: /data }
+    ports:
+      - "127.0.0.1:${OBSERVER_PORT:-7801}:7801"
+    environment:
+      QUORATE_CONFIG: /data/observer.json
+      QUORATE_NODE_URL: http://node:7701
+      QUORATE_API_HOST: 0.0.0.0
+      QUORATE_API_PORT: "7801"
+      UV_THREADPOOL_SIZE: "16"
+    dns_opt: ["timeout:1", "attempts:2"]
+    init: true
+    read_only: true
+    tmpfs: [/tmp]
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    restart: unless-stopped
+    stop_grace_period: 30s
+    mem_limit: 512m

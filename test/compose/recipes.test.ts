@@ -7,7 +7,7 @@ import { ROOT } from "./program.ts";
 import { countCommands, recipe } from "./recipes.ts";
 
 const read = (path: string) => parse(readFileSync(join(ROOT, path), "utf8"), { merge: true });
-const { node } = read("deploy/trustee/compose.yml").services;
+const { node, observer } = read("deploy/trustee/compose.yml").services;
 
 describe("docs/TRUSTEE.md", () => {
   it("joins in ten commands or fewer", () => {
@@ -32,6 +32,15 @@ describe("deploy/trustee/compose.yml", () => {
   it("confines the node as docker-compose.yml does", () => {
     const { image: _image, user: _user, ...confined } = read("docker-compose.yml")["x-quorate"];
     expect(node).toMatchObject(confined);
+    expect(observer).toMatchObject(confined);
+  });
+
+  it("starts the observer only on request, and without the node's keys", () => {
+    expect(observer.profiles).toEqual(["observer"]);
+    expect(observer.volumes).toEqual([{ type: "bind", source: "./observer", target: "/data" }]);
+    expect(observer.environment.QUORATE_NODE_URL).toBe(
+      `http://node:${node.environment.QUORATE_API_PORT}`,
+    );
   });
 
   it("publishes gossip to all, and the API to this machine only", () => {

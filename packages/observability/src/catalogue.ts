@@ -8,13 +8,14 @@ import {
   trusteeMetrics,
 } from "@quorate/engine";
 import { createGossipMetrics } from "@quorate/network-libp2p";
+import { observerCounters, observerGauges } from "@quorate/observer";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { etcdMetrics } from "@quorate/store-etcd";
 import { postgresMetrics } from "@quorate/store-postgres";
 import { createMetrics, diskMetrics, storageMetrics } from "@quorate/telemetry";
 
 export type MetricKind = "counter" | "gauge" | "histogram";
-export type MetricApp = "node" | "submitter";
+export type MetricApp = "node" | "submitter" | "observer";
 
 /** One metric as its code declares it. */
 export interface MetricEntry {
@@ -58,6 +59,8 @@ const SOURCES: readonly Source[] = [
     apps: ["submitter"],
     declare: (f) => postgresMetrics(f, { waitingCount: 0 }),
   },
+  { subject: "Source events", apps: ["observer"], declare: observerCounters },
+  { subject: "Source events", apps: ["observer"], declare: observerGauges },
 ];
 
 /** Every metric that Quorate's own code declares, in the order of its code. */
