@@ -1,4 +1,4 @@
-import type { Charter, ClusterId, NodeId, TxId, TxSnapshot, Value, Verify } from "@quorate/core";
+import type { Charter, NodeId, TxId, TxSnapshot, Value, Verify } from "@quorate/core";
 import {
   type AbortOptions,
   type AccusationJournal,
@@ -7,9 +7,10 @@ import {
   type ClusterConfig,
   isRemoteSigner,
   type MetricsFactory,
+  type NodeFeed,
+  type NodeObservation,
+  type Ordering,
   type OutcomeJournal,
-  type SignatureExchange,
-  type TallyStore,
   type Tracer,
   type TrusteeSigner,
   type VoteJournal,
@@ -18,67 +19,48 @@ import {
 import type { NodeUses } from "./dependencies/uses.ts";
 import { Absences } from "./byzantine/absences.ts";
 import { Announcer } from "./voting/announcer.ts";
-import type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 import { Authors } from "./voting/authors.ts";
 import { ByzantineResponse } from "./byzantine/byzantine-response.ts";
 import { type NodeMetrics, nodeMetrics } from "./telemetry/metrics.ts";
 import { readChangedConfig } from "./contract/changed-config.ts";
 import { CommittedFeed } from "./tally/committed-feed.ts";
-import {
-  type ConfirmationOptions,
-  Confirmations,
-  type Standing,
-} from "./certificates/confirmations.ts";
+import { Confirmations, type Standing } from "./certificates/confirmations.ts";
 import { Cosigner } from "./certificates/cosigner.ts";
 import { MissedAborts, type RequestAborts } from "./certificates/missed-aborts.ts";
 import type { Membership } from "./health/membership.ts";
-import { Witness, type WitnessPorts } from "./ledger/witness.ts";
+import type { Witness } from "./ledger/witness.ts";
 import { Muted } from "./byzantine/muted.ts";
 import { EarlierIds } from "./voting/earlier-ids.ts";
 import { type Check, readinessOf } from "./health/readiness.ts";
 import { ReceiptBook } from "./receipts/receipt-book.ts";
 import { type CastOutcome, refusalByNetwork } from "./receipts/refusal.ts";
-import { RetiredIds } from "./retirement/retired-ids.ts";
-import type { SpentPorts } from "./retirement/spent-keys.ts";
-import { StoreProbe } from "./health/store-probe.ts";
+import type { RetiredIds } from "./retirement/retired-ids.ts";
 import { FinishedIds } from "./tally/finished-ids.ts";
 import { TallyView } from "./tally/tally-view.ts";
 import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { TrusteeBoard } from "./health/trustee-metrics.ts";
-import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
 import { VoteSpans } from "./telemetry/vote-spans.ts";
-import { overriding } from "./util/port-overrides.ts";
 import { verifyOnce } from "./util/verify-once.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
+import {
+  type OrderingOptions,
+  type OrderingPorts,
+  type WiredOrdering,
+  wireOrdering,
+} from "./wire-ordering.ts";
+import type { OrderedNode } from "./released-order.ts";
 
-export interface TrusteeNodeOptions extends WiringOptions {
-  readonly clusterId: ClusterId;
-  readonly chain: ConfirmationOptions;
+export interface TrusteeNodeOptions extends WiringOptions, OrderingOptions {
   /** Life of the presence lease, in seconds. */
   readonly presenceTtlSeconds: number;
   readonly apiUrl: string | null;
   readonly version: string;
 }
 
-/** The trustees' own log in etcd's place. `store` is its tally. */
-export interface Order {
-  load(): Promise<void>;
-  wire(node: OrderedNode, hooks: RecorderHooks): Recorder;
-  /** Until aborted. It listens before its first pause. */
-  run(options: { readonly signal: AbortSignal }): Promise<void>;
-  readonly mayVote: boolean;
-  checks(): readonly Check[];
-}
+export type TrusteeNodeDependencies = CommonDependencies & OrderingPorts;
 
-export type OrderedNode = Pick<TrusteeNode, "committed" | "standingOf" | "lookAtContract"> &
-  Pick<VoteJournal, "noteGaps"> & { readonly metrics: NodeMetrics };
-
-/** What a trustee does of the exchange. */
-export type NodeStore = TallyStore & Pick<SignatureExchange, "answer" | "asked">;
-
-export interface TrusteeNodeDependencies
+interface CommonDependencies
   extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
-  readonly store: NodeStore;
   readonly charters: TrustedCharters;
   /** Signs votes. */
   readonly signer: VoteSigner;
@@ -94,12 +76,6 @@ export interface TrusteeNodeDependencies
   readonly diskProblem?: () => string | null;
   /** Absent: this node does not ask for abort certificates that it has missed. */
   readonly requestAborts?: RequestAborts | undefined;
-  /** Absent: this trustee takes no part in the ledger. */
-  readonly ledger?: WitnessPorts | undefined;
-  /** Absent: no result ever leaves the tally, as in the trustees' log. */
-  readonly spent?: SpentPorts | undefined;
-  /** Absent: etcd orders the votes. */
-  readonly order?: Order | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -111,24 +87,26 @@ const AUTHORS_INTERVAL_MS = 5_000;
 export class TrusteeNode {
   readonly view = new TallyView();
   /** The tally, without forged violations. A retired id looks archived in it. */
-  readonly store: NodeStore;
+  readonly store: WiredOrdering["store"];
   readonly retired: RetiredIds | undefined;
   readonly #options: TrusteeNodeOptions;
-  readonly #deps: TrusteeNodeDependencies;
+  readonly #deps: CommonDependencies & Pick<WiredOrdering, "store">;
+  readonly #ordering: Ordering;
+  readonly #feed: NodeFeed;
+  #observers: ((observation: NodeObservation) => void)[] = [];
+  readonly #spans: VoteSpans | undefined;
   readonly #metrics: NodeMetrics;
   readonly #board: TrusteeBoard;
   readonly #verify: Verify;
   readonly #running = new AbortController();
   /** Not the controller itself: a spread would drop its `signal`, which is a getter. */
   readonly #untilStopped = { signal: this.#running.signal };
-  readonly #probe: StoreProbe;
   readonly #background: Promise<unknown>[] = [];
   /** Each revision, once it is in the view. */
   readonly committed = new CommittedFeed();
   #config: ClusterConfig | null = null;
   /** Null until `start` has loaded what they need. */
   #parts: NodeParts | null = null;
-  #streaming = false;
   readonly #announcer: Announcer;
   readonly #authors: Authors;
   readonly #finished = new FinishedIds();
@@ -146,30 +124,36 @@ export class TrusteeNode {
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
     this.#verify = verifyOnce(dependencies.verify);
-    const verified = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
-    const retired =
-      dependencies.spent &&
-      new RetiredIds(
-        { clusterId: options.clusterId, finality: options.chain.finality },
-        { ...dependencies, ...dependencies.spent, store: verified, config: () => this.config },
-      );
-    this.retired = retired;
-    this.store = retired
-      ? overriding(verified, { read: retired.read, commit: retired.commit })
-      : verified;
-    this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);
-    this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
-    const { store, gossip, signer, clock, logger } = this.#deps;
-    this.#authors = new Authors(dependencies.gossip);
     const { nodeId } = options;
-    this.#probe = new StoreProbe({ store, clock });
+    const { gossip, signer, clock, logger, tracer } = dependencies;
+    // Left out altogether where nothing is traced: then not even a call is made.
+    this.#spans = tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined;
+    const own = { view: this.view, config: () => this.config, verify: this.#verify };
+    this.#muted = new Muted(own);
+    const wired = wireOrdering(options, dependencies, {
+      ...dependencies,
+      ...own,
+      nodeMetrics: this.#metrics,
+      muted: this.#muted,
+      spans: this.#spans,
+      frameIntervalMs: () => this.#parts?.publisher.intervalMs ?? 0,
+      onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
+      confirmed: (txId) => this.standingOf({ txId, status: null, claim: null }).value,
+    });
+    const { store, retired } = wired;
+    this.#ordering = wired.ordering;
+    this.#feed = wired.feed;
+    this.store = store;
+    this.retired = retired;
+    this.witness = wired.witness;
+    this.#deps = { ...dependencies, store };
+    this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
+    this.#authors = new Authors(dependencies.gossip);
     this.#announcer = new Announcer(
       { ...options, peerId: gossip.localPeerId, startedAtMs: Math.floor(clock.nowMs()) },
       { store, signer, verify: this.#verify, clock },
     );
-    const own = { view: this.view, config: () => this.config, verify: this.#verify };
-    this.#muted = new Muted(own);
     this.#response = new ByzantineResponse({
       ...this.#deps,
       ...own,
@@ -192,7 +176,7 @@ export class TrusteeNode {
       charters,
       signer: certifier,
       journal: outcomes,
-      isOwnTally: dependencies.order !== undefined,
+      isOwnTally: wired.isOwnTally,
       spentValue: (txId) => retired?.spentValue(txId),
       onSigned: (txIds, settleMs) => this.#parts?.intake.noteSigned(txIds, settleMs),
       recover,
@@ -204,14 +188,12 @@ export class TrusteeNode {
       onConfirmed: (txIds, block) => {
         this.#cosigner.recorded([...txIds], block);
         this.committed.tell({ revision: this.view.revision, changes: [] }, txIds);
+        this.#report({ kind: "confirmed", txIds });
         this.#forgetFinished(txIds);
       },
     });
-    const { ledger, requestAborts: request } = dependencies;
+    const { requestAborts: request } = dependencies;
     this.#missedAborts = request && new MissedAborts({ clock, logger, journal: outcomes, request });
-    const confirmed = (txId: TxId) =>
-      this.#confirmations.standingOf({ txId, status: null, claim: null }).value;
-    this.witness = ledger && new Witness(nodeId, { ...dependencies, ...own, ...ledger, confirmed });
     this.receipts = new ReceiptBook(
       { clusterId: options.clusterId, nodeId, peerId: gossip.localPeerId },
       { store, signer, clock, logger, metrics: dependencies.metrics },
@@ -269,8 +251,7 @@ export class TrusteeNode {
   async start(options: AbortOptions = {}): Promise<void> {
     const { store, charters, gossip, logger } = this.#deps;
     await this.#deps.journal.open();
-    await store.start(options);
-    await this.#deps.order?.load();
+    await this.#ordering.load(options);
     await this.#announcer.refuseDouble(options);
     const { revision, bans } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
@@ -280,7 +261,7 @@ export class TrusteeNode {
     this.view.load(await store.readPresence(options));
     await this.#earlier.load(options);
     this.#muted.load(new Map([...bans, ...this.view.banRecords]));
-    const parts = this.#wire(this.#config);
+    const parts = this.#wire();
     this.#parts = parts;
     await this.#deps.outcomes.open(options);
     this.#refreshAuthors();
@@ -288,7 +269,10 @@ export class TrusteeNode {
     gossip.onRefused((refusal) => this.receipts.refuse(refusalByNetwork(refusal)));
     gossip.setValidator((message) => parts.admission.validate(message));
     await parts.accusations.load();
-    this.#run("watch", this.#watch(revision, parts));
+    this.#run(
+      "watch",
+      this.#feed.watch(revision, (set) => this.#onChanges(set), this.#untilStopped),
+    );
     this.#run(
       "charters",
       charters.run((config) => this.#reconfigure(config), this.#untilStopped),
@@ -301,8 +285,7 @@ export class TrusteeNode {
     if (this.witness) this.#run("ledger", this.witness.run(this.#untilStopped));
     this.#run("receipts", this.receipts.run(this.#untilStopped));
     this.#run("authors", this.#keepAuthors());
-    this.#run("probe", this.#probe.run(this.#untilStopped));
-    if (this.#deps.order) this.#run("log", this.#deps.order.run(this.#untilStopped));
+    this.#run("log", this.#ordering.run(this.#untilStopped));
     await gossip.start(options);
     this.#run("deadlines", parts.deadlines.run(this.#untilStopped));
     this.#run("presence", this.#announcer.run(gossip.status().listening, this.#untilStopped));
@@ -320,7 +303,7 @@ export class TrusteeNode {
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome> {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
-    if (this.#deps.order?.mayVote === false) return Promise.resolve({ kind: "REJOINING" });
+    if (!this.#ordering.mayVote) return Promise.resolve({ kind: "REJOINING" });
     return this.#parts.intake.cast(txId, value, hasRoom);
   }
 
@@ -347,7 +330,7 @@ export class TrusteeNode {
     await this.#deps.bans.close();
     await this.#deps.outcomes.close();
     await this.#deps.chain.stop(options);
-    await store.stop(options);
+    await store.stop?.(options);
   }
 
   /** Why the node is, or is not, fit for work. */
@@ -363,38 +346,34 @@ export class TrusteeNode {
       membership: this.#membership(this.#config),
       subscribers: gossip.status().subscribers,
       isBanned: this.view.bans.has(peerId),
-      etcdProblem: this.#probe.trouble(
-        this.#streaming,
-        this.#parts?.pipeline.failingSinceMs ?? null,
-      ),
       charterProblem: charters.problem,
       diskProblem: this.#deps.diskProblem?.() ?? null,
       loadProblem: this.#parts?.intake.problem ?? null,
     });
-    const { order } = this.#deps;
-    if (order) return [...order.checks(), ...checks.filter(({ name }) => name !== "etcd")];
     const ledger = this.witness ? [this.witness.check()] : [];
-    return [...checks, ...ledger, ...(this.retired?.checks() ?? [])];
+    return [...this.#ordering.checks(), ...checks, ...ledger, ...(this.retired?.checks() ?? [])];
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
     return { set, sets, openEpochs: () => this.#parts?.deadlines.openEpochs() ?? new Set() };
   }
 
-  #wire(config: ClusterConfig): NodeParts {
-    const { clock, tracer, order, journal } = this.#deps;
-    const { nodeId } = this.#options;
+  #wire(): NodeParts {
+    const { clock, journal } = this.#deps;
+    this.#observers = [];
     const node: OrderedNode = {
+      observe: (listener) => void this.#observers.push(listener),
       committed: this.committed,
       metrics: this.#metrics,
       standingOf: (snapshot) => this.standingOf(snapshot),
       lookAtContract: (txId, options) => this.lookAtContract(txId, options),
       noteGaps: () => journal.noteGaps(),
     };
-    const parts = wireNode(config, this.#options, {
+    const parts = wireNode(this.#options, {
       ...this.#deps,
       screen: this.retired?.screen.bind(this.retired),
-      recorder: order && ((hooks) => order.wire(node, hooks)),
+      wireRecorder: (hooks) => this.#ordering.wire(node, hooks),
+      onOverdue: (txId, sinceMs) => this.#report({ kind: "overdue", txId, sinceMs }),
       set: () => this.config.set,
       sets: () => this.config.sets,
       view: this.view,
@@ -403,8 +382,7 @@ export class TrusteeNode {
       metrics: this.#metrics,
       receipts: this.receipts,
       absences: this.absences,
-      // Left out altogether where nothing is traced: then not even a call is made.
-      spans: tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined,
+      spans: this.#spans,
       isJournalComplete: () => this.#earlier.isJournalComplete,
       isAuthor: (peer) => this.#authors.has(peer),
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
@@ -416,14 +394,8 @@ export class TrusteeNode {
     return parts;
   }
 
-  async #watch(after: bigint, { pipeline }: NodeParts): Promise<void> {
-    this.#streaming = true;
-    try {
-      const options = { ...this.#untilStopped, expected: pipeline.expected };
-      await this.#deps.store.watch(after, (set) => this.#onChanges(set), options);
-    } finally {
-      this.#streaming = false;
-    }
+  #report(observation: NodeObservation): void {
+    for (const listener of this.#observers) listener(observation);
   }
 
   async #onChanges(all: ChangeSet): Promise<void> {
@@ -459,7 +431,7 @@ export class TrusteeNode {
   #reconfigure(config: ClusterConfig): void {
     const before = this.#config?.set;
     this.#config = config;
-    this.#parts?.pipeline.setConfig?.(config);
+    this.#report({ kind: "charters", config });
     if (before !== config.set) this.#response.onCharter();
     this.#refreshAuthors();
     this.#refreshBoard();

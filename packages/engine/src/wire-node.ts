@@ -1,5 +1,5 @@
-import type { NodeId, RefusedByRules, VerifiedVote } from "@quorate/core";
-import type { AccusationJournal, ClusterConfig, TallyStore } from "@quorate/ports";
+import type { NodeId, RefusedByRules, TxId, VerifiedVote } from "@quorate/core";
+import type { AccusationJournal, NodeTally, RecorderHooks, VoteRecorder } from "@quorate/ports";
 import type { Absences } from "./byzantine/absences.ts";
 import { type AccusationDependencies, Accusations } from "./byzantine/accusations.ts";
 import { Admission, type AdmissionDependencies } from "./voting/admission.ts";
@@ -7,9 +7,6 @@ import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-mo
 import { Intake } from "./voting/intake.ts";
 import { LoneTransactions } from "./voting/lone-transactions.ts";
 import { type CastOutcome, refusalByRules } from "./receipts/refusal.ts";
-import type { Recorder, RecorderHooks } from "./voting/recorder.ts";
-import { VotePipeline } from "./voting/vote-pipeline.ts";
-import type { PipelineOptions } from "./voting/vote-pipeline-options.ts";
 import {
   type PublisherDependencies,
   type PublisherOptions,
@@ -18,7 +15,6 @@ import {
 
 export interface WiringOptions {
   readonly nodeId: NodeId;
-  readonly pipeline: Omit<PipelineOptions, "nodeId">;
   readonly publisher: Omit<PublisherOptions, "nodeId">;
 }
 
@@ -27,46 +23,42 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
   Omit<AdmissionDependencies, "offer" | "onOffered" | "lone" | "onBadSignature" | "onRefusedVote"> &
   Omit<DeadlineDependencies, "pipeline"> &
   Pick<AccusationDependencies, "onBan"> & {
-    readonly store: TallyStore;
+    readonly store: NodeTally;
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
-    /** Takes the place of the pipeline into etcd. */
-    readonly recorder?: ((hooks: RecorderHooks) => Recorder) | undefined;
+    readonly wireRecorder: (hooks: RecorderHooks) => VoteRecorder;
+    readonly onOverdue: (txId: TxId, sinceMs: number) => void;
   };
 
 export type NodeParts = ReturnType<typeof wireNode>;
 
 /**
- * Connects the parts that carry a vote to etcd. `TrusteeNode` starts them and gives them etcd's changes.
+ * Connects the parts that carry a vote to the ordering. `TrusteeNode` starts them and gives them its changes.
  *
  *     own vote → intake → publisher ─┐
- *                                    ├→ lone → pipeline → etcd
+ *                                    ├→ lone → pipeline → tally
  *     gossip   → admission ──────────┘
  *
- * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` decides and commits.
- * `deadlines` makes it decide when time is up. `accusations` keeps evidence on disk until etcd has it.
+ * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` is the ordering's recorder.
+ * `deadlines` reports when time is up. `accusations` keeps evidence on disk until the tally has it.
  */
-export function wireNode(config: ClusterConfig, options: WiringOptions, deps: Dependencies) {
+export function wireNode(options: WiringOptions, deps: Dependencies) {
   const { nodeId } = options;
   const { absences, receipts } = deps;
   const publishing = { nodeId, ...options.publisher };
-  const recording = { nodeId, ...options.pipeline };
   const hooks: RecorderHooks = {
     metrics: deps.metrics,
     onConflict: (first, second): void => accusations.conflict(first, second),
     onRefused,
   };
-  const frameIntervalMs = (): number => publisher.intervalMs;
-  const pipeline: Recorder =
-    deps.recorder?.(hooks) ??
-    new VotePipeline(config, recording, { ...deps, ...hooks, frameIntervalMs });
+  const pipeline = deps.wireRecorder(hooks);
   const accusations = new Accusations({
     ...deps,
     journal: deps.accusations,
     record: (vote) => pipeline.record(vote),
   });
-  const timed = { ...deps, pipeline };
-  const lone = new LoneTransactions(timed);
+  const timed = { ...deps, pipeline: { judgeDeadline: deps.onOverdue } };
+  const lone = new LoneTransactions({ ...deps, pipeline });
   const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
   const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
   const intake = new Intake(nodeId, { ...deps, lone, publisher });

@@ -1,23 +1,14 @@
 import { recoverSigner, sendCall } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
-import type { NodeStore } from "@quorate/engine";
 import { type LogDependencies, TrusteesLog } from "@quorate/ordering";
-import type { Chain, ChainSigner, CharterProposals, Gossip, PeerLink } from "@quorate/ports";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
+import type { ComposedOrder, OrderParts } from "./composed-order.ts";
 
-type Parts = Pick<LogDependencies, "clock" | "logger" | "metrics" | "signer" | "verify"> & {
-  readonly chain: Chain;
-  readonly payer: ChainSigner;
-  readonly gossip: Gossip & { readonly link: PeerLink };
-};
-
-/** The trustees' own log, and the tally that it puts in etcd's place. @throws SettingFileError */
-export function composeLog(
-  settings: NodeSettings,
-  parts: Parts,
-): { log: TrusteesLog; store: NodeStore & CharterProposals } {
-  const [{ directory, delivers, turnMs }, { chain, gossip }] = [settings.consensus, parts];
+/** The trustees order the votes, deliver results and keep the ledger. @throws SettingFileError */
+export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedOrder {
+  const { directory, delivers, turnMs } = settings.consensus;
+  const { chain, gossip } = parts;
   const payer = { ...settings.chain, signer: parts.payer };
   const send: LogDependencies["send"] = (certificate, charter, options) => {
     const data = chain.encodeDelivery({ certificate, charter });
@@ -31,8 +22,19 @@ export function composeLog(
   const keys = { self: gossip.localPeerId, recover: recoverSigner, signerOf: createVoteSigner };
   const delivery = { domain: chain.domain, send: delivers ? send : null, turnMs };
   const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery });
-  const { answer, asked } = log.exchange;
-  return { log, store: Object.assign(log.store, { answer, asked }) };
+  const { store, deliverer } = log;
+  return {
+    ports: { ...parts.portsOf(store), order: log },
+    requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
+    certify: (txId, options) => deliverer.certificateOf(txId, options),
+    ledgerOf: () => ({
+      files: store.state.ledger,
+      store,
+      onDamage: (error) => log.ledger.health.break(error.message),
+    }),
+    folders: { blocks: directory },
+    close: () => store.close(),
+  };
 }
 
 function peersOf({ consensus }: NodeSettings): ReadonlyMap<PeerId, readonly string[]> {

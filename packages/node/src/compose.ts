@@ -2,7 +2,6 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { NODE_API } from "@quorate/api";
 import {
-  createAnchorReader,
   createEvmChain,
   openTrusteeKey,
   recorderAddressOf,
@@ -11,16 +10,11 @@ import {
 import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
-import { type NodeStore, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
-import { addLedgerRoutes, createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
+import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
-import {
-  type AccusationJournal,
-  type CharterProposals,
-  httpOrigin,
-  isRemoteSigner,
-} from "@quorate/ports";
+import { type AccusationJournal, httpOrigin, isRemoteSigner, type NodeTally } from "@quorate/ports";
 import {
   type App,
   createCharterFile,
@@ -30,9 +24,7 @@ import {
   readSeed,
   SettingFileError,
   StartUp,
-  securityOf,
 } from "@quorate/settings";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
 import {
   addEventRoute,
   addStaticPage,
@@ -48,7 +40,9 @@ import {
   watchDisks,
   watchStorageGrowth,
 } from "@quorate/telemetry";
+import { composeEtcd } from "./compose-etcd.ts";
 import { composeLog } from "./compose-log.ts";
+import type { NodePorts } from "./composed-order.ts";
 import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
@@ -58,7 +52,6 @@ import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
-import { createSpentIndex } from "./journals/spent-index.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
 import { watchSigner } from "./watch-signer.ts";
@@ -69,11 +62,7 @@ const PUBLISHER = { windowMs: 4, intervalMs: 50 };
 /** For so long a crashed node still counts as online. */
 const PRESENCE_TTL_SECONDS = 10;
 
-/** Where a node writes what must survive a crash. */
-export interface NodePorts {
-  readonly store: NodeStore & CharterProposals;
-  readonly accusations: AccusationJournal;
-}
+export type { NodePorts };
 
 /**
  * Puts a node together. Nothing is opened before `start`.
@@ -83,7 +72,7 @@ export interface NodePorts {
 export function composeNode(
   settings: NodeSettings,
   version: string,
-  wrap = (ports: NodePorts): NodePorts => ports,
+  wrap = <Store extends NodeTally>(ports: NodePorts<Store>): NodePorts<Store> => ports,
 ): App {
   const { clusterId, nodeId, api } = settings;
   const submitter = linkOf(settings);
@@ -114,20 +103,17 @@ export function composeNode(
     { clusterId, privateKeySeed: seed, ...settings.network },
     { ...shared, cipher: chaCha20Poly1305 },
   );
-  const { log, store } =
-    settings.order === "trustees"
-      ? composeLog(settings, { ...shared, ...keys, chain, gossip, payer: evmKey.signer })
-      : {
-          log: undefined,
-          store: createEtcdTallyStore(
-            { ...settings.etcd, security: securityOf(settings.etcd), clusterId },
-            shared,
-          ),
-        };
-  const ports = wrap({
-    store,
-    accusations: journalAt(settings.accusationsFile, "the accusation journal"),
+  const accusations = journalAt(settings.accusationsFile, "the accusation journal");
+  const composeOrder = settings.order === "trustees" ? composeLog : composeEtcd;
+  const order = composeOrder(settings, {
+    ...shared,
+    ...keys,
+    chain,
+    gossip,
+    payer: evmKey.signer,
+    portsOf: (store) => wrap({ store, accusations }),
   });
+  const { ports } = order;
   const charters = new TrustedCharters(
     { clusterId, first: settings.charter, finality },
     {
@@ -138,16 +124,6 @@ export function composeNode(
       file: createCharterFile(settings.chartersFile),
     },
   );
-  const sources = settings.ledger.sources.map(ledgerAt);
-  const ledger =
-    sources.length === 0 || log !== undefined
-      ? undefined
-      : {
-          files: createLedgerDirectory(settings.ledger.directory),
-          sources,
-          exchange: store,
-          anchors: createAnchorReader(settings.chain, shared),
-        };
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
   const bansFile = bansPathOf(settings.accusationsFile);
@@ -172,15 +148,7 @@ export function composeNode(
       charters,
       gossip,
       certifier,
-      ledger,
-      order: log,
-      requestAborts: (txIds, options) =>
-        log === undefined
-          ? store.requestAborts(nodeId, txIds, options)
-          : log.deliverer.certifyAborts(txIds, options),
-      spent: log
-        ? undefined
-        : { index: createSpentIndex(`${settings.journalFile}.spent`, owner), mark: store },
+      requestAborts: order.requestAborts,
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(bansFile, "the journal of bans"),
@@ -215,15 +183,9 @@ export function composeNode(
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
-    addCertificateRoute(app, (txId) => log?.deliverer.certificateOf(txId, watching));
-    const files = log?.store.state.ledger ?? ledger?.files;
-    if (files)
-      addLedgerRoutes(app, {
-        files,
-        store,
-        onDamage: (error) =>
-          log ? log.ledger.health.break(error.message) : node.witness?.noteDamage(error),
-      });
+    addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
+    const ledger = order.ledgerOf(node);
+    if (ledger) addLedgerRoutes(app, ledger);
     addStaticPage(app, dashboardAssets());
   });
   return {
@@ -241,11 +203,8 @@ export function composeNode(
         void watchSigner(certifier, { ...shared, signal: watching.signal });
       await startUp.reach(() => node.start(options), options);
       startUp.done();
-      const disks = {
-        journal: diskOf(dirname(settings.journalFile)),
-        ...(ledger && { ledger: diskOf(settings.ledger.directory) }),
-        ...(log && { blocks: diskOf(settings.consensus.directory) }),
-      };
+      const folders = Object.entries({ journal: dirname(journal), ...order.folders });
+      const disks = Object.fromEntries(folders.map(([name, path]) => [name, diskOf(path)]));
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });
     },
     stop: async (options = {}) => {
@@ -256,7 +215,7 @@ export function composeNode(
       feed.close();
       await emptyAcceptQueue(server.app.server, { clock });
       await server.stop(options);
-      log?.store.close();
+      order.close?.();
       await tracing.shutdown();
     },
   };

@@ -1,18 +1,19 @@
 import { type Bytes32, LIMITS, type PeerId, type SignedCharter } from "@quorate/core";
-import type {
-  CharterProposal,
-  CharterProposals,
-  PageRequest,
-  Presence,
-  TallyStore,
-  TransactionsPage,
+import {
+  type CharterProposal,
+  type CharterProposals,
+  type CharterStore,
+  type PageRequest,
+  type Presence,
+  StoreError,
+  type TallyReader,
+  type TransactionsPage,
 } from "@quorate/ports";
-import { StoreError } from "@quorate/ports";
 import { BlockStore } from "./database.ts";
 import { PROPOSALS_MAX, type Proposal } from "./notes.ts";
 import { type Head, idOf, StateStore } from "./state-store.ts";
 
-type Port = TallyStore & CharterProposals;
+type Port = TallyReader & CharterStore & CharterProposals;
 
 export const refused = (message: string) =>
   new StoreError("REFUSED", message, { retryable: false });
@@ -27,7 +28,7 @@ export interface Offered {
  * The tally as a node's own files have it. A command beside the node reads it too, a second late,
  * and leaves proposals there for the node to pass on.
  */
-export class LogReader implements CharterProposals {
+export class LogReader implements CharterStore, CharterProposals {
   readonly blocks: BlockStore;
   readonly state: StateStore;
 
@@ -56,8 +57,10 @@ export class LogReader implements CharterProposals {
     return { set, sets, signed, epochVersion: BigInt(set.epoch) };
   };
 
-  /** The log loses none, and takes the next one by its trustees' word. */
+  /** The log loses no charter, so there is none to write back. */
   restoreCharters: Port["restoreCharters"] = async () => {};
+
+  /** Only a running node can report a charter to the log. */
   advanceCharter: Port["advanceCharter"] = async () => "conflict";
 
   read: Port["read"] = async (txId) => {

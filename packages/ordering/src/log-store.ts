@@ -1,6 +1,15 @@
 import { type Charter, charterToJson, type PeerId, type Receipt } from "@quorate/core";
-import { News } from "@quorate/engine";
-import type { Change, ChangeSet, Clock, PeerLink, Presence, TallyStore } from "@quorate/ports";
+import type {
+  Change,
+  ChangeSet,
+  CharterStore,
+  Clock,
+  NodeTally,
+  PeerLink,
+  Presence,
+  SignatureAnswers,
+} from "@quorate/ports";
+import { News } from "@quorate/runtime";
 import { LogReader, refused } from "./log-reader.ts";
 import type { Mempool } from "./mempool.ts";
 import type { NoteOf } from "./notes.ts";
@@ -15,6 +24,7 @@ export interface LogStoreDependencies extends TallyDependencies {
   readonly clock: Clock;
   readonly link: Pick<PeerLink, "isConnected">;
   readonly tell: Tell;
+  readonly requests: () => SignatureAnswers;
   /** There is none until the node has started. */
   readonly mempool: () => Mempool | undefined;
 }
@@ -24,10 +34,10 @@ const PRESENCE_MS = 10_000;
 const RECEIPTS_MAX = 10_000;
 
 /**
- * The log behind the port that etcd stands behind. A revision is a number of this process: one for each
+ * The log's tally, as its node reads it. A revision is a number of this process: one for each
  * block, and one for each piece of news from beside the log. Receipts stay with the node that signed them.
  */
-export class LogStore extends LogReader implements TallyStore {
+export class LogStore extends LogReader implements NodeTally {
   readonly tally: ReplicatedTally;
   readonly #deps: LogStoreDependencies;
   #revision = 1n;
@@ -62,7 +72,7 @@ export class LogStore extends LogReader implements TallyStore {
   }
 
   /** For the node's one watch. Nothing older is kept. */
-  watch: TallyStore["watch"] = async (after, onChanges, options) => {
+  watch: NodeTally["watch"] = async (after, onChanges, options) => {
     while (options.signal?.aborted !== true) {
       const set = this.#unwatched.shift();
       if (set === undefined) await this.#news.next(options);
@@ -70,33 +80,27 @@ export class LogStore extends LogReader implements TallyStore {
     }
   };
 
-  start: TallyStore["start"] = async () => {};
-  stop: TallyStore["stop"] = async () => {};
-  lineage: TallyStore["lineage"] = async () => ({ id: "trustees", revision: this.#revision });
-  initCluster: TallyStore["initCluster"] = async () => "exists";
-  commit: TallyStore["commit"] = () =>
-    Promise.reject(refused("the log takes votes, and no commits"));
+  answer: NodeTally["answer"] = (...reply) => this.#deps.requests().answer(...reply);
 
-  recordViolation: TallyStore["recordViolation"] = (entry, options) =>
+  asked: NodeTally["asked"] = (options) => this.#deps.requests().asked(options);
+
+  recordViolation: NodeTally["recordViolation"] = (entry, options) =>
     this.#deps.mempool()?.accuse(entry, options) ??
     Promise.reject(refused("the log has not begun"));
 
-  /** The node has a ban on its disk that a new copy of the log has yet to reach. */
-  restoreBan: TallyStore["restoreBan"] = async () => false;
-
   /** The node repeats this until the log has the charter. */
-  override advanceCharter: TallyStore["advanceCharter"] = async (next) => {
+  override advanceCharter: CharterStore["advanceCharter"] = async (next) => {
     this.#deps.mempool()?.attest([], next);
-    return "conflict";
+    return "pending";
   };
 
-  recordReceipts: TallyStore["recordReceipts"] = async (receipts) => {
+  recordReceipts: NodeTally["recordReceipts"] = async (receipts) => {
     this.#receipts = [...receipts.toReversed(), ...this.#receipts].slice(0, RECEIPTS_MAX);
   };
 
-  readReceipts: TallyStore["readReceipts"] = async (limit) => this.#receipts.slice(0, limit);
+  readReceipts: NodeTally["readReceipts"] = async (limit) => this.#receipts.slice(0, limit);
 
-  announce: TallyStore["announce"] = async (presence, _, options) => {
+  announce: NodeTally["announce"] = async (presence, _, options) => {
     this.#setOnline(presence.peerId, presence);
     this.greet(null);
     await new News().next(options);

@@ -1,9 +1,23 @@
 import { PAYLOAD_CHARS_MAX } from "@quorate/consensus";
-import type { PeerId, SignedCharter, TxId, VerifiedVote, Verify } from "@quorate/core";
-import { framePartsOf, LIMITS } from "@quorate/core";
-import { type CastOutcome, News, type Recorder, type RecorderHooks } from "@quorate/engine";
-import type { AbortOptions, Clock as Clocks, StandaloneViolation } from "@quorate/ports";
-import { StoreError } from "@quorate/ports";
+import {
+  framePartsOf,
+  LIMITS,
+  type PeerId,
+  type SignedCharter,
+  type TxId,
+  type VerifiedVote,
+  type Verify,
+} from "@quorate/core";
+import {
+  type AbortOptions,
+  type CastOutcome,
+  type Clock as Clocks,
+  type RecorderHooks,
+  type StandaloneViolation,
+  StoreError,
+  type VoteRecorder,
+} from "@quorate/ports";
+import { News } from "@quorate/runtime";
 import { CLOCKS, type Clock, formatPayload, type Marks, NO_MARKS, PAYLOAD_MAX } from "./payload.ts";
 import type { StateStore } from "./state-store.ts";
 import { type Executed, keyOf, type ReplicatedTally, type Standing } from "./tally.ts";
@@ -27,7 +41,7 @@ interface Waiting {
  * All that this trustee wants in the log. It proposes that when it leads. Each trustee keeps every
  * vote that it has heard, so a leader that leaves one out delays it by one block.
  */
-export class Mempool implements Recorder {
+export class Mempool implements VoteRecorder {
   readonly #deps: MempoolDependencies & MempoolDependencies["store"];
   /** Oldest first. */
   readonly #waiting = new Set<Waiting>();
@@ -39,8 +53,6 @@ export class Mempool implements Recorder {
   readonly #timers = new Map(CLOCKS.map((clock) => [clock, [{ height: 0, dueMs: -Infinity }]]));
   readonly #executed = new News();
   #isStopped = false;
-  /** The log has no commit that could fail. */
-  readonly failingSinceMs = null;
 
   /** A node that starts counts each running clock from its start. */
   constructor(dependencies: MempoolDependencies) {

@@ -1,12 +1,37 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import type { Block, Context, Effect, Event, Replica } from "@quorate/consensus";
-import { quorumSizeOf, readPacket, restore, step } from "@quorate/consensus";
-import type { Charter, PeerId, TxId } from "@quorate/core";
-import { fromBase64, LogPace, ok, parseJson, toBase64, utf8 } from "@quorate/core";
-import type { Check, Order, OrderedNode, RecorderHooks } from "@quorate/engine";
-import { checkOf, News } from "@quorate/engine";
-import type { Gossip, PeerLink, Presence } from "@quorate/ports";
+import {
+  type Block,
+  type Context,
+  type Effect,
+  type Event,
+  quorumSizeOf,
+  readPacket,
+  type Replica,
+  restore,
+  step,
+} from "@quorate/consensus";
+import {
+  type Charter,
+  fromBase64,
+  LogPace,
+  ok,
+  parseJson,
+  type PeerId,
+  toBase64,
+  type TxId,
+  utf8,
+} from "@quorate/core";
+import type {
+  Check,
+  Gossip,
+  Ordering,
+  OrderingHost,
+  PeerLink,
+  Presence,
+  RecorderHooks,
+} from "@quorate/ports";
+import { checkOf, News } from "@quorate/runtime";
 import { Deliverer, type DelivererDependencies } from "./deliverer.ts";
 import { Exchange, type Options } from "./exchange.ts";
 import { LogLedger, type LogLedgerDependencies } from "./log-ledger.ts";
@@ -45,7 +70,7 @@ const FAULTS = {
  *     mempool → step ⇄ link        final block → tally → the node's watch
  *                 ↓ journal                         ↳ ledger, deliverer
  */
-export class TrusteesLog implements Order {
+export class TrusteesLog implements Ordering {
   readonly store: LogStore;
   readonly exchange: Exchange;
   readonly deliverer: Deliverer;
@@ -57,7 +82,7 @@ export class TrusteesLog implements Order {
   ledger!: LogLedger;
   #replica!: Replica;
   /** From `wire` on. */
-  #node!: OrderedNode;
+  #node!: OrderingHost;
   #mempool!: Mempool;
   #linked: readonly PeerId[] = [];
   #due = { tickMs: 0, beatMs: 0, commitMs: Infinity };
@@ -68,7 +93,12 @@ export class TrusteesLog implements Order {
   constructor(dependencies: LogDependencies) {
     const tell: Tell = (to, message, all) => this.#send(to, JSON.stringify(message), all);
     const { directory, first, gossip } = dependencies;
-    const parts = { tell, link: gossip.link, mempool: () => this.#mempool };
+    const parts = {
+      tell,
+      link: gossip.link,
+      mempool: () => this.#mempool,
+      requests: () => this.exchange,
+    };
     this.store = new LogStore(directory, first, { ...dependencies, ...parts });
     this.#deps = { ...dependencies, tell, store: this.store };
     this.exchange = new Exchange(this.#deps);
@@ -98,7 +128,7 @@ export class TrusteesLog implements Order {
     this.#replica = restore({ log: first.fingerprint, committee: tally.committee, ...at, ...own });
   }
 
-  wire(node: OrderedNode, hooks: RecorderHooks): Mempool {
+  wire(node: OrderingHost, hooks: RecorderHooks): Mempool {
     const onWork = (): void => {
       this.#due.tickMs = 0;
       this.#news.tell();
@@ -106,8 +136,8 @@ export class TrusteesLog implements Order {
     this.#node = node;
     this.#mempool = new Mempool({ ...this.#deps, ...hooks, onWork });
     const isSeen = (txId: TxId): boolean => this.#standingOf(txId).value !== null;
-    node.committed.subscribe(({ changes }, touched) => {
-      if (changes.length === 0) this.#mempool.attest([...touched].filter(isSeen));
+    node.observe((seen) => {
+      if (seen.kind === "confirmed") this.#mempool.attest([...seen.txIds].filter(isSeen));
     });
     return this.#mempool;
   }

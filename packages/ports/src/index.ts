@@ -140,6 +140,21 @@ export type {
   ViolationsPage,
   WatchOptions,
 } from "./tally-store.ts";
+export type { NodeReports, SignatureAnswers, TallyReader } from "./tally-store.ts";
+export type {
+  CastOutcome,
+  CharterStore,
+  Check,
+  NodeFeed,
+  NodeObservation,
+  NodeTally,
+  Ordering,
+  OrderingHost,
+  RecorderHooks,
+  RecorderMetrics,
+  TallyRepairs,
+  VoteRecorder,
+} from "./ordering.ts";
 export {
   type KnownSpan,
   noTracer,

@@ -202,13 +202,8 @@ export interface AskedBatch {
   readonly signatures: ReadonlyMap<EvmAddress, Signature>;
 }
 
-/**
- * How the submitter gets trustees' signatures for results and aborts. News of both comes with the change sets of
- * `TallyFeed.watch` ("batch", "signature"). Every call is idempotent.
- */
-export interface SignatureExchange {
-  /** Puts a batch before the trustees. Only the submitter's user may. */
-  ask(batch: Batch, options?: AbortOptions): Promise<void>;
+/** A trustee's side of the `SignatureExchange`. */
+export interface SignatureAnswers {
   /** A trustee's answer. */
   answer(
     batchId: Bytes32,
@@ -218,6 +213,15 @@ export interface SignatureExchange {
   ): Promise<void>;
   /** All that wait, oldest first. */
   asked(options?: AbortOptions): Promise<readonly AskedBatch[]>;
+}
+
+/**
+ * How the submitter gets trustees' signatures for results and aborts. News of both comes with the change sets of
+ * `TallyFeed.watch` ("batch", "signature"). Every call is idempotent.
+ */
+export interface SignatureExchange extends SignatureAnswers {
+  /** Puts a batch before the trustees. Only the submitter's user may. */
+  ask(batch: Batch, options?: AbortOptions): Promise<void>;
   /** Takes batches back, with their signatures. Only the submitter's user may. */
   withdraw(batchIds: readonly Bytes32[], options?: AbortOptions): Promise<void>;
 }
@@ -242,8 +246,8 @@ export interface WatchOptions extends AbortOptions {
   readonly expected?: ((txId: TxId, nodeId: NodeId) => VerifiedVote | undefined) | undefined;
 }
 
-/** Reads the shared tally and follows its changes. Every answer is a claim: the store verifies no signature. */
-export interface TallyFeed extends TransactionLists {
+/** Reads the tally, in either order. Every answer is a claim: the store verifies no signature. */
+export interface TallyReader extends TransactionLists {
   /**
    * What the store says of the charters. Without `known` it rejects with StoreError REFUSED when the cluster was never
    * initialised, SCHEMA when another release wrote it, and CORRUPT when it holds no readable charter.
@@ -287,6 +291,10 @@ export interface TallyFeed extends TransactionLists {
   ): Promise<readonly StandaloneViolation["violation"][]>;
   /** The store's current revision. */
   revision(options?: AbortOptions): Promise<bigint>;
+}
+
+/** etcd's tally with its history, which any number of readers may follow from any revision. */
+export interface TallyFeed extends TallyReader {
   /**
    * Which store it is, and its current revision. The id is another one after a snapshot was restored under a token of its
    * own: then revisions from before mean nothing any more.
@@ -304,6 +312,16 @@ export interface TallyFeed extends TransactionLists {
   ): Promise<void>;
 }
 
+/** What a node reports besides votes, in either order. */
+export interface NodeReports {
+  /** Records a violation and its ban once. @returns false when that violation is recorded already. */
+  recordViolation(entry: StandaloneViolation, options?: AbortOptions): Promise<boolean>;
+  /** Keeps a node's receipts for `LIMITS.receiptsTtlSeconds`; at most `LIMITS.receiptsPerWriteMax`, all of one node's run. Idempotent; other receipts that begin with the same number replace them. */
+  recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
+  /** Announces this node on a lease until aborted; keeps it alive, and makes a new lease when one is lost. */
+  announce(presence: Presence, ttlSeconds: number, options: AbortOptions): Promise<void>;
+}
+
 /**
  * Writes the shared tally. Decisions on one transaction are totally ordered by its
  * status key (R3); vote, counter, status, record, violations and bans of a commit
@@ -313,7 +331,7 @@ export interface TallyFeed extends TransactionLists {
  * same again, or read and decide again; the guards make a repetition harmless.
  * @see spec §4.2, §7.1
  */
-export interface TallyRecorder {
+export interface TallyRecorder extends NodeReports {
   /** Writes the first charter if the cluster has none. @returns "exists" when there is one, which then stands. */
   initCluster(first: Charter, options?: AbortOptions): Promise<"created" | "exists">;
   /**
@@ -343,18 +361,12 @@ export interface TallyRecorder {
     epochVersion: bigint,
     options?: AbortOptions,
   ): Promise<readonly CommitOutcome[]>;
-  /** Records a violation and its ban once. @returns false when that violation is recorded already. */
-  recordViolation(entry: StandaloneViolation, options?: AbortOptions): Promise<boolean>;
   /**
    * Writes a ban and its violation over whatever stands in their places.
    * @param version of the ban's key, from `readBans`; 0 when there is none
    * @returns false when the key has changed since: nothing was written
    */
   restoreBan(entry: StandaloneViolation, version: bigint, options?: AbortOptions): Promise<boolean>;
-  /** Keeps a node's receipts for `LIMITS.receiptsTtlSeconds`; at most `LIMITS.receiptsPerWriteMax`, all of one node's run. Idempotent; other receipts that begin with the same number replace them. */
-  recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
-  /** Announces this node on a lease until aborted; keeps it alive, and makes a new lease when one is lost. */
-  announce(presence: Presence, ttlSeconds: number, options: AbortOptions): Promise<void>;
 }
 
 /** What an adapter implements. A part that only reads asks for a `TallyFeed`. */

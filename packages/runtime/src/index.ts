@@ -1,3 +1,4 @@
+export { checkOf } from "./check-of.ts";
 export { FencedError, throwIfFenced } from "./fenced-error.ts";
 export { FundsError } from "./funds-error.ts";
 export {

@@ -6,8 +6,8 @@ import type {
   Change,
   ChangeSet,
   Gossip,
+  NodeTally,
   StandaloneViolation,
-  TallyStore,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../dependencies/uses.ts";
@@ -25,7 +25,7 @@ import { Problems } from "../util/problems.ts";
 export interface ResponseDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "config" | "view" | "metrics"> {
   /** From `withVerifiedViolations`. */
-  readonly store: Pick<TallyStore, "readBans" | "readViolations" | "restoreBan">;
+  readonly store: Pick<NodeTally, "readBans" | "readViolations" | "restoreBan">;
   /** Every ban that this node has verified. Never cleared. */
   readonly bans: AccusationJournal;
   readonly gossip: Pick<Gossip, "ban" | "unban" | "localPeerId">;
@@ -184,7 +184,7 @@ export class ByzantineResponse {
         const violations = await store.readViolations(entry.violation.txId, options);
         if (violations.some((v) => v.peerId === peer && v.type === ban.reason)) continue;
       }
-      if (!(await store.restoreBan(entry, versions.get(peer) ?? 0n, options))) continue;
+      if (!(await store.restoreBan?.(entry, versions.get(peer) ?? 0n, options))) continue;
       metrics.banTampering.inc({});
       logger.error("a ban or its violation was missing in etcd, and is written back", { peer });
     }

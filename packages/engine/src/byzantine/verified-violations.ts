@@ -3,6 +3,7 @@ import type {
   AbortOptions,
   ClusterConfig,
   StandaloneViolation,
+  TallyReader,
   TallyStore,
   VersionedSnapshot,
 } from "@quorate/ports";
@@ -13,17 +14,48 @@ import { overriding } from "../util/port-overrides.ts";
  * The store, whose reads leave out violations that their evidence does not back. A forged one would set an honest trustee's vote
  * aside, or pass for the record of its forger's own offence.
  */
-export function withVerifiedViolations<Store extends TallyStore>(
+export function withVerifiedReads<Store extends TallyReader>(
   store: Store,
   config: () => ClusterConfig,
   verify: Verify,
 ): Store {
   const isBacked = (violation: StandaloneViolation["violation"]): boolean =>
     verifyViolation(violation, everyCharter(config()), verify);
-  const verified = async (
-    read: VersionedSnapshot,
-    options?: AbortOptions,
-  ): Promise<VersionedSnapshot> => {
+  const verified = snapshotVerifier(store, config, verify);
+  return overriding<TallyReader>(store, {
+    read: async (txId, options) => verified(await store.read(txId, options), options),
+    readViolations: async (txId, options) =>
+      (await store.readViolations(txId, options)).filter(isBacked),
+    listViolations: async (page, options) => {
+      const { violations, next } = await store.listViolations(page, options);
+      return { violations: violations.filter(isBacked), next };
+    },
+  }) as Store;
+}
+
+/** The same for etcd, where a failed commit returns a snapshot too. */
+export function withVerifiedViolations<Store extends TallyStore>(
+  store: Store,
+  config: () => ClusterConfig,
+  verify: Verify,
+): Store {
+  const verified = snapshotVerifier(store, config, verify);
+  return overriding<TallyStore>(withVerifiedReads(store, config, verify), {
+    commit: async (commits, epochVersion, options) => {
+      const outcomes = await store.commit(commits, epochVersion, options);
+      return Promise.all(
+        outcomes.map(async (outcome) =>
+          outcome.kind === "committed"
+            ? outcome
+            : { ...outcome, fresh: await verified(outcome.fresh, options) },
+        ),
+      );
+    },
+  }) as Store;
+}
+
+function snapshotVerifier(store: TallyReader, config: () => ClusterConfig, verify: Verify) {
+  return async (read: VersionedSnapshot, options?: AbortOptions): Promise<VersionedSnapshot> => {
     const { txId, record, violations: claimed } = read.snapshot;
     // Silence has no evidence, and changes no decision.
     if ([...claimed.values()].every((types) => types.size === 1 && types.has("SILENT_FAILURE")))
@@ -37,23 +69,4 @@ export function withVerifiedViolations<Store extends TallyStore>(
     }
     return { ...read, snapshot: { ...read.snapshot, violations } };
   };
-  return overriding<TallyStore>(store, {
-    read: async (txId, options) => verified(await store.read(txId, options), options),
-    commit: async (commits, epochVersion, options) => {
-      const outcomes = await store.commit(commits, epochVersion, options);
-      return Promise.all(
-        outcomes.map(async (outcome) =>
-          outcome.kind === "committed"
-            ? outcome
-            : { ...outcome, fresh: await verified(outcome.fresh, options) },
-        ),
-      );
-    },
-    readViolations: async (txId, options) =>
-      (await store.readViolations(txId, options)).filter(isBacked),
-    listViolations: async (page, options) => {
-      const { violations, next } = await store.listViolations(page, options);
-      return { violations: violations.filter(isBacked), next };
-    },
-  }) as Store;
 }

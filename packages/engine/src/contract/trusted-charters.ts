@@ -22,14 +22,13 @@ import {
   type CharterFile,
   type CharterInForce,
   type CharterProposal,
-  type CharterProposals,
+  type CharterStore,
   type Clock,
   type ClusterConfig,
   type FinalityMode,
   type KeptCharters,
   type Logger,
   StoreError,
-  type TallyStore,
 } from "@quorate/ports";
 import { Job } from "../util/job.ts";
 import { Problems } from "../util/problems.ts";
@@ -43,8 +42,7 @@ export interface TrustOptions {
 }
 
 export interface TrustDependencies {
-  readonly store: Pick<TallyStore, "readConfig" | "advanceCharter" | "restoreCharters"> &
-    Pick<CharterProposals, "readProposals">;
+  readonly store: CharterStore;
   readonly chain: Pick<
     Chain,
     "domain" | "finalizedHead" | "charterInForce" | "charterAt" | "contractAddress"
@@ -409,7 +407,7 @@ export class TrustedCharters {
       if (config.problem !== undefined) return config;
       for (const next of this.#known.slice(this.#toldIn(config).count)) {
         // Where somebody else is at it, the change that he makes is heard of as any other.
-        if ((await store.advanceCharter(next, config.epochVersion, options)) === "conflict") break;
+        if ((await store.advanceCharter(next, config.epochVersion, options)) !== "changed") break;
         config = await this.#readStore(options);
       }
     } catch (error) {

@@ -1,14 +1,9 @@
 import type { EvmAddress, NodeId, PeerId } from "@quorate/core";
+import type { Check } from "@quorate/ports";
+import { checkOf } from "@quorate/runtime";
 import { describeMembership, type Membership } from "./membership.ts";
 
-/** One condition of readiness. */
-export interface Check {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly detail: string;
-  /** The process stays ready when this check fails. */
-  readonly advisory?: boolean;
-}
+export { type Check, checkOf };
 
 /** What a node says of itself as fit for work. */
 export const NODE_CHECKS = [
@@ -34,7 +29,6 @@ export interface NodeState {
   readonly subscribers: readonly PeerId[];
   readonly isBanned: boolean;
   /** Null while all is well. */
-  readonly etcdProblem: string | null;
   readonly charterProblem: string | null;
   readonly loadProblem: string | null;
   readonly diskProblem: string | null;
@@ -42,18 +36,9 @@ export interface NodeState {
   readonly signerProblem?: string | null;
 }
 
-/** @param problem null when the check passes. @param otherwise what it says then */
-export function checkOf<Name extends string>(
-  name: Name,
-  problem: string | null,
-  otherwise: string,
-) {
-  return { name, ok: problem === null, detail: problem ?? otherwise };
-}
-
 type NodeCheck = Check & { readonly name: (typeof NODE_CHECKS)[number] };
 
-/** Why a node is, or is not, fit for work. */
+/** Why a node is, or is not, fit for work. Its ordering adds checks of its own. */
 export function readinessOf(node: NodeState): readonly NodeCheck[] {
   const { set } = node.membership;
   const connected = node.subscribers.filter((peer) => set.byPeerId.has(peer)).length;
@@ -61,7 +46,6 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
   const member = set.byPeerId.get(node.peerId);
   const hasItsKey = member === undefined || member.evmAddress === node.evmAddress;
   return [
-    checkOf("etcd", node.etcdProblem, "watching and committing"),
     {
       name: "peers",
       ok: connected >= needed,

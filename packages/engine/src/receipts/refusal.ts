@@ -5,10 +5,11 @@ import {
   type RefusalReason,
   type RefusedByRules,
   type TxId,
-  type Value,
   type VerifiedVote,
 } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
+
+export type { CastOutcome } from "@quorate/ports";
 
 /** A message or a vote that was not taken, as far as it could be read. */
 export interface Refusal {
@@ -26,21 +27,6 @@ export interface Refusal {
 export interface RefusalSink {
   refuse(refusal: Refusal): unknown;
 }
-
-/** How a vote ended for whoever handed it in. The API's table of refusals has a row for each kind but RECORDED. */
-export type CastOutcome =
-  /** RECORDED: it is in etcd, written by this node or another. */
-  | { readonly kind: "RECORDED" | RefusedByRules }
-  /** QUOTA: it would open one lone id too many. */
-  | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
-  /** The node can't keep up. It has kept nothing of the vote. */
-  | { readonly kind: "OVERLOADED" }
-  /** The node has not caught up with the trustees' log, which may hold a vote that it has forgotten. */
-  | { readonly kind: "REJOINING" }
-  /** The id may be retired, and neither the index of spent keys nor the contract can tell. Nothing is signed. */
-  | { readonly kind: "UNCHECKED" }
-  /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
-  | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 
 const BY_RULES: Readonly<Record<RefusedByRules, RefusalReason>> = {
   BANNED: "trustee_banned",

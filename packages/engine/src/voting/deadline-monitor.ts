@@ -6,13 +6,12 @@ import {
   type TxId,
   type TxRecord,
 } from "@quorate/core";
-import type { TallyFeed } from "@quorate/ports";
+import type { TallyReader } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { eachAlone } from "../util/job.ts";
 import { News } from "../util/news.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
-import type { Recorder } from "./recorder.ts";
 
 export interface DeadlineOptions {
   readonly nodeId: NodeId;
@@ -24,9 +23,9 @@ export interface DeadlineOptions {
 
 export interface DeadlineDependencies extends NodeUses<"clock" | "logger" | "verify" | "view"> {
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
-  readonly store: TallyFeed;
+  readonly store: TallyReader;
   readonly muted?: Muted | undefined;
-  readonly pipeline: Pick<Recorder, "judgeDeadline">;
+  readonly pipeline: { judgeDeadline(txId: TxId, sinceMs: number): void };
 }
 
 interface OpenTransaction {
@@ -146,7 +145,7 @@ export class DeadlineMonitor {
       // The pipeline reads what the view has dropped; it comes back into view by that, and is then known to be judged.
       if (view.record(txId) === null || this.#needsJudging(txId)) {
         open.dueMs = nowMs + REJUDGE_MS;
-        pipeline.judgeDeadline?.(txId, open.sinceMs);
+        pipeline.judgeDeadline(txId, open.sinceMs);
       } else this.#open.delete(txId);
     }
   }

@@ -1,5 +1,5 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
-import type { AbortOptions, ListedTransaction, TallyStore } from "@quorate/ports";
+import type { AbortOptions, ListedTransaction, NodeTally } from "@quorate/ports";
 import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import type { NodeUses, Options } from "../dependencies/uses.ts";
@@ -10,7 +10,7 @@ import { Problems } from "../util/problems.ts";
 import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
 interface Dependencies extends OwnVoteDependencies, NodeUses<"clock" | "view" | "config"> {
-  readonly store: TallyStore;
+  readonly store: NodeTally;
   readonly absences: Absences;
   readonly muted: Muted;
   /** Told of each aborted id that the sweep finds. */

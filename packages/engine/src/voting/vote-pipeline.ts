@@ -15,6 +15,7 @@ import {
   StoreError,
   type TxCommit,
   type VersionedSnapshot,
+  type VoteRecorder,
 } from "@quorate/ports";
 import { DueQueue } from "./due-queue.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
@@ -37,7 +38,7 @@ import { CommitPace } from "./commit-pace.ts";
  *
  * Effects (bans, metrics) come after the commit that justifies them.
  */
-export class VotePipeline {
+export class VotePipeline implements VoteRecorder {
   readonly #options: PipelineOptions;
   readonly #deps: PipelineDependencies;
   readonly #pending = new Map<TxId, PendingTx>();

@@ -20,7 +20,7 @@ import {
   valueBitsOf,
 } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
-import type { TallyStore } from "@quorate/ports";
+import type { TallyReader } from "@quorate/ports";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, withReceipt } from "./local-refusal.ts";
@@ -37,7 +37,7 @@ const LOOK_MS = 3_000;
 
 export interface RouteContext extends EvidenceContext, ReceiptContext, StatusContext {
   readonly node: TrusteeNode;
-  readonly store: TallyStore;
+  readonly store: TallyReader;
 }
 
 /** The node's HTTP API. */

@@ -1,0 +1,46 @@
+import type { TxId } from "@quorate/core";
+import type {
+  ClusterConfig,
+  Lifecycle,
+  Ordering,
+  OrderingHost,
+  RecorderHooks,
+  VoteRecorder,
+} from "@quorate/ports";
+import type { CommittedFeed } from "./tally/committed-feed.ts";
+import type { NodeMetrics } from "./telemetry/metrics.ts";
+import { overriding } from "./util/port-overrides.ts";
+
+// What release 0.1.0 offered to a caller's ordering, beyond the port. New code uses `Ordering`.
+
+export interface Order extends Ordering {
+  wire(node: OrderedNode, hooks: RecorderHooks): Recorder;
+}
+
+export interface OrderedNode extends OrderingHost {
+  readonly committed: CommittedFeed;
+  readonly metrics: NodeMetrics;
+}
+
+export interface Recorder extends VoteRecorder {
+  setConfig?(config: ClusterConfig): void;
+  judgeDeadline?(txId: TxId, sinceMs: number): void;
+}
+
+/** Starts the store and calls the recorder's optional methods, as release 0.1.0 did. */
+export function withReleasedCalls(order: Order, store: Partial<Lifecycle>): Ordering {
+  return overriding(order, {
+    load: async (options) => {
+      await store.start?.(options);
+      await order.load(options);
+    },
+    wire: (node, hooks) => {
+      const recorder = order.wire(node, hooks);
+      node.observe((seen) => {
+        if (seen.kind === "charters") recorder.setConfig?.(seen.config);
+        else if (seen.kind === "overdue") recorder.judgeDeadline?.(seen.txId, seen.sinceMs);
+      });
+      return recorder;
+    },
+  });
+}

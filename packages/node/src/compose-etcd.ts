@@ -1,0 +1,32 @@
+import { createAnchorReader } from "@quorate/chain-evm";
+import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
+import { type NodeSettings, securityOf } from "@quorate/settings";
+import { createEtcdTallyStore } from "@quorate/store-etcd";
+import type { ComposedOrder, OrderParts } from "./composed-order.ts";
+import { createSpentIndex } from "./journals/spent-index.ts";
+
+/** etcd orders the votes. The submitter delivers results and writes the ledger. */
+export function composeEtcd(settings: NodeSettings, parts: OrderParts): ComposedOrder {
+  const { clusterId, nodeId, etcd } = settings;
+  const { clock, logger, metrics } = parts;
+  const shared = { clock, logger, metrics };
+  const store = createEtcdTallyStore({ ...etcd, security: securityOf(etcd), clusterId }, shared);
+  const sources = settings.ledger.sources.map(ledgerAt);
+  const ledger =
+    sources.length === 0
+      ? undefined
+      : {
+          files: createLedgerDirectory(settings.ledger.directory),
+          sources,
+          exchange: store,
+          anchors: createAnchorReader(settings.chain, shared),
+        };
+  const index = createSpentIndex(`${settings.journalFile}.spent`, { cluster: settings.charter });
+  return {
+    ports: { ...parts.portsOf(store), ledger, spent: { index, mark: store } },
+    requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),
+    ledgerOf: ({ witness }) =>
+      ledger && { files: ledger.files, store, onDamage: (error) => witness?.noteDamage(error) },
+    folders: ledger ? { ledger: settings.ledger.directory } : {},
+  };
+}

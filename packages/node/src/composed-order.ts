@@ -1,0 +1,54 @@
+import type { Certificate, TxId, Verify } from "@quorate/core";
+import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
+import type { addLedgerRoutes } from "@quorate/ledger-io";
+import type {
+  AccusationJournal,
+  Chain,
+  ChainSigner,
+  CharterProposals,
+  CharterStore,
+  Clock,
+  Gossip,
+  Logger,
+  MetricsFactory,
+  NodeTally,
+  PeerLink,
+  VoteSigner,
+} from "@quorate/ports";
+
+type Options = { readonly signal: AbortSignal };
+
+/** Where a node writes what must survive a crash. */
+export interface NodePorts<Store = NodeStore & CharterProposals> {
+  readonly store: Store;
+  readonly accusations: AccusationJournal;
+}
+
+/** What `composeEtcd` and `composeLog` are given. */
+export interface OrderParts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: MetricsFactory;
+  readonly signer: VoteSigner;
+  readonly verify: Verify;
+  readonly chain: Chain;
+  readonly payer: ChainSigner;
+  readonly gossip: Gossip & { readonly link: PeerLink };
+  /** Adds the accusation journal, and the decorators of `composeNode`'s caller. */
+  readonly portsOf: <Store extends NodeTally>(store: Store) => NodePorts<Store>;
+}
+
+/** All of a node's composition that depends on the setting `order`. */
+export interface ComposedOrder {
+  readonly ports: OrderingPorts & NodePorts<CharterStore>;
+  /** Asks for abort certificates that this node has missed. */
+  readonly requestAborts: (txIds: readonly TxId[], options: Options) => Promise<void>;
+  /** Has the trustees sign an id's outcome. Absent where the submitter keeps the certificates. */
+  readonly certify?: (txId: TxId, options: Options) => Promise<Certificate | null>;
+  /** The ledger that the node serves, if it keeps one. */
+  readonly ledgerOf: (node: TrusteeNode) => Parameters<typeof addLedgerRoutes>[1] | undefined;
+  /** Folders that grow, by their label in the storage metrics. */
+  readonly folders: Readonly<Record<string, string>>;
+  /** Closes files that the HTTP server reads until it has stopped. */
+  readonly close?: () => void;
+}

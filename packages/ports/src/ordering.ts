@@ -1,0 +1,165 @@
+import type {
+  RefusedByRules,
+  SignedCharter,
+  SignedVote,
+  TxId,
+  TxSnapshot,
+  TxStatus,
+  Value,
+  VerifiedVote,
+} from "@quorate/core";
+import type { AbortOptions } from "./lifecycle.ts";
+import type { Counter, Gauge, Histogram } from "./metrics.ts";
+import type {
+  ChangeSet,
+  CharterProposal,
+  ClusterConfig,
+  NodeReports,
+  ReadConfigOptions,
+  SignatureAnswers,
+  TallyReader,
+  TallyRecorder,
+} from "./tally-store.ts";
+import type { OpenIndex } from "./transaction-lists.ts";
+
+/**
+ * Gives all trustees' votes one order, and decides on them: through etcd, or by the trustees' own
+ * log. Votes go in through the `VoteRecorder`, and decisions come out through the `NodeTally`.
+ *
+ * A node calls `load`, `wire` and `run` in this order. `test/ordering` holds the contract.
+ */
+export interface Ordering {
+  /** Makes the tally readable. It may be repeated after a failed start. */
+  load(options?: AbortOptions): Promise<void>;
+  wire(node: OrderingHost, hooks: RecorderHooks): VoteRecorder;
+  /** Runs until aborted, and listens before its first pause. If it rejects, the node must end. */
+  run(options: { readonly signal: AbortSignal }): Promise<void>;
+  /** False while the order may hold a vote of this trustee that the tally does not show yet (I6). */
+  readonly mayVote: boolean;
+  /** Its part of the node's readiness, from `load` on. */
+  checks(): readonly Check[];
+}
+
+/** Keeps verified votes until the tally has them or the rules refuse them (I8). */
+export interface VoteRecorder {
+  /** Resolves when the vote's fate is known, and never rejects. Idempotent. */
+  record(vote: VerifiedVote): Promise<CastOutcome>;
+  /** Like `record`, without waiting. @returns false when the queue is full or stopped */
+  offer(vote: VerifiedVote): boolean;
+  readonly pendingVotes: number;
+  isPending(txId: TxId): boolean;
+  /** The node has applied a change set that touched these ids. */
+  onView(touched: Iterable<TxId>): void;
+  /** Waits for the pending votes, at most until the signal aborts. */
+  drain(options?: AbortOptions): Promise<void>;
+  /** Answers STOPPED to the pending votes, and to new ones. */
+  stop(): void;
+}
+
+export interface RecorderHooks {
+  /** A trustee has voted two values. Called before either is ordered. */
+  readonly onConflict: (first: SignedVote, second: VerifiedVote) => void;
+  /** The rules refuse a vote. Never called from within `offer` or `record`. */
+  readonly onRefused: (vote: VerifiedVote, code: RefusedByRules) => void;
+  readonly metrics: RecorderMetrics;
+}
+
+export interface RecorderMetrics {
+  readonly pendingVotes: Gauge;
+  readonly recordLatency: Histogram;
+  readonly thresholdReached: Counter;
+  readonly transactionsAborted: Counter<"reason">;
+  readonly votesRejectedByzantine: Counter<"type">;
+}
+
+/** What a node has found out by its own clock and its own endpoints. */
+export type NodeObservation =
+  /** It has seen these ids in the contract, at a final block. */
+  | { readonly kind: "confirmed"; readonly txIds: ReadonlySet<TxId> }
+  /** It has verified the charters anew. */
+  | { readonly kind: "charters"; readonly config: ClusterConfig }
+  /** An id's deadline has passed. It began at `sinceMs`, by the monotonic clock. */
+  | { readonly kind: "overdue"; readonly txId: TxId; readonly sinceMs: number };
+
+/** The node, as its ordering sees it. */
+export interface OrderingHost {
+  /** The listener is called synchronously, and must not throw. */
+  observe(listener: (observation: NodeObservation) => void): void;
+  /** Corrects a status by what the node has verified. `value` is what the contract holds. */
+  standingOf(snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">): {
+    readonly status: TxStatus | null;
+    readonly value: Value | null;
+  };
+  /** Has the node look the id up in the contract soon. Resolves then, or when the signal aborts. */
+  lookAtContract(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void>;
+  /** The node's disk was lost or restored, so its vote journal may lack votes. */
+  noteGaps(): void;
+}
+
+/** The changes of the tally, for one node. */
+export interface NodeFeed {
+  /**
+   * Calls back with each change set after `after`, in order and one at a time, until aborted.
+   * A node watches once, from a revision that it has read since `load`. Revisions of different
+   * nodes need not be comparable.
+   */
+  watch(
+    after: bigint,
+    onChanges: (set: ChangeSet) => void | Promise<void>,
+    options: AbortOptions,
+  ): Promise<void>;
+}
+
+/** A tally that other parties can write may need repairs. One that the node computes offers none. */
+export interface TallyRepairs extends OpenIndex {
+  restoreBan: TallyRecorder["restoreBan"];
+}
+
+/** What a node needs of the tally, in either order. */
+export interface NodeTally
+  extends TallyReader,
+    NodeFeed,
+    NodeReports,
+    SignatureAnswers,
+    Partial<TallyRepairs> {}
+
+/** Where a process reads the charters, and reports one that the contract has put in force. */
+export interface CharterStore {
+  readConfig(options?: ReadConfigOptions): Promise<ClusterConfig>;
+  readProposals(options?: AbortOptions): Promise<readonly CharterProposal[]>;
+  /** Writes back those that the store has lost. Idempotent. */
+  restoreCharters(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
+  /**
+   * Idempotent. @returns "conflict" when another process has to do it or was first, and "pending"
+   * when more trustees must report it. The watch tells of the change in both cases
+   */
+  advanceCharter(
+    next: SignedCharter,
+    epochVersion: bigint,
+    options?: AbortOptions,
+  ): Promise<"changed" | "conflict" | "pending">;
+}
+
+/** How a vote ended for whoever handed it in. The API's table of refusals has a row for each kind but RECORDED. */
+export type CastOutcome =
+  /** RECORDED: it is in the tally, written by this node or another. */
+  | { readonly kind: "RECORDED" | RefusedByRules }
+  /** QUOTA: it would open one lone id too many. */
+  | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
+  /** The node can't keep up. It has kept nothing of the vote. */
+  | { readonly kind: "OVERLOADED" }
+  /** The node has not caught up with the trustees' log, which may hold a vote that it has forgotten. */
+  | { readonly kind: "REJOINING" }
+  /** The id may be retired, and neither the index of spent keys nor the contract can tell. Nothing is signed. */
+  | { readonly kind: "UNCHECKED" }
+  /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
+  | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
+
+/** One condition of readiness. */
+export interface Check {
+  readonly name: string;
+  readonly ok: boolean;
+  readonly detail: string;
+  /** The process stays ready when this check fails. */
+  readonly advisory?: boolean;
+}
