@@ -218,6 +218,7 @@ export {
   ABORT_REASONS,
   type AbortReason,
   addViolation,
+  applyWrites,
   type Ban,
   claimOf,
   countVotes,
@@ -232,6 +233,7 @@ export {
   type Violation,
   withClaim,
 } from "./tally/tally.ts";
+export { epochOfBan, hasEnded, provenOffence } from "./tally/bans.ts";
 export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
 export { bytes32Of, signingDigest, type SigningDomain } from "./typed-data.ts";
 export {

@@ -1,8 +1,6 @@
 export {
   bansInForce,
   everyCharter,
-  hasEnded,
-  provenOffence,
 } from "./byzantine/verify-violation.ts";
 export { nodeMetrics, submitterMetrics } from "./telemetry/metrics.ts";
 export type { Standing } from "./certificates/confirmations.ts";
@@ -10,7 +8,6 @@ export { drainTrustee } from "./contract/drain-trustee.ts";
 export { type CollectorDependencies, GarbageCollector } from "./history/garbage-collector.ts";
 export { garbageMetrics } from "./history/garbage-metrics.ts";
 export { overriding } from "./util/port-overrides.ts";
-export { Problems } from "./util/problems.ts";
 export { Projector } from "./history/projector.ts";
 export { ReceiptBook, receiptMetrics } from "./receipts/receipt-book.ts";
 export type { CastOutcome } from "./receipts/refusal.ts";
@@ -24,13 +21,13 @@ export { trusteeMetrics } from "./health/trustee-metrics.ts";
 export type { NodeStore, OrderingPorts } from "./wire-ordering.ts";
 export type { Order, OrderedNode, Recorder } from "./released-order.ts";
 export { TrusteeNode } from "./trustee-node.ts";
-export { type Check, checkOf } from "./health/readiness.ts";
-export { Round } from "./ledger/certification.ts";
-export { type HealthDependencies, LedgerHealth, ledgerMetrics } from "./ledger/ledger-health.ts";
-export { Job, runTogether } from "./util/job.ts";
-export { News } from "./util/news.ts";
-export type { RecorderHooks } from "@quorate/ports";
 export { verifyOnce } from "./util/verify-once.ts";
 export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";
 export { Retirer } from "./retirement/retirer.ts";
 export { NodeCourier } from "./sending/node-courier.ts";
+
+// Release 0.1.0 had these here. New code imports them from their own package.
+export { checkOf, Job, News, Problems, runTogether } from "@quorate/runtime";
+export { type HealthDependencies, LedgerHealth, ledgerMetrics, Round } from "@quorate/ledger";
+export { hasEnded, provenOffence } from "@quorate/core";
+export type { Check, RecorderHooks } from "@quorate/ports";

@@ -33,3 +33,7 @@ export {
 } from "./shard.ts";
 export type { Table } from "./table.ts";
 export { readManifest } from "./read-manifest.ts";
+export { cosignCheckpoint } from "./writing/cosign.ts";
+export { type HealthDependencies, LedgerHealth, ledgerMetrics } from "./writing/ledger-health.ts";
+export { banClaims, charterClaims, shardClaim } from "./writing/own-claims.ts";
+export { Round, type RoundDependencies, type SignedAnchor } from "./writing/round.ts";

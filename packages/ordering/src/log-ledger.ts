@@ -1,18 +1,23 @@
 import { hash, LIMITS, type PeerId, type SigningDomain, toBase64, utf8 } from "@quorate/core";
-import { type HealthDependencies, LedgerHealth, Round } from "@quorate/engine";
 import {
+  banClaims,
+  charterClaims,
   type Claim,
   claimsOf,
-  cosignerKey,
+  cosignCheckpoint,
   headIn,
+  type HealthDependencies,
   isLonger,
   LedgerCopy,
+  LedgerHealth,
   originOf,
+  Round,
+  shardClaim,
   type ShardHead,
   voteClaims,
 } from "@quorate/ledger";
 import type { VoteSigner } from "@quorate/ports";
-import { cosignNote, formatCheckpoint, formatNote } from "@quorate/tlog";
+import { formatCheckpoint, formatNote } from "@quorate/tlog";
 import type { LogStore, Tell } from "./log-store.ts";
 import type { Executed, TallyDependencies } from "./tally.ts";
 
@@ -80,22 +85,18 @@ export class LogLedger {
   #beginShard(timeMs: number, place: (claim: Claim) => void): void {
     const { store, domain, verify } = this.#deps;
     this.save();
-    const [{ head, fold }, { charters, bans }] = [this.#copy, store.tally.head];
-    const { clusterId, fingerprint: charter } = charters[0]?.charter ?? store.tally.charter;
-    const previous = head && { ...head, root: toBase64(head.root) };
-    const before = head === null ? 0 : fold.state.shard.before + head.size;
-    const shard = { year: new Date(timeMs).getUTCFullYear(), clusterId, charter, ...domain };
-    place({ type: "shard", ...shard, lineage: "trustees", timeMs, previous, before });
+    const { head } = this.#copy;
+    const { charters, bans } = store.tally.head;
+    const first = charters[0]?.charter ?? store.tally.charter;
+    place(shardClaim(this.#copy, { first, domain, lineage: "trustees", timeMs }));
     place({ type: "writer", key: toBase64(this.#logSigner.publicKey) });
     this.#placeCharters(place);
-    const carried = [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }) as const);
-    if (head !== null) claimsOf(carried, verify).forEach(place);
+    if (head !== null) banClaims(bans, verify).forEach(place);
   }
 
   #placeCharters(place: (claim: Claim) => void): void {
     const { charters } = this.#deps.store.tally.head;
-    for (const signed of charters.slice(this.#copy.fold.state.charters.size))
-      place({ type: "charter", charter: signed });
+    charterClaims(this.#copy, charters).forEach(place);
   }
 
   /** Into the state's open transaction. */
@@ -138,9 +139,7 @@ export class LogLedger {
     const own = charter?.byPeerId.get(self);
     if (!charter || !own || !(await copy.includes(head))) return;
     const text = formatCheckpoint({ ...head, origin: originOf({ ...shard, year: head.year }) });
-    const seconds = Math.floor(clock.nowMs() / 1_000);
-    const key = cosignerKey(own, charter);
-    const signature = cosignNote(text, key, (bytes) => signer.sign(bytes), seconds);
+    const signature = cosignCheckpoint(text, own, charter, { signer, clock });
     const note = formatNote({ text, signatures: [signature] });
     if (peer === self) await this.onCosignature(self, note);
     else tell(peer, { kind: "cosignature", note });

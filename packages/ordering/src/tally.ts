@@ -1,20 +1,22 @@
 import { type Block, type Committee, faultsOf, hashOf } from "@quorate/consensus";
 import {
   addViolation,
+  applyWrites,
   assert,
   type Charter,
-  claimOf,
   checkSuccessor,
   decide,
   decideClaim,
+  emptySnapshot,
   type Epoch,
   type Evidence,
   type EvidenceGrade,
-  emptySnapshot,
+  hasEnded,
   isArchived,
   LIMITS,
   outweighs,
   type PeerId,
+  provenOffence,
   type Recover,
   type RefusedByRules,
   type ResultItem,
@@ -30,11 +32,17 @@ import {
   verifyVote,
   votesOfPart,
 } from "@quorate/core";
-import { hasEnded, provenOffence } from "@quorate/engine";
 import type { BanEntry, Change, StandaloneViolation } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import type { Clock, Payload } from "./payload.ts";
-import { CLOCKS, formatPayload, NO_MARKS, PAYLOAD_MAX, parsePayload } from "./payload.ts";
+import {
+  type Clock,
+  CLOCKS,
+  formatPayload,
+  NO_MARKS,
+  parsePayload,
+  type Payload,
+  PAYLOAD_MAX,
+} from "./payload.ts";
 import { type Head, idOf, type StateStore, type Tx, type Violation } from "./state-store.ts";
 
 export interface TallyDependencies {
@@ -273,10 +281,8 @@ export class ReplicatedTally {
   #apply(writes: TxWrites): void {
     const { txId, status, newVotes } = writes;
     const { snapshot: before, clocks, opener } = this.tx(txId);
-    const [votes, record] = [new Map(before.votes), writes.record ?? before.record];
-    for (const vote of newVotes) votes.set(vote.vote.nodeId, vote);
-    const [claim, decision] = [before.claim ?? claimOf(writes), before.decision ?? writes.decision];
-    const snapshot = { ...before, status, record, votes, claim, decision };
+    const snapshot = applyWrites(before, writes);
+    const { votes, record } = snapshot;
     for (const ban of writes.bans) this.#ban(ban);
     const { rules, trustees } = this.#setOf(snapshot);
     const isLone = record?.deadlineAtMs === null;

@@ -63,6 +63,20 @@ export function claimOf({ decision }: Pick<TxWrites, "decision">): Value | null 
   return decision?.kind === "SUBMIT" ? decision.value : null;
 }
 
+/** The snapshot after a commit. Violations are left to the caller, because some come without one. */
+export function applyWrites(before: TxSnapshot, writes: TxWrites): TxSnapshot {
+  const votes = new Map(before.votes);
+  for (const vote of writes.newVotes) votes.set(vote.vote.nodeId, vote);
+  return {
+    ...before,
+    status: writes.status,
+    record: writes.record ?? before.record,
+    votes,
+    claim: before.claim ?? claimOf(writes),
+    decision: before.decision ?? writes.decision,
+  };
+}
+
 /** Whether a commit is void once its transaction is claimed: a second claim and any abort are. */
 export function needsNoClaim(writes: Pick<TxWrites, "decision" | "status">): boolean {
   return claimOf(writes) !== null || writes.status === "ABORTED_BYZANTINE";

@@ -1,16 +1,18 @@
 import {
   type Charters,
   type Epoch,
-  type Evidence,
+  epochOfBan,
   evidenceTxId,
   gradeOf,
+  hasEnded,
   type PeerId,
-  unwrap,
+  provenOffence,
   type Verify,
   verifyEvidence,
-  voteFromJson,
 } from "@quorate/core";
 import type { BanEntry, ClusterConfig, StandaloneViolation } from "@quorate/ports";
+
+export { epochOfBan, hasEnded, provenOffence };
 
 type Violation = StandaloneViolation["violation"];
 
@@ -61,16 +63,6 @@ export function violationBehind(
   return verifyViolation(violation, sets, verify) ? violation : null;
 }
 
-/** The only epoch in which a verified ban holds: that of a minority vote. Null: for ever. */
-export function epochOfBan({ evidence }: BanEntry): Epoch | null {
-  return evidence.type === "MINORITY_VOTE" ? unwrap(voteFromJson(evidence.vote)).vote.epoch : null;
-}
-
-/** Whether a verified ban has ended with its charter. */
-export function hasEnded(ban: BanEntry, { set }: Pick<ClusterConfig, "set">): boolean {
-  return (epochOfBan(ban) ?? set.epoch) < set.epoch;
-}
-
 /** Whether a charter after the ban's own has kept its trustee. That is final: a later removal does not bring the ban back. */
 export function isLifted(ban: BanEntry, { signed }: Pick<ClusterConfig, "signed">): boolean {
   const epoch = epochOfBan(ban) ?? Number.POSITIVE_INFINITY;
@@ -89,17 +81,4 @@ export function bansInForce(
       ([, ban]) => violationBehind(ban, sets, verify) !== null && !hasEnded(ban, config),
     ),
   );
-}
-
-/** A violation that its offender's own signatures prove, with the ban for it. */
-export function provenOffence(
-  { txId, peerId, nodeId }: Pick<Violation, "txId" | "peerId" | "nodeId">,
-  evidence: Extract<Evidence, { readonly type: "DOUBLE_VOTING" | "INVALID_SIGNATURE" }>,
-  atMs: number,
-): StandaloneViolation {
-  const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-  return {
-    violation: { ...who, txId, type: evidence.type, detectedAtMs: atMs },
-    ban: { ...who, reason: evidence.type, bannedAtMs: atMs },
-  };
 }

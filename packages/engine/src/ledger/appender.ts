@@ -1,5 +1,14 @@
 import { LIMITS, type TxId, toBase64 } from "@quorate/core";
-import { type Claim, claimsOf, isBefore, type LedgerCopy, voteClaims } from "@quorate/ledger";
+import {
+  banClaims,
+  charterClaims,
+  type Claim,
+  claimsOf,
+  isBefore,
+  type LedgerCopy,
+  shardClaim,
+  voteClaims,
+} from "@quorate/ledger";
 import type {
   Chain,
   Change,
@@ -122,21 +131,16 @@ export class Appender {
     const bans = isNew && head !== null ? (await store.readBans(options)).bans : [];
     const first = config().signed[0]?.charter;
     if (isNew && first !== undefined) {
-      const { clusterId, fingerprint: charter } = first;
-      const previous = head && { ...head, root: toBase64(head.root) };
-      const before = head === null ? 0 : fold.state.shard.before + head.size;
-      const shard = { year, clusterId, charter, ...chain.domain, lineage: this.#lineage };
-      this.#place({ type: "shard", ...shard, timeMs, previous, before });
+      const start = { first, domain: chain.domain, lineage: this.#lineage, timeMs };
+      this.#place(shardClaim(this.#copy, start));
     }
     this.#place({ type: "writer", key: toBase64(logSigner.publicKey) });
     this.#placeCharters(config());
-    const carried = [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }) as const);
-    for (const claim of claimsOf(carried, this.#deps.verify)) this.#place(claim);
+    for (const claim of banClaims(bans, this.#deps.verify)) this.#place(claim);
   }
 
   #placeCharters({ signed }: ClusterConfig): void {
-    for (const charter of signed.slice(this.#copy.fold.state.charters.size))
-      this.#place({ type: "charter", charter });
+    for (const claim of charterClaims(this.#copy, signed)) this.#place(claim);
   }
 
   /** Places what the claim lacks. Votes that are placed may push others of the id out of the window. */

@@ -1,9 +1,8 @@
 import { type Bytes32, LIMITS, recordKeyOf } from "@quorate/core";
-import type { Claim } from "@quorate/ledger";
+import type { Claim, SignedAnchor } from "@quorate/ledger";
 import type { AnchorReader, Chain, FinalityMode, LedgerDatabase, SendAnchor } from "@quorate/ports";
 import { RecentRecords } from "../contract/recent-records.ts";
 import type { Options, Uses } from "../dependencies/uses.ts";
-import type { SignedAnchor } from "./certification.ts";
 
 export interface ChainFactsDependencies extends Uses<"clock" | "config"> {
   readonly files: Pick<LedgerDatabase, "due">;

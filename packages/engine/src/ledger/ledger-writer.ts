@@ -1,12 +1,15 @@
 import { quorumOf } from "@quorate/core";
 import {
   headIn,
+  type HealthDependencies,
   isLonger,
   LedgerCopy,
   LedgerError,
+  LedgerHealth,
   originOf,
   parseReply,
   readText,
+  Round,
   Shard,
   StaleLedgerError,
   tileIn,
@@ -21,10 +24,9 @@ import { Job, runTogether } from "../util/job.ts";
 import { MovingAverage } from "../util/moving-average.ts";
 import { Problems } from "../util/problems.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
-import { type CertificationDependencies, RollCall, Round } from "./certification.ts";
+import { type CertificationDependencies, RollCall } from "./certification.ts";
 import { ChainFacts, type ChainFactsDependencies } from "./chain-facts.ts";
 import { ClaimFeed } from "./claim-feed.ts";
-import { type HealthDependencies, LedgerHealth } from "./ledger-health.ts";
 import { Sources } from "./sources.ts";
 
 export interface WriterOptions {

@@ -5,6 +5,7 @@ import {
   createMemoryLedgerStore,
   LedgerCopy,
   rollCallBytes,
+  Round,
   voteClaims,
 } from "@quorate/ledger";
 import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/ports";
@@ -23,7 +24,7 @@ import {
 } from "@quorate/testkit";
 import { cosignNote, formatNote } from "@quorate/tlog";
 import { expect, onTestFinished, test } from "vitest";
-import { RollCall, Round } from "./certification.ts";
+import { RollCall } from "./certification.ts";
 import { Witness } from "./witness.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });

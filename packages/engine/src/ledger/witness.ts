@@ -13,19 +13,22 @@ import {
 import {
   beginsWith,
   type Claim,
+  cosignCheckpoint,
   cosignerKey,
   headIn,
+  type HealthDependencies,
   isBefore,
   isLonger,
   LedgerCopy,
   LedgerError,
+  LedgerHealth,
   parseRequest,
   policyOf,
   positionAfter,
   type ReadEntry,
+  readText,
   type Reply,
   type Request,
-  readText,
   rollCallBytes,
   Shard,
   type ShardHead,
@@ -42,13 +45,12 @@ import {
   signDocument,
   type TrusteeSigner,
 } from "@quorate/ports";
-import { cosignNote, formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
+import { formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
 import type { NodeUses, Options } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
 import { Job } from "../util/job.ts";
 import { Problems } from "../util/problems.ts";
 import { ClaimFeed, isLost, type OrderSource } from "./claim-feed.ts";
-import { type HealthDependencies, LedgerHealth } from "./ledger-health.ts";
 import { Sources } from "./sources.ts";
 
 /** What a node needs to take part in the ledger. */
@@ -234,9 +236,7 @@ export class Witness {
     if (own === undefined) await keep(pledge.checkpoint);
     const isCertified = request.certified?.startsWith(text) === true;
     if (own !== undefined && !(isSigned && isCertified && !request.anchor)) {
-      const sign = (message: Uint8Array): Uint8Array => signer.sign(message);
-      const seconds = Math.floor(clock.nowMs() / 1_000);
-      const cosignature = cosignNote(text, cosignerKey(own, charter), sign, seconds);
+      const cosignature = cosignCheckpoint(text, own, charter, { signer, clock });
       const checkpoint = formatNote({ text, signatures: [...signatures.slice(0, 1), cosignature] });
       await keep(checkpoint);
       const size = copy.fold.state.shard.before + target.size;

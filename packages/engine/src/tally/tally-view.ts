@@ -1,7 +1,7 @@
 import {
   addViolation,
+  applyWrites,
   assert,
-  claimOf,
   countVotes,
   emptySnapshot,
   type EvidenceGrade,
@@ -18,8 +18,8 @@ import {
   type TxStatus,
   type TxWrites,
   type Value,
-  type Vote,
   type ViolationType,
+  type Vote,
   withClaim,
 } from "@quorate/core";
 import type { BanEntry, Change, ChangeSet, Presence, VersionedSnapshot } from "@quorate/ports";
@@ -197,18 +197,13 @@ export class TallyView {
 
   /** Takes over this node's own commit before the stream brings it back. */
   adoptCommit(base: VersionedSnapshot, writes: TxWrites, revision: bigint): void {
-    const votes = new Map(base.snapshot.votes);
-    for (const v of writes.newVotes) votes.set(v.vote.nodeId, v);
     const violations = copyOf(base.snapshot.violations);
     for (const v of writes.violations) addViolation(violations, v.nodeId, v.type);
     const { txId } = writes;
     // One that was recorded by itself meanwhile fails no guard of ours, and is not in what we decided on.
     for (const [node, types] of this.violations(txId))
       for (const type of types) addViolation(violations, node, type);
-    const record = writes.record ?? base.snapshot.record;
-    const claim = base.snapshot.claim ?? claimOf(writes);
-    const decision = base.snapshot.decision ?? writes.decision;
-    const snapshot = { txId, status: writes.status, record, votes, violations, claim, decision };
+    const snapshot = { ...applyWrites(base.snapshot, writes), violations };
     this.adopt({ snapshot, version: revision, revision });
   }
 

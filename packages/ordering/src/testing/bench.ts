@@ -1,6 +1,5 @@
 import { type Block, hashOf } from "@quorate/consensus";
 import type { VerifiedVote } from "@quorate/core";
-import { nodeMetrics } from "@quorate/engine";
 import {
   addressOf,
   memoryLogger,
@@ -27,6 +26,18 @@ export function clusterOf(options: TestClusterOptions): TestCluster {
   return { ...testCluster({ ...options, signerOf: simVoteSigner }), verify: simVerify };
 }
 
+function recorderMetrics() {
+  const metrics = memoryMetrics();
+  const named = (name: string, ...labels: string[]) => ({ name, help: name, labels });
+  return {
+    pendingVotes: metrics.gauge(named("pending")),
+    recordLatency: metrics.histogram({ ...named("record_seconds"), buckets: [1] }),
+    thresholdReached: metrics.counter(named("reached_total")),
+    transactionsAborted: metrics.counter(named("aborted_total", "reason")),
+    votesRejectedByzantine: metrics.counter(named("rejected_total", "type")),
+  };
+}
+
 /** Each trustee's tally, mempool and ledger. The test makes blocks final in consensus' place. */
 export async function openBench(cluster: TestCluster, clock = new SimClock()) {
   const stores: StateStore[] = [];
@@ -38,7 +49,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     const shared = { ...cluster, self, clock, domain: DOMAIN };
     const tally = new ReplicatedTally(cluster.set, state, shared);
     const hooks = { onConflict: () => {}, onRefused: () => {}, onWork: () => {} };
-    const metrics = nodeMetrics(memoryMetrics());
+    const metrics = recorderMetrics();
     const mempool = new Mempool({ ...shared, ...hooks, metrics, store: { tally, state } });
     const ledger = await LogLedger.load({
       ...shared,

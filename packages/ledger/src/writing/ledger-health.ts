@@ -1,7 +1,7 @@
 import { LogPace } from "@quorate/core";
-import { MODES, Modes } from "@quorate/ledger";
-import { type Clock, type Logger, type MetricsFactory, oneLabel } from "@quorate/ports";
-import { type Check, checkOf } from "../health/readiness.ts";
+import { type Check, type Clock, type Logger, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { checkOf } from "@quorate/runtime";
+import { MODES, Modes } from "../modes.ts";
 
 export function ledgerMetrics(factory: MetricsFactory) {
   return {

@@ -1,0 +1,53 @@
+import {
+  type Charter,
+  type PeerId,
+  type SignedCharter,
+  type SigningDomain,
+  toBase64,
+  type Verify,
+} from "@quorate/core";
+import type { BanEntry } from "@quorate/ports";
+import { claimsOf } from "../claims.ts";
+import type { LedgerCopy } from "../copy.ts";
+import type { Claim } from "../entry.ts";
+
+// The entries that a writer places itself, in either order.
+
+export interface ShardStart {
+  readonly first: Charter;
+  readonly domain: SigningDomain;
+  /** Names the history whose revisions the entries count. */
+  readonly lineage: string;
+  /** Its year is the shard's. */
+  readonly timeMs: number;
+}
+
+/** The first entry of the next shard. All of the copy's entries must be stored. */
+export function shardClaim({ head, fold }: LedgerCopy, start: ShardStart): Claim {
+  const { first, domain, lineage, timeMs } = start;
+  return {
+    type: "shard",
+    year: new Date(timeMs).getUTCFullYear(),
+    clusterId: first.clusterId,
+    charter: first.fingerprint,
+    ...domain,
+    lineage,
+    timeMs,
+    previous: head && { ...head, root: toBase64(head.root) },
+    before: head === null ? 0 : fold.state.shard.before + head.size,
+  };
+}
+
+/** The charters that the shard lacks. */
+export function charterClaims({ fold }: LedgerCopy, all: readonly SignedCharter[]): Claim[] {
+  return all.slice(fold.state.charters.size).map((charter) => ({ type: "charter", charter }));
+}
+
+/** The bans that a new shard carries over. */
+export function banClaims(
+  bans: Iterable<readonly [PeerId, BanEntry]>,
+  verify: Verify,
+): readonly Claim[] {
+  const changes = Array.from(bans, ([peerId, ban]) => ({ kind: "ban", peerId, ban }) as const);
+  return claimsOf(changes, verify);
+}
