@@ -9,9 +9,10 @@ import {
   type TallyReader,
   type TransactionsPage,
 } from "@quorate/ports";
-import { BlockStore } from "./database.ts";
-import { PROPOSALS_MAX, type Proposal } from "./notes.ts";
-import { type Head, idOf, StateStore } from "./state-store.ts";
+import { BlockStore } from "./storage/block-store.ts";
+import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
+import { PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
+import { type Head, idOf, StateStore } from "./storage/state-store.ts";
 
 type Port = TallyReader & CharterStore & CharterProposals;
 
@@ -29,12 +30,14 @@ export interface Offered {
  * and leaves proposals there for the node to pass on.
  */
 export class LogReader implements CharterStore, CharterProposals {
-  readonly blocks: BlockStore;
+  readonly blocks: BlockLog;
   readonly state: StateStore;
 
-  constructor(directory: string, isOwner = false) {
-    this.blocks = new BlockStore(directory, isOwner);
-    this.state = new StateStore(directory, isOwner);
+  /** @param storage the log's folder, or stores that are open */
+  constructor(storage: string | LogStorage, isOwner = false) {
+    const isFolder = typeof storage === "string";
+    this.blocks = isFolder ? new BlockStore(storage, isOwner) : storage.blocks;
+    this.state = isFolder ? new StateStore(storage, isOwner) : storage.state;
   }
 
   protected head(): Head {
@@ -64,7 +67,8 @@ export class LogReader implements CharterStore, CharterProposals {
   advanceCharter: Port["advanceCharter"] = async () => "conflict";
 
   read: Port["read"] = async (txId) => {
-    const [{ snapshot }, revision] = [this.state.tx(txId), this.now()];
+    const { snapshot } = this.state.tx(txId);
+    const revision = this.now();
     return { snapshot, version: snapshot.status === null ? 0n : revision, revision };
   };
 

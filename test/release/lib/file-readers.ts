@@ -169,9 +169,9 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
 async function replayLog(release: Release, node: string, into: string): Promise<void> {
   const { parseCharterFile } = await release.load("core/src/index.ts");
   const { LogReader } = await release.load("ordering/src/index.ts");
-  const { StateStore } = await release.load("ordering/src/state-store.ts");
-  const { ReplicatedTally } = await release.load("ordering/src/tally.ts");
-  const { LogLedger } = await release.load("ordering/src/log-ledger.ts");
+  const { StateStore } = await release.load("ordering/src/storage/state-store.ts");
+  const { ReplicatedTally } = await release.load("ordering/src/application/tally.ts");
+  const { LogLedger } = await release.load("ordering/src/application/log-ledger.ts");
   const { charter } = unwrap(parseCharterFile(textOf(`${node}/charter.json`), "charter"));
   const { chainId, contractAddress } = jsonOf(`${node}/node.json`).chain;
   const dependencies = {

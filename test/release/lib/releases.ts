@@ -38,6 +38,9 @@ export const FIRST = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f57
 /** Where the first release has the modules that have moved since. */
 const PATHS_IN_FIRST: Readonly<Record<string, string>> = {
   "http/src/api-tokens.ts": "telemetry/src/http/api-tokens.ts",
+  "ordering/src/application/log-ledger.ts": "ordering/src/log-ledger.ts",
+  "ordering/src/storage/state-store.ts": "ordering/src/state-store.ts",
+  "ordering/src/application/tally.ts": "ordering/src/tally.ts",
 };
 
 /** Without its tests, which vitest would find and run. */

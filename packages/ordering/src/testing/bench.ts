@@ -14,11 +14,11 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
-import { LogLedger } from "../log-ledger.ts";
-import { Mempool } from "../mempool.ts";
-import { formatPayload, type Payload, parsePayload } from "../payload.ts";
-import { StateStore } from "../state-store.ts";
-import { ReplicatedTally } from "../tally.ts";
+import { LogLedger } from "../application/log-ledger.ts";
+import { Mempool } from "../application/mempool.ts";
+import { formatPayload, type Payload, parsePayload } from "../application/payload.ts";
+import { StateStore } from "../storage/state-store.ts";
+import { ReplicatedTally } from "../application/tally.ts";
 
 export const DOMAIN = { chainId: 31_337, contract: addressOf("11") };
 

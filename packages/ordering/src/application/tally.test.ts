@@ -21,7 +21,7 @@ import {
   votes,
 } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { clusterOf, DOMAIN, openBench } from "./testing/bench.ts";
+import { clusterOf, DOMAIN, openBench } from "../testing/bench.ts";
 
 const cluster = clusterOf({ trustees: 5, threshold: 4 });
 const { settleMs, deadlineMs } = cluster.set.rules;

@@ -18,8 +18,9 @@ import {
   type VoteRecorder,
 } from "@quorate/ports";
 import { News } from "@quorate/runtime";
-import { CLOCKS, type Clock, formatPayload, type Marks, NO_MARKS, PAYLOAD_MAX } from "./payload.ts";
-import type { StateStore } from "./state-store.ts";
+import { ClockTimers } from "./clock-timers.ts";
+import { type Clock, CLOCKS, formatPayload, type Marks, PAYLOAD_MAX } from "./payload.ts";
+import type { StateStore } from "../storage/state-store.ts";
 import { type Executed, keyOf, type ReplicatedTally, type Standing } from "./tally.ts";
 
 export interface MempoolDependencies extends RecorderHooks {
@@ -30,6 +31,9 @@ export interface MempoolDependencies extends RecorderHooks {
   /** There may be new work for the log. */
   readonly onWork: () => void;
 }
+
+/** A node that stops and can't reach the others waits no longer for its pending votes. */
+const DRAIN_MS = 3_000;
 
 interface Waiting {
   readonly vote: VerifiedVote;
@@ -49,8 +53,7 @@ export class Mempool implements VoteRecorder {
   readonly #offences = new Set<StandaloneViolation>();
   readonly #confirmed = new Set<TxId>();
   #charter: SignedCharter | null = null;
-  /** When the clocks that began at each height run out here. The first one that has, stands for all before it. */
-  readonly #timers = new Map(CLOCKS.map((clock) => [clock, [{ height: 0, dueMs: -Infinity }]]));
+  readonly #timers: ClockTimers;
   readonly #executed = new News();
   #isStopped = false;
 
@@ -59,10 +62,11 @@ export class Mempool implements VoteRecorder {
     const { tally, state } = dependencies.store;
     const { height, charters } = tally.head;
     this.#deps = { ...dependencies, tally, state };
+    this.#timers = new ClockTimers(dependencies.clock);
     const rules = charters.slice(-2).map(({ charter }) => charter.rules);
-    this.#startClock("settle", height, Math.max(...rules.map(({ settleMs }) => settleMs)));
-    this.#startClock("deadline", height, Math.max(...rules.map(({ deadlineMs }) => deadlineMs)));
-    this.#startClock("day", height, LIMITS.loneTransactionMs);
+    this.#timers.start("settle", height, Math.max(...rules.map(({ settleMs }) => settleMs)));
+    this.#timers.start("deadline", height, Math.max(...rules.map(({ deadlineMs }) => deadlineMs)));
+    this.#timers.start("day", height, LIMITS.loneTransactionMs);
   }
 
   get pendingVotes(): number {
@@ -173,37 +177,22 @@ export class Mempool implements VoteRecorder {
       else if (one.kind === "claim") thresholdReached.inc({});
       else if (one.kind === "decision" && one.decision?.kind === "ABORT")
         transactionsAborted.inc({ reason: one.decision.reason });
-    for (const [clock, ms] of started) this.#startClock(clock, height, ms);
+    for (const [clock, ms] of started) this.#timers.start(clock, height, ms);
     for (const one of this.#offences)
       if (this.#deps.tally.isKnown(one.violation)) this.#offences.delete(one);
     this.#dropAttested();
   }
 
-  /** Up to 1 % late, so that one block ends many. */
-  #startClock(clock: Clock, height: number, ms: number): void {
-    const [timers = [], grainMs] = [this.#timers.get(clock), Math.max(1, ms / 100)];
-    const wantedMs = Math.ceil((this.#deps.clock.monotonicMs() + ms) / grainMs) * grainMs;
-    const dueMs = Math.max(wantedMs, timers.at(-1)?.dueMs ?? 0);
-    if (timers.length > 1 && timers.at(-1)?.dueMs === dueMs) timers.pop();
-    timers.push({ height, dueMs });
-  }
-
   /** When the next clock runs out, by the monotonic clock. */
   dueAfter(nowMs: number): number {
-    const next = [...this.#timers.values()].map((all) => all.find(({ dueMs }) => dueMs > nowMs));
-    return Math.min(...next.map((timer) => timer?.dueMs ?? Infinity));
+    return this.#timers.dueAfter(nowMs);
   }
 
   #marksAt(atMs: number): Marks {
     const { tally, self } = this.#deps;
-    const [marks, said] = [{ ...NO_MARKS }, tally.marksOf(self)];
-    for (const [clock, timers] of this.#timers) {
-      // No later call asks about a time before the oldest waiting vote.
-      while ((timers[1]?.dueMs ?? Infinity) <= Math.min(atMs, this.#oldestMs())) timers.shift();
-      const ended = timers.findLast(({ dueMs }) => dueMs <= atMs);
-      marks[clock] = Math.max(said[clock], ended?.height ?? 0);
-    }
-    return marks;
+    // No later call asks about a time before the oldest waiting vote.
+    this.#timers.forgetBefore(Math.min(atMs, this.#oldestMs()));
+    return this.#timers.marksAt(atMs, tally.marksOf(self));
   }
 
   #proposable() {
@@ -220,7 +209,8 @@ export class Mempool implements VoteRecorder {
     if (this.#oldestMs() < Infinity || this.#offences.size + this.#confirmed.size > 0) return true;
     const attested = tally.head.said.get(self)?.charter;
     if (this.#charter !== null && this.#charter.charter.fingerprint !== attested) return true;
-    const [marks, said] = [this.#marksAt(clock.monotonicMs()), tally.marksOf(self)];
+    const marks = this.#marksAt(clock.monotonicMs());
+    const said = tally.marksOf(self);
     const runs = (one: Clock, after: number, through: number): boolean =>
       after < through && state.running(one, after, through, 1).length > 0;
     return CLOCKS.some(
@@ -251,10 +241,11 @@ export class Mempool implements VoteRecorder {
   }
 
   async drain(options: AbortOptions = {}): Promise<void> {
-    // A node that can't reach the others must not wait for long.
-    const timeout = AbortSignal.timeout(3_000);
-    const signal = AbortSignal.any([timeout, options.signal ?? timeout]);
+    const timeout = new AbortController();
+    const cancel = this.#deps.clock.schedule(DRAIN_MS, () => timeout.abort());
+    const signal = AbortSignal.any([timeout.signal, options.signal ?? timeout.signal]);
     while (this.#waiting.size > 0 && !signal.aborted) await this.#executed.next({ signal });
+    cancel();
   }
 
   stop(): void {

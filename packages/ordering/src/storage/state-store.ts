@@ -24,7 +24,7 @@ import type {
 import type { SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
-import { CLOCKS, type Clock, type Marks } from "./payload.ts";
+import { CLOCKS, type Clock, type Marks } from "../application/payload.ts";
 
 export type Violation = StandaloneViolation["violation"];
 
@@ -74,8 +74,10 @@ const FORMAT: SqliteFormat = {
 export class StateStore {
   readonly db: Database;
 
-  constructor(directory: string, isOwner = true) {
-    this.db = new Database(join(directory, "state.db"), FORMAT, isOwner);
+  /** @param directory null keeps the state in memory */
+  constructor(directory: string | null, isOwner = true) {
+    const file = directory === null ? ":memory:" : join(directory, "state.db");
+    this.db = new Database(file, FORMAT, isOwner);
   }
 
   #file<T>(path: string): T | null {

@@ -34,6 +34,7 @@ import {
 } from "@quorate/core";
 import type { BanEntry, Change, StandaloneViolation } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import { changesOf } from "./changes.ts";
 import {
   type Clock,
   CLOCKS,
@@ -43,7 +44,13 @@ import {
   type Payload,
   PAYLOAD_MAX,
 } from "./payload.ts";
-import { type Head, idOf, type StateStore, type Tx, type Violation } from "./state-store.ts";
+import {
+  type Head,
+  idOf,
+  type StateStore,
+  type Tx,
+  type Violation,
+} from "../storage/state-store.ts";
 
 export interface TallyDependencies {
   readonly verify: Verify;
@@ -81,6 +88,8 @@ const newRun = (timeMs: number) => ({
 
 /** Ids of one clock that one block ends. The next one takes the rest. */
 const ENDED_MAX = 1_000;
+/** A trustee PREPAREs no new block whose time is further from its own wall clock. */
+const TIME_SKEW_MS_MAX = 86_400_000;
 /** Twice what an honest node admits. It bounds only what a lying proposer adds. */
 const LONE_MAX = 2 * LIMITS.authorLoneTransactionsMax;
 
@@ -134,7 +143,8 @@ export class ReplicatedTally {
   /** What `decide` would make of the vote now. */
   standingOf({ vote, peerId }: VerifiedVote): Standing {
     const { snapshot } = this.tx(vote.txId);
-    const [set, recorded] = [this.#setOf(snapshot), snapshot.votes.get(vote.nodeId)];
+    const set = this.#setOf(snapshot);
+    const recorded = snapshot.votes.get(vote.nodeId);
     if (vote.epoch > this.head.charters.length) return "EARLY";
     if (isArchived(snapshot)) return "ARCHIVED";
     if (vote.charter !== this.#charterOf(vote.epoch).fingerprint) return "WRONG_EPOCH";
@@ -158,6 +168,11 @@ export class ReplicatedTally {
     return this.isKnown(offence.violation) ? null : offence;
   }
 
+  nameOf(peer: PeerId): string {
+    return this.charter.byPeerId.get(peer)?.nodeId ?? peer;
+  }
+
+  /** Whether the offender is banned with proof. */
   isKnown({ peerId }: Pick<Violation, "peerId">): boolean {
     return this.head.bans.get(peerId)?.grade === "PROOF";
   }
@@ -178,12 +193,13 @@ export class ReplicatedTally {
   /** Every entry must be genuine and change something, or a lying proposer could fill the disks. */
   isValid(block: Block, nowMs: number): boolean {
     const opened = this.#open(block);
-    if (opened === null || Math.abs(opened.timeMs - nowMs) > 86_400_000) return false;
+    if (opened === null || Math.abs(opened.timeMs - nowMs) > TIME_SKEW_MS_MAX) return false;
     const { votes, confirmed, marks } = opened;
     const distinct = new Set(votes.map(keyOf));
     return (
       block.rejoins.length <= this.charter.trustees.length &&
-      distinct.size + new Set(confirmed).size === votes.length + confirmed.length &&
+      distinct.size === votes.length &&
+      new Set(confirmed).size === confirmed.length &&
       votes.every((vote) => this.standingOf(vote) === "NEW") &&
       confirmed.every((txId) => this.awaitsWordOf(block.proposer, txId)) &&
       CLOCKS.every((clock) => marks[clock] < block.height)
@@ -197,14 +213,16 @@ export class ReplicatedTally {
 
   #verified(block: Block): Opened | null {
     const { verify, recover, domain } = this.#deps;
-    const [read, charters] = [parsePayload(block.payload), this.#charters()];
+    const read = parsePayload(block.payload);
+    const charters = this.#charters();
     // No padding, and no more work than an honest leader causes.
     if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
     const { parts, evidence, charter, timeMs } = read.value;
     if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
     const votes: VerifiedVote[] = [];
     for (const { part } of parts) {
-      const [set, signed] = [charters.get(part.votes[0].epoch), votesOfPart(part)];
+      const set = charters.get(part.votes[0].epoch);
+      const signed = votesOfPart(part);
       if (set === undefined || signed.length === 0) return null;
       for (const one of signed) {
         const vote = verifyVote(one, set, verify);
@@ -221,12 +239,15 @@ export class ReplicatedTally {
 
   /** Executes the next final block. The caller commits the store. */
   execute(block: Block): Executed {
-    const [{ head }, { height, proposer }, opened] = [this, block, this.#open(block)];
+    const { head } = this;
+    const { height, proposer } = block;
+    const opened = this.#open(block);
     assert(height === head.height + 1, "blocks are executed in order");
     assert(opened !== null, "honest trustees have verified a final block");
     const { timeMs, marks, charter } = opened;
     this.#run = newRun(timeMs);
-    [head.height, head.hash] = [height, hashOf(block)];
+    head.height = height;
+    head.hash = hashOf(block);
     head.said.set(proposer, { height, marks, charter: charter?.charter.fingerprint ?? null });
     for (const [txId, votes] of Map.groupBy(opened.votes, ({ vote }) => vote.txId))
       this.#decide(txId, votes, false);
@@ -255,19 +276,23 @@ export class ReplicatedTally {
     if (!this.#unsaved.has(txId)) this.#unsaved.set(txId, tx.snapshot.votes);
     const before = this.#touched.get(txId)?.before ?? tx;
     this.#touched.set(txId, { before, now: { ...tx, ...fields } });
-    const [{ opener = tx.opener }, { lone }] = [fields, this.head];
+    const { opener = tx.opener } = fields;
+    const { lone } = this.head;
     if (tx.opener !== null) lone.set(tx.opener, (lone.get(tx.opener) ?? 0) - 1);
     if (opener !== null) lone.set(opener, (lone.get(opener) ?? 0) + 1);
   }
 
   #decide(txId: TxId, votes: readonly VerifiedVote[], deadlinePassed: boolean): void {
-    const [set, { verify }] = [this.#setOf(this.tx(txId).snapshot), this.#deps];
-    for (let [input, more] = [{ votes, nowMs: this.#run.timeMs, deadlinePassed }, true]; more; ) {
+    const set = this.#setOf(this.tx(txId).snapshot);
+    const { verify } = this.#deps;
+    let input = { votes, nowMs: this.#run.timeMs, deadlinePassed };
+    for (;;) {
       const bans = new Map<PeerId, EvidenceGrade>();
       for (const [peerId, { grade }] of this.head.bans) bans.set(peerId, grade);
       const decision = decide(this.tx(txId).snapshot, input, { set, bans, verify });
       if (decision.writes !== null) this.#apply(decision.writes);
-      [input, more] = [{ ...input, votes: [] }, decision.more];
+      if (!decision.more) break;
+      input = { ...input, votes: [] };
     }
     if (this.tx(txId).snapshot.record?.unanimous) this.#claim(txId);
   }
@@ -410,20 +435,3 @@ export class ReplicatedTally {
 }
 
 export const keyOf = ({ vote }: VerifiedVote) => `${vote.txId} ${vote.nodeId} ${vote.value}`;
-
-/** A view takes one status for an id and a revision. */
-function changesOf(touched: { before: Tx; now: Tx }): Change[] {
-  const [before, now] = [touched.before.snapshot, touched.now.snapshot];
-  const { txId, status, record, claim, decision } = now;
-  const changes: Change[] = [];
-  // A vote that is new in a block was verified there.
-  for (const [nodeId, vote] of now.votes)
-    if (!before.votes.has(nodeId))
-      changes.push({ kind: "vote", txId, vote, peerId: (vote as VerifiedVote).peerId });
-  if (now.votes.size < before.votes.size) changes.push({ kind: "archived", txId });
-  if (record !== null && record !== before.record) changes.push({ kind: "record", txId, record });
-  if (claim !== before.claim) changes.push({ kind: "claim", txId, value: claim });
-  if (decision !== before.decision) changes.push({ kind: "decision", txId, decision });
-  if (changes.length === 0 && status === before.status) return changes;
-  return [...changes, { kind: "status", txId, status, created: before.status === null }];
-}

@@ -18,7 +18,7 @@ import {
 } from "@quorate/ledger";
 import type { VoteSigner } from "@quorate/ports";
 import { formatCheckpoint, formatNote } from "@quorate/tlog";
-import type { LogStore, Tell } from "./log-store.ts";
+import type { LogStore, Tell } from "../log-store.ts";
 import type { Executed, TallyDependencies } from "./tally.ts";
 
 export interface LogLedgerDependencies extends HealthDependencies, TallyDependencies {
@@ -65,7 +65,8 @@ export class LogLedger {
   }
 
   apply({ height: revision, timeMs, changes, confirmed }: Executed): void {
-    const [copy, { store, verify }] = [this.#copy, this.#deps];
+    const copy = this.#copy;
+    const { store, verify } = this.#deps;
     let step = 0;
     const place = (claim: Claim) => void copy.offer(claim, { revision, step, placed: true });
     if (copy.fold.isEmpty || new Date(timeMs).getUTCFullYear() > copy.fold.state.shard.year)
@@ -109,7 +110,8 @@ export class LogLedger {
 
   /** Asks for cosignatures, and gives those that are due. Call it after `save`, and every few seconds. */
   async certify(): Promise<void> {
-    const [copy, { clock, self, tell, domain }] = [this.#copy, this.#deps];
+    const copy = this.#copy;
+    const { clock, self, tell, domain } = this.#deps;
     const round = this.#round;
     const isLate = round?.certified === null && clock.monotonicMs() - round.beganMs > ROUND_MS;
     if (isLate) this.health.fail(round.progress);
@@ -132,10 +134,12 @@ export class LogLedger {
 
   async #cosign(peer: PeerId): Promise<void> {
     const { self, signer, clock, tell } = this.#deps;
-    const [copy, head] = [this.#copy, this.#asked.get(peer)];
+    const copy = this.#copy;
+    const head = this.#asked.get(peer);
     if (head === undefined || isLonger(head, copy.head)) return;
     this.#asked.delete(peer);
-    const [{ charter }, { shard }] = [copy.fold, copy.fold.state];
+    const { charter } = copy.fold;
+    const { shard } = copy.fold.state;
     const own = charter?.byPeerId.get(self);
     if (!charter || !own || !(await copy.includes(head))) return;
     const text = formatCheckpoint({ ...head, origin: originOf({ ...shard, year: head.year }) });
@@ -146,7 +150,8 @@ export class LogLedger {
   }
 
   async onCosignature(from: PeerId, checkpoint: string): Promise<void> {
-    const [round, trustee] = [this.#round, this.#copy.fold.charter?.byPeerId.get(from)];
+    const round = this.#round;
+    const trustee = this.#copy.fold.charter?.byPeerId.get(from);
     if (round?.certified !== null || trustee === undefined) return;
     round.take(trustee.nodeId, { checkpoint, certified: null, anchor: null, rollCall: null });
     if (round.certified === null) return;

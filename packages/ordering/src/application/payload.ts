@@ -31,7 +31,7 @@ export const PAYLOAD_MAX = { votes: 2_000, parts: 200, evidence: 1, confirmed: 5
  * word, and counts once f + 1 proposers have said it.
  */
 const payload = fieldsOf({
-  /** By the proposer's wall clock. It is shown, and names the ledger's year. No rule reads it. */
+  /** By the proposer's wall clock. It names the ledger's year, and must be right within a day. It ends no clock. */
   timeMs,
   parts: listOf(readPart, PAYLOAD_MAX.parts),
   evidence: listOf<Evidence>(evidenceOf, PAYLOAD_MAX.evidence),

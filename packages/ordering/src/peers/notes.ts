@@ -10,10 +10,11 @@ import {
   parseEvmAddress,
   parseNodeId,
   parseSignature,
+  type PeerId,
   type ReadBy,
-  type Reader,
   readCertificate,
   readCharter,
+  type Reader,
   readFormatVersion,
   textLike,
   timeMs,
@@ -73,3 +74,6 @@ export function readNote(input: unknown): Note | null {
   // The table's reader for this kind has read it.
   return body?.ok ? ({ kind, ...body.value } as Note) : null;
 }
+
+/** Sends JSON to one peer, or to all. @param everywhere to each process that has its key */
+export type Tell = (to: PeerId | null, message: object, everywhere?: boolean) => void;

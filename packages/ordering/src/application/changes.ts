@@ -1,0 +1,21 @@
+import type { VerifiedVote } from "@quorate/core";
+import type { Change } from "@quorate/ports";
+import type { Tx } from "../storage/state-store.ts";
+
+/** What a block has changed of one id, with one status at the end, as a node's view expects. */
+export function changesOf(touched: { before: Tx; now: Tx }): Change[] {
+  const before = touched.before.snapshot;
+  const now = touched.now.snapshot;
+  const { txId, status, record, claim, decision } = now;
+  const changes: Change[] = [];
+  // A vote that is new in a block was verified there.
+  for (const [nodeId, vote] of now.votes)
+    if (!before.votes.has(nodeId))
+      changes.push({ kind: "vote", txId, vote, peerId: (vote as VerifiedVote).peerId });
+  if (now.votes.size < before.votes.size) changes.push({ kind: "archived", txId });
+  if (record !== null && record !== before.record) changes.push({ kind: "record", txId, record });
+  if (claim !== before.claim) changes.push({ kind: "claim", txId, value: claim });
+  if (decision !== before.decision) changes.push({ kind: "decision", txId, decision });
+  if (changes.length === 0 && status === before.status) return changes;
+  return [...changes, { kind: "status", txId, status, created: before.status === null }];
+}

@@ -1,0 +1,8 @@
+/** Estimates of work, in ms of a core. A peer that causes too much is read more slowly. */
+export const COST_MS = {
+  packet: 0.3,
+  fault: 10,
+  note: 2,
+  noteByte: 0.002,
+  servedByte: 0.000_05,
+} as const;

@@ -1,0 +1,147 @@
+import {
+  type Block,
+  type Context,
+  type Effect,
+  type Event,
+  type Replica,
+  step,
+} from "@quorate/consensus";
+import { fromBase64, LogPace, type PeerId, toBase64, utf8, type Verify } from "@quorate/core";
+import type { Clock, Logger, VoteSigner } from "@quorate/ports";
+import type { LogStore } from "../log-store.ts";
+import type { PeerNetwork } from "../peers/peer-network.ts";
+import { COST_MS } from "./costs.ts";
+
+/** What consensus asks of the state machine whose blocks it orders. */
+export interface Application {
+  hasWork(): boolean;
+  /** When it may next have work without any event, by the monotonic clock. */
+  dueAfter(nowMs: number): number;
+  /** The payload of this trustee's next block. */
+  propose(): string;
+  isValid(block: Block): boolean;
+  /** Called once for each final block, in order, after it is stored. */
+  execute(block: Block): void;
+  /** This trustee has begun to sign, or to rejoin. Called before the step's effects. */
+  onStanding(before: Replica, after: Replica): void;
+}
+
+export interface DriverDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signer: VoteSigner;
+  readonly verify: Verify;
+  readonly store: LogStore;
+  readonly network: PeerNetwork;
+  readonly yieldTurn: () => Promise<void>;
+}
+
+const FAULTS = {
+  equivocation: "a trustee has signed twice in a round of the log",
+  withholding: "a trustee withholds blocks, and is passed over",
+};
+
+/**
+ * Runs the pure `step` against disk and network. The model assumes of it that:
+ *
+ * 1. It handles one event at a time. The caller awaits `handle`.
+ * 2. It carries effects out in order, and none before the `persist` in front of it is durable.
+ * 3. It stores and executes a final block, and reports `executed`, before any other event.
+ */
+export class Driver {
+  readonly #deps: DriverDependencies;
+  readonly #logPace = new LogPace();
+  #replica: Replica;
+  #tickDueMs = 0;
+
+  constructor(replica: Replica, dependencies: DriverDependencies) {
+    this.#replica = replica;
+    this.#deps = dependencies;
+  }
+
+  get replica(): Replica {
+    return this.#replica;
+  }
+
+  get tickDueMs(): number {
+    return this.#tickDueMs;
+  }
+
+  /** The application may have new work. */
+  requestTick(): void {
+    this.#tickDueMs = 0;
+  }
+
+  /** Rejects when the disk fails. @returns the work that the event has caused, in ms */
+  async handle(first: Event, application: Application): Promise<number> {
+    const { store, yieldTurn } = this.#deps;
+    let workMs: number = COST_MS.packet;
+    let event = first;
+    for (;;) {
+      for (const effect of this.#step(event, application)) {
+        if (effect.kind === "persist") await store.blocks.persist(effect.journal);
+        else workMs += this.#carryOut(effect, application);
+      }
+      const hasFinalized = this.#replica.committee === null;
+      if (!hasFinalized) return workMs;
+      // A long catch-up must not starve the node's watch or its API.
+      await yieldTurn();
+      event = { kind: "executed", committee: store.tally.committee };
+    }
+  }
+
+  #step(event: Event, application: Application): readonly Effect[] {
+    const context = this.#context(application);
+    const { state, effects, dueMs } = step(this.#replica, event, context);
+    if (state.standing !== this.#replica.standing) application.onStanding(this.#replica, state);
+    this.#replica = state;
+    // Set before any effect pauses, so that a `requestTick` during that pause is not overwritten.
+    this.#tickDueMs = Math.min(dueMs, application.dueAfter(context.nowMs));
+    return effects;
+  }
+
+  #context(application: Application): Context {
+    const { clock, signer, network, store } = this.#deps;
+    return {
+      nowMs: clock.monotonicMs(),
+      sign: (text) => toBase64(signer.sign(utf8(text))),
+      verify: (peer, text, signature) => this.#verify(peer, text, signature),
+      // A process that stands still keeps its connections for a while.
+      isConnected: (peer) => network.isConnected(peer) && store.isOnline(peer),
+      hasWork: () => application.hasWork(),
+      payload: () => application.propose(),
+      isValid: (block) => application.isValid(block),
+    };
+  }
+
+  #verify(peer: PeerId, text: string, signature: string): boolean {
+    const { signer, store, verify } = this.#deps;
+    const holder = peer === this.#replica.self ? signer : store.tally.charter.byPeerId.get(peer);
+    const bytes = fromBase64(signature);
+    return holder !== undefined && bytes !== null && verify(holder.publicKey, utf8(text), bytes);
+  }
+
+  /** @returns the work that counts against the packet's sender, in ms */
+  #carryOut(effect: Exclude<Effect, { kind: "persist" }>, application: Application): number {
+    const { logger, clock, store, network } = this.#deps;
+    switch (effect.kind) {
+      case "send":
+        network.send(effect.to, JSON.stringify(effect.packet));
+        return 0;
+      case "final":
+        store.blocks.append(effect.final);
+        application.execute(effect.final.block);
+        return 0;
+      case "serve": {
+        const json = `{"kind":"finals","finals":[${store.blocks.from(effect.height).join()}]}`;
+        network.send(effect.to, json);
+        return json.length * COST_MS.servedByte;
+      }
+      case "equivocation":
+      case "withholding":
+        if (this.#logPace.isDue(`${effect.kind} ${effect.peer}`, clock.monotonicMs()))
+          logger.error(FAULTS[effect.kind], { ...effect, nodeId: store.tally.nameOf(effect.peer) });
+        return COST_MS.fault;
+    }
+  }
+}

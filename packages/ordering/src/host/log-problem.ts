@@ -1,0 +1,33 @@
+import { quorumSizeOf, type Replica } from "@quorate/consensus";
+import type { ReplicatedTally } from "../application/tally.ts";
+import type { PeerNetwork } from "../peers/peer-network.ts";
+
+export interface LogState {
+  readonly replica: Replica;
+  readonly tally: ReplicatedTally;
+  readonly network: PeerNetwork;
+  readonly mayVote: boolean;
+  /** By the monotonic clock. */
+  readonly nowMs: number;
+}
+
+/** Why a node can't take part in the log, for its operator. Null if it can. */
+export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState): string | null {
+  const { self, peers, height, round, standing, activeMs } = replica;
+  const { committee, witnesses } = tally;
+  const away = committee.filter((peer) => peer !== self && !network.isConnected(peer));
+  const present = committee.length - away.length;
+  const needed = quorumSizeOf(committee.length);
+  if (present < needed)
+    return `${present} of ${needed} needed trustees are connected, and not ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
+  // The word of f + 1, for one peer may claim any height.
+  const leads = Array.from(peers.values(), (peer) => peer.height - height);
+  const behind = leads.sort((a, b) => b - a)[witnesses - 1] ?? 0;
+  if (behind > 50) return `it catches up, and lacks ${behind} blocks`;
+  if (standing === "asking") return "it asks the others what it has signed before";
+  const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
+  if (standing === "rejoining") return `${lost}, and ${needed} others must let it rejoin`;
+  if (!mayVote) return "it waits a moment for votes, or a second process, with its key";
+  const waitS = Math.round((nowMs - (activeMs ?? Infinity)) / 1_000);
+  return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
+}

@@ -1,0 +1,54 @@
+import type { Replica } from "@quorate/consensus";
+import type { PeerId } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import type { LogStore } from "../log-store.ts";
+
+export interface VoteGateDependencies {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly store: LogStore;
+}
+
+/** Another process with this key answers within so long, once the peers know of both. In ms. */
+const DOUBLE_MS = 3_000;
+
+/** Keeps a node from voting while the log may be about to get a vote that it has forgotten (I6). */
+export class VoteGate {
+  readonly #deps: VoteGateDependencies;
+  /** The height at which it has rejoined, until f + 1 other trustees have proposed since. */
+  #rejoinedAt: number | null;
+  #opensAtMs = 0;
+
+  constructor(dependencies: VoteGateDependencies) {
+    this.#deps = dependencies;
+    this.#rejoinedAt = dependencies.store.blocks.notes<number | null>("rejoined")[0] ?? null;
+  }
+
+  /** It needs more blocks, so an idle log must make some. */
+  get awaitsBlocks(): boolean {
+    return this.#rejoinedAt !== null;
+  }
+
+  get isOpen(): boolean {
+    return !this.awaitsBlocks && this.#deps.clock.monotonicMs() >= this.#opensAtMs;
+  }
+
+  onStanding(before: Replica, { height }: Replica): void {
+    if (height > 1) this.#opensAtMs = this.#deps.clock.monotonicMs() + DOUBLE_MS;
+    if (before.standing === "rejoining") this.#setRejoinedAt(height);
+  }
+
+  onExecuted(): void {
+    const { self, store } = this.#deps;
+    const since = this.#rejoinedAt;
+    if (since === null) return;
+    const { head, witnesses } = store.tally;
+    const proposers = [...head.said].filter(([by, { height }]) => by !== self && height >= since);
+    if (proposers.length >= witnesses) this.#setRejoinedAt(null);
+  }
+
+  #setRejoinedAt(height: number | null): void {
+    this.#rejoinedAt = height;
+    this.#deps.store.blocks.note("rejoined", "", height);
+  }
+}

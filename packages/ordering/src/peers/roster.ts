@@ -1,0 +1,92 @@
+import { charterToJson, type PeerId } from "@quorate/core";
+import type { Change, Clock, PeerLink, Presence } from "@quorate/ports";
+import type { LogReader } from "../log-reader.ts";
+import type { NoteOf, Tell } from "./notes.ts";
+
+export interface RosterDependencies {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly link: Pick<PeerLink, "isConnected">;
+  readonly tell: Tell;
+}
+
+/** Where the roster keeps what it has heard, and tells the node of it. */
+type Store = LogReader & { publish(changes: readonly Change[]): void };
+
+/** A peer without a hello for so long is offline, in ms. */
+const PRESENCE_MS = 10_000;
+
+/** Which trustees are online, and which charters they propose. Both come with their hellos. */
+export class Roster {
+  readonly #store: Store;
+  readonly #deps: RosterDependencies;
+  readonly #online = new Map<PeerId, { readonly presence: Presence; readonly atMs: number }>();
+  #proposals = "[]";
+
+  constructor(store: Store, dependencies: RosterDependencies) {
+    this.#store = store;
+    this.#deps = dependencies;
+    store.blocks.note("online", "", []);
+  }
+
+  /** Sets this node's own presence, and tells all peers. */
+  announce(presence: Presence): void {
+    this.#setOnline(presence.peerId, presence);
+    this.greet(null);
+  }
+
+  isOnline(peer: PeerId): boolean {
+    return this.#online.has(peer);
+  }
+
+  /** Tells who this is, and what it has proposed. */
+  greet(to: PeerId | null): void {
+    const { presence } = this.#online.get(this.#deps.self) ?? {};
+    const own = this.#store.offered("own").flatMap(({ proposals }) => proposals);
+    const proposals = own.map((one) => ({ ...one, charter: charterToJson(one.charter) }));
+    if (presence !== undefined) this.#deps.tell(to, { kind: "hello", presence, proposals });
+  }
+
+  /** Call it every few seconds. */
+  beat(): void {
+    const { self, clock, link } = this.#deps;
+    this.greet(null);
+    for (const [peer, { atMs }] of this.#online) {
+      const isGone = !link.isConnected(peer) || clock.monotonicMs() - atMs > PRESENCE_MS;
+      if (peer !== self && isGone) this.#setOnline(peer, null);
+    }
+    const all = this.#store.offered().flatMap(({ proposals }) => proposals);
+    const proposals = JSON.stringify(
+      all.map((one) => [one.charter.charter.fingerprint, one.approvals]),
+    );
+    if (proposals !== this.#proposals) this.#store.publish([{ kind: "config" }]);
+    this.#proposals = proposals;
+  }
+
+  onHello(peerId: PeerId, { presence, proposals }: NoteOf<"hello">): void {
+    if (this.#setOnline(peerId, { ...presence, peerId }))
+      this.#deps.tell(peerId, { kind: "echo", presence }, true);
+    if (proposals.length > 0)
+      this.#store.blocks.note("proposals", peerId, { source: peerId, proposals });
+  }
+
+  onEcho({ presence }: NoteOf<"echo">): void {
+    const peerId = this.#deps.self;
+    if (presence.startedAtMs !== this.#online.get(peerId)?.presence.startedAtMs)
+      this.#store.publish([{ kind: "presence", peerId, presence: { ...presence, peerId } }]);
+  }
+
+  /** @returns whether that is news */
+  #setOnline(peerId: PeerId, presence: Presence | null): boolean {
+    const before = this.#online.get(peerId)?.presence;
+    if (presence === null) this.#online.delete(peerId);
+    else this.#online.set(peerId, { presence, atMs: this.#deps.clock.monotonicMs() });
+    const isSame = before !== undefined && before.signature === presence?.signature;
+    if (isSame && peerId !== this.#deps.self) return false;
+    this.#store.publish([{ kind: "presence", peerId, presence }]);
+    const online = Array.from(this.#online.values(), (one) => one.presence);
+    this.#store.blocks.note("online", "", online);
+    if (presence !== null) this.#store.blocks.note("address", peerId, presence);
+    return true;
+  }
+}

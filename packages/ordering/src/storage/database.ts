@@ -1,0 +1,50 @@
+import { mkdirSync } from "node:fs";
+import { dirname } from "node:path";
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
+import { deserialize, serialize } from "node:v8";
+import { openSqlite, type SqliteFormat } from "@quorate/sqlite";
+
+/** One SQLite file. A commit is atomic, and durable only after a sync of the write-ahead log. */
+export class Database {
+  readonly #db: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+
+  /** @param isOwner false opens the file of a node, for a command beside it */
+  constructor(file: string, format: SqliteFormat, isOwner: boolean) {
+    if (isOwner) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    this.#db = openSqlite(file, format, isOwner ? "owner" : "guest");
+  }
+
+  #prepared(sql: string): StatementSync {
+    const statement = this.#statements.get(sql) ?? this.#db.prepare(sql);
+    this.#statements.set(sql, statement);
+    return statement;
+  }
+
+  run(sql: string, ...values: SQLInputValue[]): void {
+    this.#prepared(sql).run(...values);
+  }
+
+  /** The first column of each row, as this process wrote it. Blobs are what `pack` has made. */
+  column<T>(sql: string, ...values: SQLInputValue[]): T[] {
+    const firsts = this.#prepared(sql)
+      .all(...values)
+      .map((row) => Object.values(row)[0]);
+    return firsts.map((value) => (value instanceof Uint8Array ? deserialize(value) : value));
+  }
+
+  begin(): void {
+    if (!this.#db.isTransaction) this.#db.exec("BEGIN");
+  }
+
+  commit(): void {
+    if (this.#db.isTransaction) this.#db.exec("COMMIT");
+  }
+
+  close(): void {
+    this.#db.close();
+  }
+}
+
+/** V8's format keeps bigints, maps and bytes, and later versions of Node read it. */
+export const pack: (value: unknown) => Uint8Array = serialize;

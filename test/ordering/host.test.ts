@@ -1,0 +1,69 @@
+import { emptyJournal } from "@quorate/consensus";
+import { realClock, scratchFile, txIdOf, valueOf } from "@quorate/testkit";
+import { expect, onTestFinished, test } from "vitest";
+import { BlockStore } from "../../packages/ordering/src/storage/block-store.ts";
+import { MemoryBlockLog, memoryStorage } from "./memory-storage.ts";
+import { CLUSTER, openWorld, trusteesOrder } from "./world.ts";
+
+test("no statement is sent before the journal that holds it is durable", async () => {
+  const { order, cast, stop } = await openWorld(trusteesOrder);
+  const seen = new Set();
+  order.links.onSend = (from, { statement }) => {
+    if (statement === undefined) return;
+    const { blocks } = order.disks[CLUSTER.nodes.findIndex(({ peerId }) => peerId === from)];
+    const isDurable = blocks.durableJournal?.statements.some(
+      ({ signature }) => signature === statement.signature,
+    );
+    seen.add(`${statement.type} ${isDurable}`);
+  };
+  await stop(3);
+  for (const id of ["a", "b", "c", "d"]) await cast(id, 7, [0, 1, 2]);
+  expect(seen).toEqual(new Set(["PREPARE true", "COMMIT true", "CHANGE true"]));
+});
+
+test("a result is confirmed once the nodes have seen it in the contract", async () => {
+  const { cast, agreed, chain, clock } = await openWorld(trusteesOrder);
+  await cast("a", 7);
+  expect((await agreed("a")).status).toBe("SUBMITTED");
+  chain.plant(txIdOf("a"), valueOf(7));
+  chain.mine(2);
+  await clock.advance(10_000);
+  expect((await agreed("a")).status).toBe("CONFIRMED");
+});
+
+test("a node with a lost disk rejoins before it votes, and a seed repeats the blocks", async () => {
+  async function blocksOf(seed: number) {
+    const { order, clock, cast, start, stop } = await openWorld((time) =>
+      trusteesOrder(time, seed),
+    );
+    await cast("a", 7, [3]);
+    await stop(3);
+    order.disks[3] = memoryStorage(clock, { isNew: false });
+    await start(3);
+    expect(await cast("a", 8, [3])).toEqual(["REJOINING"]);
+    await clock.advance(10_000);
+    expect(await cast("a", 8, [3])).toEqual(["ALREADY_VOTED"]);
+    return order.disks[3].blocks.from(1);
+  }
+  const first = await blocksOf(1);
+  expect(await blocksOf(1)).toEqual(first);
+  expect(await blocksOf(2)).not.toEqual(first);
+});
+
+test.each([
+  ["SQLite", () => new BlockStore(scratchFile("blocks"))],
+  ["memory", () => new MemoryBlockLog(realClock, { isNew: false })],
+])("a block log in %s keeps the journal, blocks and each source's newest note", async (_, open) => {
+  const log = open();
+  onTestFinished(() => log.close());
+  expect(log.loadJournal()).toBe(null);
+  await log.persist(emptyJournal(3));
+  expect(log.loadJournal()).toEqual(emptyJournal(3));
+  for (const height of [1, 2, 3]) log.append({ block: { height } });
+  expect(log.from(2).map((json) => JSON.parse(json).block.height)).toEqual([2, 3]);
+  expect([log.from(0), log.from(4)]).toEqual([[], []]);
+  log.note("address", "a", 1n);
+  log.note("address", "a", 2n);
+  log.note("address", "b", 3n);
+  expect([log.notes("address"), log.notes("address", "b")]).toEqual([[2n, 3n], [3n]]);
+});

@@ -1,0 +1,195 @@
+import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { TrusteesLog } from "@quorate/ordering";
+import {
+  MemoryChain,
+  MemoryGossip,
+  MemoryNetwork,
+  MemoryTallyStore,
+  memoryAccusationJournal,
+  memoryCharterFile,
+  memoryLogger,
+  memoryMetrics,
+  memoryOutcomeJournal,
+  memoryVoteJournal,
+  prng,
+  SharedTally,
+  SimClock,
+  simVerify,
+  simVoteSigner,
+  testCluster,
+  txIdOf,
+  valueOf,
+} from "@quorate/testkit";
+import { expect, onTestFinished, vi } from "vitest";
+import { EtcdOrdering } from "../../packages/engine/src/etcd-ordering.ts";
+import { FINALIZED } from "../../packages/engine/src/testing/fixtures.ts";
+import { MemoryLinks } from "./memory-links.ts";
+import { memoryStorage } from "./memory-storage.ts";
+
+export const RULES = { settleMs: 3_000, deadlineMs: 6_000 };
+export const CLUSTER = {
+  ...testCluster({ trustees: 4, threshold: 3, rules: RULES, signerOf: simVoteSigner }),
+  verify: simVerify,
+};
+const ALL = [0, 1, 2, 3];
+
+export function etcdOrder(clock: SimClock) {
+  const shared = new SharedTally({ clock });
+  shared.setConfig(CLUSTER.set);
+  const away = new Set();
+  return {
+    implementation: EtcdOrdering,
+    cutOff: (index: number) => away.add(index),
+    portsOf: (index: number) => {
+      away.delete(index);
+      const fault = () => ({ failBefore: away.has(index) });
+      return { store: new MemoryTallyStore(shared, { clock }, { name: `${index}`, fault }) };
+    },
+  };
+}
+
+export function trusteesOrder(clock: SimClock, seed = 1) {
+  const links = new MemoryLinks(clock);
+  const disks = ALL.map(() => memoryStorage(clock));
+  const random = prng(seed);
+  return {
+    implementation: TrusteesLog,
+    links,
+    disks,
+    cutOff: (index: number) => links.disconnect(CLUSTER.nodes[index].peerId),
+    portsOf: (index: number, shared) => {
+      const { peerId: self } = CLUSTER.nodes[index];
+      const order = new TrusteesLog({
+        ...shared,
+        self,
+        directory: "memory",
+        storage: disks[index],
+        randomBytes: (length) => random.bytes(length),
+        yieldTurn: () => clock.sleep(0),
+        gossip: { link: links.linkOf(self), setAddresses: () => {} },
+        first: CLUSTER.set,
+        peers: new Map(),
+        domain: shared.chain.domain,
+        signerOf: simVoteSigner,
+        send: null,
+        turnMs: 1_000,
+      });
+      return { order, store: order.store };
+    },
+  };
+}
+
+/** Four real nodes over one ordering, under a simulated clock. They stop with the test. */
+export async function openWorld(makeOrder) {
+  const clock = new SimClock();
+  const order = makeOrder(clock);
+  const network = new MemoryNetwork({ clock });
+  const chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1 }, { clock });
+  // All nodes share this client, so one that stops must leave it open.
+  chain.stop = async () => {};
+  const seats = [];
+  const fatal = [];
+
+  /** Lets time pass until the promise has settled. */
+  async function finish<T>(promise: Promise<T>): Promise<T> {
+    const state = { isSettled: false };
+    void Promise.allSettled([promise]).then(() => (state.isSettled = true));
+    for (let ms = 0; !state.isSettled; ms += 50) {
+      if (ms > 30_000) expect.fail("it has not ended within 30 simulated seconds");
+      await clock.advance(50);
+    }
+    return promise;
+  }
+
+  async function start(index: number) {
+    const { nodeId, signer, certifier } = CLUSTER.nodes[index];
+    const { verify, recover, set } = CLUSTER;
+    const { clusterId } = set;
+    const shared = {
+      clock,
+      chain,
+      signer,
+      verify,
+      recover,
+      logger: memoryLogger(),
+      metrics: memoryMetrics(),
+    };
+    const ports = order.portsOf(index, shared);
+    const charters = new TrustedCharters(
+      { clusterId, first: set.fingerprint, finality: FINALIZED },
+      { ...shared, ...ports, addressOf: () => chain.contractAddress, file: memoryCharterFile() },
+    );
+    const node = new TrusteeNode(
+      {
+        clusterId,
+        nodeId,
+        chain: { finality: FINALIZED, endpoints: 1 },
+        pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
+        publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
+        presenceTtlSeconds: 10,
+        apiUrl: null,
+        version: "0",
+      },
+      {
+        ...shared,
+        ...ports,
+        charters,
+        certifier,
+        gossip: new MemoryGossip(CLUSTER.nodes[index], network),
+        journal: memoryVoteJournal(),
+        outcomes: memoryOutcomeJournal(),
+        accusations: memoryAccusationJournal(),
+        bans: memoryAccusationJournal(),
+        onFatal: (error) => fatal.push(error),
+      },
+    );
+    const changes = [];
+    node.committed.subscribe((one) => changes.push(...one.changes));
+    // A node keeps its ordering and its recorder to itself.
+    const wire = vi.spyOn(order.implementation.prototype, "wire");
+    await finish(node.start());
+    const { contexts, results } = wire.mock;
+    seats[index] = {
+      node,
+      changes,
+      store: ports.store,
+      ordering: contexts[0],
+      recorder: results[0].value,
+    };
+    wire.mockRestore();
+  }
+
+  async function stop(index: number) {
+    await finish(seats[index].node.stop({ signal: AbortSignal.abort() }));
+    order.cutOff(index);
+  }
+
+  onTestFinished(async () => {
+    for (const index of seats.keys()) await stop(index);
+    expect(fatal).toEqual([]);
+  });
+  for (const index of ALL) await start(index);
+  await clock.advance(500);
+  return {
+    clock,
+    chain,
+    order,
+    seats,
+    finish,
+    start,
+    stop,
+    /** @returns the kind of each vote's outcome */
+    cast: async (id: string, value: number, by = ALL) => {
+      const casts = by.map((index) => seats[index].node.cast(txIdOf(id), valueOf(value)));
+      const outcomes = await finish(Promise.all(casts));
+      await clock.advance(100);
+      return outcomes.map(({ kind }) => kind);
+    },
+    /** The id's snapshot, on which these nodes must agree. */
+    agreed: async (id: string, among = ALL) => {
+      const reads = await finish(Promise.all(among.map((i) => seats[i].store.read(txIdOf(id)))));
+      for (const { snapshot } of reads) expect(snapshot).toEqual(reads[0].snapshot);
+      return reads[0].snapshot;
+    },
+  };
+}
