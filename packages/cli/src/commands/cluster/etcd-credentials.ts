@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { openAuthority } from "@quorate/devkit";
+import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { isDue } from "../../doctor/certificates.ts";
 import { CliError } from "../../failure.ts";
 import { readSavedText } from "../../signed-files.ts";
@@ -61,12 +62,14 @@ const readPem = (file: string): string => readSavedText("the file", file);
 function isUsable(path: string, authority: X509Certificate): boolean {
   if (![".pem", ".key", "-ca.pem"].every((end) => existsSync(`${path}${end}`))) return false;
   const pem = readPem(`${path}.pem`);
-  const key = readPem(`${path}.key`);
+  // The key may have been given to the user that its process runs as.
+  const key = readText(`${path}.key`, { bytesMax: FILE_BYTES_MAX.secret });
+  if (!key.ok && key.error.kind !== "unreadable") return false;
   // It may list further authorities, which the operator has added.
   if (!readPem(`${path}-ca.pem`).includes("-----END CERTIFICATE-----")) return false;
   try {
     const certificate = new X509Certificate(pem);
-    if (!certificate.checkPrivateKey(createPrivateKey(key))) return false;
+    if (key.ok && !certificate.checkPrivateKey(createPrivateKey(key.value))) return false;
     return certificate.verify(authority.publicKey) && !isDue(certificate, Date.now());
   } catch {
     // The certificate or its key is damaged.

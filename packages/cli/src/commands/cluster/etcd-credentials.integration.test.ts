@@ -1,11 +1,8 @@
 import { X509Certificate } from "node:crypto";
-import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tcpStandIn } from "@quorate/testkit";
 import { beforeAll, beforeEach, expect, test } from "vitest";
 import { done, failure, quorate, saidBy, useScratch } from "../../testing/fixtures.ts";
-// Commands load on demand. These load here, so that no hook spends its time limit on that.
-import "../trustee/trustee.ts";
-import "./cluster.ts";
 
 const scratch = useScratch();
 const at = (path = "") => scratch("copy", path);
@@ -88,3 +85,10 @@ test.each(["ada/etcd.pem", "ada/etcd.key", "ada/etcd-ca.pem"])(
     expect(await issue()).toContain("issued: none");
   },
 );
+
+test("a certificate stays whose key this user can't read", async () => {
+  // Root reads a file of any mode, but no directory.
+  rmSync(at("ada/etcd.key"));
+  mkdirSync(at("ada/etcd.key"));
+  expect(await issue()).toContain("issued: none");
+});
