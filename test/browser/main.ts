@@ -168,7 +168,7 @@ try {
   await page
     .getByText(/trustee-5 is absent: its node is offline, since .*\d:\d\d.* check its node/)
     .waitFor();
-  await row.getByText("silent failure of trustee-5").waitFor();
+  await row.getByText("no vote from trustee-5").waitFor();
   await row.getByText(/\d:\d\d:\d\d GMT\+9/).waitFor();
   await picture("2-absent", true);
 

@@ -2,7 +2,8 @@ import type { EvidenceDetail, EvidenceSummary, SubmissionDetailView, Transaction
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, read } from "./api.ts";
 import { clockTime, short, words } from "./format.ts";
-import { Badge, Dialog, Facts, Status } from "./parts.tsx";
+import { outcomeOf, valueInFull } from "./meaning.ts";
+import { Badge, Dialog, Facts, Outcome, ShortValue } from "./parts.tsx";
 
 /** What a path answers, read again when `version` changes. */
 function useAnswer<T>(path: string, version: unknown): { answer: T | null; problem: ApiError | null } {
@@ -48,11 +49,11 @@ export function TransactionDetail(props: {
         <>
           <Facts
             facts={[
-              ["Status", <Status code={tx.status} />],
-              ["Final", tx.final === true ? "yes" : "not yet"],
+              ["Status", <Outcome tx={tx} />],
+              ["Final", finalityOf(tx)],
               ["Deadline", deadlineOf(tx)],
-              ["Value", tx.value ?? "–"],
-              ["Reason", tx.reason ?? "–"],
+              ["Value", tx.value ? <code>{valueInFull(tx.value)}</code> : "–"],
+              ["Reason", outcomeOf(tx).reason ?? "–"],
               ["Epoch", `${tx.epoch ?? "–"}`],
               ["On chain", <OnChain tx={tx} way={way} explorerUrl={props.explorerUrl} />],
               ["Absent", tx.absent?.join(", ") ?? "–"],
@@ -65,7 +66,7 @@ export function TransactionDetail(props: {
                 <tr key={vote.nodeId}>
                   <th scope="row">{vote.nodeId}</th>
                   <td class={`number ${vote.value !== (tx.value ?? vote.value) ? "bad" : ""}`}>
-                    {vote.value}
+                    <ShortValue value={vote.value} />
                   </td>
                   <td>{clockTime(vote.issuedAt)}</td>
                 </tr>
@@ -105,6 +106,7 @@ export function TransactionDetail(props: {
 function OnChain(props: { tx: TransactionUpdate; way: SubmissionDetailView | null; explorerUrl: string | null }) {
   const hash = props.tx.chain?.txHash ?? props.way?.txHash ?? null;
   const block = props.tx.chain?.blockNumber ?? props.way?.blockNumber ?? null;
+  if (hash === null && props.tx.status === "CONFIRMED") return <>yes: this node has read the value in the contract</>;
   if (hash === null) return <>{props.way === null ? "–" : words(props.way.state)}</>;
   const code = <code title={hash}>{short(hash, 10)}</code>;
   return (
@@ -119,6 +121,11 @@ function OnChain(props: { tx: TransactionUpdate; way: SubmissionDetailView | nul
       {block === null ? "" : ` in block ${block}`}
     </>
   );
+}
+
+function finalityOf({ final, status }: TransactionUpdate): string {
+  if (final === true) return "yes";
+  return status === "CONFIRMED" ? "in a final block, but no second endpoint has verified that" : "not yet";
 }
 
 function deadlineOf({ status, deadlineAt }: TransactionUpdate): string {
@@ -137,7 +144,7 @@ function timelineOf(
 ): readonly Moment[] {
   const moments: Moment[] = [
     ...moment(tx.openedAt, "opened"),
-    ...(tx.votes ?? []).map((v) => ({ at: v.issuedAt, what: `${v.nodeId} voted ${v.value}` })),
+    ...(tx.votes ?? []).map((v) => ({ at: v.issuedAt, what: `${v.nodeId} voted ${valueInFull(v.value)}` })),
     ...evidence.map((e) => ({
       at: e.detectedAt,
       what: `${words(e.type)} by ${e.nodeId ?? short(e.peerId)} recorded`,

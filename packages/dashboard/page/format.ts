@@ -17,6 +17,18 @@ export function ago(iso: string | null | undefined, nowMs: number): string {
   return `${Math.floor(seconds / 86_400)} days ago`;
 }
 
+/** In the largest unit that fits, to three digits. */
+export function duration(ms: number): string {
+  const units = [
+    ["d", 86_400_000],
+    ["h", 3_600_000],
+    ["min", 60_000],
+    ["s", 1_000],
+  ] as const;
+  const [name, unitMs] = units.find(([, size]) => ms >= size) ?? ["ms", 1];
+  return `${Number((ms / unitMs).toPrecision(3))} ${name}`;
+}
+
 /** `ABORTED_BYZANTINE` as words. */
 export function words(code: string): string {
   return code.toLowerCase().replaceAll("_", " ");

@@ -1,9 +1,12 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { type ApiError, takeLinkedToken, token } from "./api.ts";
+import { Cluster, isOrderedByTrustees } from "./cluster.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
 import { clockTime } from "./format.ts";
+import { checkInWords, outcomeOf, valueInFull } from "./meaning.ts";
 import { Badge, Dialog, Facts, Section, Tile } from "./parts.tsx";
+import { Plots } from "./plots.tsx";
 import { Bans, Submissions, Submitter, Transactions, Trustees } from "./sections.tsx";
 import { onTheWay, type State, useCluster } from "./state.ts";
 import "./page.css";
@@ -30,7 +33,7 @@ function Page() {
   const shown = useMemo(() => {
     const wanted = filter.trim().toLowerCase();
     const texts = (tx: State["transactions"][number]): string =>
-      `${tx.txId} ${tx.status} ${tx.value ?? ""}`.toLowerCase();
+      `${tx.txId} ${tx.status} ${outcomeOf(tx).label} ${tx.value ?? ""} ${valueInFull(tx.value ?? "")}`.toLowerCase();
     return wanted === "" ? state.transactions : state.transactions.filter((tx) => texts(tx).includes(wanted));
   }, [filter, state.transactions]);
   const selected = shown.findIndex(({ txId }) => txId === selectedId);
@@ -77,6 +80,7 @@ function Page() {
         {needsToken ? <TokenForm problem={problem} onToken={again} /> : <Banner state={state} />}
         <Attention state={state} />
         {status !== null && <Tiles state={state} />}
+        <Plots state={state} />
         <Trustees state={state} />
         {status !== null && (
           <div class="columns">
@@ -91,6 +95,7 @@ function Page() {
               />
             </div>
             <div>
+              <Cluster status={status} />
               <Bans bans={state.bans} isBlind={isBlind(state)} onEvidence={(id) => setOpen({ kind: "evidence", id })} />
               {submitter !== null && <Submitter view={submitter} />}
             </div>
@@ -191,9 +196,9 @@ function Banner({ state }: { state: State }) {
       <ul>
         {status.checks
           .filter(({ ok }) => !ok)
-          .map(({ name, detail }) => (
-            <li key={name}>
-              <b>{name}</b>: {detail}
+          .map((check) => (
+            <li key={check.name}>
+              <b>{check.name}</b>: {checkInWords(check)}
             </li>
           ))}
       </ul>
@@ -223,14 +228,11 @@ function Attention({ state }: { state: State }) {
 const isBlind = ({ status }: State): boolean => status?.checks.some(({ name, ok }) => name === "etcd" && !ok) ?? true;
 
 function Tiles({ state }: { state: State }) {
-  const { status, submitter, bans } = state;
+  const { status, bans } = state;
   if (status === null) return null;
   const fit = status.trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   const spare = fit - status.threshold;
-  const counts = submitter?.status?.counts ?? null;
   const known = (count: number) => (count === 0 && isBlind(state) ? "–" : count);
-  const quarantined = counts?.["QUARANTINED"] ?? 0;
-  const failing = submitter?.status?.checks.filter(({ ok, advisory }) => !ok && !advisory) ?? [];
   return (
     <dl class="tiles">
       <Tile
@@ -241,22 +243,27 @@ function Tiles({ state }: { state: State }) {
       />
       <Tile label="Awaiting a vote or their deadline" value={known(status.openTransactions)} note={`votes not recorded yet: ${status.pendingVotes}`} />
       <Tile label="Bans" value={known(bans.length)} tone={bans.length > 0 ? "bad" : isBlind(state) ? "warn" : "good"} />
-      <Tile
-        label="On chain"
-        value={counts?.["FINALIZED"] ?? "–"}
-        note={
-          submitter === null
-            ? "no submitter is configured here"
-            : counts === null
-              ? "unknown: the submitter does not tell"
-              : quarantined > 0
-                ? `${quarantined} quarantined`
-                : `${onTheWay(counts)} on the way${failing.length === 0 ? "" : ", and the submitter is not ready"}`
-        }
-        tone={quarantined > 0 || failing.length > 0 || (submitter !== null && counts === null) ? "bad" : "quiet"}
-      />
+      <OnChainTile state={state} />
     </dl>
   );
+}
+
+function OnChainTile({ state }: { state: State }) {
+  const { status, submitter, transactions } = state;
+  if (submitter === null) {
+    const confirmed = transactions.filter((tx) => tx.status === "CONFIRMED").length;
+    const why = status !== null && isOrderedByTrustees(status) ? "the trustees deliver them" : "no submitter is configured here";
+    const isFailing = status?.checks.some(({ name, ok }) => name === "delivery" && !ok);
+    return <Tile label="On chain" value={confirmed} note={`of the newest ${transactions.length}; ${isFailing ? "this node fails to deliver" : why}`} tone={isFailing ? "bad" : "quiet"} />;
+  }
+  const counts = submitter.status?.counts ?? null;
+  if (counts === null) return <Tile label="On chain" value="–" note="unknown: the submitter does not tell" tone="bad" />;
+  const isReady = submitter.status?.checks.every(({ ok, advisory }) => ok || advisory);
+  const note =
+    counts.QUARANTINED > 0
+      ? `${counts.QUARANTINED} quarantined`
+      : `${onTheWay(counts)} on the way${isReady ? "" : ", and the submitter is not ready"}`;
+  return <Tile label="On chain" value={counts.FINALIZED} note={note} tone={counts.QUARANTINED > 0 || !isReady ? "bad" : "quiet"} />;
 }
 
 function TokenForm({ problem, onToken }: { problem: ApiError; onToken: () => void }) {

@@ -1,7 +1,8 @@
-import type { Check } from "@quorate/api";
+import type { Check, TransactionUpdate } from "@quorate/api";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { type Tone, toneOf, words } from "./format.ts";
+import { short, type Tone, toneOf, words } from "./format.ts";
+import { checkInWords, outcomeOf, valueInFull } from "./meaning.ts";
 
 export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return <span class={`badge ${tone}`}>{children}</span>;
@@ -9,6 +10,17 @@ export function Badge({ tone, children }: { tone: Tone; children: ComponentChild
 
 export function Status({ code }: { code: string }) {
   return <Badge tone={toneOf(code)}>{words(code)}</Badge>;
+}
+
+export function Outcome({ tx }: { tx: TransactionUpdate }) {
+  const { tone, label } = outcomeOf(tx);
+  return <Badge tone={tone}>{label}</Badge>;
+}
+
+/** A table has room for a million ether in wei. Of a longer value it shows the ends. */
+export function ShortValue({ value }: { value: string }) {
+  const text = valueInFull(value);
+  return <span title={text}>{text.length <= 25 ? text : short(text, 8)}</span>;
 }
 
 export function Tile(props: { label: string; value: ComponentChildren; note?: string; tone?: Tone }) {
@@ -84,7 +96,7 @@ export function Checks({ checks }: { checks: readonly Check[] }) {
     <ul class="checks">
       {checks.map(({ name, ok, detail }) => (
         <li key={name} class={ok ? "good" : "bad"}>
-          <strong>{name}</strong> {detail}
+          <strong>{name}</strong> {checkInWords({ name, ok, detail })}
         </li>
       ))}
     </ul>

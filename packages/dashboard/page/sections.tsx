@@ -1,6 +1,7 @@
 import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
 import { ago, clockTime, short, words } from "./format.ts";
-import { Badge, Bar, Checks, Facts, Section, Status, Table } from "./parts.tsx";
+import { outcomeOf, reasonInWords, violationsOf } from "./meaning.ts";
+import { Badge, Bar, Checks, Facts, Outcome, Section, ShortValue, Status, Table } from "./parts.tsx";
 import type { Ban, State, SubmitterView } from "./state.ts";
 
 export function Trustees({ state }: { state: State }) {
@@ -89,15 +90,15 @@ export function Transactions(props: {
         })}
         columns={{
           Transaction: ({ txId }) => <button type="button" class="link" title={txId}>{short(txId, 14)}</button>,
-          Status: ({ status, violations = [] }) => (
+          Status: (tx) => (
             <>
-              <Status code={status} />
-              {violations.map(({ type, nodeId }) => (
-                <small key={type + nodeId} class={type === "SILENT_FAILURE" ? "" : "bad"}> {words(type)} of {nodeId}</small>
+              <Outcome tx={tx} /> <small>{outcomeOf(tx).reason}</small>
+              {violationsOf(tx).map(({ text, isOffence }) => (
+                <small key={text} class={`violation ${isOffence ? "bad" : ""}`}>{text}</small>
               ))}
             </>
           ),
-          Value: ({ value }) => value ?? "–",
+          Value: ({ value }) => (value ? <ShortValue value={value} /> : "–"),
           Votes: ({ votes }) => `${votes?.length ?? "?"}/${props.totalNodes}`,
           Opened: ({ openedAt }) => clockTime(openedAt),
         }}
@@ -165,6 +166,7 @@ export function Submitter({ view }: { view: SubmitterView }) {
       <Facts
         facts={[
           ["Account", <code>{status.address}</code>],
+          ["Contract", <code>{status.contractAddress}</code>],
           ["Chain", `${status.chainId}`],
           ["Next nonce", sender?.nextNonce ?? "–"],
           ["Chain's nonce", `${chain?.latestNonce ?? "–"} (pending ${chain?.pendingNonce ?? "–"})`],
@@ -193,10 +195,10 @@ export function Submissions({ submissions, total }: { submissions: readonly Subm
           Transaction: ({ txId }) => <span title={txId}>{short(txId, 14)}</span>,
           State: ({ state, reason }) => (
             <>
-              <Status code={state} /> <small>{reason}</small>
+              <Status code={state} /> <small>{reason && reasonInWords(reason)}</small>
             </>
           ),
-          Value: ({ value }) => value,
+          Value: ({ value }) => <ShortValue value={value} />,
           Nonce: ({ nonce }) => nonce ?? "–",
           Queued: ({ queuedAt }) => clockTime(queuedAt),
         }}

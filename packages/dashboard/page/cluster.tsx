@@ -1,0 +1,28 @@
+import type { NodeStatus } from "@quorate/api";
+import { duration } from "./format.ts";
+import { checkInWords } from "./meaning.ts";
+import { Facts, Section } from "./parts.tsx";
+
+/** Only a node that takes part in the trustees' log has this check. */
+export const isOrderedByTrustees = ({ checks }: NodeStatus): boolean => checks.some(({ name }) => name === "log");
+
+/** Where results go, and by which rules, as this node knows it. */
+export function Cluster({ status }: { status: NodeStatus }) {
+  const stateOf = (wanted: string) => {
+    const check = status.checks.find(({ name }) => name === wanted);
+    return check && <span class={check.ok ? "" : "bad"}>{checkInWords(check)}</span>;
+  };
+  return (
+    <Section id="cluster" title="Cluster">
+      <Facts
+        facts={[
+          ["Contract", <code>{status.contractAddress ?? "–"}</code>],
+          ["Values", `${status.valueBits ?? 64} bits`],
+          ["Deadline", duration(status.rules.deadlineMs)],
+          ["Ordered by", isOrderedByTrustees(status) ? <>the trustees: {stateOf("log")}</> : "etcd"],
+          ["Ledger", stateOf("ledger") ?? "off at this node"],
+        ]}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,27 @@
+import { expect, it } from "vitest";
+import { checkInWords, valueInFull, violationsOf } from "./meaning.ts";
+
+it("tells a late vote from a missing one", () => {
+  const violations = ["a", "b", "c"].map(
+    (nodeId) => ({ nodeId, type: "SILENT_FAILURE", grade: "OPINION" }) as const,
+  );
+  const phrases = violationsOf({
+    txId: "t",
+    status: "CONFIRMED",
+    violations,
+    votes: [{ nodeId: "b", value: "1", issuedAt: "" }],
+  });
+  expect(phrases.map(({ text }) => text)).toEqual(["no vote from a, c", "late vote from b"]);
+});
+
+it("keeps the cause of a degraded ledger", () => {
+  expect(checkInWords({ name: "ledger", ok: false, detail: "DEGRADED: disk full" })).toMatch(
+    /^no checkpoints.*: disk full$/,
+  );
+});
+
+it("shows an amount in decimal, and a hash with its leading zeros", () => {
+  const hash = `0x00${"ab".repeat(31)}`;
+  expect(valueInFull(`${BigInt(hash)}`)).toBe(hash);
+  expect(valueInFull("25000000000000000000")).toBe("25000000000000000000");
+});

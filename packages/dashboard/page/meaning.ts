@@ -1,0 +1,66 @@
+import type { Check, TransactionUpdate } from "@quorate/api";
+import { type Tone, toneOf, words } from "./format.ts";
+
+// The API's codes in plain words. A code that is unknown here is shown as it is.
+
+const ABORT_REASONS: Readonly<Record<string, string>> = {
+  DOUBLE_VOTING: "a trustee voted two values",
+  MINORITY_VOTE: "a trustee voted against the others",
+  SPLIT_VOTE: "the votes are split, and no single value can win",
+  QUORUM_UNREACHABLE: "too few trustees may still vote",
+  SILENT_FAILURE: "too few matching votes by the deadline",
+};
+
+export const reasonInWords = (reason: string): string => ABORT_REASONS[reason] ?? reason;
+
+interface Outcome {
+  readonly label: string;
+  readonly tone: Tone;
+  readonly reason: string | null;
+}
+
+/** The API calls every abort Byzantine, but a missed deadline is no attack. */
+export function outcomeOf({ status, reason }: TransactionUpdate): Outcome {
+  if (status !== "ABORTED_BYZANTINE")
+    return { label: words(status), tone: toneOf(status), reason: null };
+  const why = reason ? reasonInWords(reason) : "this node has no record of the reason";
+  if (reason === "SILENT_FAILURE") return { label: "timed out", tone: "warn", reason: why };
+  return { label: "aborted", tone: "bad", reason: why };
+}
+
+/** One phrase for each kind of violation, so that many absent trustees take one line. */
+export function violationsOf({
+  violations = [],
+  votes = [],
+}: TransactionUpdate): { text: string; isOffence: boolean }[] {
+  const phrases = new Map<string, { text: string; isOffence: boolean }>();
+  for (const { type, nodeId } of violations) {
+    const isOffence = type !== "SILENT_FAILURE";
+    const silence = votes.some((vote) => vote.nodeId === nodeId)
+      ? "late vote from"
+      : "no vote from";
+    const kind = isOffence ? `${words(type)} by` : silence;
+    const before = phrases.get(kind);
+    phrases.set(kind, {
+      text: before ? `${before.text}, ${nodeId}` : `${kind} ${nodeId}`,
+      isOffence,
+    });
+  }
+  return [...phrases.values()];
+}
+
+export function checkInWords({ name, ok, detail }: Check): string {
+  if (name === "started" && ok) return "yes";
+  if (detail === "nothing is known against it") return "no known problem";
+  if (name !== "ledger") return detail;
+  if (detail === "SYNC_WS") return "working: checkpoints are being signed";
+  if (detail === "SYNC_FV")
+    return "recovering: checkpoints are signed again after a recent failure";
+  return detail.replace(/^DEGRADED/, "no checkpoints are signed, and voting goes on");
+}
+
+/** An amount in decimal, a hash in hexadecimal. The command line draws the same line, at 2^128. */
+export function valueInFull(decimal: string): string {
+  if (!/^\d+$/.test(decimal) || BigInt(decimal) < 2n ** 128n) return decimal;
+  return `0x${BigInt(decimal).toString(16).padStart(64, "0")}`;
+}
