@@ -4,7 +4,6 @@ import { nodeClientFrom } from "../clients.ts";
 import { command, flag } from "../command.ts";
 import { CliError } from "../failure.ts";
 import { NODE, wholeNumber } from "../options.ts";
-import { isBlind } from "../render/status.ts";
 import { table } from "../render/table.ts";
 import { paintStatus } from "../render/transaction.ts";
 import { readPatiently } from "../voting/look-up.ts";
@@ -35,7 +34,7 @@ The others' values are left out, because each trustee must work out its own.`,
   run: async ({ limit, node }, out) => {
     const client = nodeClientFrom(node);
     const status = await client.status();
-    if (isBlind(status))
+    if (status.checks.some(({ name, ok }) => !ok && (name === "etcd" || name === "log")))
       throw new CliError(
         `${client.url} is cut off from the tally, so its list would be stale: see \`quorate status\``,
       );
