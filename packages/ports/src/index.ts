@@ -55,7 +55,7 @@ export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
 export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
 export type { AbortOptions, Lifecycle } from "./lifecycle.ts";
-export { type LogFields, type Logger, SILENT } from "./logger.ts";
+export { type LogFields, type Logger, SILENT } from "./telemetry/logger.ts";
 export {
   type Counter,
   type Gauge,
@@ -64,7 +64,7 @@ export {
   type MetricOptions,
   type MetricsFactory,
   oneLabel,
-} from "./metrics.ts";
+} from "./telemetry/metrics.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, RetentionStore } from "./retention.ts";
 export {
@@ -164,7 +164,7 @@ export {
   type SpanName,
   type StartSpanOptions,
   type Tracer,
-} from "./tracer.ts";
+} from "./telemetry/tracer.ts";
 export type {
   Anchor,
   AnchorReader,

@@ -9,7 +9,7 @@ import type {
   VerifiedVote,
 } from "@quorate/core";
 import type { AbortOptions } from "./lifecycle.ts";
-import type { Counter, Gauge, Histogram } from "./metrics.ts";
+import type { Counter, Gauge, Histogram } from "./telemetry/metrics.ts";
 import type {
   ChangeSet,
   CharterProposal,
