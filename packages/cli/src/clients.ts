@@ -6,8 +6,8 @@ import {
   type NodeClient,
   type SubmitterClient,
 } from "@quorate/api";
+import { roleOfToken } from "@quorate/http/api-tokens";
 import { readSecret } from "@quorate/settings/setting-file";
-import { roleOfToken } from "@quorate/telemetry/api-tokens";
 import { CliError } from "./failure.ts";
 import { clusterTokens, namedTokenFile, ownTokens } from "./find-tokens.ts";
 import { type ApiKind, apiUrlFrom, type Env } from "./options.ts";

@@ -2,6 +2,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { loadKeyFile } from "@quorate/chain-evm";
 import { loadCertificate, parseSavedJson, readText } from "@quorate/files";
+import { readTokensFile } from "@quorate/http/api-tokens";
 import {
   describeProblems,
   loadSettings,
@@ -9,7 +10,6 @@ import {
   readSeed,
   submitterSchema,
 } from "@quorate/settings";
-import { readTokensFile } from "@quorate/telemetry/api-tokens";
 import { JSON_SAVINGS, TEXT_SAVINGS } from "@quorate/testkit";
 import { beforeAll, describe, expect, test } from "vitest";
 import { accessTo } from "./clients.ts";

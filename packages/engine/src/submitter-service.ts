@@ -12,6 +12,7 @@ import type {
   TallyStore,
   Tracer,
 } from "@quorate/ports";
+import { Job, NEEDS, Problems, runTogether, untilDone } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "./dependencies/uses.ts";
 import { BatchSize } from "./certificates/batch-size.ts";
 import { type SubmitterMetrics, submitterMetrics } from "./telemetry/metrics.ts";
@@ -20,11 +21,9 @@ import { unfinishedSweep } from "./claims/unfinished-sweep.ts";
 import { pagesOf } from "./tally/open-index.ts";
 import { Finality } from "./sending/finality.ts";
 import { leadAccount, refreshAccount } from "./sending/account.ts";
-import { Job, runTogether, untilDone } from "./util/job.ts";
 import { Muted } from "./byzantine/muted.ts";
 import { recoverOnce, verifyOnce } from "./util/verify-once.ts";
 import { overriding } from "./util/port-overrides.ts";
-import { NEEDS, Problems } from "./util/problems.ts";
 import {
   LedgerWriter,
   type WriterDependencies,

@@ -1,7 +1,8 @@
 import { openApiDocument, SUBMITTER_API } from "@quorate/api";
 import { recordKeyOf, SPOTLESS, scoreAt } from "@quorate/core";
+import { createApiToken, createOpsServer } from "@quorate/http";
 import { StoreError } from "@quorate/ports";
-import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
+import { createMetrics } from "@quorate/telemetry";
 import {
   assertDocumented,
   certifiedBatch,

@@ -18,6 +18,7 @@ import {
   scoreAt,
   unwrap,
 } from "@quorate/core";
+import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/http";
 import {
   type AuditLog,
   type Chain,
@@ -29,7 +30,6 @@ import {
   type SubmissionStore,
   type ViolationHistory,
 } from "@quorate/ports";
-import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { jsonOf } from "./json-of.ts";
 
 const { routes } = SUBMITTER_API;

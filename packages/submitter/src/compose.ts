@@ -22,6 +22,7 @@ import {
   SubmitterService,
   TrustedCharters,
 } from "@quorate/engine";
+import { addStaticPage, createOpsServer, tokensOf } from "@quorate/http";
 import { addLedgerRoutes, ledgerAt } from "@quorate/ledger-io";
 import type {
   AbortOptions,
@@ -59,13 +60,10 @@ import {
   schemaOf,
 } from "@quorate/store-postgres";
 import {
-  addStaticPage,
   createLogger,
   createMetrics,
-  createOpsServer,
   createTracing,
   systemClock,
-  tokensOf,
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";

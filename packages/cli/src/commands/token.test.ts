@@ -1,5 +1,5 @@
 import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { parseTokenList } from "@quorate/telemetry";
+import { parseTokenList } from "@quorate/http";
 import { expect, it } from "vitest";
 import { accessTo } from "../clients.ts";
 import { quorate, serve, useScratch } from "../testing/fixtures.ts";

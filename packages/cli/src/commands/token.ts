@@ -7,7 +7,7 @@ import {
   isApiRole,
   isTokenName,
   parseTokenList,
-} from "@quorate/telemetry/api-tokens";
+} from "@quorate/http/api-tokens";
 import { InvalidArgumentError } from "commander";
 import { command, flag, group, required } from "../command.ts";
 import { CliError } from "../failure.ts";

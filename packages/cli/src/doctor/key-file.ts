@@ -3,9 +3,9 @@ import { access, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { isExposed, whyUnreadable } from "@quorate/core";
+import { readTokensFile, roleOfToken } from "@quorate/http/api-tokens";
 import { type NodeSettings, readSecret } from "@quorate/settings";
 import { parseSeed, readSettingFile } from "@quorate/settings/setting-file";
-import { readTokensFile, roleOfToken } from "@quorate/telemetry/api-tokens";
 import { codeOf, messageOf } from "../failure.ts";
 import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 

@@ -9,6 +9,7 @@ import type {
   NodeTally,
   StandaloneViolation,
 } from "@quorate/ports";
+import { Job, Problems } from "@quorate/runtime";
 import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../dependencies/uses.ts";
 import {
@@ -19,8 +20,6 @@ import {
   violationBehind,
 } from "./verify-violation.ts";
 import type { CommittedFeed } from "../tally/committed-feed.ts";
-import { Job } from "../util/job.ts";
-import { Problems } from "../util/problems.ts";
 
 export interface ResponseDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "config" | "view" | "metrics"> {

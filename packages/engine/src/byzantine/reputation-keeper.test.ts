@@ -1,4 +1,5 @@
 import { REPUTATION } from "@quorate/core";
+import { Problems } from "@quorate/runtime";
 import {
   auditRows,
   createMemoryAuditLog,
@@ -12,7 +13,6 @@ import { expect, test, vi } from "vitest";
 import { submitterMetrics } from "../telemetry/metrics.ts";
 import { CLUSTER, names, nextOf, tx } from "../testing/fixtures.ts";
 import { Tally } from "../testing/tally.ts";
-import { Problems } from "../util/problems.ts";
 import { ReputationKeeper } from "./reputation-keeper.ts";
 
 function stage() {

@@ -6,9 +6,8 @@ import {
   StoreError,
   type SubmissionStore,
 } from "@quorate/ports";
+import { Job, Problems, type Running } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
-import { Job, type Running } from "../util/job.ts";
-import { Problems } from "../util/problems.ts";
 
 export interface AbortReplayDependencies
   extends SubmitterUses<"clock" | "logger" | "recover" | "charters"> {

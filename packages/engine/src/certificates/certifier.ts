@@ -21,10 +21,9 @@ import type {
   SignatureExchange,
   SubmissionStore,
 } from "@quorate/ports";
+import { Job, type Running, runTogether, throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "./batch-size.ts";
-import { throwIfFenced } from "../util/fenced-error.ts";
-import { Job, type Running, runTogether } from "../util/job.ts";
 import { RecordedCheck } from "./recorded-check.ts";
 
 export interface CertifierOptions {

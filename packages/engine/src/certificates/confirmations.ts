@@ -10,12 +10,10 @@ import {
   withClaim,
 } from "@quorate/core";
 import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/ports";
+import { Job, News, Problems } from "@quorate/runtime";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
-import { Job } from "../util/job.ts";
 import { forgetOldest } from "../util/lru.ts";
-import { News } from "../util/news.ts";
-import { Problems } from "../util/problems.ts";
 import { RecentRecords } from "../contract/recent-records.ts";
 import { MissedRecords } from "./missed-records.ts";
 

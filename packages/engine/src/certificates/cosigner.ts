@@ -36,11 +36,10 @@ import {
   type TallyFeed,
   type TrusteeSigner,
 } from "@quorate/ports";
+import { Job, Problems } from "@quorate/runtime";
 import { growingLru } from "../util/lru.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
-import { Job } from "../util/job.ts";
-import { Problems } from "../util/problems.ts";
 import { recentBlock } from "../contract/recent-records.ts";
 import { SeenVotes } from "../byzantine/seen-votes.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";

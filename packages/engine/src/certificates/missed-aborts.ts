@@ -1,9 +1,8 @@
 import type { TxId } from "@quorate/core";
 import { ABORT_REQUEST_IDS_MAX, type OutcomeJournal } from "@quorate/ports";
+import { Job, Problems, type Running } from "@quorate/runtime";
 import type { NodeUses, Options } from "../dependencies/uses.ts";
-import { Job, type Running } from "../util/job.ts";
 import { forgetOldest } from "../util/lru.ts";
-import { Problems } from "../util/problems.ts";
 
 /** Asks for the trustees' signatures on these aborts. They reach the cosigner like any others. */
 export type RequestAborts = (txIds: readonly TxId[], options: Options) => Promise<unknown>;

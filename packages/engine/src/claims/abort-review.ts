@@ -5,9 +5,8 @@ import type {
   TallyStore,
   VersionedSnapshot,
 } from "@quorate/ports";
+import { eachAlone, FencedError, Job, type Running } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
-import { FencedError } from "../util/fenced-error.ts";
-import { eachAlone, Job, type Running } from "../util/job.ts";
 import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import { isVotedOn, type VotesSay } from "../byzantine/votes-say.ts";

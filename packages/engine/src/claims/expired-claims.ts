@@ -1,7 +1,7 @@
 import { type TxId, votedUnder, withClaim } from "@quorate/core";
 import type { Submission, SubmissionStore, TallyStore } from "@quorate/ports";
+import { eachAlone, Job, type Running } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
-import { eachAlone, Job, type Running } from "../util/job.ts";
 import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 

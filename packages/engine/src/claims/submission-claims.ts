@@ -21,12 +21,12 @@ import type {
   TxCommit,
   VersionedSnapshot,
 } from "@quorate/ports";
+import { Job } from "@quorate/runtime";
 import type { Options, SubmitterUses, Uses } from "../dependencies/uses.ts";
 import { BarredIds } from "./barred-ids.ts";
 import { ClaimStates } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
-import { Job } from "../util/job.ts";
 import { Rest } from "../util/rest.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { PaidRows } from "./paid-rows.ts";

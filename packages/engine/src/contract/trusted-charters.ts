@@ -30,8 +30,7 @@ import {
   type Logger,
   StoreError,
 } from "@quorate/ports";
-import { Job } from "../util/job.ts";
-import { Problems } from "../util/problems.ts";
+import { Job, Problems } from "@quorate/runtime";
 import { recentBlock } from "./recent-records.ts";
 
 export interface TrustOptions {

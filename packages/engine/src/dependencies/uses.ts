@@ -12,12 +12,12 @@ import type {
   TallyStore,
   VoteSigner,
 } from "@quorate/ports";
+import type { Problems } from "@quorate/runtime";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { NodeMetrics, SubmitterMetrics } from "../telemetry/metrics.ts";
 import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
 import type { VoteSpans } from "../telemetry/vote-spans.ts";
-import type { Problems } from "../util/problems.ts";
 
 /**
  * What the parts of both processes are given. Each part names what it uses, and declares for itself

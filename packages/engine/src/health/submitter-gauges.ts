@@ -10,7 +10,7 @@ import {
   oneLabel,
   type SubmissionStore,
 } from "@quorate/ports";
-import type { Need, Problems } from "../util/problems.ts";
+import type { Need, Problems } from "@quorate/runtime";
 
 const WATCHED = ["chain", "postgres", "backup"] as const;
 

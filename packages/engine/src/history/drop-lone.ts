@@ -6,7 +6,7 @@ import type {
   TallyMaintenance,
   TallyFeed,
 } from "@quorate/ports";
-import { eachAlone } from "../util/job.ts";
+import { eachAlone } from "@quorate/runtime";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 import { openCharters } from "../byzantine/votes-say.ts";
 

@@ -1,4 +1,5 @@
 import { LIMITS, REPUTATION } from "@quorate/core";
+import { Problems } from "@quorate/runtime";
 import {
   auditRows,
   createMemoryAuditLog,
@@ -26,7 +27,6 @@ import {
   voted,
 } from "../testing/fixtures.ts";
 import { World } from "../testing/node-world.ts";
-import { Problems } from "../util/problems.ts";
 import { Projector, type ProjectorDependencies } from "./projector.ts";
 
 let world: World;

@@ -8,10 +8,10 @@ import {
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
+import { News } from "@quorate/runtime";
 import { LRUCache } from "lru-cache";
 import type { SubmitterUses } from "../dependencies/uses.ts";
 import { everyCharter, verifyViolation, violationBehind } from "../byzantine/verify-violation.ts";
-import { News } from "../util/news.ts";
 import { Rest } from "../util/rest.ts";
 import { bytesOfSet } from "./change-bytes.ts";
 import { rowsOf } from "./history-rows.ts";

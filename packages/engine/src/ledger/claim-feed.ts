@@ -14,8 +14,8 @@ import {
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
+import { News } from "@quorate/runtime";
 import type { Options, Uses } from "../dependencies/uses.ts";
-import { News } from "../util/news.ts";
 
 /** A claim at its place in the order of commits. */
 export interface OwnClaim extends Place {

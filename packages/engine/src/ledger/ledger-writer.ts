@@ -15,14 +15,13 @@ import {
   tileIn,
 } from "@quorate/ledger";
 import type { ChangeSet, FinalityMode, LedgerDatabase, LedgerFiles } from "@quorate/ports";
+import { Job, Problems, runTogether } from "@quorate/runtime";
 import { cutTile } from "@quorate/tlog";
 import { LRUCache } from "lru-cache";
 import type { Options } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
 import type { LedgerFollower, StagedEntries } from "../history/projector.ts";
-import { Job, runTogether } from "../util/job.ts";
 import { MovingAverage } from "../util/moving-average.ts";
-import { Problems } from "../util/problems.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
 import { type CertificationDependencies, RollCall } from "./certification.ts";
 import { ChainFacts, type ChainFactsDependencies } from "./chain-facts.ts";

@@ -45,11 +45,10 @@ import {
   signDocument,
   type TrusteeSigner,
 } from "@quorate/ports";
+import { Job, Problems } from "@quorate/runtime";
 import { formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
 import type { NodeUses, Options } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
-import { Job } from "../util/job.ts";
-import { Problems } from "../util/problems.ts";
 import { ClaimFeed, isLost, type OrderSource } from "./claim-feed.ts";
 import { Sources } from "./sources.ts";
 

@@ -17,12 +17,11 @@ import {
   type VersionedSnapshot,
   type VoteJournal,
 } from "@quorate/ports";
+import { Job, Problems, runTogether } from "@quorate/runtime";
 import type { Options, Uses } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
-import { Job, runTogether } from "../util/job.ts";
 import { forgetOldest } from "../util/lru.ts";
-import { Problems } from "../util/problems.ts";
 import {
   type Caution,
   SpentKeys,

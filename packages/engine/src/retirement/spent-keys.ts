@@ -1,9 +1,8 @@
 import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
 import type { AbortOptions, Chain, FinalityMode, RetirementMark, SpentIndex } from "@quorate/ports";
+import { Job, Problems, runTogether } from "@quorate/runtime";
 import type { Options, Uses } from "../dependencies/uses.ts";
-import { Job, runTogether } from "../util/job.ts";
 import { forgetOldest } from "../util/lru.ts";
-import { Problems } from "../util/problems.ts";
 import { agreedHead, readSpent } from "./read-spent.ts";
 import { SpentIndexer } from "./spent-indexer.ts";
 

@@ -1,11 +1,11 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
 import type { SenderLease } from "@quorate/ports";
+import { FencedError } from "@quorate/runtime";
 import { valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { submitterMetrics } from "../telemetry/metrics.ts";
 import { ADDRESS, logged, submissionsOf, tx } from "../testing/fixtures.ts";
 import { ETHER, SenderWorld } from "../testing/sender-world.ts";
-import { FencedError } from "../util/fenced-error.ts";
 import { type AccountDependencies, leadAccount, refreshAccount } from "./account.ts";
 
 let world: SenderWorld;

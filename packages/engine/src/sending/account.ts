@@ -1,6 +1,6 @@
 import type { Chain, Sender, SenderLease, SenderState, SenderStore } from "@quorate/ports";
+import { throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
-import { throwIfFenced } from "../util/fenced-error.ts";
 
 /**
  * Keeps the account's next nonce above those that the chain knows. The database is behind after a

@@ -10,11 +10,11 @@ import {
   type Slot,
   type UnreadableBatch,
 } from "@quorate/ports";
+import { FencedError, throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
 import type { Broadcaster } from "./broadcaster.ts";
 import { deliveryOf } from "../certificates/deliveries.ts";
-import { FencedError, throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
 import type { Finality } from "./finality.ts";
 import { newestRecords, recentBlock } from "../contract/recent-records.ts";

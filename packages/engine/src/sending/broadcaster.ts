@@ -8,9 +8,9 @@ import type {
   Slot,
   SenderStore,
 } from "@quorate/ports";
+import { FencedError } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
-import { FencedError } from "../util/fenced-error.ts";
 
 export interface BroadcasterDependencies
   extends SubmitterUses<"clock" | "logger" | "metrics" | "problems" | "spans"> {

@@ -17,10 +17,10 @@ import {
   type Slot,
   type SenderStore,
 } from "@quorate/ports";
+import { throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { type Broadcaster, REACTIONS, type Reaction } from "./broadcaster.ts";
 import { deliveryOf } from "../certificates/deliveries.ts";
-import { throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
 import { newestRecords } from "../contract/recent-records.ts";
 import type { SignedOffer, SlotSigning } from "./slot-signing.ts";

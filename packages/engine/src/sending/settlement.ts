@@ -1,7 +1,7 @@
 import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
 import type { SenderLease, Submission, SenderStore } from "@quorate/ports";
+import { throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
-import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
 

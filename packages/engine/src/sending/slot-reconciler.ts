@@ -15,10 +15,9 @@ import type {
   Slot,
   SenderStore,
 } from "@quorate/ports";
+import { eachAlone, throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
-import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
-import { eachAlone } from "../util/job.ts";
 import type { StageClock } from "./stage-clock.ts";
 
 export interface ReconcilerOptions {

@@ -1,4 +1,5 @@
 import { ChainError, type SenderLease } from "@quorate/ports";
+import { FencedError } from "@quorate/runtime";
 import { valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import {
@@ -12,7 +13,6 @@ import {
   tx,
 } from "../testing/fixtures.ts";
 import { ETHER, SenderWorld } from "../testing/sender-world.ts";
-import { FencedError } from "../util/fenced-error.ts";
 
 let world: SenderWorld;
 let lease: SenderLease;

@@ -1,11 +1,11 @@
 import type { TxId } from "@quorate/core";
 import type { BlockRef, SenderLease, SenderStore, Submission } from "@quorate/ports";
+import { Job, type Running, runTogether } from "@quorate/runtime";
 import type { Options, SubmitterUses, Uses } from "../dependencies/uses.ts";
 import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
 import { Broadcaster } from "./broadcaster.ts";
 import type { Finality } from "./finality.ts";
-import { Job, type Running, runTogether } from "../util/job.ts";
 import { Repricer, type RepricerOptions } from "./repricer.ts";
 import { Settlement } from "./settlement.ts";
 import { type ReconcilerOptions, SlotReconciler } from "./slot-reconciler.ts";

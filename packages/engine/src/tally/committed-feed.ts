@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
 import type { ChangeSet } from "@quorate/ports";
-import { News } from "../util/news.ts";
+import { News } from "@quorate/runtime";
 
 /**
  * Is told what a revision changed, and which transactions it touched. Also, without changes, of those that this node has seen

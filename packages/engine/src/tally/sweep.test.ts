@@ -1,8 +1,8 @@
+import { Problems } from "@quorate/runtime";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { names, tx } from "../testing/fixtures.ts";
 import { Tally } from "../testing/tally.ts";
-import { Problems } from "../util/problems.ts";
 import { fillOpenIndex, PAGE } from "./open-index.ts";
 import { Sweep } from "./sweep.ts";
 

@@ -7,7 +7,7 @@ import type {
   TransactionLists,
   TransactionsPage,
 } from "@quorate/ports";
-import { Job, type JobDependencies, type Running } from "../util/job.ts";
+import { Job, type JobDependencies, type Running } from "@quorate/runtime";
 import { entriesFor, isFinished, PAGE } from "./open-index.ts";
 
 type Options = { readonly signal: AbortSignal };

@@ -1,8 +1,8 @@
 import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
 import type { AbortOptions, Presence, TallyStore } from "@quorate/ports";
+import { News } from "@quorate/runtime";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { signFormats } from "../tally/announced-formats.ts";
-import { News } from "../util/news.ts";
 
 export interface AnnouncerOptions
   extends Omit<Presence, "addresses" | "answers" | "signature" | "formats"> {

@@ -7,9 +7,8 @@ import {
   type TxRecord,
 } from "@quorate/core";
 import type { TallyReader } from "@quorate/ports";
+import { eachAlone, News } from "@quorate/runtime";
 import type { NodeUses } from "../dependencies/uses.ts";
-import { eachAlone } from "../util/job.ts";
-import { News } from "../util/news.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 

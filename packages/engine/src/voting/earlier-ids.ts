@@ -1,12 +1,11 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
 import type { AbortOptions, ListedTransaction, NodeTally } from "@quorate/ports";
+import { eachAlone, Problems } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import type { NodeUses, Options } from "../dependencies/uses.ts";
 import { isIndexFilled, pagesOf } from "../tally/open-index.ts";
 import { Sweep, type SweepPlan } from "../tally/sweep.ts";
-import { eachAlone } from "../util/job.ts";
-import { Problems } from "../util/problems.ts";
 import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
 interface Dependencies extends OwnVoteDependencies, NodeUses<"clock" | "view" | "config"> {

@@ -17,6 +17,7 @@ import {
   type VersionedSnapshot,
   type VoteRecorder,
 } from "@quorate/ports";
+import { News } from "@quorate/runtime";
 import { DueQueue } from "./due-queue.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 import { liveTrustees, rendezvousRank } from "./rendezvous.ts";
@@ -25,7 +26,6 @@ import type { VoteTurn } from "../telemetry/vote-turn.ts";
 import { decideTurn } from "./decide-turn.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { hasWork, type PendingTx, type PendingVote, type Turn, type Waiter } from "./pending.ts";
-import { News } from "../util/news.ts";
 import { CommitPace } from "./commit-pace.ts";
 
 /**

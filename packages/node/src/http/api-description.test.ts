@@ -1,5 +1,5 @@
 import { NODE_API, openApiDocument } from "@quorate/api";
-import { addEventRoute, type EventFeed } from "@quorate/telemetry";
+import { addEventRoute, type EventFeed } from "@quorate/http";
 import { expect, it } from "vitest";
 import { addCertificateRoute } from "./certificate-route.ts";
 import { addProblemRoute } from "./problems.ts";

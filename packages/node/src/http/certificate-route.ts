@@ -1,6 +1,6 @@
 import { NODE_API, refuse } from "@quorate/api";
 import { type Certificate, certificateToJson, parseTxId, type TxId, unwrap } from "@quorate/core";
-import { serve } from "@quorate/telemetry";
+import { serve } from "@quorate/http";
 
 /** @param certify asks the trustees to sign an id's outcome. Only their own log can do that */
 export function addCertificateRoute(

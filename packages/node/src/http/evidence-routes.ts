@@ -21,6 +21,7 @@ import {
   type Verify,
 } from "@quorate/core";
 import { everyCharter } from "@quorate/engine";
+import { type OpsServer, serve } from "@quorate/http";
 import {
   type BanEntry,
   type Clock,
@@ -30,7 +31,6 @@ import {
   type TallyStore,
   type VoteSigner,
 } from "@quorate/ports";
-import { type OpsServer, serve } from "@quorate/telemetry";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
 

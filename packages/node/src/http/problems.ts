@@ -9,7 +9,7 @@ import {
   worstFirst,
 } from "@quorate/api";
 import { isoTime, type TxStatus } from "@quorate/core";
-import { createOnsets, type OpsServer, serve } from "@quorate/telemetry";
+import { createOnsets, type OpsServer, serve } from "@quorate/http";
 import {
   problemsOfSubmitter,
   type SubmitterLink,

@@ -1,8 +1,8 @@
 import { type Checked, NODE_API, type ReceiptList } from "@quorate/api";
 import { type Receipt, verifyReceipt, type Verify } from "@quorate/core";
 import type { ReceiptBook } from "@quorate/engine";
+import { type OpsServer, serve } from "@quorate/http";
 import type { ClusterConfig, TallyStore } from "@quorate/ports";
-import { type OpsServer, serve } from "@quorate/telemetry";
 import { inTime, nullWhenAway } from "./store-reads.ts";
 
 /** Receipts looked through when only some are wanted, 3 MB. */

@@ -1,7 +1,8 @@
 import { NODE_API } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
+import { createApiToken, createOpsServer } from "@quorate/http";
+import { createMetrics } from "@quorate/telemetry";
 import * as kit from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { testTally } from "../testing/test-server.ts";

@@ -15,8 +15,8 @@ import {
   type SubmitterOverview,
 } from "@quorate/api";
 import { ok, parseJson } from "@quorate/core";
+import { type OpsServer, serve } from "@quorate/http";
 import { proxyAdvice } from "@quorate/ports";
-import { type OpsServer, serve } from "@quorate/telemetry";
 
 const { routes } = SUBMITTER_API;
 

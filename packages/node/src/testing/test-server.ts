@@ -1,6 +1,7 @@
 import { NODE_API } from "@quorate/api";
 import type { Charter } from "@quorate/core";
-import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
+import { createApiToken, createOpsServer } from "@quorate/http";
+import { createMetrics } from "@quorate/telemetry";
 import {
   assertDocumented,
   MemoryTallyStore,

@@ -1,1 +1,0 @@
-export { FencedError, throwIfFenced } from "@quorate/runtime";

@@ -1,9 +1,0 @@
-export {
-  eachAlone,
-  Job,
-  type JobDependencies,
-  type JobPlan,
-  type Running,
-  runTogether,
-  untilDone,
-} from "@quorate/runtime";

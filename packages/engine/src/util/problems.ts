@@ -1,1 +1,0 @@
-export { type Need, NEEDS, type Problem, Problems } from "@quorate/runtime";
