@@ -1,7 +1,9 @@
-import { readdir, rm } from "node:fs/promises";
+import { readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
+import { schemaOf } from "@quorate/store-postgres";
 import { expect, test } from "vitest";
+import { auditAt, certifiedEntries } from "../scenarios/lib/check/ledger.ts";
 import { quorate, soon, startWorld } from "./world.ts";
 
 const retention = { intervalMs: 1_000, earlyAfterMs: 5_000, votesMs: 8_000, recordsMs: 8_000 };
@@ -9,11 +11,13 @@ const world = await startWorld("retiring", {
   trustees: 3,
   threshold: 2,
   rules: { deadlineMs: 2_000 },
+  ledger: { anchorMs: 3_600_000 },
   placeOf: (name) => (name === "submitter" ? { settings: [{ retention }] } : {}),
 });
 const clientAt = (index: number) => createNodeClient(world.nodeAt(index));
 const keysOf = async (txId: string) =>
   [...(await world.inEtcd("")).keys()].filter((key) => key.split("/").includes(txId));
+const earlyBackup = join(world.directory, "early-backup");
 const ARCHIVED = { code: "TX_ARCHIVED", httpStatus: 410 };
 
 async function expectRetired(index: number): Promise<void> {
@@ -23,7 +27,16 @@ async function expectRetired(index: number): Promise<void> {
   await expect(clientAt(index).transaction("paid")).rejects.toMatchObject({ ...ARCHIVED, message });
 }
 
+async function loseJournalAndIndex(node): Promise<void> {
+  const directory = dirname(node.configFile);
+  const files = (await readdir(directory)).filter((name) => name.startsWith("votes.journal"));
+  expect(files).toContain("votes.journal.spent");
+  for (const name of files) await rm(join(directory, name));
+}
+
 test("a result leaves etcd with its silence, history keeps that, and an abort stays", async () => {
+  await clientAt(0).vote("paid", "7");
+  await quorate(["backup", "--config", world.cluster.submitter.configFile, "--out", earlyBackup]);
   for (const index of [0, 1]) {
     await clientAt(index).vote("paid", "7");
     await clientAt(index).vote("split", String(index));
@@ -44,10 +57,7 @@ test("a voter and a late trustee refuse the id, and tell its value", async () =>
 test("so does a trustee that has lost its vote journal and its index", async () => {
   const node = world.nodeAt(1);
   await node.stop();
-  const directory = dirname(node.configFile);
-  const files = (await readdir(directory)).filter((name) => name.startsWith("votes.journal"));
-  expect(files).toContain("votes.journal.spent");
-  for (const name of files) await rm(join(directory, name));
+  await loseJournalAndIndex(node);
   await node.start();
   await expectRetired(1);
   await world.settle("next", "9", "in turn");
@@ -59,4 +69,47 @@ test("a backup with a retired result verifies", async () => {
   const backup = join(world.directory, "backup");
   await quorate(["backup", "--config", world.cluster.submitter.configFile, "--out", backup]);
   expect(JSON.parse(await quorate(["backup", "verify", backup, "--json"])).ok).toBe(true);
+});
+
+test("release 0.1.0 is locked out of each node's files", async () => {
+  for (const { configFile } of world.cluster.nodes) {
+    const journal = join(dirname(configFile), "outcomes.journal");
+    await soon(() => readFile(journal, "utf8")).toMatch(/^quorate-outcome-journal\/2 /);
+  }
+});
+
+test("a restore of both stores reopens the id, and the ledger keeps its one outcome", async () => {
+  const { cluster, servers } = world;
+  const processes = [cluster.submitter, ...cluster.nodes];
+  await Promise.all(processes.map((one) => one.stop()));
+  const restore = (...flags) => quorate(["restore", "--from", earlyBackup, ...flags]);
+  const schema = schemaOf(cluster.clusterId);
+  await restore("--postgres", servers.postgres.url, "--schema", schema, "--replace");
+  const [member] = servers.etcd.members;
+  const dataDir = join(world.directory, "servers", "etcd", member.name);
+  await member.stop();
+  await rm(dataDir, { recursive: true });
+  const identity = ["--etcd-name", member.name, "--etcd-peer-url", member.peerUrl];
+  await restore("--etcd-data-dir", dataDir, ...identity);
+  await member.restart();
+  expect(await keysOf("paid")).toContain("transaction_status/paid");
+  await loseJournalAndIndex(world.nodeAt(1));
+  await Promise.all(processes.map((one) => one.start()));
+
+  for (const index of [0, 1, 2])
+    await expect(clientAt(index).vote("paid", "8")).rejects.toMatchObject({
+      code: expect.stringMatching(/TX_ARCHIVED|ALREADY_VOTED/),
+    });
+  await world.settle("restored", "5", "in turn");
+  await world.expectOnChain({ paid: "7", next: "9", restored: "5" });
+  expect((await world.inEtcd("banned/")).size).toBe(0);
+
+  const { url } = cluster.submitter;
+  const decisionsOn = async (txId) =>
+    (await certifiedEntries(url))
+      .flatMap((entry) => entry.decisions ?? [])
+      .filter((decision) => decision.txId === txId);
+  await soon(() => decisionsOn("restored"), 60_000).toHaveLength(1);
+  expect(await decisionsOn("paid")).toMatchObject([{ value: "7" }]);
+  expect((await auditAt(url)).report).toMatchObject({ verdict: "PASS" });
 });
