@@ -162,11 +162,13 @@ const demo = command({
     etcd: ETCD,
     order: ORDER,
     only: flag("--only <names>", "scenarios to run, separated by commas"),
+    bridge: toggle("--bridge", "instead, observe a deposit on one chain and pay it out on another"),
     keep: toggle("--keep", "keep the directory with keys, configurations, data, logs and a ledger"),
   },
   json: "print one JSON document on stdout; the story goes to stderr",
   examples: [
     "quorate demo",
+    "quorate demo --bridge",
     "quorate demo --order trustees",
     "quorate demo --only consensus,double-vote",
     "quorate demo --json 2>/dev/null | jq '.scenarios[] | [.name, .status]'",

@@ -37,7 +37,7 @@ const STEP_TIMEOUT_MS = 30_000;
 /** Plays one scenario, and compares what came of it with what must. Rejects only when aborted. */
 export async function play(scenario: Scenario, starting: Promise<LocalCluster>, theatre: Theatre) {
   const { name, expected } = scenario;
-  const txId = unwrap(parseTxId(`${name}-tx`));
+  const txId = unwrap(parseTxId(scenario.txId ?? `${name}-tx`));
   let found: Evidence | undefined;
   /** From the first vote to the final status. */
   let latencyMs: number | null = null;

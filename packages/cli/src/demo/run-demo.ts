@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { parseClusterId, unwrap } from "@quorate/core";
+import { formatValue, parseClusterId, unwrap } from "@quorate/core";
 import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
 import { COMMAND } from "../command-name.ts";
 import { ensureServersOf, withPlayground } from "../dev/playground.ts";
@@ -10,16 +10,18 @@ import { shellWord } from "../render/shell-word.ts";
 import { table } from "../render/table.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
 import { outputOf, type Style, type Terminal } from "../terminal.ts";
+import { playBridge } from "./bridge.ts";
 import { componentVersions } from "./component-versions.ts";
 import { canonical } from "./judge.ts";
 import type { ScenarioResult } from "./play.ts";
 import { playAll } from "./play-all.ts";
-import { SCENARIOS, type Scenario, THRESHOLD, TRUSTEES } from "./scenarios.ts";
+import { type ClusterNeeds, SCENARIOS, type Scenario, THRESHOLD, TRUSTEES } from "./scenarios.ts";
 
 export interface DemoOptions {
   readonly etcd: 1 | 3;
   readonly order?: LocalServers["order"];
   readonly only?: string | undefined;
+  readonly bridge?: true | undefined;
   readonly keep?: true | undefined;
   readonly json?: boolean;
   /** No option of the command: `check:trace --demo` runs the apps through a recording entry. */
@@ -41,6 +43,8 @@ export function chooseScenarios(only: string | undefined): readonly Scenario[] {
 
 /** Starts the servers, plays the scenarios, and tears everything down again. */
 export async function runDemo(options: DemoOptions, terminal: Terminal): Promise<number> {
+  if (options.bridge && options.only !== undefined)
+    throw usageError("--bridge plays one scenario of its own: leave out --only");
   const scenarios = chooseScenarios(options.only);
   const out = outputOf(terminal, options.json === true);
   const { say, style } = out.json
@@ -72,7 +76,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
           ? `etcd ${servers.etcd.endpoints.join(",")}  postgres ${servers.postgres.port}  `
           : "";
         say(style.dim(`${stores}anvil ${servers.anvil.rpcUrl}`));
-        const build = ({ name, rules, absent }: Scenario) =>
+        const build = ({ name, rules, absent, valueBits = 64 }: ClusterNeeds) =>
           start({
             directory: join(directory, name),
             clusterId: unwrap(parseClusterId(`demo-${name}`)),
@@ -80,30 +84,28 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
             threshold: THRESHOLD,
             rules,
             absent,
+            valueBits,
             ledger: options.keep && { anchorMs: 3_600_000 },
             programOf: options.programOf,
             onDeath: (app, end) =>
               say(`  ${name}: ${app.name} ended by itself (${end.code ?? end.signal})`),
           });
-        const results = await playAll(scenarios, build, {
-          servers,
-          signal,
-          say,
-          style,
-          awaitsLedger: options.keep || !hasEtcd,
-        });
+        const theatre = { servers, signal, say, style, awaitsLedger: options.keep || !hasEtcd };
+        const results = options.bridge
+          ? [await playBridge(build, theatre)]
+          : await playAll(scenarios, build, theatre);
         const good = results.filter((result) => result.ok).length;
-        const ok = good === scenarios.length;
+        const ok = good === results.length;
         out.answer({ components, scenarios: results, ok }, `\n${renderResults(results, style)}`);
         const seconds = ((performance.now() - startedMs) / 1_000).toFixed(0);
         const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
         say(ok ? style.good(verdict) : style.bad(verdict));
-        const ledger = join(directory, scenarios[0]?.name ?? "", "trustee-1", "ledger");
+        const ledger = join(directory, results[0]?.name ?? "", "trustee-1", "ledger");
         const audit = `${COMMAND} audit ${shellWord(ledger)} --charter ${shellWord(join(ledger, "../../charter.json"))}`;
         if (options.keep && hasEtcd)
           say(`\nEach cluster's folder has a ledger, such as:\n  ${audit}`);
         say(
-          `\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach${hasEtcd ? "" : " --order trustees"}`,
+          `\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach${hasEtcd ? "" : " --order trustees"}${options.bridge ? " --value-bits 256" : ""}`,
         );
         return exitCodeIf(ok);
       });
@@ -116,6 +118,11 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
   });
 }
 
+/** A hash has up to 78 decimal digits, which no table can hold. */
+function shortenHashes(text: string): string {
+  return text.replaceAll(/\d{40,}/g, (value) => `${formatValue(value).slice(0, 10)}…`);
+}
+
 /** The table at the end. */
 function renderResults(results: readonly ScenarioResult[], style: Style): string {
   return table(
@@ -124,10 +131,10 @@ function renderResults(results: readonly ScenarioResult[], style: Style): string
       result.ok ? style.good("✔") : style.bad("✘"),
       result.name,
       result.status ?? "-",
-      result.onChainValue ?? "nothing",
+      shortenHashes(result.onChainValue ?? "nothing"),
       result.banned.join(", ") || "nobody",
       result.violations.join(", ") || "none",
-      canonical(result.votes),
+      shortenHashes(canonical(result.votes)),
       result.postgres === null
         ? "-"
         : `${result.postgres.voteHistory}+${result.postgres.byzantineViolations}`,

@@ -1,4 +1,4 @@
-import type { AbortReason, Rules, TxStatus, ViolationType } from "@quorate/core";
+import type { AbortReason, Rules, TxStatus, ValueBits, ViolationType } from "@quorate/core";
 
 /** How a scenario must end. */
 export interface Expectation {
@@ -29,14 +29,21 @@ export interface Stage {
   say(text: string): void;
 }
 
-export interface Scenario {
+/** The cluster that a scenario is played on. */
+export interface ClusterNeeds {
   readonly name: string;
-  readonly title: string;
   /** Trustees whose node is not started. */
   readonly absent: readonly string[];
+  readonly rules: Partial<Rules>;
+  readonly valueBits?: ValueBits;
+}
+
+export interface Scenario extends ClusterNeeds {
+  readonly title: string;
+  /** Default: NAME-tx. */
+  readonly txId?: string;
   /** A misbehaving peer takes the place of the absent trustee. */
   readonly impostor: boolean;
-  readonly rules: Partial<Rules>;
   /** It takes over the cluster of this scenario, which has the same rules and nodes, and bans no trustee. */
   readonly after?: string;
   readonly expected: Expectation;
