@@ -9,6 +9,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { VERSION } from "@quorate/settings/version";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { readTutorial, STEP_END } from "./tutorial.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const NOBODY = 65_534;
@@ -86,6 +87,56 @@ test("the demo fetches the missing servers into the user's cache, and passes", S
   for (const server of ["etcd", "anvil"])
     if ((await type(`command -v ${server} || true`)).stdout === "")
       expect(stderr).toContain(`into ${cache}/${server}`);
+});
+
+test("demo --bridge pays 25 ether once, and prints the demo's document", SLOW, async () => {
+  const document = JSON.parse((await type("npx quorate demo --bridge --json")).stdout);
+  const hash = document.scenarios[0].value;
+  expect(BigInt(hash)).toBeGreaterThan(2n ** 64n);
+  expect(document).toEqual({
+    ok: true,
+    components: expect.objectContaining({ quorate: VERSION }),
+    scenarios: [
+      {
+        name: "bridge",
+        txId: expect.stringMatching(/^0x[0-9a-f]{64}:1$/),
+        status: "CONFIRMED",
+        value: hash,
+        onChainValue: hash,
+        chainTxHash: expect.stringMatching(/^0x[0-9a-f]{64}$/),
+        banned: [],
+        violations: [],
+        votes: { [hash]: 5 },
+        latencyMs: expect.any(Number),
+        etcd: expect.objectContaining({ status: "CONFIRMED" }),
+        postgres: expect.objectContaining({ voteHistory: 5 }),
+        deviations: [],
+        ok: true,
+        bridge: expect.objectContaining({ paidWei: "25000000000000000000", payments: 1 }),
+      },
+    ],
+  });
+});
+
+test("quorate/consumer has types that need no other package", SLOW, async () => {
+  const program = `import { keyOf, resultOf } from "quorate/consumer";
+    const cluster = { rpc: "", recorder: "", clusterId: "dev" };
+    export const value: bigint | null = await resultOf(cluster, "tx-1", "finalized");
+    // @ts-expect-error An id is a string.
+    keyOf("dev", 1);`;
+  await writeFile(join(project, "typed.mts"), program);
+  const flags = ["--noEmit", "--strict", "--module", "nodenext", "typed.mts"];
+  await run(join(ROOT, "node_modules/.bin/tsc"), flags, { cwd: project }).catch((error) =>
+    expect.fail(`${error.message}\n${error.stdout}`),
+  );
+});
+
+test("the tutorial's commands print what it shows", SLOW, async () => {
+  const { installation, script, outputs } = readTutorial();
+  expect(installation).toContain("npm install git+file://");
+  const printed = (await type(script)).stdout.split(STEP_END);
+  expect(outputs).toHaveLength(3);
+  for (const { step, pattern } of outputs) expect(printed[step]).toMatch(pattern);
 });
 
 test("dev up puts a value on the chain, by the lines that it prints", SLOW, async () => {

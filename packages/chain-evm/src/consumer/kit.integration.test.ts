@@ -1,5 +1,9 @@
+import { readFileSync } from "node:fs";
+import { CHAIN_CLUSTER, deliveryOf } from "@quorate/testkit";
 import {
   decodeErrorResult,
+  encodeAbiParameters,
+  parseAbiParameters,
   encodeDeployData,
   encodeFunctionData,
   keccak256,
@@ -7,20 +11,25 @@ import {
   parseEther,
   toHex,
 } from "viem";
-import { readContract } from "viem/actions";
+import { getBalance, readContract } from "viem/actions";
 import { describe, expect, test } from "vitest";
 import { payoutAbi } from "../bridge/bridge.generated.ts";
 import { deployBridge } from "../bridge/deploy-bridge.ts";
 import { openWallet } from "../bridge/wallet.ts";
-import { recorderAbi } from "../index.ts";
-import { useAnvilWorld } from "../testing/anvil-world.ts";
+import { deployRecorder, recorder256Abi, recorderAbi } from "../index.ts";
+import { evmCluster, useAnvilWorld } from "../testing/anvil-world.ts";
 import { compileWithKit } from "../testing/compile-kit.ts";
+import { parts } from "../testing/test-world.ts";
 import { attemptIdOf, keyOf, logHashOf, logKeyOf, resultOf, resultsOf } from "./kit.ts";
+
+const page = readFileSync(new URL("../../../../docs/CONSUMERS.md", import.meta.url), "utf8");
+const example = /```solidity\n([^]*?)```/.exec(page)[1].replace('"quorate/', '"');
 
 // Without the optimizer, as users' first builds are.
 const built = compileWithKit(
   `import "contracts/IQuorateRecorder.sol";
   import "contracts/MockQuorateRecorder.sol";
+  ${example}
   contract Probe {
     function resultOf(address recorder, string memory clusterId, string memory id) external view returns (bool, uint256) {
       return Quorate.resultOf(recorder, clusterId, id);
@@ -45,10 +54,11 @@ const { clusterId } = world.cluster.set;
 const account = (index) => ({ rpcUrl, privateKey: world.payer(index).privateKey });
 const wallet = await openWallet(account(5));
 
-async function deploy(name) {
+async function deploy(name, args, value) {
   const { abi } = built[name];
   const { contractAddress: address } = await wallet.transact({
-    data: encodeDeployData(built[name]),
+    data: encodeDeployData({ ...built[name], args }),
+    value,
   });
   return {
     address,
@@ -67,6 +77,18 @@ const narrow = {
   valueMax: 2n ** 64n - 1n,
   record: (txId, value) => world.record([{ txId, value }]),
 };
+const wideCluster = evmCluster({ ...CHAIN_CLUSTER, valueBits: 256 });
+const wideRecorder = await deployRecorder(world.payer(0), { first: wideCluster.set }, parts());
+const wide = {
+  name: "the 256-bit recorder",
+  recorder: wideRecorder.address,
+  valueMax: 2n ** 256n - 1n,
+  record: (txId, value) => {
+    const chain = world.connect({ contractAddress: wideRecorder.address });
+    const data = chain.encodeDelivery(deliveryOf(wideCluster, [{ txId, value }], chain.domain));
+    return wallet.transact({ to: wideRecorder.address, data });
+  },
+};
 const mock = {
   name: "the mock",
   recorder: mockContract.address,
@@ -74,25 +96,25 @@ const mock = {
   record: (id, value) => mockContract.write("setResult", clusterId, id, value),
 };
 
-test.each([["IQuorateRecorder", recorderAbi]])(
-  "%s declares only what its recorder has",
-  (name, abi) => {
-    const itemsOf = (items) =>
-      items.map((item) =>
-        JSON.stringify(item, [
-          "type",
-          "name",
-          "inputs",
-          "outputs",
-          "components",
-          "indexed",
-          "stateMutability",
-        ]),
-      );
-    expect(built[name].abi.length).toBeGreaterThan(3);
-    for (const item of itemsOf(built[name].abi)) expect(itemsOf(abi)).toContain(item);
-  },
-);
+test.each([
+  ["IQuorateRecorder", recorderAbi],
+  ["IQuorateRecorder256", recorder256Abi],
+])("%s declares only what its recorder has", (name, abi) => {
+  const itemsOf = (items) =>
+    items.map((item) =>
+      JSON.stringify(item, [
+        "type",
+        "name",
+        "inputs",
+        "outputs",
+        "components",
+        "indexed",
+        "stateMutability",
+      ]),
+    );
+  expect(built[name].abi.length).toBeGreaterThan(3);
+  for (const item of itemsOf(built[name].abi)) expect(itemsOf(abi)).toContain(item);
+});
 
 test("Solidity and TypeScript encode alike", async () => {
   for (const [i, attempt] of [
@@ -127,7 +149,7 @@ test("Solidity and TypeScript encode alike", async () => {
   }
 });
 
-describe.each([narrow, mock])("reading $name", ({ recorder, record, valueMax }) => {
+describe.each([narrow, wide, mock])("reading $name", ({ recorder, record, valueMax }) => {
   const cluster = { rpc: rpcUrl, recorder, clusterId };
 
   test.each([0n, valueMax])("an id has no result, then %s for ever", async (value) => {
@@ -159,6 +181,18 @@ test("a wrong address or a missing block is an error, not a missing result", asy
   await expect(probe.read("resultOf", cluster.recorder, clusterId, "a")).rejects.toThrow("revert");
 });
 
+test("the manual's contract pays a confirmed invoice once", async () => {
+  const invoices = await deploy("Invoices", [mock.recorder], 100n);
+  const to = `0x${"17".repeat(20)}`;
+  const fields = parseAbiParameters("uint256, address, address, uint256");
+  const hash = keccak256(encodeAbiParameters(fields, [wallet.chainId, invoices.address, to, 5n]));
+  await mockContract.write("setResult", "pay", "invoice-0", BigInt(hash));
+  await expect(invoices.read("pay", 0n, to, 6n)).rejects.toThrow("WrongValue");
+  await invoices.write("pay", 0n, to, 5n);
+  await expect(invoices.read("pay", 0n, to, 5n)).rejects.toThrow("AlreadySpent");
+  expect(await getBalance(wallet.client, { address: to })).toBe(5n);
+});
+
 const AMOUNT = parseEther("25");
 const bridgeOn = (recorder) =>
   deployBridge({
@@ -176,7 +210,7 @@ test("a consumer of logs can be deployed only with a 256-bit recorder", async ()
     await expect(bridgeOn(address)).rejects.toThrow(selector);
 });
 
-describe.each([mock])("the example bridge on $name", ({ recorder, record }) => {
+describe.each([wide, mock])("the example bridge on $name", ({ recorder, record }) => {
   async function deposited({ to: recipient, amount = AMOUNT } = {}) {
     const bridge = await bridgeOn(recorder);
     const to = recipient ?? keccak256(bridge.route.consumer).slice(0, 42);

@@ -1,0 +1,30 @@
+import { readFileSync } from "node:fs";
+
+const PAGE = new URL("../../docs/TUTORIAL.md", import.meta.url);
+const BLOCK = /(?:^Save as `(.+)`:\n\n)?^```(\w+)\n([^]*?)^```/gm;
+/** The script prints it after each block of commands. */
+export const STEP_END = "--- end of step ---\n";
+
+// After a failure the observers would run on, and hold the test's folder.
+const PRELUDE = `set -e
+trap 'if [ -f observers.pid ]; then tail observer-*.log; kill $(cat observers.pid); fi; wait' EXIT
+`;
+
+/** The tutorial as one shell script without its installation, and what each step must print. */
+export function readTutorial() {
+  const [installation, ...blocks] = readFileSync(PAGE, "utf8").matchAll(BLOCK);
+  let script = PRELUDE;
+  const outputs: { step: number; pattern: RegExp }[] = [];
+  let step = -1;
+  for (const [, file, language, text] of blocks) {
+    if (file !== undefined) script += `cat > ${file} <<'END_OF_FILE'\n${text}END_OF_FILE\n`;
+    else if (language === "sh") {
+      script += `${text}echo ${STEP_END}`;
+      step++;
+    } else if (language === "text") {
+      const parts = text.split("…").map((part) => RegExp.escape(part));
+      outputs.push({ step, pattern: new RegExp(`^${parts.join("\\w+")}`) });
+    } else throw new Error(`the tutorial has a block that no test runs:\n${text}`);
+  }
+  return { installation: installation[3], script, outputs };
+}
