@@ -20,6 +20,8 @@ export const OBSERVER_LIMITS = {
   statusMs: 10_000,
   /** How long slower endpoints may take once enough have answered, in ms. */
   endpointGraceMs: 1_000,
+  /** How long after the quorum an endpoint may call a block final, in ms. Healthy ones differ by seconds. */
+  endpointBehindMsMax: 300_000,
   /** Disputed transactions of one endpoint whose receipts are read. A liar must not order thousands. */
   receiptsMax: 8,
   /** Longest pause after failures, in ms: half of the default deadline. */

@@ -34,6 +34,8 @@ export class AgreedSource {
   readonly #deps: AgreedSourceDependencies;
   /** Each endpoint's own final block. It is not asked about later blocks. */
   #finals: readonly Answer<number>[] = [];
+  /** For each endpoint that is behind: the final block that it has yet to reach, and since when. */
+  readonly #behind = new Map<LogEndpoint, { readonly block: number; readonly sinceMs: number }>();
   /** After a dispute the next range is half as wide, so that the blocks before its cause pass. */
   #disputed: { readonly from: number; readonly to: number } | null = null;
 
@@ -55,7 +57,9 @@ export class AgreedSource {
       (one, options) => one.finalBlock(options),
       signal,
     );
-    return this.#reachedByQuorum(this.#finals.map(({ value }) => value));
+    const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));
+    this.#blameStuck(final);
+    return final;
   }
 
   /** Reads from a block on, as far as the providers' limits allow. @param last at most the latest `finalBlock` */
@@ -84,6 +88,21 @@ export class AgreedSource {
     for (const endpoint of majority) this.#deps.health.report(this.#nameOf(endpoint), null);
     this.#disputed = null;
     return range;
+  }
+
+  /** An endpoint that has stopped following the chain fails no request, since it is asked for no range. */
+  #blameStuck(final: number): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    for (const { endpoint, value } of this.#finals) {
+      const behind = this.#behind.get(endpoint) ?? { block: final, sinceMs: nowMs };
+      if (value >= behind.block) {
+        this.#behind.delete(endpoint);
+        continue;
+      }
+      this.#behind.set(endpoint, behind);
+      if (nowMs - behind.sinceMs >= OBSERVER_LIMITS.endpointBehindMsMax)
+        this.#blame(endpoint, "failed", `its final block is ${value}, and the others' is ${final}`);
+    }
   }
 
   #endOfRange(from: number, last: number): number {

@@ -34,6 +34,16 @@ describe("reading the source", () => {
     expect(node.votes).toEqual([voteOn(log), voteOn(late)]);
   });
 
+  test("an endpoint that stays behind is named after five minutes", async () => {
+    const { work, node, endpoints, check } = await setStage([log], 3);
+    endpoints[2].finalAhead = -50;
+    await work();
+    await work(299_000);
+    expect([node.votes, check("endpoint 3")]).toEqual([[voteOn(log)], "works"]);
+    await work(1_000);
+    expect(check("endpoint 3")).toBe("its final block is 50, and the others' is 100");
+  });
+
   test("equal logs of one transaction are two events, however clients number and order them", async () => {
     const other = rawLog(5, 2, 2);
     const { work, node, endpoints } = await setStage([log, rawLog(5, 1, 1), other], 2);
