@@ -1,3 +1,4 @@
+export { formatArchivedOutcome, parseArchivedOutcome } from "./archived-outcome.ts";
 export type { Check } from "./fields.ts";
 export type {
   BanView,

@@ -3,6 +3,7 @@ import {
   ApiError,
   type NodeClient,
   type NodeStatus,
+  parseArchivedOutcome,
   RETRY_AFTER_SECONDS,
   type TransactionView,
 } from "@quorate/api";
@@ -37,9 +38,9 @@ export async function lookUp(
     return await readPatiently(() => client.transaction(txId));
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== "TX_ARCHIVED") throw error;
-    // This refusal has the value in its text only.
-    const value = /(?:the contract holds|submitted with value) (\d+)/.exec(error.message)?.[1];
-    return { status: "ARCHIVED", value: value ?? null };
+    const outcome = parseArchivedOutcome(error.message);
+    const hasValue = outcome !== null && outcome.kind !== "ABORT";
+    return { status: "ARCHIVED", value: hasValue ? outcome.value.toString() : null };
   }
 }
 

@@ -1,4 +1,10 @@
-import { ApiError, type NodeClient, type NodeStatus, type TransactionView } from "@quorate/api";
+import {
+  ApiError,
+  type NodeClient,
+  type NodeStatus,
+  parseArchivedOutcome,
+  type TransactionView,
+} from "@quorate/api";
 import { ObserverError } from "../errors.ts";
 
 /** How one attempt's id stands in the cluster. */
@@ -53,15 +59,15 @@ function standingOf(view: TransactionView, nodeId: string): Standing {
 }
 
 /**
- * The outcome of an id whose retention has ended. The node reports it only in the refusal's text.
+ * The outcome of an id whose retention has ended.
  *
  * Such an abort counts as final, since a trustee that joined later can't get its certificate. If
  * etcd lied, the event is recorded under a second attempt, and the consumer still spends its key once.
  */
 function archivedStanding(message: string): Standing {
-  const [, held] = /the contract holds (\d+|0x[0-9a-f]+) for it/.exec(message) ?? [];
-  if (held !== undefined) return { kind: "confirmed", value: BigInt(held), awaitsOwnVote: false };
-  if (message.includes("it was aborted"))
-    return { kind: "aborted", isFinal: true, hasOwnVote: false };
+  const outcome = parseArchivedOutcome(message);
+  if (outcome?.kind === "RECORDED")
+    return { kind: "confirmed", value: outcome.value, awaitsOwnVote: false };
+  if (outcome?.kind === "ABORT") return { kind: "aborted", isFinal: true, hasOwnVote: false };
   return { kind: "decided", value: null, awaitsOwnVote: false };
 }

@@ -1,0 +1,24 @@
+// A node tells how an archived id ended only in the text of TX_ARCHIVED. Observers and command lines
+// of other releases parse that text, so its wording must stay.
+
+/** The node has read RECORDED in the contract. SUBMIT and ABORT are the tally's word. */
+export type ArchivedOutcome =
+  | { readonly kind: "RECORDED" | "SUBMIT"; readonly value: bigint }
+  | { readonly kind: "ABORT"; readonly reason: string };
+
+/** The `outcome` of the refusal TX_ARCHIVED. */
+export function formatArchivedOutcome(outcome: ArchivedOutcome): string {
+  if (outcome.kind === "ABORT") return `etcd says that it was aborted: ${outcome.reason}`;
+  if (outcome.kind === "RECORDED") return `the contract holds ${outcome.value} for it`;
+  return `etcd says that it was submitted with value ${outcome.value}`;
+}
+
+/** Reads the message of TX_ARCHIVED. Null if it names no outcome, as in the refusal of a vote. */
+export function parseArchivedOutcome(message: string): ArchivedOutcome | null {
+  const recorded = /the contract holds (\d+) for it/.exec(message)?.[1];
+  if (recorded !== undefined) return { kind: "RECORDED", value: BigInt(recorded) };
+  const submitted = /it was submitted with value (\d+)/.exec(message)?.[1];
+  if (submitted !== undefined) return { kind: "SUBMIT", value: BigInt(submitted) };
+  const reason = /it was aborted: (\w+)/.exec(message)?.[1];
+  return reason === undefined ? null : { kind: "ABORT", reason };
+}
