@@ -37,7 +37,7 @@ import type { Retirer } from "./retirement/retirer.ts";
 import { SeenVotes } from "./byzantine/seen-votes.ts";
 import { StoreProbe } from "./health/store-probe.ts";
 import { SubmissionSpans, withSpans } from "./telemetry/submission-spans.ts";
-import { RecordedIds } from "./contract/recorded-ids.ts";
+import { VoteEvictor } from "./contract/vote-evictor.ts";
 import { TallyView } from "./tally/tally-view.ts";
 import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
@@ -102,7 +102,7 @@ export class SubmitterService {
   /** Null until this process leads. */
   #parts: SubmitterParts | null = null;
   readonly #seen: SeenVotes;
-  readonly #recorded: RecordedIds;
+  readonly #evictor: VoteEvictor;
   readonly #muted: Muted;
   /** Where the change stream began. */
   #startRevision = 0n;
@@ -131,7 +131,7 @@ export class SubmitterService {
       this.view.forget(txId);
       this.#seen.forget(txId);
     };
-    this.#recorded = new RecordedIds({ chain: dependencies.chain, forget });
+    this.#evictor = new VoteEvictor({ chain: dependencies.chain, forget });
     this.#probe = new StoreProbe({ store, clock });
     const { ledger } = dependencies;
     this.#writer =
@@ -232,7 +232,7 @@ export class SubmitterService {
     this.#parts?.claims.onView(touched);
     this.#parts?.aborts.onView(touched);
     this.#parts?.certifier.onChanges(set);
-    this.#recorded.onChanges(set, this.#untilStopped);
+    this.#evictor.onChanges(set, this.#untilStopped);
   }
 
   /** Does a role's work once elected. To lose its lease ends the process. */

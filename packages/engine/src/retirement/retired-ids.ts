@@ -168,14 +168,15 @@ export class RetiredIds {
     return this.#isOpen && this.#spent.isRetiring;
   }
 
-  get #isUpgraded(): boolean {
+  /** Also true if etcd's data version can't be read. The collector retires nothing then. */
+  get #mayBeUpgraded(): boolean {
     return this.#deps.config().dataVersion !== DATA_VERSIONS.oldest;
   }
 
   /** A founder, or a node that comes from release 0.1.0, may vote before it has ever had an index. */
   get #voteCaution(): Caution {
     const { journal, index, config } = this.#deps;
-    const mayBeNewcomer = this.#isUpgraded && config().set.epoch > 1;
+    const mayBeNewcomer = this.#mayBeUpgraded && config().set.epoch > 1;
     const hasHadIndex = index.coverage()?.fromBlock === 0n;
     return {
       mustAsk: journal.hasGaps,
@@ -186,7 +187,7 @@ export class RetiredIds {
   /** Release 0.1.0 has no index, so after a rollback it would vote on retired ids. */
   async #lockOutOlderReleases(): Promise<void> {
     const { index, outcomes } = this.#deps;
-    if (this.#isUpgraded && index.hasSeenRetirement()) await outcomes.lockOutOlderReleases?.();
+    if (this.#mayBeUpgraded && index.hasSeenRetirement()) await outcomes.lockOutOlderReleases?.();
   }
 
   /**
@@ -206,7 +207,7 @@ export class RetiredIds {
 
   #needsLookup({ version, writes }: TxCommit): boolean {
     // Before `cluster upgrade` no sweep removes a reopened id, so it must be able to end.
-    if (!this.#isRetiring && !this.#isUpgraded) return false;
+    if (!this.#isRetiring && !this.#mayBeUpgraded) return false;
     // Retirement changes the version, so the commit's own guard is enough.
     if (version > 0n && this.#followed.has(writes.txId)) return false;
     // A new node on a restored etcd may not know of retirement yet.

@@ -1,7 +1,7 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, Chain, ChangeSet } from "@quorate/ports";
 
-interface RecordedIdsDependencies {
+interface VoteEvictorDependencies {
   readonly chain: Pick<Chain, "recordsOf">;
   /** Drops the id's votes from memory. */
   readonly forget: (txId: TxId) => void;
@@ -14,13 +14,13 @@ const KEPT = 2_000;
  * Frees a submitter of the votes on confirmed ids, which would else be most of its heap.
  * A status in etcd may be forged, and then those votes repair the tally. So it asks the contract.
  */
-export class RecordedIds {
-  readonly #deps: RecordedIdsDependencies;
+export class VoteEvictor {
+  readonly #deps: VoteEvictorDependencies;
   /** As etcd says, oldest first. */
   readonly #confirmed: TxId[] = [];
   #isAsking = false;
 
-  constructor(dependencies: RecordedIdsDependencies) {
+  constructor(dependencies: VoteEvictorDependencies) {
     this.#deps = dependencies;
   }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { names } from "../testing/fixtures.ts";
-import { RecordedIds } from "./recorded-ids.ts";
+import { VoteEvictor } from "./vote-evictor.ts";
 
 test("old confirmed ids are forgotten, but not on etcd's word alone", async () => {
   const ids = names(2_400);
@@ -10,8 +10,8 @@ test("old confirmed ids are forgotten, but not on etcd's word alone", async () =
     return txIds.map((txId) => (txId === forged ? null : { value: 7n }));
   };
   const forgotten = [];
-  const recorded = new RecordedIds({ chain: { recordsOf }, forget: (id) => forgotten.push(id) });
+  const evictor = new VoteEvictor({ chain: { recordsOf }, forget: (id) => forgotten.push(id) });
   const changes = ids.map((txId) => ({ kind: "status", txId, status: "CONFIRMED" }));
-  recorded.onChanges({ revision: 1n, changes });
+  evictor.onChanges({ revision: 1n, changes });
   await expect.poll(() => forgotten).toEqual(ids.slice(200, 400).filter((id) => id !== forged));
 });
