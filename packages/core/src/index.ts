@@ -240,6 +240,7 @@ export {
   allFitValueBits,
   fitsValueBits,
   formatValue,
+  formatValueHex,
   parseValueInput,
   type ValueBits,
   valueBitsOf,

@@ -9,4 +9,9 @@ export {
 export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
 export { OutcomeReader } from "./journals/outcome-reader.ts";
-export { SPENT_INDEX, VOTE_JOURNAL, verifyDatabase } from "./journals/vote-format.ts";
+export {
+  SPENT_INDEX,
+  spentIndexPathOf,
+  VOTE_JOURNAL,
+  verifyDatabase,
+} from "./journals/databases.ts";

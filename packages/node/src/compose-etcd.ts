@@ -1,4 +1,5 @@
 import { createAnchorReader } from "@quorate/chain-evm";
+import { spentIndexPathOf } from "@quorate/files/journals";
 import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import { type NodeSettings, securityOf } from "@quorate/settings";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
@@ -21,7 +22,9 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
           exchange: store,
           anchors: createAnchorReader(settings.chain, shared),
         };
-  const index = createSpentIndex(`${settings.journalFile}.spent`, { cluster: settings.charter });
+  const index = createSpentIndex(spentIndexPathOf(settings.journalFile), {
+    cluster: settings.charter,
+  });
   return {
     ports: { ...parts.portsOf(store), ledger, spent: { index, mark: store } },
     requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),

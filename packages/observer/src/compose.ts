@@ -26,7 +26,10 @@ export interface Connections extends Environment {
 }
 
 /** Makes the clients of the source and the node. It sends no request. @throws ObserverError, SettingFileError */
-export function connect(settings: ObserverSettings, environment: Environment): Connections {
+export function composeConnections(
+  settings: ObserverSettings,
+  environment: Environment,
+): Connections {
   const { source, destination, node } = settings;
   const topic = eventTopicOf(source.event);
   if (!topic.ok) throw new ObserverError(`source.event ${topic.error}`);

@@ -1,4 +1,4 @@
-export { connect } from "./compose.ts";
+export { composeConnections } from "./compose.ts";
 export { dryRun, type Finding } from "./dry-run.ts";
 export { observerCounters, observerGauges } from "./metrics.ts";
 export { type RunOptions, runObserver } from "./run-observer.ts";

@@ -2,7 +2,7 @@ import { createOpsServer, roleOfToken } from "@quorate/http";
 import type { Logger } from "@quorate/ports";
 import { type ObserverSettings, VERSION } from "@quorate/settings";
 import { createMetrics, systemClock } from "@quorate/telemetry";
-import { connect } from "./compose.ts";
+import { composeConnections } from "./compose.ts";
 import { ObserverError } from "./errors.ts";
 import { Observer } from "./observer.ts";
 import { explainStateError, ObserverState } from "./state.ts";
@@ -28,7 +28,7 @@ async function observe(
   { fromBlock, logger, signal }: RunOptions,
 ): Promise<void> {
   const metrics = createMetrics();
-  const connections = connect(settings, { clock: systemClock(), logger, metrics });
+  const connections = composeConnections(settings, { clock: systemClock(), logger, metrics });
   const { route, topic, health, node } = connections;
   if (roleOfToken(node.token ?? "") !== "vote")
     throw new ObserverError(`${settings.node.tokenFile} must hold a token with the role vote`);

@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { FIRST_ATTEMPT } from "@quorate/chain-evm";
 import type { Hex } from "@quorate/ports";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { ObserverError } from "./errors.ts";
 
 const FORMAT: SqliteFormat = {
@@ -109,7 +109,7 @@ export class ObserverState {
   /** Moves the cursor and stores new events, atomically. */
   advance(cursor: Cursor, events: readonly SourceEvent[], seenMs: number): readonly OpenEvent[] {
     const insert = this.#database.prepare("INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, 1)");
-    return this.#atomically(() => {
+    return atomically(this.#database, () => {
       this.setCursor(cursor);
       return events.map(({ key, hash, block, transactionHash }) => {
         insert.run(key, hash, block, transactionHash, seenMs, FIRST_ATTEMPT);
@@ -129,7 +129,7 @@ export class ObserverState {
     const before = this.cursor();
     const block = next - 1;
     const rechecked = block > before.block ? block : Math.min(before.rechecked, block);
-    this.#atomically(() => {
+    atomically(this.#database, () => {
       this.#database.prepare("DELETE FROM event WHERE block >= ?").run(next);
       this.setCursor({ block, hash: null, timeMs: null, rechecked, isReorged: false });
     });
@@ -156,16 +156,5 @@ export class ObserverState {
 
   close(): void {
     this.#database.close();
-  }
-
-  #atomically<T>(work: () => T): T {
-    this.#database.exec("BEGIN");
-    try {
-      const result = work();
-      this.#database.exec("COMMIT");
-      return result;
-    } finally {
-      if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
-    }
   }
 }

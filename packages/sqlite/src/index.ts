@@ -1,3 +1,4 @@
+export { atomically } from "./atomically.ts";
 export {
   openSqlite,
   type SqliteAccess,

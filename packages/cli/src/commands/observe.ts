@@ -1,4 +1,10 @@
-import { connect, dryRun, type Finding, type RunOptions, runObserver } from "@quorate/observer";
+import {
+  composeConnections,
+  dryRun,
+  type Finding,
+  type RunOptions,
+  runObserver,
+} from "@quorate/observer";
 import {
   describeProblems,
   loadSettings,
@@ -75,7 +81,11 @@ async function printDryRun(
   { fromBlock = settings.source.startBlock, logger, signal }: RunOptions,
   out: Output,
 ): Promise<number> {
-  const connections = connect(settings, { clock: systemClock(), logger, metrics: createMetrics() });
+  const connections = composeConnections(settings, {
+    clock: systemClock(),
+    logger,
+    metrics: createMetrics(),
+  });
   const counts = new Map<Finding["standing"], number>();
   let notedMs = performance.now();
   let lastBlock = fromBlock;

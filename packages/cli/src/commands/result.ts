@@ -6,6 +6,7 @@ import {
   type ClusterId,
   type EvmAddress,
   formatValue,
+  formatValueHex,
   parseClusterId,
   parseEvmAddress,
   recordKeyOf,
@@ -89,26 +90,12 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
     const reading = wait ? untilFinal(read, timeout * 1_000, out) : read();
     const { record, final } = await reading.finally(() => chain.stop());
     const key = recordKeyOf(clusterId, txId);
-    const finalText = final ? "yes" : "not yet: a reorg can undo it";
-    const found: readonly (readonly [string, string])[] =
-      record === null
-        ? [["value", "none: the id is unused, open or aborted"]]
-        : [
-            ["value", formatValue(record.value)],
-            [
-              "final",
-              final === null
-                ? "unknown: ask an endpoint that keeps the final block's state"
-                : finalText,
-            ],
-            ["block", String(record.blockNumber)],
-          ];
     out.answer(
       {
         txId,
         recorded: record !== null,
         value: record?.value ?? null,
-        valueHex: record && `0x${record.value.toString(16).padStart(64, "0")}`,
+        valueHex: record && formatValueHex(record.value),
         final,
         blockNumber: record?.blockNumber ?? null,
         key,
@@ -118,7 +105,7 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
       },
       fields([
         ["id", `${txId} of cluster ${clusterId}`],
-        ...found,
+        ...describeReading({ record, final }),
         ["key", key],
         ["contract", `${contractAddress} on chain ${chainId}`],
       ]),
@@ -128,6 +115,20 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
 });
 
 export const COMMANDS = { result };
+
+function describeReading({ record, final }: Reading): readonly (readonly [string, string])[] {
+  if (record === null) return [["value", "none: the id is unused, open or aborted"]];
+  return [
+    ["value", formatValue(record.value)],
+    ["final", describeFinality(final)],
+    ["block", String(record.blockNumber)],
+  ];
+}
+
+function describeFinality(final: boolean | null): string {
+  if (final === null) return "unknown: ask an endpoint that keeps the final block's state";
+  return final ? "yes" : "not yet: a reorg can undo it";
+}
 
 /** Resolves to the last reading if the time runs out. Endpoints may fail or differ meanwhile. */
 async function untilFinal(

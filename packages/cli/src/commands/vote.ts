@@ -6,8 +6,9 @@ import {
   parseValueInput,
   TX_STATUSES,
   type TxStatus,
+  valueBitsOf,
 } from "@quorate/core";
-import { bytesOf, HASH_ALGORITHMS, hashFile, InputError } from "@quorate/files/votes";
+import { streamInput, HASH_ALGORITHMS, hashFile, InputError } from "@quorate/files/votes";
 import { localNodeUrls, nodeClientFrom } from "../clients.ts";
 import { argument, choice, command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
@@ -100,7 +101,7 @@ async function voteOnce(given: Given, asks: boolean, out: Output): Promise<numbe
   const clients = clientsOf(given);
   if (!fitsValueBits(value, 64)) {
     const { status } = await firstAnswering(clients);
-    const fitting = parseValueInput(text, status.valueBits ?? 64);
+    const fitting = parseValueInput(text, valueBitsOf(status));
     if (!fitting.ok)
       throw usageError(
         given.hash === undefined
@@ -132,7 +133,7 @@ async function valueTextOf(
   if (number !== undefined) return number;
   if (hash === undefined) throw usageError("missing required argument 'value', or --hash");
   try {
-    const digest = await hashFile(bytesOf(hash), algorithm);
+    const digest = await hashFile(streamInput(hash), algorithm);
     out.note(`${algorithm} of ${nameOfInput(hash)} is ${digest}`);
     return digest;
   } catch (error) {

@@ -6,6 +6,7 @@ import {
   hasRunBefore,
   readAccusations,
   SPENT_INDEX,
+  spentIndexPathOf,
   VOTE_JOURNAL,
   verifyDatabase,
   verifyOutcomeJournal,
@@ -27,7 +28,7 @@ export async function checkKeptFiles(
     await withContent(await checkVoteJournal(journalFile), () => {
       if (isRunning) return;
       verifyDatabase(journalFile, VOTE_JOURNAL);
-      verifyDatabase(`${journalFile}.spent`, SPENT_INDEX);
+      verifyDatabase(spentIndexPathOf(journalFile), SPENT_INDEX);
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);

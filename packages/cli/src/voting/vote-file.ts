@@ -1,5 +1,6 @@
 import type { NodeClient, NodeStatus } from "@quorate/api";
-import { bytesOf, type FileVote, readVotes } from "@quorate/files/votes";
+import { valueBitsOf } from "@quorate/core";
+import { streamInput, type FileVote, readVotes } from "@quorate/files/votes";
 import { formatDuration } from "@quorate/settings/duration";
 import { COMMAND } from "../command-name.ts";
 import { CliError, describeError, exitCodeIf, usageError } from "../failure.ts";
@@ -39,9 +40,9 @@ export async function voteFile(
 ): Promise<number> {
   const { client, status } = await firstAnswering(clients);
   const name = nameOfInput(options.file);
-  const read = await readVotes(bytesOf(options.file), {
+  const read = await readVotes(streamInput(options.file), {
     ...options,
-    valueBits: status.valueBits ?? 64,
+    valueBits: valueBitsOf(status),
   });
   if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));
   const { votes, duplicates } = read.value;

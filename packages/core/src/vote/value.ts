@@ -49,5 +49,10 @@ export function parseValueInput(input: unknown, bits: ValueBits): Result<Value, 
 export function formatValue(value: bigint | string): string {
   const read = parseWideValue(value);
   if (!read.ok || read.value < SHOWN_AS_HEX_FROM) return value.toString();
-  return `0x${read.value.toString(16).padStart(64, "0")}`;
+  return formatValueHex(read.value);
+}
+
+/** A value as Solidity's `bytes32`: `0x` and 64 digits. */
+export function formatValueHex(value: bigint): string {
+  return `0x${value.toString(16).padStart(64, "0")}`;
 }

@@ -1,6 +1,6 @@
 import { Readable } from "node:stream";
 import { expect, it } from "vitest";
-import { bytesOf, hashFile, readVotes } from "../votes.ts";
+import { streamInput, hashFile, readVotes } from "../votes.ts";
 
 /** Byte by byte, as a slow pipe may deliver it. */
 const trickle = (content) =>
@@ -79,7 +79,7 @@ it("lists the first problems and counts the rest", async () => {
 });
 
 it("says that a folder can't be read", async () => {
-  const { error } = await readVotes(bytesOf(import.meta.dirname), { valueBits: 64 });
+  const { error } = await readVotes(streamInput(import.meta.dirname), { valueBits: 64 });
   expect(error).toEqual([expect.stringContaining("can't be read")]);
 });
 

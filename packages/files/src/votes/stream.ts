@@ -13,7 +13,7 @@ export class InputError extends Error {
 }
 
 /** Streams a file, or standard input for `-`. @throws InputError */
-export async function* bytesOf(path: string): Bytes {
+export async function* streamInput(path: string): Bytes {
   try {
     yield* path === "-" ? process.stdin : createReadStream(path);
   } catch (cause) {

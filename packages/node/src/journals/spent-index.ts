@@ -3,7 +3,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { assert, parseWideValue, unwrap } from "@quorate/core";
 import { SPENT_INDEX } from "@quorate/files/journals";
 import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
-import { openSqlite, SqliteFileError } from "@quorate/sqlite";
+import { atomically, openSqlite, SqliteFileError } from "@quorate/sqlite";
 import type { JournalOwner } from "./outcome-journal.ts";
 
 interface OpenFile {
@@ -41,16 +41,14 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
     coverage: () => opened().coverage,
     add: (keys, coverage) => {
       const { database, insert, cover } = opened();
-      database.exec("BEGIN");
       try {
-        for (const { key, value } of keys) insert.run(bytesOf(key), value.toString());
-        if (coverage !== undefined)
-          cover.run(`${coverage.fromBlock}`, `${coverage.throughBlock}`, coverage.currentAtMs);
-        database.exec("COMMIT");
+        atomically(database, () => {
+          for (const { key, value } of keys) insert.run(bytesOf(key), value.toString());
+          if (coverage !== undefined)
+            cover.run(`${coverage.fromBlock}`, `${coverage.throughBlock}`, coverage.currentAtMs);
+        });
       } catch (cause) {
         throw new SqliteFileError(path, SPENT_INDEX, cause);
-      } finally {
-        if (database.isTransaction) database.exec("ROLLBACK");
       }
       if (coverage !== undefined) opened().coverage = coverage;
     },

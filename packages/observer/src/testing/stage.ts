@@ -3,7 +3,7 @@ import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
-import { connect } from "../compose.ts";
+import { composeConnections } from "../compose.ts";
 import { Observer } from "../observer.ts";
 import { ObserverState } from "../state.ts";
 import { ScriptedNode } from "./scripted-node.ts";
@@ -46,7 +46,7 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
   const clock = new SimClock();
   const open = (fromBlock?: number) => {
     const metrics = memoryMetrics();
-    const connections = connect(settings, { clock, logger: memoryLogger(), metrics });
+    const connections = composeConnections(settings, { clock, logger: memoryLogger(), metrics });
     const state = new ObserverState(settings.stateFile, 0);
     if (fromBlock !== undefined) state.restartAt(fromBlock);
     return { metrics, connections, state, observer: new Observer(settings, state, connections) };

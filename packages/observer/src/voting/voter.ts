@@ -1,6 +1,6 @@
 import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
 import { FIRST_ATTEMPT } from "@quorate/chain-evm";
-import { backoffMs } from "@quorate/core";
+import { backoffMs, formatValueHex } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/ports";
 import type { Health } from "../health.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
@@ -127,10 +127,7 @@ export class Voter {
     }
     const agrees = standing.value === BigInt(entry.hash);
     if (!agrees && standing.value !== null)
-      this.#reportConflict(
-        entry,
-        `the cluster has decided 0x${standing.value.toString(16).padStart(64, "0")}`,
-      );
+      this.#reportConflict(entry, `the cluster has decided ${formatValueHex(standing.value)}`);
     if (standing.kind === "confirmed") this.#close(entry);
     return agrees && standing.awaitsOwnVote;
   }

@@ -17,7 +17,8 @@ export const VOTE_JOURNAL: SqliteFormat = {
 
 const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
 
-/** It lies beside the vote journal. */
+export const spentIndexPathOf = (journalFile: string): string => `${journalFile}.spent`;
+
 export const SPENT_INDEX: SqliteFormat = {
   name: "the index of spent keys",
   migrations: [
