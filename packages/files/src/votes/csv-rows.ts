@@ -12,6 +12,8 @@ interface Header extends Columns {
 }
 
 const DELIMITERS = [",", ";", "\t", "|"];
+/** 1,000 fits a row that leaves out its last cell. Only the leading zero tells it from two numbers. */
+const SPLIT_NUMBER = /^[1-9]\d{0,2},0\d\d(?:\.\d+)?$/;
 /** A spreadsheet's sum has the form of a vote. */
 const TOTAL = /^(?:(?:sub|grand)?totals?|sum|summe|gesamt):?$/i;
 
@@ -50,7 +52,9 @@ export async function* csvRows(
       const line = header.line + parsedLines + 1;
       parsedLines = lines;
       const cells = record.map((cell) => cell.trim());
-      if (isData(cells, header)) parser.push({ line, cells: pickCells(cells, header) });
+      const problem = findSwallowedVote(record, line, header);
+      if (problem !== null) parser.push({ line, cells: err(problem) });
+      else if (isData(cells, header)) parser.push({ line, cells: pickCells(cells, header) });
       return null;
     },
   });
@@ -97,12 +101,22 @@ function looksLikeVote(text: string, { delimiter, idAt, valueAt }: Header): bool
   return parseTxId(cells[idAt]).ok && parseValueInput(cells[valueAt], 256).ok;
 }
 
+/** Two stray quotes, such as ditto marks, join rows. One row's id may then get another's value. */
+function findSwallowedVote(record: readonly string[], line: number, header: Header): string | null {
+  if (!record.some((cell) => cell.includes("\n"))) return null;
+  const texts = record.join(header.delimiter).split("\n");
+  const [, second] = texts.flatMap((text, at) => (looksLikeVote(text, header) ? [line + at] : []));
+  if (second === undefined) return null;
+  return `a quote joins it with line ${second}, which looks like another vote: remove the quotes or the line break`;
+}
+
 /** False for an empty row, and for the header that joined files repeat. */
 function isData(cells: readonly string[], { names }: Header): boolean {
   return cells.some((cell) => cell !== "") && cells.some((cell, at) => cell !== names[at]);
 }
 
-function pickCells(cells: readonly string[], { names, idAt, valueAt }: Header): Row["cells"] {
+function pickCells(cells: readonly string[], header: Header): Row["cells"] {
+  const { names, delimiter, idAt, valueAt } = header;
   const id = cells[idAt] ?? "";
   const value = cells[valueAt] ?? "";
   // An unquoted 1,000 becomes two cells. It then overflows the row, or fills a nameless column.
@@ -116,6 +130,11 @@ function pickCells(cells: readonly string[], { names, idAt, valueAt }: Header): 
   if (cells.length < names.findLastIndex((name) => name !== "") + 1)
     return err(
       `it has ${cells.length} of the header's ${names.length} cells: complete or remove it`,
+    );
+  const withNextCell = `${value}${delimiter}${cells[valueAt + 1] ?? ""}`;
+  if (SPLIT_NUMBER.test(withNextCell))
+    return err(
+      `"${withNextCell}" may be one number: write it without the comma, or move the next column`,
     );
   if (TOTAL.test(id))
     return err(`"${id}" looks like a sum and not an id: remove the row, or vote on that id alone`);
