@@ -34,7 +34,12 @@ export class Observer {
     this.#agenda = agenda;
     this.#scanner = new Scanner(
       { route, recheckMs: source.recheckMs },
-      { ...connections, state, onEvents: (events) => agenda.add(events) },
+      {
+        ...connections,
+        state,
+        onEvents: (events) => agenda.add(events),
+        onWithdrawn: (event) => agenda.remove(event),
+      },
     );
     this.#voter = new Voter({ ...connections, state, agenda });
     const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;

@@ -104,7 +104,11 @@ export class LogEndpoint {
       pages.push(page);
       next = last + 1;
     }
-    return pages.flat();
+    const logs = pages.flat();
+    // An index may keep the orphaned copy of a log, which would count as a second event.
+    if (hasTwoValues(logs.map((log) => [log.transactionHash, log.block])))
+      throw malformed("has a transaction in two blocks");
+    return logs;
   }
 
   /** A transaction's logs from its receipt, which does not depend on the endpoint's index of logs. */
@@ -178,16 +182,25 @@ function isAboutRate({ httpStatus, words }: RpcFailure): boolean {
   return (httpStatus === 429 || isRateLimited(words)) && !/range|results|blocks/.test(words);
 }
 
+/** Whether any key is paired with two different values. */
+function hasTwoValues(pairs: readonly (readonly [key: unknown, value: unknown])[]): boolean {
+  const last = new Map(pairs);
+  return pairs.some(([key, value]) => last.get(key) !== value);
+}
+
 /** A repeated log is refused, because it would count as a second event of its transaction. */
 function readSourceLogs(answer: unknown): readonly SourceLog[] {
   const indexed = readLogs(answer).map(({ block, txHash, ...event }, at) => {
     const raw: unknown = Array.isArray(answer) ? answer[at] : null;
     if (!isRecord(raw) || raw["removed"] === true) throw malformed("has a removed log");
     const log: SourceLog = { ...event, block: Number(block), transactionHash: txHash };
-    return { log, index: Number(readQuantity(raw["logIndex"], "logIndex")) };
+    const index = Number(readQuantity(raw["logIndex"], "logIndex"));
+    return { log, index, blockHash: raw["blockHash"] };
   });
   const places = new Set(indexed.map(({ log, index }) => `${log.transactionHash}/${index}`));
   if (places.size < indexed.length) throw malformed("has a log twice");
+  if (hasTwoValues(indexed.map(({ log, blockHash }) => [log.block, blockHash])))
+    throw malformed("has logs of two blocks of one height");
   indexed.sort(
     (a, b) =>
       a.log.block - b.log.block ||

@@ -36,8 +36,9 @@ export class AgreedSource {
   #finals: readonly Answer<number>[] = [];
   /** For each endpoint that is behind: the final block that it has yet to reach, and since when. */
   readonly #behind = new Map<LogEndpoint, { readonly block: number; readonly sinceMs: number }>();
-  /** After a dispute the next range is half as wide, so that the blocks before its cause pass. */
-  #disputed: { readonly from: number; readonly to: number } | null = null;
+  #previousFinal = -1;
+  /** The last range, if it did not pass: too few endpoints served it, or they disputed it. */
+  #failed: { readonly from: number; readonly to: number; isDisputed: boolean } | null = null;
 
   /** @param quorum more than half of the endpoints */
   constructor(
@@ -56,8 +57,10 @@ export class AgreedSource {
       this.#endpoints,
       (one, options) => one.finalBlock(options),
       signal,
+      (sofar) => this.#canSpareSlowEndpoints(sofar.map(({ value }) => value)),
     );
     const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));
+    this.#previousFinal = final;
     this.#blameStuck(final);
     return final;
   }
@@ -65,13 +68,14 @@ export class AgreedSource {
   /** Reads from a block on, as far as the providers' limits allow. @param last at most the latest `finalBlock` */
   async read(from: number, last: number, signal: AbortSignal): Promise<Range> {
     const to = this.#endOfRange(from, last);
+    this.#failed = { from, to, isDisputed: false };
     const answers = await this.#ask(
       this.#finals.filter(({ value }) => value >= to).map(({ endpoint }) => endpoint),
       (endpoint, options) => readRange(endpoint, from, to, options),
       signal,
       (sofar) => largestGroup(sofar).length >= this.#quorum,
     );
-    this.#disputed = { from, to };
+    this.#failed = { from, to, isDisputed: true };
     const agreeing = largestGroup(answers);
     const range = agreeing[0]?.value;
     if (range === undefined || agreeing.length < this.#quorum) {
@@ -86,7 +90,7 @@ export class AgreedSource {
       this.#blame(endpoint, "contradicted", `it contradicts the others on blocks ${from} to ${to}`);
     }
     for (const endpoint of majority) this.#deps.health.report(this.#nameOf(endpoint), null);
-    this.#disputed = null;
+    this.#failed = null;
     return range;
   }
 
@@ -105,9 +109,27 @@ export class AgreedSource {
     }
   }
 
+  /** False while the quick endpoints make no progress, because one of them may be stuck or wrong. */
+  #canSpareSlowEndpoints(finals: readonly number[]): boolean {
+    if (finals.length < this.#quorum || this.#failed !== null) return false;
+    const final = this.#reachedByQuorum(finals);
+    return final > this.#previousFinal || final === Math.max(...finals);
+  }
+
+  /**
+   * A failed range is halved. After a dispute, the blocks before its cause then pass. After an
+   * outage, an endpoint that lags or has a low limit can stand in. Halving stops at what all can
+   * serve, since narrower ranges would make a rate limit worse.
+   */
   #endOfRange(from: number, last: number): number {
-    if (this.#disputed?.from === from)
-      return Math.min(last, Math.floor((from + this.#disputed.to) / 2));
+    if (this.#failed?.from === from) {
+      const half = Math.floor((from + this.#failed.to) / 2);
+      const reaches = this.#finals
+        .filter(({ value }) => value >= from)
+        .map(({ endpoint, value }) => Math.min(value, from + endpoint.rangeBlocks - 1));
+      const servedByAll = Math.min(this.#failed.to, ...reaches);
+      return Math.min(last, this.#failed.isDisputed ? half : Math.max(half, servedByAll));
+    }
     const blocks = this.#reachedByQuorum(this.#finals.map(({ endpoint }) => endpoint.rangeBlocks));
     return Math.min(last, from + blocks - 1);
   }

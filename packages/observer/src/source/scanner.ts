@@ -2,7 +2,7 @@ import type { Route } from "@quorate/chain-evm";
 import type { Clock, Logger } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import type { ObserverCounters } from "../metrics.ts";
-import type { Cursor, ObserverState, OpenEvent } from "../state.ts";
+import type { Cursor, ObserverState, OpenEvent, SourceEvent } from "../state.ts";
 import type { AgreedSource, Range } from "./agreed-source.ts";
 import { eventsOf } from "./events-of.ts";
 
@@ -20,6 +20,8 @@ export interface ScannerDependencies {
   readonly counters: ObserverCounters;
   /** Called with new events once they are stored. */
   readonly onEvents: (events: readonly OpenEvent[]) => void;
+  /** Called with an event that must get no more votes. */
+  readonly onWithdrawn: (event: SourceEvent) => void;
 }
 
 const PROGRESS_MS = 10_000;
@@ -94,22 +96,31 @@ export class Scanner {
 
   /** @returns how many of the range's events were new */
   #store(cursor: Cursor, range: Range): number {
-    const { state, clock, logger, counters, onEvents } = this.#deps;
+    const { state, clock, logger, counters, onEvents, onWithdrawn } = this.#deps;
     const events = eventsOf(this.#options.route, range.logs).map((event) => ({
       ...event,
       stored: state.hashOf(event.key),
     }));
+    const doubted = new Set<string>();
     for (const { block, transactionHash, hash, stored } of events) {
       if (stored === null || stored === hash) continue;
+      doubted.add(transactionHash);
       counters.conflicts.inc({});
-      logger.error("a log differs from its first reading", {
+      logger.error("a log differs from its first reading: its transaction gets no more votes", {
         block,
         transactionHash,
         hash,
         stored,
       });
     }
-    const fresh = events.filter(({ stored }) => stored === null);
+    // An omitted log shifts the ordinals of its transaction. A key that looks new may then belong
+    // to a log that has a vote under another key, and the consumer would act on both.
+    const isDoubted = (event: SourceEvent): boolean => doubted.has(event.transactionHash);
+    for (const event of events.filter(isDoubted)) {
+      state.closeEvent(event.key);
+      onWithdrawn(event);
+    }
+    const fresh = events.filter((event) => event.stored === null && !isDoubted(event));
     onEvents(state.advance(cursor, fresh, Math.floor(clock.nowMs())));
     return fresh.length;
   }

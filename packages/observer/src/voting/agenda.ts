@@ -2,7 +2,7 @@ import type { TransactionView } from "@quorate/api";
 import { attemptIdOf } from "@quorate/chain-evm";
 import type { Clock } from "@quorate/ports";
 import { OBSERVER_LIMITS } from "../limits.ts";
-import type { OpenEvent } from "../state.ts";
+import type { OpenEvent, SourceEvent } from "../state.ts";
 import type { Standing } from "./standing.ts";
 
 /** An open event, with what is known of its present attempt. */
@@ -52,7 +52,7 @@ export class Agenda {
       });
   }
 
-  remove({ key }: Entry): void {
+  remove({ key }: SourceEvent): void {
     this.#entries.delete(key);
   }
 

@@ -7,12 +7,18 @@ const { finality, httpUrl, log, parsed, path, urlWithoutPassword, whole } = FIEL
 
 const chainId = whole(1, Number.MAX_SAFE_INTEGER);
 
+/** Credentials, a fragment or a final slash make no second endpoint. */
+function endpointOf(text: string): string {
+  const url = URL.parse(text);
+  return url === null ? text : `${url.origin}${url.pathname.replace(/\/$/, "")}${url.search}`;
+}
+
 const source = z
   .strictObject({
     rpcUrls: z
       .array(httpUrl)
       .min(1, { message: "is missing" })
-      .refine((urls) => new Set(urls).size === urls.length, {
+      .refine((urls) => new Set(urls.map(endpointOf)).size === urls.length, {
         message: "names an endpoint twice, which would count twice",
       })
       .meta({ help: "endpoints of the source chain, best three of different providers" }),
