@@ -283,9 +283,15 @@ importers:
       '@quorate/ordering':
         specifier: workspace:*
         version: link:../ordering
+      '@quorate/pki':
+        specifier: workspace:*
+        version: link:../pki
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/provision':
+        specifier: workspace:*
+        version: link:../provision
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings
@@ -359,12 +365,9 @@ importers:
 
   packages/devkit:
     dependencies:
-      '@peculiar/x509':
-        specifier: 3.1.0
-        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
-      reflect-metadata:
-        specifier: 0.2.2
-        version: 0.2.2
+      '@quorate/pki':
+        specifier: workspace:*
+        version: link:../pki
 
   packages/engine:
     dependencies:
@@ -516,9 +519,6 @@ importers:
       '@quorate/devkit':
         specifier: workspace:*
         version: link:../devkit
-      '@quorate/http':
-        specifier: workspace:*
-        version: link:../http
       '@quorate/network-libp2p':
         specifier: workspace:*
         version: link:../network-libp2p
@@ -528,15 +528,12 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
-      '@quorate/store-etcd':
+      '@quorate/provision':
         specifier: workspace:*
-        version: link:../store-etcd
+        version: link:../provision
       '@quorate/submitter':
         specifier: workspace:*
         version: link:../submitter
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
     devDependencies:
       '@quorate/settings':
         specifier: workspace:*
@@ -760,11 +757,48 @@ importers:
         specifier: workspace:*
         version: link:../testkit
 
+  packages/pki:
+    dependencies:
+      '@peculiar/x509':
+        specifier: 3.1.0
+        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
+      reflect-metadata:
+        specifier: 0.2.2
+        version: 0.2.2
+
   packages/ports:
     dependencies:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+
+  packages/provision:
+    dependencies:
+      '@quorate/chain-evm':
+        specifier: workspace:*
+        version: link:../chain-evm
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/crypto-sodium':
+        specifier: workspace:*
+        version: link:../crypto-sodium
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/store-etcd':
+        specifier: workspace:*
+        version: link:../store-etcd
+      '@quorate/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
+    devDependencies:
+      '@quorate/settings':
+        specifier: workspace:*
+        version: link:../settings
 
   packages/runtime:
     dependencies:

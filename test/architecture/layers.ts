@@ -44,10 +44,13 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   settings: [...BASE, "files"],
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
+  // They make production clusters, and start nothing.
+  pki: [],
+  provision: SERVICE,
   // For tests and local clusters.
   testkit: [...BASE, "api"],
-  devkit: BASE,
-  localcluster: [...ADAPTERS, "devkit"],
+  devkit: [...BASE, "pki"],
+  localcluster: [...ADAPTERS, "devkit", "provision"],
   // A task over both stores, for an operator's command.
   backup: [...BASE, ...STORES],
   // A client of one node, which the command line runs.
@@ -74,6 +77,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "ordering",
     "settings",
     "backup",
+    "pki",
+    "provision",
     "observer",
     ...LOCAL_CLUSTERS,
   ],

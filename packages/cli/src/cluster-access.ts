@@ -11,7 +11,6 @@ import {
 } from "@quorate/chain-evm";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
-import { toolDependencies, withClusterStore } from "@quorate/localcluster";
 import { LogReader } from "@quorate/ordering";
 import type {
   Chain,
@@ -21,6 +20,7 @@ import type {
   Hex,
   TallyStore,
 } from "@quorate/ports";
+import { toolDependencies, withClusterStore } from "@quorate/provision";
 import {
   createCharterFile,
   describeProblems,

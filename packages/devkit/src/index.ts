@@ -1,6 +1,5 @@
 export { type AnvilServer, startAnvil } from "./anvil/start-anvil.ts";
 export { stopAll, stopEach } from "./child-registry.ts";
-export { type Authority, type Certificate, openAuthority } from "./etcd/certificates.ts";
 export { isEtcdHealthy } from "./etcd/etcd-status.ts";
 export { type EtcdCluster, type EtcdMember, startEtcd } from "./etcd/start-etcd.ts";
 export { ensureFromNpm } from "./fetch/npm.ts";
@@ -12,3 +11,6 @@ export { type PostgresServer, startPostgres } from "./postgres/start-postgres.ts
 export { askJson, askRpc, startTogether, waitReady } from "./server.ts";
 export { type LoggedProcess, type ProcessExit, spawnLogged } from "./spawn-logged.ts";
 export { waitUntil } from "./wait-until.ts";
+
+// Release 0.1.0 had these here. New code imports them from their own package.
+export { type Authority, type Certificate, openAuthority } from "@quorate/pki";

@@ -2,7 +2,7 @@ import { deployRecorder } from "@quorate/chain-evm";
 import type { Charter, EvmAddress } from "@quorate/core";
 import { type AnvilServer, askRpc } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
-import { toolDependencies } from "./cluster-store.ts";
+import { toolDependencies } from "@quorate/provision";
 import { LocalClusterError } from "./errors.ts";
 
 /** Where a cluster's contract is, and since when. */

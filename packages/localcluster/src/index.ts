@@ -1,6 +1,5 @@
 export { type AppName, appCommand, bundleOf, cleanEnvironment } from "./app-command.ts";
 export { readReadiness, startApp } from "./app-process.ts";
-export { initCluster, toolDependencies, withClusterStore } from "./cluster-store.ts";
 export { readEtcdPrefix } from "./etcd-raw.ts";
 export {
   type AppPlace,
@@ -14,19 +13,23 @@ export {
 } from "./local-cluster.ts";
 export { type LocalServers, startLocalServers } from "./local-servers.ts";
 export { type MisbehavingPeer, startMisbehavingPeer } from "./misbehaving-peer.ts";
+
+// Release 0.1.0 had these here. New code imports them from their own package.
 export {
   type AddressPlan,
   BASE_PORT_DEFAULT,
-  containerAddresses,
-  loopbackAddresses,
-  portsFrom,
-} from "./plan/addresses.ts";
-export {
   type ClusterPlace,
   type ClusterRequest,
+  containerAddresses,
+  initCluster,
+  loopbackAddresses,
+  makeMember,
+  type Member,
   nodeIdsOf,
   planCluster,
   planJoin,
-} from "./plan/cluster-plan.ts";
-export { type Member, makeMember } from "./plan/member.ts";
-export { writeCluster } from "./plan/write-cluster.ts";
+  portsFrom,
+  toolDependencies,
+  withClusterStore,
+  writeCluster,
+} from "@quorate/provision";

@@ -13,17 +13,23 @@ import {
 } from "@quorate/core";
 import { freePort, type LoggedProcess, type ProcessExit, startTogether } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
+import {
+  type ClusterPlace,
+  configFile as configFileOf,
+  initCluster,
+  loopbackAddresses,
+  makeEvmKey,
+  type NodeAddresses,
+  planCluster,
+  type PlannedFile,
+  secretFile,
+  writeCluster,
+} from "@quorate/provision";
 import { type AppName, appCommand } from "./app-command.ts";
 import { awaitReady, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";
-import { initCluster } from "./cluster-store.ts";
 import { LocalClusterError, lacking } from "./errors.ts";
 import type { LocalServers } from "./local-servers.ts";
-import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
-import { type ClusterPlace, planCluster } from "./plan/cluster-plan.ts";
-import { makeEvmKey } from "./plan/member.ts";
-import { configFile as configFileOf, type PlannedFile, secretFile } from "./plan/planned-file.ts";
-import { writeCluster } from "./plan/write-cluster.ts";
 
 export interface StartOptions extends AbortOptions {
   /** Added to its environment, for this run. */

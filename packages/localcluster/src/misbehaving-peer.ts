@@ -10,7 +10,7 @@ import {
 } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import type { AbortOptions } from "@quorate/ports";
-import { toolDependencies } from "./cluster-store.ts";
+import { toolDependencies } from "@quorate/provision";
 import { LocalClusterError } from "./errors.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 

@@ -13,8 +13,8 @@ import {
 } from "@quorate/backup";
 import { parseClusterId } from "@quorate/core";
 import { locateEtcd, postgresClientEnvironment } from "@quorate/devkit";
-import { toolDependencies } from "@quorate/localcluster";
 import { parsePostgresUrl } from "@quorate/ports";
+import { toolDependencies } from "@quorate/provision";
 import {
   describeProblems,
   envNameOf,

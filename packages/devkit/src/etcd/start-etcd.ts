@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import type { Certificate } from "@quorate/pki";
 import { stopEach } from "../child-registry.ts";
 import { DevkitError } from "../errors.ts";
 import { freePort, onFreePorts } from "../free-port.ts";
@@ -8,7 +9,6 @@ import { locateEtcd } from "../locate.ts";
 import { environmentWithout } from "../run-program.ts";
 import { type Server, startServer, startTogether } from "../server.ts";
 import type { Cancellable } from "../wait-until.ts";
-import type { Certificate } from "./certificates.ts";
 import { isEtcdAnswering, isEtcdHealthy } from "./etcd-status.ts";
 
 // etcd's own default, stated because storage limits are computed from it.

@@ -1,7 +1,7 @@
 import { type ChainLook, lookAtChain } from "@quorate/chain-evm";
 import { hostOf, type ValueBits } from "@quorate/core";
-import type { ClusterRequest } from "@quorate/localcluster";
 import { ChainError } from "@quorate/ports";
+import type { ClusterRequest } from "@quorate/provision";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { InvalidArgumentError } from "commander";

@@ -5,7 +5,7 @@ import {
   WELL_KNOWN_FACTORY,
 } from "@quorate/chain-evm";
 import { hostOf } from "@quorate/core";
-import { initCluster } from "@quorate/localcluster";
+import { initCluster } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
 import { createLogger, systemClock } from "@quorate/telemetry";
 import { command, group, required } from "../../command.ts";

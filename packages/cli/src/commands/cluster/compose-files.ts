@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { chown, mkdir, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
-import { nodeIdsOf } from "@quorate/localcluster";
+import { nodeIdsOf } from "@quorate/provision";
 import { openClusterDirectory } from "./cluster-directory.ts";
 import {
   keepFile,

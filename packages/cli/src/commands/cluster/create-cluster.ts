@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Card, DEFAULT_RULES, parseClusterId, thresholdProblems } from "@quorate/core";
+import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
 import {
   type AddressPlan,
   BASE_PORT_DEFAULT,
@@ -10,8 +11,7 @@ import {
   planCluster,
   portsFrom,
   writeCluster,
-} from "@quorate/localcluster";
-import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
+} from "@quorate/provision";
 import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from "../../command.ts";
 import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
 import { COMMAND } from "../../command-name.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseNodeId } from "@quorate/core";
-import { toolDependencies } from "@quorate/localcluster";
+import { toolDependencies } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
 import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
 import { command, flagOr, toggle, type ValuesOf } from "../../command.ts";

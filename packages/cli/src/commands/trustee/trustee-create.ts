@@ -1,8 +1,8 @@
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
-import { type ClusterPlace, makeMember, planJoin, writeCluster } from "@quorate/localcluster";
 import { listenAddressFor } from "@quorate/ports";
+import { type ClusterPlace, makeMember, planJoin, writeCluster } from "@quorate/provision";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";

@@ -21,7 +21,7 @@ import {
   unwrap,
   type ValueBits,
 } from "@quorate/core";
-import { createApiToken } from "@quorate/telemetry/api-tokens";
+import { createApiToken } from "@quorate/http/api-tokens";
 import type { AddressPlan, NodeAddresses } from "./addresses.ts";
 import { type Member, makeEvmKey, makeMember } from "./member.ts";
 import { configFile, jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { AbortOptions } from "@quorate/ports";
-import { LocalClusterError } from "../errors.ts";
+import { LocalClusterError } from "./errors.ts";
 import type { PlannedFile } from "./planned-file.ts";
 
 /** The directory may lie in any checkout, under any name. */
