@@ -36,10 +36,10 @@ const MODULES = [
     result: "read the value of an id from the chain alone",
   }),
   words(() => import("./commands/doctor.ts"), {
-    doctor: "check all that a node or a submitter needs, from its configuration",
+    doctor: "check all that a node, submitter or observer needs, from its configuration",
   }),
   words(() => import("./commands/healthcheck.ts"), {
-    healthcheck: "ask a node or a submitter whether it serves; exit code 0 or 1",
+    healthcheck: "ask a node, submitter or observer whether it serves; exit code 0 or 1",
   }),
   words(() => import("./commands/evidence/evidence.ts"), {
     evidence: "violations: what is recorded, what it proves, and files that prove it offline",
@@ -79,7 +79,7 @@ export async function buildProgram(
 ): Promise<Command> {
   const { terminal } = context;
   const program = new Command("quorate")
-    .description("Threshold votes of trustees, decided in etcd and written to an EVM chain once.")
+    .description("Threshold votes of trustees, written to an EVM chain exactly once.")
     .version(VERSION)
     .option("--debug", "show the stack of an error")
     .option(

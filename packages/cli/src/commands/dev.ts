@@ -215,7 +215,10 @@ async function healthOfPart({ name, kind, url, process: ref, logFile }: DevCompo
   const start = `${COMMAND} dev restart ${name} ${dirFlag(dir)}`.trimEnd();
   if (!(await isAlive(ref)))
     return { ok: false, detail: `does not run (log: ${logFile}); start it with: ${start}` };
-  if (kind === "node" || kind === "submitter") return await askHealth(url, "/ready");
+  if (kind === "node" || kind === "submitter") {
+    const { ok, detail } = await askHealth(url, "/ready");
+    return { ok, detail };
+  }
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const { hostname: host, port } = new URL(url);
   const ok = await {

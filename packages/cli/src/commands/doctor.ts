@@ -9,13 +9,14 @@ const doctor = command({
   inputs: {
     config: flag(
       "-c, --config <file>",
-      "the configuration of a node or a submitter [QUORATE_CONFIG]",
+      "the configuration of a node, submitter or observer [QUORATE_CONFIG]",
     ),
     set: repeated("--set <path=value>", "any setting by its path; repeatable"),
   },
   examples: [
     "quorate doctor --config my-cluster/trustee-1/node.json",
     "quorate doctor --config my-cluster/submitter/submitter.json",
+    "quorate doctor --config observer.json",
     `quorate doctor --config node.json --json | jq '.checks[] | select(.level != "ok")'`,
   ],
   notes: `Run it as the user, and on the machine, that the process runs as and on. It changes nothing and

@@ -1,5 +1,5 @@
 import { localOrigin, proxyAdvice } from "@quorate/ports";
-import { command, toggle } from "../command.ts";
+import { command, flag, toggle } from "../command.ts";
 import { exitCodeIf, usageError } from "../failure.ts";
 import { peekConfig } from "../find-tokens.ts";
 import { apiUrlFrom, type Env, NODE, SUBMITTER } from "../options.ts";
@@ -11,15 +11,18 @@ const healthcheck = command({
   inputs: {
     node: NODE,
     submitter: SUBMITTER,
+    config: flag("-c, --config <file>", "ask the process of this configuration [QUORATE_CONFIG]"),
     ready: toggle("--ready", "ask whether work may be sent to it, and say why not"),
   },
   examples: ["quorate healthcheck", "quorate healthcheck --node http://127.0.0.1:7701 --ready"],
   notes: `Without a URL it asks the process of QUORATE_CONFIG's file on this machine.
 In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd serves and
 is not ready; to start it again would not help it, so a container's check asks without --ready.`,
-  run: async ({ node, submitter, ready }, out) => {
+  run: async ({ node, submitter, config, ready }, out) => {
     if (node && submitter) throw usageError("give --node or --submitter, not both");
-    const base = (node ?? submitter ?? configuredUrl(process.env)).replace(/\/+$/, "");
+    if (config !== undefined && (node || submitter))
+      throw usageError("give --config or a URL, not both");
+    const base = (node ?? submitter ?? configuredUrl(process.env, config)).replace(/\/+$/, "");
     const { ok, detail } = await askHealth(base, ready ? "/ready" : "/health");
     out.answer({ ok, url: base, detail }, ok ? `ok: ${detail}` : null);
     if (!ok && !out.json) out.note(`${out.style.bad("not ok:")} ${detail}`);
@@ -29,8 +32,15 @@ is not ready; to start it again would not help it, so a container's check asks w
 
 export const COMMANDS = { healthcheck };
 
+interface Health {
+  readonly ok: boolean;
+  readonly detail: string;
+  /** It is ready, but an advisory check fails. */
+  readonly hasWarnings?: boolean;
+}
+
 /** Never rejects. */
-export async function askHealth(base: string, path: "/health" | "/ready") {
+export async function askHealth(base: string, path: "/health" | "/ready"): Promise<Health> {
   try {
     const response = await fetch(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const { status, ready, reasons, checks }: Record<string, unknown> = Object(
@@ -42,7 +52,11 @@ export async function askHealth(base: string, path: "/health" | "/ready") {
     const failing = [checks].flat().filter((check) => Object(check).ok === false);
     const but = failing.map((check) => `, but its check "${Object(check).name}" fails`).join("");
     if (response.ok)
-      return { ok: true, detail: path === "/health" ? "it serves" : `it is ready${but}` };
+      return {
+        ok: true,
+        detail: path === "/health" ? "it serves" : `it is ready${but}`,
+        hasWarnings: failing.length > 0,
+      };
     const why = Array.isArray(reasons) ? reasons.map(String).join("; ") : `HTTP ${response.status}`;
     return { ok: false, detail: why };
   } catch (error) {
@@ -53,9 +67,15 @@ export async function askHealth(base: string, path: "/health" | "/ready") {
 }
 
 /** Where the process of this container listens: its environment wins over its file, as for the process itself. */
-function configuredUrl(env: Env): string {
-  const api = peekConfig(env["QUORATE_CONFIG"] ?? "")?.api;
+function configuredUrl(env: Env, file: string | undefined): string {
+  const config = peekConfig(file ?? env["QUORATE_CONFIG"] ?? "");
+  if (file !== undefined && config === null)
+    throw usageError(`${file} is missing, or is no configuration`);
+  const api = config?.api;
   const host = env["QUORATE_API_HOST"] ?? api?.host ?? "127.0.0.1";
   const port = env["QUORATE_API_PORT"] ?? api?.port;
+  // The default address may be another process's, whose health says nothing about this one.
+  if (file !== undefined && !Number(port))
+    throw usageError(`${file} has no fixed api.port: set one, or give the URL with --node`);
   return port === undefined ? apiUrlFrom("node", undefined, env) : localOrigin(String(host), port);
 }

@@ -8,6 +8,7 @@ import {
   loadSettings,
   type NodeSettings,
   nodeSchema,
+  observerSchema,
   postgresSchema,
   SettingFileError,
   type SubmitterSettings,
@@ -23,6 +24,7 @@ import { checkCertificates } from "./certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
 import { lookAtNode } from "./node-look.ts";
+import { isObserverConfig, lookAtObserver } from "./observer-look.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
 /** Where settings come from. */
@@ -38,8 +40,9 @@ type Schema = Parameters<typeof settingsOf>[0];
 const ANY_CLUSTER = unwrap(parseClusterId("quorate"));
 const UNREADABLE = "its settings are missing or wrong";
 
-/** Looks at all that a node or a submitter needs, from its configuration alone. Changes nothing. */
+/** Looks at all that a process needs, from its configuration alone. Changes nothing. */
 export async function diagnose(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  if (isObserverConfig(given.file)) return await diagnoseObserver(given, clock);
   const schema = kindOf(given.file) === "node" ? nodeSchema : submitterSchema;
   const loaded = loadSettings({ schema, ...given });
   // With wrong settings the servers are looked at all the same: one run is to tell all that is wrong.
@@ -66,6 +69,19 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
     if (!(error instanceof SettingFileError)) throw error;
     return [check("config", "fail", error.message), ...(await servers())];
   }
+}
+
+async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  const { ok, fail } = verdicts("config");
+  const loaded = loadSettings({ schema: observerSchema, ...given });
+  if (!loaded.ok)
+    return loaded.error.map(({ path, message, source }) =>
+      fail(`${path}: ${message}`, `see ${source}`),
+    );
+  return [
+    ok(`observer (${originOf(observerSchema, given)})`),
+    ...(await lookAtObserver(loaded.value, clock)),
+  ];
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {
