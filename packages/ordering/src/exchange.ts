@@ -13,8 +13,14 @@ import {
   signaturesNeeded,
   signingDigest,
 } from "@quorate/core";
-import { News } from "@quorate/engine";
-import type { Change, Clock, SignatureExchange } from "@quorate/ports";
+import { News } from "@quorate/runtime";
+import type {
+  BatchSignatures,
+  Change,
+  Clock,
+  SignatureExchange,
+  SignatureRequests,
+} from "@quorate/ports";
 import type { LogStore, Tell } from "./log-store.ts";
 
 export type Options = { readonly signal: AbortSignal };
@@ -30,18 +36,36 @@ export interface ExchangeDependencies {
 
 /** Batches of one trustee that wait here. Its oldest gives way. */
 const ASKED_MAX = 4;
-/** A batch is asked for again after so long, and so often. */
+/** Own batches that wait at the others at once. One place stays free for a certificate of aborts. */
+const IN_FLIGHT_MAX = ASKED_MAX - 1;
+/** A batch that is not signed after so long is asked for again, or makes room for another. */
 const AGAIN_MS = 1_000;
-const ASKS = 5;
+const CERTIFY_TIMEOUT_MS = 5_000;
+
+/** A batch that this node is asked to sign. */
+interface Asked {
+  readonly batch: Batch;
+  readonly askers: Set<PeerId>;
+  own: Signature | null;
+}
+
+/** A batch that this node wants signed. */
+interface Request {
+  readonly id: Bytes32;
+  readonly batch: Batch;
+  readonly signatures: Map<EvmAddress, Signature>;
+  readonly onSigned: (signatures: BatchSignatures) => void;
+  asks: number;
+  /** Null unless it is in flight. */
+  cancelTimer: (() => void) | null;
+}
 
 /** Any trustee may ask for signatures. Each node's cosigner judges the batch by its own tally, as it judges a submitter's. */
-export class Exchange implements Pick<SignatureExchange, "answer" | "asked"> {
+export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, SignatureRequests {
   readonly #deps: ExchangeDependencies;
   /** What others, or this node, have asked for, with this node's signature. */
-  readonly #asked = new Map<Bytes32, { readonly askers: Set<PeerId>; own: Signature | null }>();
-  /** What this node waits for. */
-  readonly #awaited = new Map<Bytes32, Map<EvmAddress, Signature>>();
-  readonly #answers = new News();
+  readonly #asked = new Map<Bytes32, Asked>();
+  readonly #requests = new Set<Request>();
 
   constructor(dependencies: ExchangeDependencies) {
     this.#deps = dependencies;
@@ -49,27 +73,46 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked"> {
 
   /** @returns null if too few trustees have signed within five seconds */
   async certify<B extends Batch>(batch: B, options: Options): Promise<Certificate<B> | null> {
-    const { clock, store } = this.#deps;
-    const id = batchIdOf(batch, store.tally.charter.clusterId);
-    const needed = signaturesNeeded(batch.kind, store.tally.charter);
-    const signatures = this.#awaited.get(id) ?? new Map<EvmAddress, Signature>();
-    this.#awaited.set(id, signatures);
-    for (let asks = 0, dueMs = 0; signatures.size < needed && !options.signal.aborted; ) {
-      if (clock.monotonicMs() >= dueMs) {
-        if (asks++ === ASKS) break;
-        dueMs = clock.monotonicMs() + AGAIN_MS;
-        this.#ask({ batch, signatures: [] });
-        continue;
-      }
-      const cancel = clock.schedule(dueMs - clock.monotonicMs(), () => this.#answers.tell());
-      await this.#answers.next(options).finally(cancel);
-    }
-    this.#awaited.delete(id);
-    if (signatures.size < needed) return null;
-    const certificate = { batch, signatures: orderSignatures(signatures).slice(0, needed) };
-    // An abort reaches no contract. It is final at each node that has seen these signatures.
-    if (batch.kind === "aborts") this.#ask(certificate);
+    let certificate: Certificate<B> | null = null;
+    const ended = new News();
+    const end = ended.next(options);
+    const cancelTimeout = this.#deps.clock.schedule(CERTIFY_TIMEOUT_MS, () => ended.tell());
+    const withdraw = this.request(batch, (signatures) => {
+      certificate = { batch, signatures: orderSignatures(signatures) };
+      ended.tell();
+    });
+    await end;
+    cancelTimeout();
+    withdraw();
     return certificate;
+  }
+
+  request(batch: Batch, onSigned: Request["onSigned"]): () => void {
+    const id = batchIdOf(batch, this.#deps.store.tally.charter.clusterId);
+    const request = { id, batch, onSigned, signatures: new Map(), asks: 0, cancelTimer: null };
+    this.#requests.add(request);
+    this.#askWaiting();
+    return () => this.#end(request);
+  }
+
+  /** The least asked go first, so that batches which the trustees refuse hold up no new one. */
+  #askWaiting(): void {
+    for (;;) {
+      const waiting = [...this.#requests].filter(({ cancelTimer }) => cancelTimer === null);
+      if (waiting.length === 0 || this.#requests.size - waiting.length >= IN_FLIGHT_MAX) return;
+      const next = waiting.reduce((best, other) => (other.asks < best.asks ? other : best));
+      next.asks++;
+      next.cancelTimer = this.#deps.clock.schedule(AGAIN_MS, () => {
+        next.cancelTimer = null;
+        this.#askWaiting();
+      });
+      this.#ask({ batch: next.batch, signatures: [] });
+    }
+  }
+
+  #end(request: Request): void {
+    request.cancelTimer?.();
+    if (this.#requests.delete(request)) this.#askWaiting();
   }
 
   #ask(certificate: Certificate): void {
@@ -80,7 +123,7 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked"> {
   onAsk(from: PeerId, { batch, signatures }: Certificate): void {
     const { store, recover, domain } = this.#deps;
     const id = batchIdOf(batch, store.tally.charter.clusterId);
-    const asked = this.#asked.get(id) ?? { askers: new Set(), own: null };
+    const asked = this.#asked.get(id) ?? { batch, askers: new Set(), own: null };
     const changes: Change[] = this.#asked.has(id) ? [] : [{ kind: "batch", id, batch }];
     this.#asked.set(id, asked);
     asked.askers.add(from);
@@ -104,8 +147,9 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked"> {
     for (const asker of asked?.askers ?? []) this.#reply(asker, batchId, signature);
   };
 
-  /** The watch has told of every batch. */
-  asked: SignatureExchange["asked"] = async () => [];
+  /** Without signatures: those go to the askers alone. */
+  asked: SignatureExchange["asked"] = async () =>
+    Array.from(this.#asked, ([id, { batch }]) => ({ id, batch, signatures: new Map() }));
 
   #reply(to: PeerId, batchId: Bytes32, signature: Signature): void {
     if (to === this.#deps.self) this.onAnswer(to, batchId, signature);
@@ -113,12 +157,24 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked"> {
   }
 
   onAnswer(from: PeerId, batchId: Bytes32, signature: Signature): void {
+    for (const request of this.#requests)
+      if (request.id === batchId) this.#addSignature(request, from, signature);
+  }
+
+  /** Signers and threshold are those of the charter that the batch names, which may be the previous one. */
+  #addSignature(request: Request, from: PeerId, signature: Signature): void {
     const { store, recover, domain } = this.#deps;
-    const signatures = this.#awaited.get(batchId);
-    const signer = store.tally.charter.byPeerId.get(from)?.evmAddress;
-    if (signatures === undefined || signer === undefined || signatures.has(signer)) return;
-    if (recover(signingDigest(batchId, domain), signature) === signer)
-      signatures.set(signer, signature);
-    this.#answers.tell();
+    const { id, batch, signatures } = request;
+    const { charters } = store.tally.head;
+    const charter = charters.findLast((one) => one.charter.fingerprint === batch.charter)?.charter;
+    const signer = charter?.byPeerId.get(from)?.evmAddress;
+    if (charter === undefined || signer === undefined || signatures.has(signer)) return;
+    if (recover(signingDigest(id, domain), signature) !== signer) return;
+    signatures.set(signer, signature);
+    if (signatures.size < signaturesNeeded(batch.kind, charter)) return;
+    // An abort reaches no contract. It is final at each node that has seen these signatures.
+    if (batch.kind === "aborts") this.#ask({ batch, signatures: orderSignatures(signatures) });
+    this.#end(request);
+    request.onSigned(signatures);
   }
 }

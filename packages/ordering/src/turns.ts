@@ -1,0 +1,111 @@
+import type { Batch, PeerId, TxId } from "@quorate/core";
+import type { Clock, OpenResult, OpenOutcomes } from "@quorate/ports";
+import type { LogStore } from "./log-store.ts";
+
+export interface TurnsDependencies {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly store: Pick<LogStore, "tally" | "isOnline">;
+  /** Whether this node has seen the value at a final block, or enough signatures for the abort. */
+  readonly isDone: (txId: TxId) => boolean;
+  /** How long each further trustee waits for the one before it, in ms. */
+  readonly turnMs: number;
+}
+
+/** Both times are by the monotonic clock. */
+interface Open {
+  readonly sinceMs: number;
+  notBeforeMs: number;
+}
+
+/**
+ * Decides when this trustee delivers an outcome. The first trustee that is online does it at once.
+ * Each next one steps in a turn later. Two at once only waste gas: the contract takes the first.
+ */
+export class Turns implements OpenOutcomes {
+  readonly #deps: TurnsDependencies;
+  /** Oldest first. */
+  readonly #open = { results: new Map<TxId, Open>(), aborts: new Map<TxId, Open>() };
+  #restartedAtMs = Number.NEGATIVE_INFINITY;
+  #unconfirmed = this.#open.results.keys();
+
+  constructor(dependencies: TurnsDependencies) {
+    this.#deps = dependencies;
+  }
+
+  get isEmpty(): boolean {
+    return this.#open.results.size === 0 && this.#open.aborts.size === 0;
+  }
+
+  add(kind: Batch["kind"], txId: TxId): void {
+    if (this.#open[kind].has(txId)) return;
+    this.#open[kind].set(txId, { sinceMs: this.#deps.clock.monotonicMs(), notBeforeMs: 0 });
+  }
+
+  removeResult(txId: TxId): void {
+    this.#open.results.delete(txId);
+  }
+
+  dueResults(limit: number): readonly OpenResult[] {
+    const { tally } = this.#deps.store;
+    return this.#due("results", limit).flatMap((txId) => {
+      const { claim: value, record } = tally.tx(txId).snapshot;
+      return value === null ? [] : { txId, value, epoch: record?.epoch ?? tally.charter.epoch };
+    });
+  }
+
+  dueAborts(limit: number): readonly TxId[] {
+    return this.#due("aborts", limit);
+  }
+
+  postpone(txIds: readonly TxId[]): void {
+    this.#holdUntil(txIds, this.#deps.clock.monotonicMs() + this.#deps.turnMs);
+  }
+
+  markHandled(txIds: readonly TxId[]): void {
+    // A result stays until the log confirms it. The log says no more about an abort.
+    for (const txId of txIds) this.#open.aborts.delete(txId);
+    this.#holdUntil(txIds, Number.POSITIVE_INFINITY);
+  }
+
+  restartTurns(): void {
+    this.#restartedAtMs = this.#deps.clock.monotonicMs();
+  }
+
+  nextUnconfirmed(limit: number): readonly TxId[] {
+    const page = this.#unconfirmed.take(limit).toArray();
+    if (page.length < limit) this.#unconfirmed = this.#open.results.keys();
+    return page;
+  }
+
+  #holdUntil(txIds: readonly TxId[], notBeforeMs: number): void {
+    for (const txId of txIds) {
+      const open = this.#open.results.get(txId) ?? this.#open.aborts.get(txId);
+      if (open !== undefined) open.notBeforeMs = notBeforeMs;
+    }
+  }
+
+  /** Also forgets the outcomes that it finds final. */
+  #due(kind: Batch["kind"], limit: number): TxId[] {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const waitMs = this.#waitMs();
+    const due: TxId[] = [];
+    for (const [txId, { sinceMs, notBeforeMs }] of this.#open[kind]) {
+      const turnAtMs = Math.max(sinceMs, this.#restartedAtMs) + waitMs;
+      if (due.length === limit || turnAtMs > nowMs) break;
+      if (notBeforeMs > nowMs) continue;
+      if (this.#deps.isDone(txId)) this.#open[kind].delete(txId);
+      else due.push(txId);
+    }
+    return due;
+  }
+
+  /** How long this trustee leaves an outcome to those before it. */
+  #waitMs(): number {
+    const { store, self, turnMs } = this.#deps;
+    const { trustees, threshold } = store.tally.charter;
+    const online = trustees.filter(({ peerId }) => store.isOnline(peerId));
+    const rank = online.findIndex(({ peerId }) => peerId === self);
+    return rank < 0 || online.length < threshold ? Number.POSITIVE_INFINITY : rank * turnMs;
+  }
+}

@@ -1,0 +1,127 @@
+import { txIdsOf } from "@quorate/core";
+import { expect, test } from "vitest";
+import { DeliveryWorld, GWEI } from "./world.ts";
+
+const ids = (count: number) => Array.from({ length: count }, (_, i) => `tx-${i}`);
+const ONCE_BY_THE_FIRST = { recorded: 1, again: 0, by: [1, 0, 0, 0] };
+
+/** A result is sent, and the base fee jumps before the next block. */
+async function spike(baseFeeWei: bigint) {
+  const world = await new DeliveryWorld().start();
+  world.decide(["a"]);
+  await world.clock.advance(900);
+  expect(world.chain.poolSize).toBe(1);
+  world.chain.setBaseFee(baseFeeWei);
+  return world;
+}
+
+test("after a fee spike the first trustee replaces its transaction, and no other pays", async () => {
+  const world = await spike(20n * GWEI);
+  await world.pass(100);
+  expect(await world.paid()).toEqual(ONCE_BY_THE_FIRST);
+  expect([world.chain.poolSize, world.problems()]).toEqual([0, ""]);
+});
+
+test("above the fee cap nothing is paid, no trustee takes a second nonce, and the node says why", async () => {
+  const world = await spike(150n * GWEI);
+  await world.pass(250);
+  expect(await world.paid()).toMatchObject({ by: [0, 0, 0, 0] });
+  expect(world.chain.poolSize).toBeLessThanOrEqual(4);
+  expect(world.problems()).toMatch(/^delivery: .*raise sender\.feeCapGwei/);
+  world.chain.setBaseFee(GWEI);
+  await world.pass(20);
+  expect([(await world.paid()).recorded, world.problems()]).toEqual([1, ""]);
+});
+
+test("a batch with more gas than a block is halved", async () => {
+  const world = await new DeliveryWorld().start();
+  world.chain.terms.blockGasLimit = 400_000n;
+  world.decide(ids(30));
+  await world.pass(25);
+  expect(await world.paid()).toMatchObject({ recorded: 30, again: 0 });
+});
+
+test("more batches than a peer holds at once are all signed without a retry", async () => {
+  const world = await new DeliveryWorld().start({ batchMax: 1 });
+  world.decide(ids(8));
+  await world.pass(1);
+  expect(await world.paid()).toEqual({ recorded: 8, again: 0, by: [8, 0, 0, 0] });
+});
+
+test("an id that the trustees refuse holds up no other for good", async () => {
+  const world = await new DeliveryWorld().start();
+  world.refused.add("tx-1");
+  world.decide(ids(4));
+  await world.pass(35);
+  expect(await world.paid()).toMatchObject({ recorded: 3, again: 0 });
+  expect(world.problems()).toContain("wait for trustees' signatures");
+});
+
+test("a result that the new charter can't sign is delivered under the previous one", async () => {
+  const world = await new DeliveryWorld().start();
+  world.addNewcomer();
+  world.decide(["a"]);
+  const asked = world.seats[2].deliverer.certificateOf("a", {
+    signal: new AbortController().signal,
+  });
+  await world.pass(20);
+  expect(await world.paid()).toEqual(ONCE_BY_THE_FIRST);
+  expect((await asked).batch.charter).toBe(world.cluster.set.fingerprint);
+});
+
+test("an outage of the chain is reported, and after it the trustees take turns again", async () => {
+  const world = await new DeliveryWorld().start();
+  world.isChainDown = true;
+  world.decide(["a"]);
+  await world.pass(200);
+  expect(world.problems()).toMatch(/^chain endpoint: /);
+  world.isChainDown = false;
+  // Slow blocks, so that the others can't see the first one's delivery at once.
+  await world.clock.advance(12_000);
+  await world.pass(100);
+  expect([await world.paid(), world.problems()]).toEqual([ONCE_BY_THE_FIRST, ""]);
+});
+
+test("a trustee without money says so, and the next one delivers a turn later", async () => {
+  const world = await new DeliveryWorld().start();
+  world.chain.fund(world.seats[0].address, -(10n ** 18n));
+  world.decide(["a"]);
+  await world.pass(29);
+  expect(world.problems()).toContain(`fund ${world.seats[0].address}`);
+  expect((await world.paid()).recorded).toBe(0);
+  await world.pass(70);
+  expect(await world.paid()).toEqual({ recorded: 1, again: 0, by: [0, 1, 0, 0] });
+});
+
+test("a store that can't be opened is reported, and used once it can", async () => {
+  const world = new DeliveryWorld();
+  const { openStore } = world;
+  world.openStore = () => expect.fail("the file is damaged");
+  await world.start();
+  world.decide(["a"]);
+  await world.pass(5);
+  expect(world.problems()).toContain("the file is damaged");
+  world.openStore = openStore;
+  await world.pass(10);
+  expect([await world.paid(), world.problems()]).toEqual([ONCE_BY_THE_FIRST, ""]);
+});
+
+test("a trustee that does not deliver still has aborts signed, and watches every open result", async () => {
+  const world = await new DeliveryWorld().start({ delivers: false });
+  world.decide(["a"], "ABORT");
+  world.decide(ids(21_000));
+  await world.pass(55);
+  expect([world.abortSigners.size, world.watched.size, world.chain.sent]).toEqual([3, 21_000, []]);
+});
+
+test("a program's own `send` gets the results that the trustees sign", async () => {
+  const sent = [];
+  const world = await new DeliveryWorld().start({}, async ({ batch }) =>
+    sent.push(...txIdsOf(batch)),
+  );
+  world.refused.add("tx-1");
+  world.decide(ids(3));
+  world.decide(["a"], "ABORT");
+  await world.pass(29);
+  expect([sent, world.abortSigners.size]).toEqual([["tx-0", "tx-2"], 3]);
+});

@@ -1,0 +1,176 @@
+import { addTrustee, readCertificate, signingDigest, txIdsOf, unwrap } from "@quorate/core";
+import { NodeCourier } from "@quorate/engine";
+import {
+  MemoryChain,
+  memoryChainSigner,
+  memoryLogger,
+  SimClock,
+  testCluster,
+  txIdOf,
+  valueOf,
+} from "@quorate/testkit";
+import { onTestFinished } from "vitest";
+import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
+import { Deliverer } from "../../packages/ordering/src/deliverer.ts";
+import { Exchange } from "../../packages/ordering/src/exchange.ts";
+
+export const GWEI = 10n ** 9n;
+
+const OPTIONS = {
+  finality: { kind: "confirmations", blocks: 2 },
+  batchMax: 200,
+  batchWindowMs: 100,
+  windowMax: 8,
+  resendMs: 15_000,
+  bumpAfterMs: 15_000,
+  cancelAfterMs: 900_000,
+  feeCapWei: 100n * GWEI,
+  requeuesMax: 5,
+  delivers: true,
+  resetAdvice: "reset it",
+};
+
+/**
+ * Four trustees' deliverers, exchanges, couriers and stores on a chain in memory, with turns of 30 s.
+ * The test decides in the log's place, and signs in the cosigners'.
+ */
+export class DeliveryWorld {
+  clock = new SimClock();
+  cluster = testCluster({ trustees: 4, threshold: 3 });
+  isChainDown = false;
+  chain = new MemoryChain(
+    { cluster: this.cluster, fault: () => ({ fail: this.isChainDown }) },
+    this,
+  );
+  charters = [this.cluster.set];
+  /** No trustee signs a batch with one of these ids. */
+  refused = new Set();
+  /** What the first trustee's courier has asked its node to watch. */
+  watched = new Set();
+  /** The signers of aborts that the last trustee has heard of. */
+  abortSigners = new Set();
+  openStore = () => openSenderStore(":memory:", this.clock);
+  seats = [];
+  #snapshots = new Map();
+
+  /** @param send runs the default courier with this callback, in place of the node's */
+  async start(options = {}, send = null) {
+    const stop = new AbortController();
+    this.seats = this.cluster.nodes.map((node, i) => this.#seat(node, i, options, send));
+    const running = this.seats.map(({ deliverer }) => deliverer.run({ signal: stop.signal }));
+    onTestFinished(async () => {
+      stop.abort();
+      await Promise.all(running);
+    });
+    await this.clock.advance(1);
+    return this;
+  }
+
+  decide(ids, kind = "SUBMIT") {
+    const decision = { kind, value: valueOf(7) };
+    for (const id of ids)
+      this.#snapshots.set(id, { decision, claim: decision.value, record: { epoch: 1 } });
+    const changes = ids.map((id) => ({ kind: "decision", txId: txIdOf(id), decision }));
+    for (const { deliverer } of this.seats) deliverer.onChanges(changes);
+  }
+
+  /** The next charter needs all five trustees, and its newcomer signs nothing that was voted before. */
+  addNewcomer() {
+    const { trustee } = testCluster({ trustees: 5, threshold: 5 }).nodes[4];
+    const next = unwrap(
+      addTrustee(this.cluster.set, trustee, { threshold: 5, validUntilSeconds: 0 }),
+    );
+    this.charters.push(next);
+    this.chain.putInForce(next);
+  }
+
+  /** With a block each second. */
+  async pass(seconds) {
+    for (let i = 0; i < seconds; i++) {
+      await this.clock.advance(1_000);
+      this.chain.mine();
+    }
+  }
+
+  /** Results in the contract, results paid again, and the mined transactions of each trustee. */
+  async paid() {
+    const { chain, seats } = this;
+    return {
+      recorded: (await chain.recordedEvents(0n, chain.tip.number)).length,
+      again: chain.duplicates().length,
+      by: await Promise.all(
+        seats.map(({ address }) => chain.transactionCount(address, "latest").then(Number)),
+      ),
+    };
+  }
+
+  problems() {
+    return this.seats[0].deliverer
+      .checks()
+      .flatMap(({ ok, name, detail }) => (ok ? [] : `${name}: ${detail}`))
+      .join("\n");
+  }
+
+  #seat({ peerId: self, certifier }, index, options, send) {
+    const { clock, chain, charters } = this;
+    const { address } = certifier;
+    const tally = {
+      get charter() {
+        return charters.at(-1);
+      },
+      get head() {
+        return { charters: charters.map((charter) => ({ charter })) };
+      },
+      tx: (txId) => ({ snapshot: this.#snapshots.get(txId) }),
+    };
+    const publish = (changes) => {
+      for (const { kind, id, batch, signer } of changes) {
+        if (kind === "signature" && index === 3) this.abortSigners.add(signer);
+        if (!batch || txIdsOf(batch).some((txId) => this.refused.has(txId))) continue;
+        const signature = certifier.sign(signingDigest(id, chain.domain));
+        clock.schedule(20, () => void exchange.answer(id, address, signature));
+      }
+    };
+    const store = { tally, publish, isOnline: () => true, state: { withStatus: () => [] } };
+    const shared = {
+      self,
+      clock,
+      chain,
+      store,
+      logger: memoryLogger(),
+      recover: this.cluster.recover,
+    };
+    const tell = (to, note) => clock.schedule(5, () => this.#carry(self, to, note));
+    const exchange = new Exchange({ ...shared, tell, domain: chain.domain });
+    const deliverer = new Deliverer({
+      ...shared,
+      exchange,
+      send,
+      turnMs: 30_000,
+      isDone: () => false,
+    });
+    const parts = {
+      ...shared,
+      signer: memoryChainSigner(address),
+      charters: { counting: () => charters.toReversed() },
+      openStore: () => this.openStore(),
+      isPresent: () => true,
+      watchResult: (txId) => index === 0 && this.watched.add(txId),
+    };
+    const all = { ...OPTIONS, clusterId: this.cluster.set.clusterId, ...options };
+    if (send === null)
+      deliverer.attach(
+        (outcomes, requests) => new NodeCourier(all, { ...parts, outcomes, requests }),
+      );
+    chain.fund(address, 10n ** 18n);
+    return { self, address, exchange, deliverer };
+  }
+
+  #carry(from, to, note) {
+    for (const { self, exchange } of this.seats) {
+      if (self === from || (to ?? self) !== self) continue;
+      if (note.kind === "answer") exchange.onAnswer(from, note.batchId, note.signature);
+      else exchange.onAsk(from, unwrap(readCertificate(note.certificate, "")));
+    }
+  }
+}
