@@ -203,17 +203,18 @@ describe("queued results", () => {
     expect([trustees.asked, stage.recorded]).toEqual([[["b"]], ["a"]]);
   });
 
-  test("that the contract holds stay out of a new leader's batch, though the endpoint is slow", async () => {
+  test("that the contract holds stay out of a new leader's batch, though the endpoint fails once and is slow", async () => {
     stage.chain.plant(tx("a"), SEVEN);
     const recordsOf = stage.chain.recordsOf.bind(stage.chain);
-    stage.chain.recordsOf = (...args) => stage.clock.sleep(1_000).then(() => recordsOf(...args));
-    await queue(["a", "b"], 2_100);
+    stage.chain.recordsOf = (...args) => stage.clock.sleep(8_000).then(() => recordsOf(...args));
+    vi.spyOn(stage.chain, "recordsOf").mockRejectedValueOnce(new Error("reset"));
+    await queue(["a", "b"], 16_100);
     expect(trustees.asked).toEqual([["b"]]);
   });
 
   test("of a new leader wait only once for a silent endpoint", async () => {
     vi.spyOn(stage.chain, "recordsOf").mockReturnValue(new Promise(() => {}));
-    await queue(["a", "b", "c", "d", "e", "f", "g", "h"], 5_400);
+    await queue(["a", "b", "c", "d", "e", "f", "g", "h"], 30_400);
     await expectState("CERTIFIED", "a", "h");
   });
 

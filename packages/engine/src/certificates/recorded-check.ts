@@ -10,8 +10,11 @@ export interface RecordedCheckDependencies {
   readonly onRecorded: (txIds: readonly TxId[]) => void;
 }
 
-/** How long a batch waits for the contract's answer. The sender asks again. */
-const WAIT_MS = { usual: 250, whileLikely: 5_000 } as const;
+/**
+ * How long a batch waits for the contract's answer. The long wait exceeds a request's default timeout,
+ * because a new leader may be too busy to read an answer for many seconds.
+ */
+const WAIT_MS = { usual: 250, whileLikely: 30_000 } as const;
 /** Recorded results are likely for so long after a start, which may follow a restore, and after a find. */
 const LIKELY_MS = 60_000;
 
@@ -47,7 +50,8 @@ export class RecordedCheck {
     const { chain, clock, onRecorded } = this.#deps;
     const startMs = clock.monotonicMs();
     this.#isAnswering = false;
-    const records = await newestRecords(chain, txIds, options);
+    const read = (): ReturnType<typeof newestRecords> => newestRecords(chain, txIds, options);
+    const records = await read().catch(read);
     this.#isAnswering = clock.monotonicMs() - startMs < WAIT_MS.whileLikely;
     const found = txIds.filter((_, i) => records[i]);
     if (found.length > 0) {
