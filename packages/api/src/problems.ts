@@ -38,6 +38,10 @@ export const REMEDIES = {
 } as const;
 export type AlertName = keyof typeof REMEDIES;
 
+/** The trustees' order has no submitter to start. */
+const DELIVERY_REMEDY =
+  "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
+
 const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["etcd", "EtcdClusterUnhealthy"],
   ["log", "QuorumLost"],
@@ -59,7 +63,9 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
   return checks.flatMap(({ name, ok, detail, advisory }) => {
     const alert = ALERT_OF_CHECK.get(name) ?? "ProcessUnhealthy";
     const cause = `${owner}, ${name}: ${detail}`;
-    return ok ? [] : problemOf(advisory ? "warning" : "critical", alert, cause);
+    if (ok) return [];
+    const found = problemOf(advisory ? "warning" : "critical", alert, cause);
+    return name === "delivery" ? { ...found, remedy: DELIVERY_REMEDY } : found;
   });
 }
 

@@ -22,3 +22,4 @@ export { loadKeyFile, readKeyFile } from "./signer/key-file.ts";
 export { createLocalSigner } from "./signer/local-signer.ts";
 export { openKey, openSigner } from "./signer/open-signer.ts";
 export { openTrusteeKey, type TrusteeKey } from "./signer/trustee-key.ts";
+export { createRecordFinder, type FindRecord } from "./recorder/record-finder.ts";

@@ -1,32 +1,27 @@
-import { recoverSigner, sendCall } from "@quorate/chain-evm";
+import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
-import { type LogDependencies, TrusteesLog } from "@quorate/ordering";
+import { TrusteesLog } from "@quorate/ordering";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
+import { attachCourier } from "./compose-courier.ts";
 import type { ComposedOrder, OrderParts } from "./composed-order.ts";
 
 /** The trustees order the votes, deliver results and keep the ledger. @throws SettingFileError */
 export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedOrder {
-  const { directory, delivers, turnMs } = settings.consensus;
+  const { directory, turnMs } = settings.consensus;
   const { chain, gossip } = parts;
-  const payer = { ...settings.chain, signer: parts.payer };
-  const send: LogDependencies["send"] = (certificate, charter, options) => {
-    const data = chain.encodeDelivery({ certificate, charter });
-    return sendCall(payer, { to: chain.contractAddress, data }, parts, options).catch((cause) => {
-      if (!/funds|balance/i.test(String(cause))) throw cause;
-      const own = charter.byPeerId.get(gossip.localPeerId)?.evmAddress;
-      throw new Error(`this trustee can't pay: fund its account ${own}`, { cause });
-    });
-  };
   const place = { directory, first: readFirstCharter(settings), peers: peersOf(settings) };
   const keys = { self: gossip.localPeerId, recover: recoverSigner, signerOf: createVoteSigner };
-  const delivery = { domain: chain.domain, send: delivers ? send : null, turnMs };
+  const delivery = { domain: chain.domain, send: null, turnMs };
   const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery });
   const { store, deliverer } = log;
   return {
     ports: { ...parts.portsOf(store), order: log },
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),
+    attach: (node, charters) =>
+      attachCourier(log, settings, { ...parts, node, charters, trusteeKey: parts.payer }),
+    findRecord: createRecordFinder({ ...settings.chain, clusterId: settings.clusterId }, parts),
     ledgerOf: () => ({
       files: store.state.ledger,
       store,

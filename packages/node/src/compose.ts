@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { NODE_API } from "@quorate/api";
 import {
   createEvmChain,
@@ -157,6 +157,7 @@ export function composeNode(
       tracer: tracing.tracer,
     },
   );
+  order.attach?.(node, charters);
   const watching = new AbortController();
   const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());
   const link = { submitter, nowMs: () => clock.monotonicMs() };
@@ -179,7 +180,7 @@ export function composeNode(
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
-    addRoutes(app, { ...routes, submitter });
+    addRoutes(app, { ...routes, submitter, findRecord: order.findRecord });
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
@@ -197,7 +198,9 @@ export function composeNode(
       // First, so that others can ask what this one waits for.
       await server.start(options);
       const { journalFile: journal, outcomesFile: outcomes, accusationsFile } = settings;
-      const files = { journal, outcomes, accusations: accusationsFile };
+      const files: Record<string, string> = { journal, outcomes, accusations: accusationsFile };
+      // Only the folder of each file is measured.
+      for (const [name, folder] of Object.entries(order.folders)) files[name] = join(folder, name);
       diskProblem = watchDisks(files, { clock, metrics, signal: watching.signal });
       if (isRemoteSigner(certifier))
         void watchSigner(certifier, { ...shared, signal: watching.signal });

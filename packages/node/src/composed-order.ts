@@ -1,5 +1,6 @@
+import type { FindRecord } from "@quorate/chain-evm";
 import type { Certificate, TxId, Verify } from "@quorate/core";
-import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
+import type { NodeStore, OrderingPorts, TrustedCharters, TrusteeNode } from "@quorate/engine";
 import type { addLedgerRoutes } from "@quorate/ledger-io";
 import type {
   AccusationJournal,
@@ -45,6 +46,10 @@ export interface ComposedOrder {
   readonly requestAborts: (txIds: readonly TxId[], options: Options) => Promise<void>;
   /** Has the trustees sign an id's outcome. Absent where the submitter keeps the certificates. */
   readonly certify?: (txId: TxId, options: Options) => Promise<Certificate | null>;
+  /** Adds the parts that need the node. It is called before the node starts. */
+  readonly attach?: (node: TrusteeNode, charters: TrustedCharters) => void;
+  /** Absent where the tally names each result's chain transaction. */
+  readonly findRecord?: FindRecord;
   /** The ledger that the node serves, if it keeps one. */
   readonly ledgerOf: (node: TrusteeNode) => Parameters<typeof addLedgerRoutes>[1] | undefined;
   /** Folders that grow, by their label in the storage metrics. */

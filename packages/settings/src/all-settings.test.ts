@@ -40,6 +40,7 @@ const PROGRAMS: readonly Program[] = [
     files: [
       { ...NODE, etcd },
       ...[KEYSTORE, REMOTE, KEYSTORE_ALONE].map((evmSigner) => ({ ...NODE, etcd, evmSigner })),
+      ...[KEYSTORE, REMOTE, KEYSTORE_ALONE].map((payerSigner) => ({ ...NODE, etcd, payerSigner })),
     ],
   },
   {

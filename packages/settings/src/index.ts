@@ -12,6 +12,8 @@ export {
   type NodeSettings,
   evmKeySourceOf,
   nodeSchema,
+  nodeSenderOf,
+  payerKeySourceOf,
   postgresSchema,
   type SubmitterSettings,
   submitterSchema,

@@ -223,6 +223,39 @@ export const FIELDS = {
   whole,
 };
 
+export const FEE_CAP_GWEI_DEFAULT = 500;
+
+const sender = z.strictObject({
+  batchMax: whole(1, LIMITS.chainBatchMax)
+    .default(LIMITS.chainBatchMax)
+    .meta({ help: "results in one chain transaction" }),
+  windowMax: whole(1, LIMITS.nonceWindowMax)
+    .default(LIMITS.nonceWindowDefault)
+    .meta({ help: "unconfirmed nonces at once" }),
+  batchWindowMs: ms(60_000).default(100).meta({ help: "how long results gather for one" }),
+  resendMs: whole(100, 86_400_000)
+    .default(15_000)
+    .meta({ help: "the same bytes are sent again after so long" }),
+  bumpAfterMs: whole(100, 86_400_000).default(60_000).meta({
+    help: "an unmined transaction is replaced after so long by one that offers more",
+  }),
+  cancelAfterMs: ms(86_400_000).default(900_000).meta({
+    help: "an unmined transaction that offers enough is replaced after so long by an empty one; its results then go again",
+  }),
+  feeCapGwei: z.number().positive().max(1_000_000).default(FEE_CAP_GWEI_DEFAULT).meta({
+    help: "most ever offered as max fee, in gwei per gas; where it is reached a person must decide",
+  }),
+  requeuesMax: whole(0, 1_000).default(5).meta({
+    help: "a result that reverted so often is quarantined until a person has looked",
+  }),
+});
+
+const nodeSender = sender.extend({
+  bumpAfterMs: whole(100, 86_400_000).optional().meta({
+    help: "with order trustees: an unmined transaction is replaced after so long; without it after half of consensus.turnMs, from 5 s to 60 s",
+  }),
+});
+
 const node = z.strictObject({
   ...common,
   etcd: etcd
@@ -248,7 +281,7 @@ const node = z.strictObject({
         help: "with order trustees: blocks, state and ledger; never restore it from a backup",
       }),
       delivers: z.boolean().default(true).meta({
-        help: "with order trustees: it brings results to the contract in its turn, and pays with the key of evmKeyFile",
+        help: "with order trustees: it brings results to the contract in its turn, and pays for that",
       }),
       turnMs: whole(1_000, 3_600_000).default(30_000).meta({
         help: "with order trustees: how long each trustee waits for the one before it to deliver",
@@ -262,6 +295,11 @@ const node = z.strictObject({
     help: "file with the trustee's EVM private key in hex: it signs what the contract checks, unless evmSigner names another place",
   }),
   evmSigner: signer.prefault({ kind: "keyFile" }),
+  payerKeyFile: path.optional().meta({
+    help: "with order trustees: file with the private key of the account that pays for deliveries, unless payerSigner names another place; without both the trustee's EVM key pays",
+  }),
+  payerSigner: signer.prefault({ kind: "keyFile" }),
+  sender: nodeSender.prefault({}),
   journalFile: path.default("votes.journal").meta({
     help: "what this trustee has signed, so that a restart can't make it vote twice",
   }),
@@ -315,8 +353,6 @@ export const nodeSchema = node.refine(
       isRecord(value) && issues.every(({ path }) => path?.[0] !== "etcd"),
   },
 );
-
-export const FEE_CAP_GWEI_DEFAULT = 500;
 
 const ageMs = whole(1, 36_500 * 86_400_000);
 
@@ -423,32 +459,7 @@ export const submitterSchema = z
         help: "no lower tip is offered, in gwei per gas; without it the chain says what is enough",
       }),
     }),
-    sender: z
-      .strictObject({
-        batchMax: whole(1, LIMITS.chainBatchMax)
-          .default(LIMITS.chainBatchMax)
-          .meta({ help: "results in one chain transaction" }),
-        windowMax: whole(1, LIMITS.nonceWindowMax)
-          .default(LIMITS.nonceWindowDefault)
-          .meta({ help: "unconfirmed nonces at once" }),
-        batchWindowMs: ms(60_000).default(100).meta({ help: "how long results gather for one" }),
-        resendMs: whole(100, 86_400_000)
-          .default(15_000)
-          .meta({ help: "the same bytes are sent again after so long" }),
-        bumpAfterMs: whole(100, 86_400_000).default(60_000).meta({
-          help: "an unmined transaction is replaced after so long by one that offers more",
-        }),
-        cancelAfterMs: ms(86_400_000).default(900_000).meta({
-          help: "and one that offers enough by an empty one; its results then go again",
-        }),
-        feeCapGwei: z.number().positive().max(1_000_000).default(FEE_CAP_GWEI_DEFAULT).meta({
-          help: "most ever offered as max fee, in gwei per gas; where it is reached a person must decide",
-        }),
-        requeuesMax: whole(0, 1_000).default(5).meta({
-          help: "a result that reverted so often is quarantined until a person has looked",
-        }),
-      })
-      .prefault({}),
+    sender: sender.prefault({}),
     retention: retention.prefault({}),
     ledger: z
       .strictObject({
@@ -492,4 +503,22 @@ export function evmKeySourceOf({
   evmKeyFile,
 }: Pick<NodeSettings, "evmKeyFile"> & Partial<NodeSettings>): SubmitterSettings["signer"] {
   return evmSigner.kind === "keyFile" ? { kind: "keyFile", file: evmKeyFile } : evmSigner;
+}
+
+/** Where the key is that pays for a node's deliveries. Null if the trustee's EVM key pays. */
+export function payerKeySourceOf({
+  payerSigner = { kind: "keyFile" },
+  payerKeyFile,
+}: Partial<NodeSettings>): SubmitterSettings["signer"] | null {
+  if (payerSigner.kind !== "keyFile") return payerSigner;
+  return payerKeyFile === undefined ? null : { kind: "keyFile", file: payerKeyFile };
+}
+
+/** A node's sender. By default it replaces a stuck transaction before the next trustee steps in and pays too. */
+export function nodeSenderOf({
+  sender: given = nodeSender.parse({}),
+  consensus,
+}: Pick<NodeSettings, "consensus"> & Partial<NodeSettings>): SubmitterSettings["sender"] {
+  const halfTurnMs = Math.min(Math.max(consensus.turnMs / 2, 5_000), 60_000);
+  return { ...given, bumpAfterMs: given.bumpAfterMs ?? halfTurnMs };
 }

@@ -43,6 +43,9 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   await makeHistory(drill);
   await exportFiles(drill);
   const past = await readPast(drill, nodes[0]);
+  // In this order the old release names no chain transaction for a result, and the new one does.
+  if (order === "trustees")
+    for (const one of past.transactions) if (one.status === "CONFIRMED") delete one.chain;
   const oldRecords = readUnparsedRecords(drill, nodes[0]);
 
   let newestResult = RESULT.txId;

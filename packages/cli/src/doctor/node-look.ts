@@ -18,7 +18,7 @@ import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
-import { checkTrusteeKey } from "./trustee-key.ts";
+import { checkPayerKey, checkTrusteeKey } from "./trustee-key.ts";
 
 /** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
 export async function lookAtNode(
@@ -35,6 +35,7 @@ export async function lookAtNode(
   const local = [
     keyFile,
     await checkTrusteeKey(settings, clock),
+    ...(await checkPayerKey(settings, clock)),
     ...(await checkKeptFiles(settings, runsHere)),
     checkTokens(api.tokensFile),
     ...(await checkSubmitterToken(settings.submitter)),

@@ -1,6 +1,6 @@
-import { openTrusteeKey, readKeyFile } from "@quorate/chain-evm";
+import { openKey, openTrusteeKey, readKeyFile } from "@quorate/chain-evm";
 import { type Clock, SILENT } from "@quorate/ports";
-import { evmKeySourceOf, type NodeSettings } from "@quorate/settings";
+import { evmKeySourceOf, type NodeSettings, payerKeySourceOf } from "@quorate/settings";
 import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkSecretFile } from "./key-file.ts";
 
@@ -17,4 +17,18 @@ export async function checkTrusteeKey(settings: NodeSettings, clock: Clock): Pro
   return address.ok
     ? ok(`signs for ${address.value}`)
     : fail(address.problem, "check the settings of evmSigner: docs/TRUSTEE.md#protect-the-evm-key");
+}
+
+/** Opens the key that pays for deliveries, if the node has one beside its EVM key. */
+export async function checkPayerKey(settings: NodeSettings, clock: Clock): Promise<DoctorCheck[]> {
+  const source = payerKeySourceOf(settings);
+  if (source === null || settings.order !== "trustees") return [];
+  const { ok, fail } = verdicts("paying key");
+  const address = await probe(async (signal) => {
+    const key = openKey(source, { clock, logger: SILENT });
+    await key.check({ signal });
+    return key.signer.address;
+  });
+  if (address.ok) return [ok(`pays from ${address.value}`)];
+  return [fail(address.problem, "check payerKeyFile, or the settings of payerSigner")];
 }

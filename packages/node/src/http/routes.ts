@@ -5,7 +5,9 @@ import {
   Refusal,
   type Route,
   refuse,
+  type TransactionView,
 } from "@quorate/api";
+import type { FindRecord } from "@quorate/chain-evm";
 import {
   type FinalDecision,
   isArchived,
@@ -37,6 +39,7 @@ const LOOK_MS = 3_000;
 
 export interface RouteContext extends EvidenceContext, ReceiptContext, StatusContext {
   readonly node: TrusteeNode;
+  readonly findRecord?: FindRecord | undefined;
   readonly store: TallyReader;
 }
 
@@ -83,13 +86,24 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
     const standing = await standingOf(context, snapshot);
     if (status === null && decision !== null)
       return refuse("TX_ARCHIVED", { ...params, outcome: archivedOutcome(decision, standing) });
-    return transactionJson(snapshot, standing);
+    return withChainTransaction(context, txId, transactionJson(snapshot, standing));
   });
 
   add(routes.transactions, ({ query }) => transactionPage(node, query));
   add(routes.status, () => statusJson(context));
   addEvidenceRoutes(app, context);
   addReceiptRoutes(app, context);
+}
+
+/** Asks the chain where the tally names no transaction. Without an answer in time, `chain` stays null. */
+async function withChainTransaction(
+  { findRecord }: RouteContext,
+  txId: TxId,
+  view: TransactionView,
+): Promise<TransactionView> {
+  if (findRecord === undefined || view.status !== "CONFIRMED") return view;
+  const place = await findRecord(txId, { signal: AbortSignal.timeout(LOOK_MS) }).catch(() => null);
+  return { ...view, chain: place && { ...place, blockNumber: place.blockNumber.toString() } };
 }
 
 const httpStatusOf = ({ outcome }: CastVote): number => (outcome === "PENDING" ? 202 : 200);

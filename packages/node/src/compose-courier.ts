@@ -1,0 +1,47 @@
+import { join } from "node:path";
+import { openKey, recoverSigner } from "@quorate/chain-evm";
+import { NodeCourier, type TrustedCharters, type TrusteeNode } from "@quorate/engine";
+import type { TrusteesLog } from "@quorate/ordering";
+import type { Chain, ChainSigner, Clock, Logger } from "@quorate/ports";
+import { type NodeSettings, nodeSenderOf, payerKeySourceOf, weiOfGwei } from "@quorate/settings";
+import { openSenderStore } from "./sender-store/sqlite-sender-store.ts";
+
+export interface CourierParts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly chain: Chain;
+  readonly charters: TrustedCharters;
+  readonly node: TrusteeNode;
+  /** The trustee's EVM key. It pays unless the settings name another. */
+  readonly trusteeKey: ChainSigner;
+}
+
+/** Gives the trustees' log the engine's certifier and sender. @throws KeyError */
+export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: CourierParts): void {
+  const { clock, node, trusteeKey } = parts;
+  const file = join(settings.consensus.directory, "sender.db");
+  const payerKey = payerKeySourceOf(settings);
+  const sender = nodeSenderOf(settings);
+  const options = {
+    ...sender,
+    feeCapWei: weiOfGwei(sender.feeCapGwei),
+    clusterId: settings.clusterId,
+    finality: settings.chain.finality,
+    delivers: settings.consensus.delivers,
+    resetAdvice: `stop the node, move ${file} and its -wal file aside, and start it again`,
+  };
+  const withoutWaiting = { signal: AbortSignal.abort() };
+  log.deliverer.attach(
+    (outcomes, requests) =>
+      new NodeCourier(options, {
+        ...parts,
+        outcomes,
+        requests,
+        recover: recoverSigner,
+        signer: payerKey === null ? trusteeKey : openKey(payerKey, parts).signer,
+        openStore: () => openSenderStore(file, clock),
+        isPresent: (peerId) => log.store.isOnline(peerId),
+        watchResult: (txId) => void node.lookAtContract(txId, withoutWaiting),
+      }),
+  );
+}
