@@ -1,5 +1,6 @@
 import {
   type CastVote,
+  formatArchivedOutcome,
   NODE_API,
   RETRY_AFTER_SECONDS,
   Refusal,
@@ -76,8 +77,10 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   add(routes.transaction, async ({ params, query: { wait, timeoutMs } }) => {
     const txId = unwrap(parseTxId(params.txId));
     const retired = await node.retired?.lookUp(txId, inTime());
-    if (typeof retired === "bigint")
-      return refuse("TX_ARCHIVED", { ...params, outcome: `the contract holds ${retired} for it` });
+    if (typeof retired === "bigint") {
+      const outcome = formatArchivedOutcome({ kind: "RECORDED", value: retired });
+      return refuse("TX_ARCHIVED", { ...params, outcome });
+    }
     if (wait !== undefined) await waitFor(context, txId, wait, timeoutMs);
     const snapshot = await snapshotOf(context, txId);
     const { status, decision } = snapshot;
@@ -169,12 +172,7 @@ function whyNoSay(txId: TxId, { node, peerId }: RouteContext): string {
 }
 
 function archivedOutcome(decision: FinalDecision, { value }: Standing): string {
-  if (value !== null) return `the contract holds ${value} for it`;
-  const how =
-    decision.kind === "SUBMIT"
-      ? `submitted with value ${decision.value}`
-      : `aborted: ${decision.reason}`;
-  return `etcd says that it was ${how}`;
+  return formatArchivedOutcome(value === null ? decision : { kind: "RECORDED", value });
 }
 
 async function waitFor(
