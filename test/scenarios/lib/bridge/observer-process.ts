@@ -1,0 +1,64 @@
+import { rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
+import { freePort, type LoggedProcess } from "@quorate/devkit";
+import { appCommand, type LocalNode, startApp } from "@quorate/localcluster";
+import { metricOf } from "../cluster/metrics.ts";
+
+/** Blocks on top of a source block that make it final. */
+export const FINALITY = 6;
+
+export interface ObserverProcess {
+  readonly name: string;
+  readonly configFile: string;
+  readonly process: () => LoggedProcess;
+  /** SIGKILL, and a new process. */
+  readonly restart: (options?: { readonly loseState: boolean }) => Promise<void>;
+  /** 0 while it does not answer. */
+  readonly metric: (name: string, labels?: Readonly<Record<string, string>>) => Promise<number>;
+}
+
+/** `quorate observe` beside a trustee's node. */
+export async function startObserver(
+  node: LocalNode,
+  route: Route,
+  rpcUrls: readonly string[],
+): Promise<ObserverProcess> {
+  const name = `observer of ${node.name}`;
+  const fileOf = (file: string): string => join(dirname(node.configFile), file);
+  const configFile = fileOf("observer.json");
+  const port = await freePort();
+  const settings = {
+    node: { url: node.url },
+    source: {
+      rpcUrls,
+      chainId: route.sourceChainId,
+      address: route.source,
+      event: DEPOSIT_EVENT,
+      startBlock: 0,
+      finality: FINALITY,
+      pollMs: 400,
+      recheckMs: 10_000,
+    },
+    destination: { chainId: route.destinationChainId, consumer: route.consumer },
+    api: { port },
+  };
+  await writeFile(configFile, JSON.stringify(settings, null, 2));
+  const program = [...appCommand("@quorate/cli"), "observe"];
+  const start = (): Promise<LoggedProcess> =>
+    startApp({ program, name, configFile, logFile: fileOf("observer.log") });
+  let current = await start();
+  return {
+    name,
+    configFile,
+    process: () => current,
+    restart: async (options) => {
+      await current.kill();
+      const lost = options?.loseState ? ["observer.db", "observer.db-wal"] : [];
+      for (const file of lost) await rm(fileOf(file));
+      current = await start();
+    },
+    metric: (metric, labels) =>
+      metricOf({ url: `http://127.0.0.1:${port}` }, `observer_${metric}`, labels),
+  };
+}

@@ -1,0 +1,62 @@
+import { vaultAbi } from "@quorate/chain-evm";
+import type { AnvilServer } from "@quorate/devkit";
+import { encodeFunctionData } from "viem";
+import { type Hex, jsonRpc, quantity } from "../json-rpc.ts";
+import { FINALITY } from "./observer-process.ts";
+
+const DEPOSITS_A_BLOCK = 10;
+
+/** The vault's chain. It mines only when told to, so a reorg stays above finality on any machine. */
+export class SourceChain {
+  /** The amount that each recipient must be paid, in wei. Each deposit has its own recipient. */
+  readonly owed = new Map<string, bigint>();
+  readonly #anvil: AnvilServer;
+  readonly #vault: string;
+  #sent = 0;
+
+  constructor(anvil: AnvilServer, vault: string) {
+    this.#anvil = anvil;
+    this.#vault = vault;
+  }
+
+  /** Makes deposits, and then their blocks final. */
+  async deposit(count: number): Promise<void> {
+    for (let left = count; left > 0; left -= DEPOSITS_A_BLOCK)
+      for (const [to, wei] of await this.#mineDeposits(Math.min(left, DEPOSITS_A_BLOCK)))
+        this.owed.set(to, wei);
+    await this.#call("anvil_mine", FINALITY);
+  }
+
+  /** Shows a block of deposits that lacks one confirmation, and then removes it. */
+  async reorg(meanwhile: () => Promise<void>): Promise<void> {
+    const snapshot = await this.#call("evm_snapshot");
+    await this.#mineDeposits(DEPOSITS_A_BLOCK);
+    await this.#call("anvil_mine", FINALITY - 1);
+    await meanwhile();
+    await this.#call("evm_revert", snapshot);
+  }
+
+  async #mineDeposits(count: number): Promise<ReadonlyMap<string, bigint>> {
+    await this.#call("evm_setAutomine", false);
+    const made = new Map<string, bigint>();
+    while (made.size < count) {
+      const serial = ++this.#sent;
+      const to: Hex = `0xd0${serial.toString(16).padStart(38, "0")}`;
+      const wei = 10n ** 15n + BigInt(serial);
+      await this.#call("eth_sendTransaction", {
+        from: this.#anvil.accounts[1]?.address,
+        to: this.#vault,
+        gas: quantity(100_000),
+        value: quantity(wei),
+        data: encodeFunctionData({ abi: vaultAbi, functionName: "deposit", args: [to] }),
+      });
+      made.set(to, wei);
+    }
+    await this.#call("anvil_mine", 1);
+    return made;
+  }
+
+  #call(method: string, ...params: readonly unknown[]): Promise<unknown> {
+    return jsonRpc(this.#anvil.rpcUrl, method, params);
+  }
+}
