@@ -26,7 +26,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ledger: [...BASE, "runtime", "tlog"],
   engine: [...LEDGER, "runtime"],
   consensus: ["core"],
-  ordering: [...LEDGER, "consensus", "engine", "runtime", "sqlite"],
+  ordering: [...LEDGER, "consensus", "runtime", "sqlite"],
   sqlite: ["core"],
   files: [...BASE, "sqlite"],
   // The HTTP contracts and their clients. An integrator installs it alone.
