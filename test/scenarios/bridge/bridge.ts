@@ -13,7 +13,7 @@ export const scenario: Scenario = {
   name: "bridge",
   summary:
     "each deposit is paid once, despite a reorg, killed and lagging observers, a lost cursor and a wrong endpoint",
-  short: false,
+  short: true,
   settings: { deposits: DEPOSITS },
   play: async (context) => {
     const stage = await setBridgeStage(context);
