@@ -5,6 +5,7 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
+import { recorderAddressOf } from "@quorate/chain-evm";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/localcluster";
 import axe from "axe-core";
@@ -18,7 +19,9 @@ const STEP_MS = 40_000;
 const NOT_RUN = 3;
 const DESKTOP = { width: 1_280, height: 900 };
 const PHONE = { width: 390, height: 844 };
-const WIDEST_VALUE = "18446744073709551615";
+/** The longest value that a table shows whole. */
+const WIDEST_VALUE = "9".repeat(25);
+const HASH = `0x00${"ab".repeat(31)}`;
 /** Runs in the page: numbers that are broken over lines, and text that leaves its panel. */
 const MISPLACED = `(() => {
   const found = [];
@@ -63,8 +66,10 @@ try {
     clusterId: unwrap(parseClusterId("browser-test")),
     trustees: 5,
     threshold: 4,
+    valueBits: 256,
     absent: ["trustee-5"],
     rules: { deadlineMs: 10_000 },
+    ledger: { anchorMs: 60_000 },
     logLevel: "warn",
   });
   undo.push(() => cluster.stop());
@@ -129,6 +134,7 @@ try {
   assert.equal(await row.count(), 0);
   for (let i = 0; i < 6; i++) await voteAll(`tx-before-${i}`, `${100 + i}`);
   await voteAll("an-id-that-is-as-long-as-a-uuid-is-0001", WIDEST_VALUE);
+  await voteAll("tx-hash", HASH);
   await client(0).vote("tx-live", "42");
   await row.getByText("collecting").waitFor();
   await row.getByText("1/5").waitFor();
@@ -172,6 +178,18 @@ try {
   await row.getByText(/\d:\d\d:\d\d GMT\+9/).waitFor();
   await picture("2-absent", true);
 
+  say("the contract, the ledger, and a hash");
+  await page.locator("#cluster").getByText(recorderAddressOf(cluster.set)).waitFor();
+  await page.locator("#cluster").getByText("256 bits").waitFor();
+  await page.locator("#cluster").getByText("checkpoints are being signed").waitFor();
+  await page.locator("[data-tx=tx-hash]").getByText("0x00abab…abababab").dispatchEvent("click");
+  await dialog.getByText(HASH, { exact: true }).waitFor();
+  await inspect("2-hash");
+  await page.keyboard.press("Escape");
+  await dialog.waitFor({ state: "detached" });
+  // Its deadline passes during the next step.
+  for (const index of [0, 1]) await client(index).vote("tx-slow", "5");
+
   say("who votes twice is banned, and the evidence is shown");
   const peer = await startMisbehavingPeer(cluster, unwrap(parseNodeId("trustee-5")));
   undo.push(() => peer.stop());
@@ -189,6 +207,13 @@ try {
   await page.keyboard.press("Escape");
   await page.locator("dialog").waitFor({ state: "detached" });
   await peer.stop();
+
+  say("why each id was aborted, and the plots");
+  await page.locator("[data-tx=tx-evil]").getByText("aborted a trustee voted two values").waitFor();
+  await page.locator("[data-tx=tx-slow]").getByText("timed out too few matching votes").waitFor();
+  await page.locator("#plots").getByText("9 decided 2 aborted").waitFor();
+  // Each result has a dot in both plots of latency.
+  await page.locator("#plots circle").nth(17).waitFor();
 
   say("it fits a phone and the dark");
   await inspect("4-overview");
