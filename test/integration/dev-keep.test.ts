@@ -86,6 +86,18 @@ test(
   },
 );
 
+test("dev up sets the rules, and refuses impossible ones at once", SLOW, async () => {
+  const { quorate, up } = await inNewDirectory();
+  await expect(up("--deadline-ms=25h")).rejects.toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("rules.deadlineMs must be"),
+  });
+  const { nodes } = await up("--order=trustees --trustees=1 --threshold=1 --deadline-ms=1h");
+  // The exit code tells of the cluster's health, which is not in question here.
+  const status = await quorate(`status --json --node=${nodes[0].url}`).catch((failed) => failed);
+  expect(status.stdout).toMatch(/"deadlineMs": ?3600000/);
+});
+
 test("a checkout's command counts relative paths from the user's directory", SLOW, async () => {
   const cwd = await newDirectory();
   const alias = ["run", "-s", "--prefix", join(import.meta.dirname, "../.."), "quorate", "--"];

@@ -81,7 +81,13 @@ export {
   thresholdProblems,
   type Trustee,
 } from "./charter/charter.ts";
-export { DEFAULT_RULES, type DissentPolicy, RULES_VERSION, type Rules } from "./charter/rules.ts";
+export {
+  DEFAULT_RULES,
+  type DissentPolicy,
+  RULES_VERSION,
+  type Rules,
+  rulesProblems,
+} from "./charter/rules.ts";
 export { type EvidenceFile, evidenceOf } from "./evidence-file/evidence-file-shape.ts";
 export {
   type EvidenceFileInput,

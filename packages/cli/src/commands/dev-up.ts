@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { thresholdProblems } from "@quorate/core";
+import { DEFAULT_RULES, rulesProblems, thresholdProblems } from "@quorate/core";
 import { InvalidArgumentError } from "commander";
 import { command, flagOr, type Input, toggle } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
@@ -16,7 +16,7 @@ import { runningState } from "../dev/state.ts";
 import { type DevSummary, dirFlag, renderSummary } from "../dev/summary.ts";
 import { supervise } from "../dev/supervise.ts";
 import { CliError, usageErrors } from "../failure.ts";
-import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER } from "../options.ts";
+import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER, RULES, rulesFrom } from "../options.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
 import { VALUE_BITS } from "./cluster/value-bits.ts";
 
@@ -41,6 +41,7 @@ export const up = command({
     etcd: ETCD,
     order: ORDER,
     valueBits: VALUE_BITS,
+    ...RULES,
     keep: toggle("--keep", "resume the last cluster with its chain; without this it is deleted"),
     detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
     dir: flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "where data, keys and logs go"),
@@ -52,10 +53,11 @@ export const up = command({
     "quorate dev up --keep",
     "quorate dev up --order trustees",
     "quorate dev up --value-bits 256",
+    "quorate dev up --deadline-ms 1h",
     "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
   ],
   notes: "Servers that this machine lacks are fetched first. That needs no root.",
-  run: async ({ keep, detach, dir: given, typed, ...flags }, out) => {
+  run: async ({ keep, detach, dir: given, typed, policy, settleMs, deadlineMs, ...flags }, out) => {
     const dir = resolve(given);
     const running = await runningState(dir);
     if (running !== null)
@@ -64,7 +66,11 @@ export const up = command({
       );
     const last = keep ? await findResumable(dir) : null;
     const shape = last === null ? flags : shapeOf(last, typed);
-    const problems = thresholdProblems(shape.trustees, shape.threshold);
+    const rules = rulesFrom({ policy, settleMs, deadlineMs });
+    const problems = [
+      ...thresholdProblems(shape.trustees, shape.threshold),
+      ...rulesProblems({ ...DEFAULT_RULES, ...rules }),
+    ];
     if (problems.length > 0) throw usageErrors(problems);
     // Before the last cluster is deleted, and where the user sees the progress.
     await interruptible(
@@ -72,8 +78,12 @@ export const up = command({
       (signal) => ensureServersOf(shape.order, out, signal),
     );
     out.note(last === null ? await anewNotice(dir, keep === true) : await resumeNotice(last));
+    if (last !== null && Object.keys(rules).length > 0)
+      out.note(
+        "warning: a resumed cluster keeps its rules. Change them with `trustee rules` and `dev approve`",
+      );
 
-    const options = { dir, shape, last };
+    const options = { dir, shape, rules, last };
     const tell = (summary: DevSummary) =>
       out.answer(summary, renderSummary(summary, out.dataStyle));
     if (detach) return tell(await startDetached(options, out));

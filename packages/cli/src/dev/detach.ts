@@ -14,7 +14,8 @@ export async function startDetached(options: SuperviseOptions, terminal: Termina
   await mkdir(options.dir, { recursive: true });
   const logFile = join(options.dir, "supervisor.log");
   await using log = await open(logFile, "w", 0o600);
-  const flags = Object.entries(options.shape).map(([name, value]) => `${flagOf(name)}=${value}`);
+  const choices = { ...options.shape, ...options.rules };
+  const flags = Object.entries(choices).map(([name, value]) => `${flagOf(name)}=${value}`);
   flags.push(`--dir=${options.dir}`);
   if (options.last !== null) flags.push("--keep");
   const child = spawn(process.execPath, [...appCommand("@quorate/cli"), "dev", "up", ...flags], {

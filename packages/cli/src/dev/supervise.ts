@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseClusterId, unwrap } from "@quorate/core";
+import { parseClusterId, type Rules, unwrap } from "@quorate/core";
 import { listenProblem, type ProcessExit, stopEach } from "@quorate/devkit";
 import {
   BASE_PORT_DEFAULT,
@@ -22,6 +22,8 @@ import { type DevSummary, summaryOf } from "./summary.ts";
 export interface SuperviseOptions {
   readonly dir: string;
   readonly shape: ClusterShape;
+  /** For a new cluster. The other rules have their defaults. */
+  readonly rules: Partial<Rules>;
   /** The cluster to resume. Null begins anew. */
   readonly last: DevSummary | null;
 }
@@ -44,7 +46,7 @@ export function supervise(
     return new Error("stopped while it was starting");
   };
   return interruptible(onSignal, async (signal) => {
-    const { dir, shape, last } = options;
+    const { dir, shape, rules, last } = options;
     const supervisor = await processRef(process.pid);
     if (supervisor === null) throw new CliError("this system does not tell when a process started");
     const directory = last?.directory ?? (await beginRun(dir));
@@ -69,6 +71,7 @@ export function supervise(
           trustees: shape.trustees,
           threshold: shape.threshold,
           valueBits: shape.valueBits,
+          rules,
           ledger: { anchorMs: 60_000 },
           ...(await usualPorts(shape.trustees, terminal)),
           onProgress: terminal.note,
