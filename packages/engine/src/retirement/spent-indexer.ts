@@ -24,8 +24,11 @@ const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
 const SAVE_MS = 60_000;
 /** Blocks in one request. Providers allow from ten to all. */
 const SPAN = { first: 1_000n, max: 100_000n } as const;
-/** Larger answers narrow the span, because storing one blocks the event loop. */
-const KEYS_PER_READ = 1_000;
+/**
+ * A larger answer is read again in narrower spans: some providers silently cut one at 1,000 logs, and
+ * storing a large one blocks the event loop.
+ */
+const KEYS_PER_READ = 900;
 
 type Direction = "newer" | "older";
 
@@ -117,12 +120,9 @@ export class SpentIndexer {
       return renewed;
     }
     const throughBlock = min(final, before.throughBlock + this.#spans.newer);
-    const { keys, hasDeployment } = await this.#read(
-      "newer",
-      before.throughBlock + 1n,
-      throughBlock,
-      options,
-    );
+    const read = await this.#read("newer", before.throughBlock + 1n, throughBlock, options);
+    if (read === null) return before;
+    const { keys, hasDeployment } = read;
     const coverage = {
       fromBlock: hasDeployment ? 0n : before.fromBlock,
       throughBlock,
@@ -134,12 +134,9 @@ export class SpentIndexer {
 
   async #readOlder(before: SpentCoverage, options: Options): Promise<SpentCoverage> {
     const fromBlock = before.fromBlock - min(before.fromBlock, this.#spans.older);
-    const { keys, hasDeployment } = await this.#read(
-      "older",
-      fromBlock,
-      before.fromBlock - 1n,
-      options,
-    );
+    const read = await this.#read("older", fromBlock, before.fromBlock - 1n, options);
+    if (read === null) return before;
+    const { keys, hasDeployment } = read;
     if (fromBlock === 0n && !hasDeployment) return this.#searchAgain(before);
     const coverage = { ...before, fromBlock: hasDeployment ? 0n : fromBlock };
     this.#deps.index.add(keys, coverage);
@@ -161,13 +158,16 @@ export class SpentIndexer {
     return coverage;
   }
 
-  /** Endpoints refuse a wide range in many different words, so every failure halves the span. */
+  /**
+   * Endpoints refuse a wide range in many different words, so every failure halves the span.
+   * @returns null when the answer may have been cut
+   */
   async #read(
     direction: Direction,
     fromBlock: bigint,
     toBlock: bigint,
     options: Options,
-  ): Promise<RecordedKeys> {
+  ): Promise<RecordedKeys | null> {
     const spans = this.#spans;
     const blocks = toBlock - fromBlock + 1n;
     const half = (blocks + 1n) / 2n;
@@ -179,9 +179,11 @@ export class SpentIndexer {
       // up notices that when the result leaves etcd. One that catches up may have missed the moment.
       const isEmpty = read.keys.length === 0 && !read.hasDeployment;
       if (isEmpty && !this.isFresh) read = await ask();
-      if (read.keys.length > KEYS_PER_READ) spans[direction] = half;
-      else if (blocks === spans[direction])
-        spans[direction] = min(SPAN.max, blocks + blocks / 4n + 1n);
+      if (read.keys.length > KEYS_PER_READ) {
+        spans[direction] = half;
+        return blocks > 1n ? null : read;
+      }
+      if (blocks === spans[direction]) spans[direction] = min(SPAN.max, blocks + blocks / 4n + 1n);
       return read;
     } catch (error) {
       spans[direction] = half;

@@ -1,3 +1,4 @@
+import { recordKeyOf } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
 import { MemoryChain, memoryLogger, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
@@ -22,7 +23,8 @@ function setUp() {
         to,
         options,
       );
-      return state.omits ? { ...read, keys: [] } : read;
+      // Some providers cut a long answer without saying so.
+      return { ...read, keys: read.keys.slice(0, state.omits ? 0 : 1_000) };
     },
     recordsOf: (...call) => {
       state.asked++;
@@ -128,3 +130,26 @@ test("an omitted event is found by a node that must ask, and stored by one that 
   await clock.advance(6_000);
   expect((await start()).get("old")).toBe(7n);
 });
+
+test.for(["older", "newer"])(
+  "an answer on %s blocks that is cut leaves no hole",
+  async (blocks) => {
+    const { clock, chain, start } = setUp();
+    const running = blocks === "newer" ? await start() : null;
+    const ids = Array.from({ length: 1_200 }, (_, i) => `id-${i}`);
+    const recordedIn = chain.recordedIn.bind(chain);
+    const block = (await chain.head()).number + 1n;
+    const planted = ids.map((id) => ({ key: recordKeyOf(CLUSTER.set.clusterId, id), value: 8n }));
+    chain.recordedIn = async (from, to, options) => {
+      const read = await recordedIn(from, to, options);
+      const more = planted.filter(
+        (_, i) => from <= block + BigInt(i % 3) && block + BigInt(i % 3) <= to,
+      );
+      return { ...read, keys: [...read.keys, ...more] };
+    };
+    chain.mine(10);
+    const keys = running ?? (await start());
+    await clock.advance(60_000);
+    expect(ids.filter((id) => keys.get(id) !== 8n)).toHaveLength(0);
+  },
+);
