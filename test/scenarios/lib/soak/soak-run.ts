@@ -162,6 +162,9 @@ export class SoakRun {
     const { nodes, submitters, places } = scene.cluster;
     for (let count = 1; performance.now() + SAMPLE_MS < this.#timeOf(1); count++) {
       await scene.rest(SAMPLE_MS);
+      // The run has failed, so the rest of it would show nothing.
+      for (const app of scene.cluster.deaths)
+        throw new Error(`${app.name} ended by itself: ${await app.logTail()}`);
       const sample: Record<string, number> = { "etcd keys": await countKeys(places) };
       for (const app of [...nodes, ...submitters])
         sample[`${app.name} MiB`] = Math.round(residentMiBOf(app));
