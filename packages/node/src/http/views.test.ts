@@ -43,3 +43,17 @@ test("the value of what is under way is the claimed one, else the one that reach
   expect(told("CONFIRMED", standing, 7)).toMatchObject({ value: "7", chain: null });
   expect(told("THRESHOLD_REACHED", standing, null)).toMatchObject({ value: "666" });
 });
+
+test("violations are listed in one order, however the node learned of them", () => {
+  const violations = new Map([
+    ["b", new Set(["SILENT_FAILURE", "MINORITY_VOTE"])],
+    ["a", new Set(["SILENT_FAILURE"])],
+  ]);
+  const standing = { status: "COLLECTING", final: false, value: null };
+  const view = transactionJson({ ...emptySnapshot(txIdOf("a")), violations }, standing);
+  expect(view.violations.map(({ nodeId, type }) => `${nodeId} ${type}`)).toEqual([
+    "a SILENT_FAILURE",
+    "b MINORITY_VOTE",
+    "b SILENT_FAILURE",
+  ]);
+});

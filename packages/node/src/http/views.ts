@@ -69,9 +69,11 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
       value: vote.value.toString(),
       issuedAt: isoTime(vote.issuedAtMs),
     })),
-    violations: [...violations].flatMap(([nodeId, types]) =>
-      [...types].map((type) => ({ nodeId, type, grade: gradeOf(type) })),
-    ),
+    violations: [...violations]
+      .toSorted(([a], [b]) => (a < b ? -1 : 1))
+      .flatMap(([nodeId, types]) =>
+        [...types].toSorted().map((type) => ({ nodeId, type, grade: gradeOf(type) })),
+      ),
     chain: status === "CONFIRMED" ? (record?.chain ?? null) : null,
   };
 }
