@@ -35,20 +35,24 @@ Trustees == Voters \cup Late \cup Newcomers
 Values == {Paid, Other}
 
 (* "empty": not complete. "old": complete up to a final head before the id's block. *)
+(* "expired": old, and the node has started on a restored etcd since.                *)
 (* "holds": it has the id. "hole": past the id's block, and without the id.          *)
-IndexStates == {"empty", "old", "holds", "hole"}
+Behind == {"empty", "old", "expired"}
+IndexStates == Behind \cup {"holds", "hole"}
 
 VotersOf(v) == {n \in Trustees : v \in signed[n]}
 
 MustAsk(n, isSigning) ==
   \/ index[n] = "empty" /\ ~Flawed("empty-index-trusted")
   \/ index[n] = "old" /\ (mark \/ ~Flawed("mark-believed"))
+  \/ index[n] = "expired"
   \/ n \in doubts /\ ~Flawed("removal-unheeded")
   \/ isSigning /\ n \in gaps /\ ~Flawed("gaps-not-asked")
 
 (* Without an answer. The mark can only take trust away from an index. *)
-MayUseIndex(n) ==
-  \/ ~mark /\ ~Flawed("outage-stops-votes")
+MayUseIndex(n, isSigning) ==
+  \/ /\ ~mark /\ ~Flawed("outage-stops-votes")
+     /\ ~isSigning \/ index[n] \in {"old", "hole"} \/ Flawed("missing-mark-believed")
   \/ index[n] = "hole" /\ n \notin doubts
   \/ index[n] = "old" /\ Flawed("mark-ignored")
 
@@ -56,13 +60,13 @@ Lookup(n, isSigning) ==
   IF index[n] = "holds" THEN (IF Flawed("index-removed") THEN "free" ELSE "spent")
   ELSE IF ~MustAsk(n, isSigning) THEN "free"
   ELSE IF reachable THEN "spent"
-  ELSE IF MayUseIndex(n) THEN "free"
+  ELSE IF MayUseIndex(n, isSigning) THEN "free"
   ELSE "unknown"
 
 -----------------------------------------------------------------------------
 ReadEvents(n) ==
   /\ reachable
-  /\ index[n] \in {"empty", "old"}
+  /\ index[n] \in Behind
   /\ index' = [index EXCEPT ![n] = "holds"]
   /\ UNCHANGED <<signed, gaps, doubts, tally, mark, isRetired, reachable, decided>>
 
@@ -71,7 +75,7 @@ ReadEvents(n) ==
 OmitEvent(n) ==
   /\ "omission" \in Faults
   /\ reachable
-  /\ index[n] \in {"empty", "old"}
+  /\ index[n] \in Behind
   /\ \/ ~isRetired /\ n \notin Newcomers
      \/ n \in gaps /\ "outage" \notin Faults
      \/ Flawed("one-endpoint-believed")
@@ -132,7 +136,9 @@ Restore(shown) ==
   /\ isRetired
   /\ tally' = shown
   /\ mark' = FALSE
-  /\ UNCHANGED <<signed, gaps, index, doubts, isRetired, reachable, decided>>
+  /\ index' = [n \in Trustees |->
+                 IF index[n] = "old" /\ ~Flawed("restore-unheeded") THEN "expired" ELSE index[n]]
+  /\ UNCHANGED <<signed, gaps, doubts, isRetired, reachable, decided>>
 
 Lie(shown, marked) ==
   /\ "lie" \in Faults

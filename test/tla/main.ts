@@ -67,7 +67,7 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
   const report = { ok, durationMs, instances, twins: broken, problems };
   const states = report.instances.reduce((sum, one) => sum + one.states, 0);
   printReport(options, report, [
-    `${report.instances.length} instances, ${states} distinct states in all; ${report.twins.length} broken twins; ${(durationMs / 1_000).toFixed(0)} s`,
+    `${report.instances.length} instances, ${states} distinct states in all; ${report.twins.length} mutants; ${(durationMs / 1_000).toFixed(0)} s`,
     ...problems.map((problem) => `✗ ${problem}`),
     ...(ok ? ["Every property holds in every instance, and every planted defect is caught."] : []),
   ]);
@@ -77,7 +77,7 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
 const program = new Command("check:tla")
   .description(
     "Explores every reachable state of the small instances of the TLA+ model (tla/*.cfg) and checks all that they name, safety and liveness; " +
-      "then of their broken twins (tla/broken), each of which must break the property that its defect is about. Exit codes: 0 all is well, 1 not, 2 wrong usage. What is checked and what is abstracted is in tla/README.md; " +
+      "then of their mutants (tla/broken), each of which must break the property that its defect is about. Exit codes: 0 all is well, 1 not, 2 wrong usage. What is checked and what is abstracted is in tla/README.md; " +
       "larger instances are for TLC (tla/check.sh).",
   )
   .option("--json", "write the report as JSON to standard output, counterexamples included")

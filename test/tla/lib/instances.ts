@@ -39,6 +39,8 @@ export const BREAKS: Readonly<Record<string, string>> = {
   "Retirement-outage--mark-ignored": "NoGroundsForBan",
   "Retirement-outage--outage-stops-votes": "OutageStopsNoVote",
   "Retirement-outage--removed-before-mark": "NoGroundsForBan",
+  "Retirement-restore--missing-mark-believed": "NoGroundsForBan",
+  "Retirement-restore--restore-unheeded": "NoGroundsForBan",
   "Submission-crash--final-at-inclusion": "FinalizedIsFinal",
   "Submission-crash--queued-before-claim": "NoSubmissionAfterAbort",
   "Submission-crash--resubmit-while-alive": "OneLiveNonce",
