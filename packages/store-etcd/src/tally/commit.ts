@@ -1,13 +1,11 @@
 import { assert, guardedPeers, type TxId } from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import type { ICompare } from "etcd3";
+import { mapInFlight } from "../client/in-flight.ts";
 import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { readSnapshots } from "../layout/snapshot.ts";
 import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
-
-// Enough to keep a leader's disk busy while replies are on their way; more only queues inside etcd.
-const TXNS_IN_FLIGHT_MAX = 4;
 
 export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
   type Gathered = { readonly txIds: TxId[]; readonly all: ReturnType<typeof readSnapshots> };
@@ -54,21 +52,11 @@ async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promis
   const { commits, banGuards } = call;
   const batches = splitCommits(commits.map((one, i) => planCommit(etcd.keys, one, i, banGuards)));
   const outcomes: CommitOutcome[] = [];
-  const waiting = (function* () {
-    yield* batches;
-  })();
-  const worker = async (): Promise<void> => {
-    // Shared by the workers: an error leaves the loop, which ends the iterator for the others too.
-    for (const batch of waiting) {
-      const own = { ...call, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
-      const ends = await commitBatch(etcd, batch, own, options);
-      for (const [at, { index }] of batch.entries()) outcomes[index] = ends[at] as CommitOutcome;
-    }
-  };
-  const workers = Math.min(TXNS_IN_FLIGHT_MAX, batches.length);
-  const ends = await Promise.allSettled(Array.from({ length: workers }, worker));
-  const failure = ends.find((end) => end.status === "rejected");
-  if (failure !== undefined) throw failure.reason;
+  await mapInFlight(batches, async (batch) => {
+    const own = { ...call, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
+    const ends = await commitBatch(etcd, batch, own, options);
+    for (const [at, { index }] of batch.entries()) outcomes[index] = ends[at] as CommitOutcome;
+  });
   return outcomes;
 }
 

@@ -1,6 +1,7 @@
 import { assert, decisionOf, type FinalDecision, type TxId } from "@quorate/core";
 import type { AbortOptions, PurgeOutcome, PurgeRequest, TallyMaintenance } from "@quorate/ports";
 import type { IRangeResponse, IRequestOp } from "etcd3";
+import { mapInFlight } from "../client/in-flight.ts";
 import * as op from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import { hasCode } from "../client/store-error.ts";
@@ -30,10 +31,8 @@ export function purgesIn(etcd: Etcd): Pick<TallyMaintenance, "purge" | "drop"> {
     purge: async (requests, options) => {
       const distinct = new Set(requests.map(({ txId }) => txId));
       assert(distinct.size === requests.length, "the transactions of one call differ");
-      const outcomes: PurgeOutcome[] = [];
-      for (const part of op.chunksOf(requests, PER_TXN_MAX))
-        outcomes.push(...(await purgeSome(etcd, part, options)));
-      return outcomes;
+      const parts = op.chunksOf(requests, PER_TXN_MAX);
+      return (await mapInFlight(parts, (part) => purgeSome(etcd, part, options))).flat();
     },
 
     drop: async (txId, version, options) => {

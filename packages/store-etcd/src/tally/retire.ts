@@ -1,6 +1,7 @@
 import type { TxId } from "@quorate/core";
 import type { AbortOptions, TallyRetirement } from "@quorate/ports";
 import type { IKeyValue, IRequestOp } from "etcd3";
+import { mapInFlight } from "../client/in-flight.ts";
 import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";
 import { readEach } from "../client/ranges.ts";
@@ -26,12 +27,12 @@ export function retirementIn(etcd: Etcd): TallyRetirement {
     },
 
     retire: async (txIds, options) => {
-      for (const some of op.chunksOf(txIds, IDS_PER_TXN)) {
+      await mapInFlight(op.chunksOf(txIds, IDS_PER_TXN), async (some) => {
         const reads = some.map((txId) => op.getRange(keys.violationsOf(txId), { keys_only: true }));
         const violations = await readEach(hosts, "read", reads, options);
         const success = some.map((txId, at) => removalOf(keys, txId, violations[at] ?? []));
         await hosts.write("purge", { success }, options);
-      }
+      });
     },
 
     listDecided: async ({ after, limit }, options) => {
