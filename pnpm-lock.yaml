@@ -4,7 +4,7 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
-packageExtensionsChecksum: sha256-QHg6CRJbfnxuM88aJPjx9ynpO16JBshODHbh/L1C19o=
+packageExtensionsChecksum: sha256-uaQ5lDDoz/kLNWfJF4MB2gJ+NPOqyQDBxk4pUZWugK4=
 
 importers:
 
@@ -88,6 +88,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:packages/ports
+      '@quorate/precharter':
+        specifier: workspace:*
+        version: link:packages/precharter
       '@quorate/settings':
         specifier: workspace:*
         version: link:packages/settings
@@ -289,6 +292,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/precharter':
+        specifier: workspace:*
+        version: link:../precharter
       '@quorate/provision':
         specifier: workspace:*
         version: link:../provision
@@ -629,6 +635,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/precharter':
+        specifier: workspace:*
+        version: link:../precharter
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings
@@ -768,6 +777,42 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+
+  packages/precharter:
+    dependencies:
+      '@quorate/chain-evm':
+        specifier: workspace:*
+        version: link:../chain-evm
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/crypto-sodium':
+        specifier: workspace:*
+        version: link:../crypto-sodium
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/provision':
+        specifier: workspace:*
+        version: link:../provision
+      '@quorate/settings':
+        specifier: workspace:*
+        version: link:../settings
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
+      '@quorate/store-etcd':
+        specifier: workspace:*
+        version: link:../store-etcd
+      '@quorate/store-postgres':
+        specifier: workspace:*
+        version: link:../store-postgres
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
 
   packages/provision:
     dependencies:

@@ -39,6 +39,7 @@ packageExtensions:
       "@quorate/node": workspace:*
       "@quorate/ordering": workspace:*
       "@quorate/ports": workspace:*
+      "@quorate/precharter": workspace:*
       "@quorate/settings": workspace:*
       "@quorate/store-etcd": workspace:*
       "@quorate/store-postgres": workspace:*

@@ -53,6 +53,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   localcluster: [...ADAPTERS, "devkit", "provision"],
   // A task over both stores, for an operator's command.
   backup: [...BASE, ...STORES],
+  // The data of the pre-charter release. A node loads only its `archive`.
+  precharter: [...SERVICE, "provision", "settings", "sqlite", "store-postgres"],
   // A client of one node, which the command line runs.
   observer: [...BASE, "api", "chain-evm", "http", "settings", "sqlite", "telemetry"],
   // What operators watch. It reads the declarations of all that measures; no app needs it.
@@ -66,6 +68,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "ledger-io",
     "settings",
     "sqlite",
+    "precharter",
     "dashboard",
   ],
   submitter: [...SERVICE, "engine", "store-postgres", "ledger-io", "settings", "dashboard"],
@@ -78,6 +81,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "settings",
     "backup",
     "pki",
+    "precharter",
     "provision",
     "observer",
     ...LOCAL_CLUSTERS,
