@@ -31,7 +31,11 @@ export const isLost = (error: unknown): boolean =>
 
 /** Claims of the process's own watch that wait: some seconds of a busy cluster. Older ones are read again. */
 const WAITING_MAX = 50_000;
-const CLAIMS_PER_READ = 10_000;
+/**
+ * etcd reads all revisions up to the present for each watch in the past, and blocks writers meanwhile.
+ * So a catch-up takes few large reads: small ones can cost more time than they make up.
+ */
+const CLAIMS_PER_READ = WAITING_MAX;
 const READ_MS = 10_000;
 
 interface FeedDependencies extends Uses<"clock" | "verify" | "config"> {
@@ -183,9 +187,16 @@ export class ClaimFeed {
   }
 }
 
-/** As so many votes. Evidence may be a hundred times as long as one. */
+/**
+ * Their memory, as so many votes. A forged frame may be a hundred times as long as one. A silence is
+ * small, and each id has one while a trustee is absent.
+ */
 const weightOf = (claims: readonly OwnClaim[]): number =>
   claims.reduce((sum, { claim }) => {
     if (claim.type === "votes") return sum + claim.part.votes.length;
-    return sum + (claim.type === "decisions" ? claim.decisions.length : 100);
+    if (claim.type === "decisions") return sum + claim.decisions.length;
+    if (claim.type === "receipts") return sum + 1 + claim.txIds.length;
+    const hasFrame =
+      claim.type === "evidence" || (claim.type === "violation" && claim.envelope !== null);
+    return sum + (hasFrame ? 100 : 1);
   }, 0);
