@@ -37,13 +37,15 @@ export class PaidRows {
       paid.push(...some.filter(({ value }, i) => records[i]?.value === value));
     }
     for (const { txId } of paid) this.#open.delete(txId);
-    const [first] = this.#open.keys();
-    const text = `PostgreSQL says that ${this.#open.size} results are final which the contract does not hold, ${first} among them: they are not paid. Somebody has written to the database`;
+    // Rows that were noted during the reads have not been compared yet.
+    const unpaid = all.filter(({ txId }) => this.#open.has(txId));
+    const first = unpaid[0]?.txId;
+    const text = `PostgreSQL says that ${unpaid.length} results are final which the contract does not hold, ${first} among them: they are not paid. Somebody has written to the database`;
     problems.set("unpaid", first === undefined ? null : text);
     if (first !== undefined && this.#pace.isDue("unpaid", clock.monotonicMs()))
       logger.error("a result is final in PostgreSQL, but the contract does not hold it", {
         txId: first,
-        results: this.#open.size,
+        results: unpaid.length,
       });
     return paid;
   }
