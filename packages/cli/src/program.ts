@@ -30,7 +30,7 @@ const MODULES = [
     tx: "show a transaction: status, votes, violations, place on the chain",
     status: "show a node and its cluster: trustees, bans, and what is wrong",
     receipts: "show what was refused in the last hour: by which node, why, how often",
-    bans: "who is banned: since when, why, how sure, and the evidence",
+    bans: "list banned trustees, with time, reason and evidence",
   }),
   words(() => import("./commands/result.ts"), {
     result: "read the value of an id from the chain alone",
@@ -39,33 +39,33 @@ const MODULES = [
     doctor: "check all that a node, submitter or observer needs, from its configuration",
   }),
   words(() => import("./commands/healthcheck.ts"), {
-    healthcheck: "ask a node, submitter or observer whether it serves; exit code 0 or 1",
+    healthcheck: "check that a node, submitter or observer is live; exit code 0 or 1",
   }),
   words(() => import("./commands/evidence/evidence.ts"), {
-    evidence: "violations: what is recorded, what it proves, and files that prove it offline",
+    evidence: "list violations, export their evidence, and verify it offline",
   }),
   words(() => import("./commands/audit.ts"), {
     audit: "replay the ledger from its first entry, and trust no server: PASS or FAIL",
   }),
   words(() => import("./commands/cluster/cluster.ts"), {
-    cluster: "make a cluster and put it in place",
+    cluster: "create, deploy and upgrade a cluster",
   }),
   words(() => import("./commands/trustee/trustee.ts"), {
-    trustee: "who may vote, how many must agree, and by which rules; the trustees decide it",
-    proposals: "what is proposed to the trustees, who has approved it, and until when",
+    trustee: "create and list trustees; propose changes of members, threshold or rules",
+    proposals: "list open proposals, with their approvals and expiry",
     approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
     ban: "end a ban",
   }),
   words(() => import("./commands/submissions/certificate.ts"), {
-    certificate: "what trustees have signed about a transaction; anybody may deliver it",
-    deliver: "bring a certificate to the contract, whoever pays",
+    certificate: "export the trustees' signatures on a transaction's outcome",
+    deliver: "send a certificate to the contract, from any funded account",
   }),
   words(() => import("./commands/backup.ts"), {
     backup: "back up etcd and PostgreSQL of a cluster while it runs",
     restore: "restore PostgreSQL, etcd or both from a backup",
   }),
   words(() => import("./commands/submissions/submissions.ts"), {
-    submissions: "what is on its way to the chain, and what a person may decide about it",
+    submissions: "inspect and control the results on their way to the chain",
   }),
   words(() => import("./commands/token.ts"), {
     token: "tokens for the HTTP API of nodes and submitters",

@@ -104,7 +104,7 @@ the server, on PATH or in the directory QUORATE_PG_BIN.`,
 });
 
 const verify = command({
-  about: "read a backup to its end and say all that is wrong with it",
+  about: "read a whole backup, and report any damage",
   inputs: { directory: argument("<dir>", "the backup") },
   examples: ["quorate backup verify my-backup --json | jq .problems"],
   run: async ({ directory }, out) => {
@@ -127,10 +127,7 @@ const restore = command({
     directory: required("-f, --from <dir>", "the backup", (path) => resolve(path)),
     url: flag("--postgres <url>", "restore PostgreSQL here", checkedPostgresUrl),
     schema: flag("--schema <name>", "into this schema (default: that of the backup's cluster)"),
-    replace: toggle(
-      "--replace",
-      "put a schema that is there aside under another name, and keep it",
-    ),
+    replace: toggle("--replace", "rename an existing schema, and keep it"),
     clusterId: flag(
       "--cluster-id <id>",
       "refuse a backup of any other cluster",

@@ -62,7 +62,7 @@ const down = command({
 });
 
 const status = command({
-  about: "show the health of each part; exit code 1 when one is not well",
+  about: "show the health of each part; exit code 1 if one is unhealthy",
   inputs: { dir: DIR },
   examples: ["quorate dev status --json | jq .ok"],
   run: async ({ dir }, out) => exitCodeIf((await showParts(dir, out)).ok),
@@ -92,7 +92,7 @@ const stop = partCommand("stop", "stop one part, to see what happens; its data s
   "quorate dev stop trustee-2",
   "quorate dev stop postgres",
 ]);
-const restart = partCommand("restart", "start a part again; exit code 1 when it is not well", [
+const restart = partCommand("restart", "restart a part; exit code 1 if it is unhealthy", [
   "quorate dev restart trustee-2",
 ]);
 
@@ -127,12 +127,12 @@ const approve = command({
 });
 
 const attack = command({
-  about: "rehearse attacks on a cluster that is started for it, and check how it takes each",
+  about: "run attacks against a temporary cluster, and check its response to each",
   inputs: {
     names: argument<readonly string[]>("[names...]", "attacks to run"),
-    list: toggle("--list", "say which attacks there are"),
+    list: toggle("--list", "list the attacks"),
     all: toggle("--all", "run every attack: several minutes"),
-    short: toggle("--short", "run those of the short run: about a minute"),
+    short: toggle("--short", "run a short selection: about a minute"),
     dir: flag("--dir <dir>", "keep keys, data and logs in a new folder there"),
   },
   json: "print one JSON document; progress goes to stderr",

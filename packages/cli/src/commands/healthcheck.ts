@@ -12,7 +12,7 @@ const healthcheck = command({
     node: NODE,
     submitter: SUBMITTER,
     config: flag("-c, --config <file>", "ask the process of this configuration [QUORATE_CONFIG]"),
-    ready: toggle("--ready", "ask whether work may be sent to it, and say why not"),
+    ready: toggle("--ready", "check readiness instead, and print each failing check"),
   },
   examples: ["quorate healthcheck", "quorate healthcheck --node http://127.0.0.1:7701 --ready"],
   notes: `Without a URL it asks the process of QUORATE_CONFIG's file on this machine.

@@ -23,7 +23,7 @@ const pending = command({
   inputs: {
     limit: flag(
       "-l, --limit <count>",
-      "at most so many, the most urgent first",
+      "maximum number of ids, the most urgent first",
       wholeNumber(1, 100_000),
     ),
     node: NODE,

@@ -57,7 +57,12 @@ const receipts = command({
     tx: flag("--tx <id>", "only votes on this transaction", parsedBy(parseTxId)),
     reason: choice("--reason <reason>", "only for this reason", REFUSAL_REASONS),
     by: flag("--by <node>", "only what this node refused: a node id or a peer id"),
-    limit: flagOr(50, "-l, --limit <count>", "at most so many, the newest first", receiptCount),
+    limit: flagOr(
+      50,
+      "-l, --limit <count>",
+      "maximum number of receipts, the newest first",
+      receiptCount,
+    ),
     node: NODE,
   },
   json: "print one JSON document, with whole ids, hashes and signatures",

@@ -17,7 +17,7 @@ import { secure } from "./secure-etcd.ts";
 import { upgradeCluster } from "./upgrade.ts";
 
 const init = command({
-  about: "write a cluster's first charter into etcd; one that stands is never replaced",
+  about: "write a cluster's first charter into etcd; an existing one is never replaced",
   inputs: { directory: DIRECTORY },
   examples: ["quorate cluster init my-cluster"],
   run: async ({ directory }, out) => {
@@ -40,7 +40,7 @@ const init = command({
 
 /** Also writes where the contract is into all configurations. May be given again. */
 const deployContract = command({
-  about: "deploy the cluster's contract; where it stands follows from the first charter",
+  about: "deploy the cluster's contract, at the address derived from the first charter",
   inputs: {
     directory: DIRECTORY,
     payWith: required("--pay-with <file>", "private key that pays; it gets no rights"),

@@ -25,7 +25,11 @@ const INPUTS = {
     "--certificates",
     "only make or renew the certificates, which etcd needs to start",
   ),
-  also: flagOr<readonly string[]>([], "--also <names...>", "trustees that came later"),
+  also: flagOr<readonly string[]>(
+    [],
+    "--also <names...>",
+    "trustees that joined after the first charter",
+  ),
   revoke: flagOr<readonly string[]>(
     [],
     "--revoke <names...>",

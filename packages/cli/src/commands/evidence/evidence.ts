@@ -36,7 +36,7 @@ const list = command({
     trustee: flag("--trustee <id>", "only this trustee's: its node id or its peer id"),
     history: toggle("--history", "from the submitter, with the silences that have left etcd"),
     grouped: toggle("--group-absences", "the same, with one row for each stretch of absence"),
-    limit: flagOr(1_000, "--limit <n>", "at most so many", wholeNumber(1, 100_000)),
+    limit: flagOr(1_000, "--limit <n>", "maximum number of rows", wholeNumber(1, 100_000)),
     node: NODE,
   },
   examples: [

@@ -36,12 +36,12 @@ const DECISION = {
 };
 
 const list = command({
-  about: "submissions that are not archived: the unfinished ones first, each oldest first",
+  about: "list submissions that are not archived: unfinished first, then by age",
   inputs: {
     submitter: SUBMITTER,
     states: flag("--state <states>", `only these, with commas: ${STATES}`, statesFrom),
-    limit: flagOr(50, "--limit <n>", "at most so many", wholeNumber(1, LIST_LIMIT_MAX)),
-    after: flag("--after <next>", "go on where the page before ended"),
+    limit: flagOr(50, "--limit <n>", "maximum number of rows", wholeNumber(1, LIST_LIMIT_MAX)),
+    after: flag("--after <next>", "continue after the previous page"),
   },
   examples: [
     "quorate submissions list",
@@ -67,7 +67,7 @@ const list = command({
 });
 
 const show = command({
-  about: "one submission: its nonces, all that was signed for them, and every move",
+  about: "show one submission: its nonces, signed transactions and changes of state",
   inputs: { txId: TX, submitter: SUBMITTER },
   examples: [
     "quorate submissions show tx-1",
@@ -142,7 +142,7 @@ const unfreeze = command({
 });
 
 const lowerNonce = command({
-  about: "take back a next nonce that a chain endpoint has put out of reach",
+  about: "lower the next nonce, after an endpoint has reported one that is too high",
   inputs: DECISION,
   examples: [
     'quorate submissions lower-nonce --reason "rpc.example.org named nonce 9007199254740990"',

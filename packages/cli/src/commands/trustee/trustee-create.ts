@@ -25,7 +25,7 @@ const INPUTS = {
 };
 
 export const createTrustee = command({
-  about: "make a trustee's keys, and the card that the others need of it",
+  about: "create a trustee's keys and its card: a signed file with name, public keys and address",
   inputs: INPUTS,
   examples: [
     "quorate trustee create anna --address /dns4/anna.example/tcp/4001 --out anna     for a new cluster",

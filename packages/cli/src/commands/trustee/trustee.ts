@@ -36,7 +36,7 @@ const PROPOSING = {
   validFor: flagOr(
     7,
     "--valid-for <duration>",
-    "how long it may come into force: in days, or such as 8h",
+    "time until the proposal expires: in days, or such as 8h",
     durationIn("d"),
   ),
   dryRun: toggle("--dry-run", "show the next charter and what it tolerates, and propose nothing"),
@@ -53,9 +53,9 @@ const list = command({
 });
 
 const add = command({
-  about: "propose a trustee more",
+  about: "propose to add a trustee",
   inputs: {
-    card: argument("<card>", "the card.json that it has handed over"),
+    card: argument("<card>", "the new trustee's card.json"),
     ...PROPOSING,
     threshold: THRESHOLD,
   },
@@ -70,7 +70,7 @@ const add = command({
 });
 
 const remove = command({
-  about: "propose to go on without a trustee",
+  about: "propose to remove a trustee",
   inputs: { name: NAME, ...PROPOSING, threshold: THRESHOLD },
   examples: [
     "quorate trustee remove trustee-2",
@@ -91,7 +91,7 @@ const drain = command({
 });
 
 const threshold = command({
-  about: "propose how many must agree",
+  about: "propose a new threshold",
   inputs: { t: argument("<t>", "identical votes that decide", anyNumber), ...PROPOSING },
   examples: ["quorate trustee threshold 4 --dry-run"],
   run: onCluster(({ t: threshold, ...given }, ...rest) =>
@@ -100,7 +100,7 @@ const threshold = command({
 });
 
 const rules = command({
-  about: "propose by which rules all judge",
+  about: "propose new voting rules",
   inputs: { ...PROPOSING, ...RULES },
   examples: ["quorate trustee rules --settle-ms 1000"],
   run: onCluster((given, ...rest) =>
