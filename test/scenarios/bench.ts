@@ -28,7 +28,7 @@ const MINUTES_MAX = 10;
 async function run(parts: readonly Part[], options: Options): Promise<number> {
   const { verifyCpuMicros, cpus, model, node } = measureMachine();
   const memoryReadNanos = measureMemoryRead();
-  const yardstick = `Yardstick: one Ed25519 verification takes ${verifyCpuMicros} µs of CPU, one read from memory ${memoryReadNanos} ns.`;
+  const yardstick = `Reference time: one Ed25519 verification takes ${verifyCpuMicros} µs of CPU, one read from memory ${memoryReadNanos} ns.`;
   const lines = [`${model}, ${cpus} cores, Node ${node}`];
   say(yardstick);
   const figures: Figures = {
@@ -126,7 +126,7 @@ ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n"
 
 Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only age runs a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
-Compare machines by the yardstick, the CPU time of one Ed25519 verification.
+Compare machines by the reference time: the CPU time of one Ed25519 verification.
 
 Exit code 0: all was measured, however slow. 1: a part broke off, or saw a wrong result. 2: wrong usage.`,
   )

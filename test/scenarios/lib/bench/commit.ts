@@ -12,12 +12,12 @@ const ALGORITHM_ONE_TRANSACTIONS = 50;
 
 export const commit: Part = {
   name: "commit",
-  question: "How many votes a second go into etcd, against Algorithm 1 and bare puts?",
+  question: "How many votes a second go into etcd, against naive reads and writes, and bare puts?",
   measure: async (context) => {
     const rows = [await measureWith(context, 1), await measureWith(context, 3)];
     const wrong = sum(rows.map(({ quorate }) => quorate.wrongTallies));
     const cells = rows.flatMap(({ etcdMembers, algorithmOne, quorate, barePuts }) =>
-      Object.entries({ "Algorithm 1": algorithmOne, Quorate: quorate, "bare puts": barePuts }).map(
+      Object.entries({ naive: algorithmOne, Quorate: quorate, "bare puts": barePuts }).map(
         ([way, run]) => ({
           "etcd members": etcdMembers,
           way,
@@ -32,7 +32,7 @@ export const commit: Part = {
       lines: [
         ...table(cells),
         "",
-        `Five writers commit five votes a transaction. The specification's Algorithm 1 gets ${ALGORITHM_ONE_TRANSACTIONS} transactions.`,
+        `Five writers commit five votes a transaction. The naive way gets ${ALGORITHM_ONE_TRANSACTIONS} transactions.`,
         `Quorate and bare puts get ${TRANSACTIONS}, and show the median of ${ROUNDS} rounds.`,
       ],
       problems: wrong === 0 ? [] : [`${wrong} of Quorate's tallies are wrong`],
@@ -42,7 +42,7 @@ export const commit: Part = {
 
 async function measureWith(context: ScenarioContext, etcdMembers: 1 | 3) {
   const hosts = (await context.servers({ etcdMembers })).etcd.endpoints;
-  context.say(`${etcdMembers} etcd member(s): the specification's Algorithm 1`);
+  context.say(`${etcdMembers} etcd member(s): the naive way`);
   const algorithmOne = await benchAlgorithmOne(hosts, ALGORITHM_ONE_TRANSACTIONS);
   // Compiled code and page caches favour the second, so both are warmed up and then take turns.
   await benchCommitPath(hosts, WARM_TRANSACTIONS);

@@ -38,7 +38,7 @@ export const idle: Part = {
     const row = (name: string, of: typeof highest) => ({
       [`of ${count} nodes`]: name,
       "CPU s until ready": of(startSeconds),
-      "yardstick µs": verifyMicros,
+      "reference µs": verifyMicros,
       "if all start together": of(togetherSeconds),
       "idle % of a core": of(percents),
       "resident MiB": of(residentMiBs),

@@ -43,7 +43,7 @@ export const order: Part = {
             "p99 ms": row.p99Ms,
             "pause ms": row.pauseMs,
             undecided: row.undecided,
-            "yardstick µs": row.verifyMicros,
+            "reference µs": row.verifyMicros,
           })),
         ),
         "",

@@ -182,5 +182,5 @@ export const costColumns = (run: Run) => ({
   "etcd %": run.etcdPercent,
   "driver %": run.driverPercent,
   "frames/s a node": run.framesPerSecondAndNode,
-  "yardstick µs": run.verifyMicros,
+  "reference µs": run.verifyMicros,
 });
