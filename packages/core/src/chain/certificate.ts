@@ -146,6 +146,8 @@ export function checkFollows(current: Charter, next: Charter): Result<unknown, s
     return err(`${named} does not follow charter ${current.epoch} (${current.fingerprint})`);
   if (valueBitsOf(next) !== valueBitsOf(current))
     return err(`${named} has valueBits ${valueBitsOf(next)}, but a cluster's width never changes`);
+  if (next.rules.version < current.rules.version)
+    return err(`${named} has rules version ${next.rules.version}, but a version is never lowered`);
   return next.clusterId === current.clusterId && next.chainId === current.chainId
     ? ok(undefined)
     : err(`${named} is of another cluster or chain, which never change`);

@@ -6,12 +6,15 @@
  */
 export type DissentPolicy = "strict-abort" | "quarantine-and-continue";
 
-/** The version of the rules that this release decides by. A charter that names another one is refused. */
-export const RULES_VERSION = 1;
+/**
+ * The newest version of the rules. This release decides by every version up to it, and refuses a
+ * charter that names a newer one. The versions differ only in the trustees' log.
+ */
+export const RULES_VERSION = 2;
 
 /** By what all trustees judge alike. They stand in the charter, and nowhere else. */
 export interface Rules {
-  readonly version: typeof RULES_VERSION;
+  readonly version: 1 | typeof RULES_VERSION;
   readonly policy: DissentPolicy;
   /** How long a reached threshold stays open for dissent, in ms, unless all expected trustees agree at once (R5). */
   readonly settleMs: number;
@@ -20,7 +23,7 @@ export interface Rules {
 }
 
 export const DEFAULT_RULES: Rules = {
-  version: RULES_VERSION,
+  version: 1,
   policy: "strict-abort",
   settleMs: 500,
   deadlineMs: 30_000,
@@ -35,9 +38,9 @@ const BOUNDS = {
 export function rulesProblems(rules: Rules): readonly string[] {
   const problems: string[] = [];
   const version: number = rules.version;
-  if (version !== RULES_VERSION)
+  if (!Number.isInteger(version) || version < 1 || version > RULES_VERSION)
     problems.push(
-      `the rules are version ${version}, and this release decides by version ${RULES_VERSION}`,
+      `the rules are version ${version}, and this release decides by versions 1 to ${RULES_VERSION}`,
     );
   for (const [name, [min, max]] of Object.entries(BOUNDS)) {
     const value = rules[name as keyof typeof BOUNDS];

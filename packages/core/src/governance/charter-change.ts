@@ -74,6 +74,8 @@ export function changeRules(
   terms: ChangeTerms,
 ): CharterChange {
   const rules = { ...set.rules, ...change };
+  if (rules.version < set.rules.version)
+    return err([`rules version ${set.rules.version} is in force, and a version is never lowered`]);
   const same = JSON.stringify(rules) === JSON.stringify(set.rules);
   return next(set, { rules }, terms, same ? ["these rules are in force already"] : []);
 }

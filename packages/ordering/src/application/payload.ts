@@ -5,11 +5,16 @@ import {
   fieldsOf,
   listOf,
   nullable,
+  ok,
   parsedBy,
   parseJson,
   parseTxId,
   type ReadBy,
   readCharter,
+  type Reader,
+  type Result,
+  type Rules,
+  textLike,
   timeMs,
   wholeNumber,
 } from "@quorate/core";
@@ -30,7 +35,7 @@ export const PAYLOAD_MAX = { votes: 2_000, parts: 200, evidence: 1, confirmed: 5
  * What a block holds. Votes and evidence bear their own signatures. The rest is the proposer's
  * word, and counts once f + 1 proposers have said it.
  */
-const payload = fieldsOf({
+const VERSION_1 = {
   /** By the proposer's wall clock. It names the ledger's year, and must be right within a day. It ends no clock. */
   timeMs,
   parts: listOf(readPart, PAYLOAD_MAX.parts),
@@ -40,11 +45,27 @@ const payload = fieldsOf({
   confirmed: listOf(parsedBy(parseTxId), PAYLOAD_MAX.confirmed),
   /** The next charter, once the contract holds it at a final block. */
   charter: nullable(readCharter),
-});
+};
 
-export type Payload = ReadBy<typeof payload>;
+const optional =
+  <T>(reader: Reader<T>): Reader<T | undefined> =>
+  (input, at) =>
+    input === undefined ? ok(undefined) : reader(input, at);
 
-export const parsePayload = (text: string) => parseJson(text, "the payload", payload);
+/** What version 2 of the rules adds. A proposer leaves out a field that says nothing. */
+const ADDED_IN_2 = {
+  /** The hash of the state after the parent block. */
+  state: optional(textLike(/^[0-9a-f]{64}$/, "a hash")),
+};
+
+const READERS = { 1: fieldsOf(VERSION_1), 2: fieldsOf({ ...VERSION_1, ...ADDED_IN_2 }) };
+
+export type Payload = ReadBy<(typeof READERS)[1]> & Partial<ReadBy<(typeof READERS)[2]>>;
+
+/** @param version of the rules in force before the block. Fields of later versions are not read */
+export function parsePayload(text: string, version: Rules["version"] = 1): Result<Payload, string> {
+  return parseJson<Payload>(text, "the payload", READERS[version]);
+}
 
 /** In ASCII, so that its length is its bytes. */
 export function formatPayload({ parts, charter, ...rest }: Payload): string {

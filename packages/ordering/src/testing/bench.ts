@@ -71,7 +71,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
   /** @param edit what a lying proposer changes */
   const propose = (index: number, edit: Partial<Payload> = {}): Block => {
     const { self: proposer, tally, mempool } = at(index);
-    const own = parsePayload(mempool.payload());
+    const own = parsePayload(mempool.payload(), tally.charter.rules.version);
     const payload = own.ok ? formatPayload({ ...own.value, ...edit }) : expect.fail(own.error);
     return {
       height: tally.head.height + 1,
