@@ -29,7 +29,7 @@ test.each(TYPES)("no object in evidence of %s can carry an unsigned key", (type)
 
 test("evidence of another release is named as such", () => {
   expect(load('{"format": "quorate-evidence/3"}').error).toMatch(/version 3, .* version 2\b/);
-  expect(load('{"format": "quorate-evidence/1"}').error).toContain("older release");
+  expect(load('{"format": "quorate-evidence/0"}').error).toContain("older release");
 });
 
 test.each([

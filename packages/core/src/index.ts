@@ -7,6 +7,7 @@ export {
   hash,
   hexToBytes,
   keccak256,
+  lengthPrefixed,
   sha256,
   toBase64,
   u64,
@@ -252,6 +253,7 @@ export {
   valueBitsOf,
 } from "./vote/value.ts";
 export { type FramePart, framePartsOf, isGenuinePart, votesOfPart } from "./vote/frame-part.ts";
+export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export {
@@ -264,6 +266,7 @@ export {
   type OpenedFrame,
   openFrame,
   readFrame,
+  rootSigningBytes,
   type SignedVote,
   signFrame,
   signOwnVotes,

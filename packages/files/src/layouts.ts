@@ -1,6 +1,7 @@
 import {
   err,
   isRecord,
+  markedVersion,
   newerFormatMessage,
   ok,
   RULES_VERSION,
@@ -98,8 +99,7 @@ const violation: Normaliser = (input, at) => {
   return type === undefined ? ok(input) : VIOLATIONS[type](input, at);
 };
 
-const record = ordered({
-  epoch: asIs,
+const RECORD_AFTER_EPOCH = {
   excluded: asIs,
   openedAtMs: asIs,
   deadlineAtMs: asIs,
@@ -110,25 +110,46 @@ const record = ordered({
   offenders: asIs,
   absent: asIs,
   chain: ordered({ txHash: hex, blockNumber: asIs }),
+};
+
+type Fields = Readonly<Record<string, Normaliser>>;
+
+/** The two versions of evidence differ only in these fields. */
+function evidenceFields(trustees: Fields, rulesInRecord: Fields): Fields {
+  return {
+    clusterId: asIs,
+    id: asIs,
+    accused: ordered({ nodeId: asIs, peerId: asIs, publicKey: hex }),
+    type: asIs,
+    grade: asIs,
+    rule: asIs,
+    detectedAt: time,
+    ...trustees,
+    evidence: violation,
+    tally: ordered({
+      revision: asIs,
+      status: asIs,
+      record: ordered({ epoch: asIs, ...rulesInRecord, ...RECORD_AFTER_EPOCH }),
+      votes: each(ordered({ nodeId: asIs, vote })),
+    }),
+    finding: asIs,
+    exportedBy: ordered({ nodeId: asIs, peerId: asIs, at: time }),
+    signature: asIs,
+  };
+}
+
+const evidence = marked("evidence", evidenceFields({ charters: each(CHARTER) }, {}));
+
+const trusteeSet = ordered({
+  epoch: asIs,
+  threshold: asIs,
+  trustees: each(ordered({ nodeId: asIs, peerId: asIs, publicKey: hex, evmAddress: hex })),
 });
 
-export const EVIDENCE: Normaliser = marked("evidence", {
-  clusterId: asIs,
-  id: asIs,
-  accused: ordered({ nodeId: asIs, peerId: asIs, publicKey: hex }),
-  type: asIs,
-  grade: asIs,
-  rule: asIs,
-  detectedAt: time,
-  charters: each(CHARTER),
-  evidence: violation,
-  tally: ordered({
-    revision: asIs,
-    status: asIs,
-    record,
-    votes: each(ordered({ nodeId: asIs, vote })),
-  }),
-  finding: asIs,
-  exportedBy: ordered({ nodeId: asIs, peerId: asIs, at: time }),
-  signature: asIs,
+const precharterEvidence = ordered({
+  format: asIs,
+  ...evidenceFields({ trusteeSets: each(trusteeSet) }, { policy: asIs, profile: asIs }),
 });
+
+export const EVIDENCE: Normaliser = (input, at) =>
+  markedVersion(input, "evidence") === 1 ? precharterEvidence(input, at) : evidence(input, at);

@@ -1,13 +1,25 @@
-import { type EvidenceVerdict, parseBytes32, verifyEvidenceFile } from "@quorate/core";
+import {
+  type EvidenceVerdict,
+  markedVersion,
+  parseBytes32,
+  verifyEvidenceFile,
+} from "@quorate/core";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { loadEvidence } from "@quorate/files";
-import { argument, command, repeated } from "../../command.ts";
-import { exitCodeIf } from "../../failure.ts";
+import { loadEvidence, readJson } from "@quorate/files";
+import * as precharter from "@quorate/precharter/evidence";
+import { argument, command, flag, repeated } from "../../command.ts";
+import { exitCodeIf, must, usageError } from "../../failure.ts";
 import { readCharterFile } from "../../signed-files.ts";
 import type { Style } from "../../terminal.ts";
 
 export type FileVerdict =
-  | ({ readonly file: string; readonly ok: true; readonly pinned: boolean } & EvidenceVerdict)
+  | ({
+      readonly file: string;
+      readonly ok: true;
+      readonly pinned: boolean;
+      /** The pre-charter release exported it, so `sets` are trustee sets. */
+      readonly precharter?: true;
+    } & EvidenceVerdict)
   | { readonly file: string; readonly ok: false; readonly problem: string };
 
 /** Checks each file, and says of each in one sentence what it proves. */
@@ -19,17 +31,27 @@ export const verifyFiles = command({
       "--charter <hash or file>",
       "a charter that you trust: its fingerprint, or charter.json; may be given several times",
     ),
+    setFingerprint: repeated(
+      "--set-fingerprint <hex>",
+      "a pre-charter trustee set that you trust; may be given several times",
+    ),
+    cluster: flag(
+      "--cluster <file>",
+      "a pre-charter cluster.json with the trustee set that you trust",
+    ),
   },
   examples: [
     "quorate evidence verify tx-1.evidence.json",
     "quorate evidence verify *.evidence.json --charter my-cluster/charter.json",
+    "quorate evidence verify old.evidence.json --cluster old-cluster/cluster.json",
     "quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'",
   ],
   notes: `Nobody vouches for the charter inside a file. Without one to compare with, the answer names the
 fingerprint under which it holds; with --charter every charter of the file must be one that you
 named. Exit code 0: every file is good, 1: one is not.`,
-  run: async ({ files, charter }, out) => {
-    const pins = await pinsOf(charter);
+  run: async ({ files, charter, setFingerprint, cluster }, out) => {
+    const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];
+    const pins = named.length === 0 ? null : new Set(named);
     const verdicts = files.map((file) => judgeFile(file, pins));
     const ok = verdicts.every((verdict) => verdict.ok);
     const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
@@ -38,13 +60,30 @@ named. Exit code 0: every file is good, 1: one is not.`,
   },
 });
 
-/** The charters that the caller vouches for, by their fingerprints; null when it vouches for none. */
-async function pinsOf(charter: readonly string[]): Promise<ReadonlySet<string> | null> {
+/** The charters that the caller vouches for, by their fingerprints. */
+async function charterPins(charter: readonly string[]): Promise<readonly string[]> {
   const named = charter.map(async (text): Promise<string> => {
     const fingerprint = parseBytes32(text);
     return fingerprint.ok ? fingerprint.value : (await readCharterFile(text)).fingerprint;
   });
-  return named.length === 0 ? null : new Set(await Promise.all(named));
+  return await Promise.all(named);
+}
+
+/** The same for the pre-charter flags. They take a charter too, so a script works on new evidence. */
+async function setPins(
+  fingerprints: readonly string[],
+  clusterFile: string | undefined,
+): Promise<readonly string[]> {
+  const pins = fingerprints.flatMap((text) => {
+    const digits = /^(?:0x)?([0-9a-f]{64})$/.exec(text.toLowerCase())?.[1];
+    if (digits === undefined) throw usageError("--set-fingerprint must be 64 hexadecimal digits");
+    return [digits, `0x${digits}`];
+  });
+  if (clusterFile === undefined) return pins;
+  const json = readJson(clusterFile);
+  if (json.ok && markedVersion(json.value, "charter") !== null)
+    return [...pins, (await readCharterFile(clusterFile)).fingerprint];
+  return [...pins, precharter.trusteeSetFingerprint(must(precharter.loadClusterFile(clusterFile)))];
 }
 
 function judgeFile(file: string, pins: ReadonlySet<string> | null): FileVerdict {
@@ -58,15 +97,22 @@ export function judgeBytes(
   bytes: Uint8Array,
   pins: ReadonlySet<string> | null,
 ): FileVerdict {
-  const read = verifyEvidenceFile(bytes, verify);
+  const isPrecharter = precharter.hasEvidenceMark(bytes);
+  const read = (isPrecharter ? precharter.verifyEvidenceFile : verifyEvidenceFile)(bytes, verify);
   if (!read.ok) return { file, ok: false, problem: read.error };
   const foreign = read.value.sets.find((set) => pins?.has(set.fingerprint) === false);
   if (foreign !== undefined) {
     const { epoch, fingerprint } = foreign;
-    const problem = `its charter of epoch ${epoch} has the fingerprint ${fingerprint}, which is not one that you named`;
+    const problem = `its ${isPrecharter ? "trustee set" : "charter"} of epoch ${epoch} has the fingerprint ${fingerprint}, which is not one that you named`;
     return { file, ok: false, problem };
   }
-  return { file, ok: true, pinned: pins !== null, ...read.value };
+  return {
+    file,
+    ok: true,
+    pinned: pins !== null,
+    ...read.value,
+    ...(isPrecharter && { precharter: true }),
+  };
 }
 
 /** One sentence on one file. */
@@ -79,8 +125,9 @@ export function sentenceOf(verdict: FileVerdict, style: Style): string {
   const named = list.format(
     sets.map((set) => `that of epoch ${set.epoch} has the fingerprint ${set.fingerprint}`),
   );
+  const basis = verdict.precharter ? "trustee set" : "charter";
   const holds = pinned
-    ? `under the charter of ${epochs}, which you named`
-    : `provided that the charter is real: ${named}`;
+    ? `under the ${basis} of ${epochs}, which you named`
+    : `provided that the ${basis} is real: ${named}`;
   return `${file}: ${style.good(`GOOD, ${grade}`)}: ${proven}; ${holds}.`;
 }
