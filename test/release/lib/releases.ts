@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { postgresClientEnvironment } from "@quorate/devkit";
 import { type AppName, appCommand } from "@quorate/localcluster";
@@ -34,6 +34,10 @@ export const CURRENT: Release = {
 };
 
 export const FIRST = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f5762623a9b7e" };
+export const PRECHARTER = {
+  version: "precharter",
+  commit: "6650e65a52f413e3c82363a27604646e67763bf4",
+};
 
 /** Where the first release has the modules that have moved since. */
 const PATHS_IN_FIRST: Readonly<Record<string, string>> = {
@@ -62,21 +66,10 @@ const PROGRAMS = {
 
 /** Builds the first release from git history, with its own lock file and bundler. The result is cached. */
 export async function buildFirstRelease(say: (text: string) => void): Promise<Release> {
-  const root = join(ROOT, ".cache", "releases", FIRST.commit);
-  if (!existsSync(root)) {
-    say(`building ${FIRST.version} from git history`);
-    await mkdir(dirname(root), { recursive: true });
-    const draft = await mkdtemp(`${root}-`);
-    try {
-      await checkOut(draft);
-      await build(draft);
-      await rename(draft, root);
-    } catch (error) {
-      await rm(draft, { recursive: true, force: true });
-      // Another process may have built it meanwhile.
-      if (!existsSync(root)) throw error;
-    }
-  }
+  const root = await buildOnce(FIRST, SOURCES, say, async (cwd) => {
+    await install(cwd);
+    await run(process.execPath, ["scripts/bundle.mjs"], { cwd });
+  });
   return {
     version: FIRST.version,
     root,
@@ -85,27 +78,69 @@ export async function buildFirstRelease(say: (text: string) => void): Promise<Re
   };
 }
 
-async function checkOut(directory: string): Promise<void> {
+/** The same for the pre-charter release, which runs from its source. */
+export async function buildPrecharter(say: (text: string) => void): Promise<Release> {
+  const sources = [...SOURCES, "docs/openapi*.json", "test/property/evidence-cases.ts"];
+  const root = await buildOnce(PRECHARTER, sources, say, install);
+  return {
+    version: PRECHARTER.version,
+    root,
+    programOf: (app) => [
+      "--conditions=@quorate/source",
+      join(root, "packages", basename(app), "src", "main.ts"),
+    ],
+    load: (path) => import(join(root, "packages", path)),
+  };
+}
+
+/** @returns the folder of the build */
+async function buildOnce(
+  { version, commit }: typeof FIRST,
+  sources: readonly string[],
+  say: (text: string) => void,
+  build: (directory: string) => Promise<void>,
+): Promise<string> {
+  const root = join(ROOT, ".cache", "releases", commit);
+  if (existsSync(root)) return root;
+  say(`building ${version} from git history`);
+  await mkdir(dirname(root), { recursive: true });
+  const draft = await mkdtemp(`${root}-`);
+  try {
+    await checkOut(commit, sources, draft);
+    await build(draft);
+    await rename(draft, root);
+  } catch (error) {
+    await rm(draft, { recursive: true, force: true });
+    // Another process may have built it meanwhile.
+    if (!existsSync(root)) throw error;
+  }
+  return root;
+}
+
+async function checkOut(
+  commit: string,
+  sources: readonly string[],
+  directory: string,
+): Promise<void> {
   const archive = join(directory, "source.tar");
   try {
-    await run("git", ["archive", "--output", archive, FIRST.commit, "--", ...SOURCES], {
+    await run("git", ["archive", "--output", archive, commit, "--", ...sources], {
       cwd: ROOT,
     });
   } catch (cause) {
     const remedy = "In a shallow clone, run git fetch --unshallow";
-    throw new Error(`git can't read commit ${FIRST.commit}. ${remedy}`, { cause });
+    throw new Error(`git can't read commit ${commit}. ${remedy}`, { cause });
   }
   await run("tar", ["-xf", archive], { cwd: directory });
   await rm(archive);
 }
 
-async function build(cwd: string): Promise<void> {
+async function install(cwd: string): Promise<void> {
   const { findPnpm, installEnv } = createRequire(`${cwd}/`)("./scripts/lib/pnpm.mjs");
   const pnpm = await findPnpm();
   // The install scripts fetch only Node and Anvil, and this checkout's are used.
-  const install = ["install", "--frozen-lockfile", "--prefer-offline", "--ignore-scripts"];
-  await run(pnpm.command, [...pnpm.prefix, ...install], { cwd, env: installEnv });
-  await run(process.execPath, ["scripts/bundle.mjs"], { cwd });
+  const args = ["install", "--frozen-lockfile", "--prefer-offline", "--ignore-scripts"];
+  await run(pnpm.command, [...pnpm.prefix, ...args], { cwd, env: installEnv });
 }
 
 const COMMAND_TIMEOUT_MS = 120_000;

@@ -49,7 +49,7 @@ function* apisOf(api): Iterable<string> {
       yield `export @quorate/api ${create}().${method}`;
 }
 
-function* routeOf(
+export function* routeOf(
   route: string,
   { security, parameters, requestBody, responses },
 ): Iterable<string> {
@@ -90,7 +90,7 @@ function* fieldsOf(
 
 const formsOf = (schema) => (schema.anyOf ?? schema.oneOf)?.flatMap(formsOf) ?? [schema];
 
-function* commandsOf(subject: string, command): Iterable<string> {
+export function* commandsOf(subject: string, command): Iterable<string> {
   yield subject;
   for (const [i, { required, variadic }] of command.registeredArguments.entries()) {
     yield `${subject} argument ${i + 1}`;
@@ -111,7 +111,7 @@ function* commandsOf(subject: string, command): Iterable<string> {
 }
 
 /** Node and submitter parse their own command lines. */
-function* appFlagsOf(release: Release): Iterable<string> {
+export function* appFlagsOf(release: Release): Iterable<string> {
   for (const app of ["node", "submitter"] as const) {
     const args = [...release.programOf(`@quorate/${app}`), "--help"];
     const help = execFileSync(process.execPath, args, { encoding: "utf8" });
@@ -134,7 +134,7 @@ function* settingsOf(settings): Iterable<string> {
   }
 }
 
-function* metricsOf({ catalogue }): Iterable<string> {
+export function* metricsOf({ catalogue }): Iterable<string> {
   for (const { name, kind, labels, initial, apps } of catalogue())
     for (const app of apps) {
       const metric = `metric ${app} ${name}`;
@@ -144,5 +144,5 @@ function* metricsOf({ catalogue }): Iterable<string> {
     }
 }
 
-const alertsOf = ({ readAlerts }, root: string): string[] =>
+export const alertsOf = ({ readAlerts }, root: string): string[] =>
   readAlerts(root).map(({ alert }) => `alert ${alert}`);
