@@ -61,6 +61,11 @@ export interface TallyDependencies {
 /** NEW: a block may hold the vote. EARLY: the log lacks its charter so far. */
 export type Standing = "NEW" | "EARLY" | "RECORDED" | "QUOTA" | RefusedByRules;
 
+interface Commit {
+  readonly writes: TxWrites;
+  readonly before: TxSnapshot["status"];
+}
+
 /** What one block has done. */
 export interface Executed {
   readonly height: number;
@@ -69,6 +74,8 @@ export interface Executed {
   readonly changes: readonly Change[];
   /** Results that f + 1 proposers have now seen in the contract. */
   readonly confirmed: readonly ResultItem[];
+  /** Each application of the rules, with the status that its id had before. */
+  readonly commits: readonly Commit[];
   /** The clocks that it has started, each with the longest time to run, in ms. */
   readonly started: ReadonlyMap<Clock, number>;
 }
@@ -83,15 +90,20 @@ const newRun = (timeMs: number) => ({
   timeMs,
   changes: [] as Change[],
   confirmed: [] as ResultItem[],
+  commits: [] as Commit[],
   started: new Map<Clock, number>(),
 });
 
-/** Ids of one clock that one block ends. The next one takes the rest. */
-const ENDED_MAX = 1_000;
+export const TALLY_MAX = {
+  /** Ids of one clock that one block ends. The next one takes the rest. */
+  ended: 1_000,
+  /** Lone ids of one trustee: twice what an honest node admits. It bounds only what a lying proposer adds. */
+  lone: 2 * LIMITS.authorLoneTransactionsMax,
+  /** Ids in memory. */
+  cached: 5_000,
+} as const;
 /** A trustee PREPAREs no new block whose time is further from its own wall clock. */
 const TIME_SKEW_MS_MAX = 86_400_000;
-/** Twice what an honest node admits. It bounds only what a lying proposer adds. */
-const LONE_MAX = 2 * LIMITS.authorLoneTransactionsMax;
 
 /**
  * The tally as a state machine over final blocks. Every trustee runs the same `decide` on the same
@@ -102,7 +114,7 @@ export class ReplicatedTally {
   readonly #store: StateStore;
   readonly #deps: TallyDependencies;
   /** An id that was never seen has no status. */
-  readonly #txs = new LRUCache<TxId, Tx>({ max: 5_000 });
+  readonly #txs = new LRUCache<TxId, Tx>({ max: TALLY_MAX.cached });
   readonly #opened = new WeakMap<Block, Opened | null>();
   /** Of the block that is being executed: each touched id as it was and as it is, and what else has happened. */
   readonly #touched = new Map<TxId, { readonly before: Tx; now: Tx }>();
@@ -154,7 +166,7 @@ export class ReplicatedTally {
     if (vote.charter !== set.fingerprint) return "WRONG_EPOCH";
     if (recorded !== undefined) return "RECORDED";
     if (this.head.bans.has(peerId)) return "BANNED";
-    return snapshot.status === null && (this.head.lone.get(peerId) ?? 0) >= LONE_MAX
+    return snapshot.status === null && (this.head.lone.get(peerId) ?? 0) >= TALLY_MAX.lone
       ? "QUOTA"
       : "NEW";
   }
@@ -213,7 +225,7 @@ export class ReplicatedTally {
 
   #verified(block: Block): Opened | null {
     const { verify, recover, domain } = this.#deps;
-    const read = parsePayload(block.payload);
+    const read = parsePayload(block.payload, this.charter.rules.version);
     const charters = this.#charters();
     // No padding, and no more work than an honest leader causes.
     if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
@@ -308,6 +320,7 @@ export class ReplicatedTally {
     const { snapshot: before, clocks, opener } = this.tx(txId);
     const snapshot = applyWrites(before, writes);
     const { votes, record } = snapshot;
+    this.#run.commits.push({ writes, before: before.status });
     for (const ban of writes.bans) this.#ban(ban);
     const { rules, trustees } = this.#setOf(snapshot);
     const isLone = record?.deadlineAtMs === null;
@@ -378,7 +391,7 @@ export class ReplicatedTally {
    * out. So dissent that reached the honest trustees in time comes before the claim.
    */
   #endClocks(clock: Clock): void {
-    for (const txId of this.#store.running(clock, 0, this.agreedMark(clock), ENDED_MAX)) {
+    for (const txId of this.#store.running(clock, 0, this.agreedMark(clock), TALLY_MAX.ended)) {
       const { snapshot, clocks } = this.tx(txId);
       if (clocks[clock] === null) continue;
       this.#put(txId, { clocks: { ...clocks, [clock]: null } });
@@ -390,15 +403,27 @@ export class ReplicatedTally {
 
   /** A lone id leaves, and may open again. One that has ended keeps all but its votes. */
   #endDay(snapshot: TxSnapshot): void {
-    const { txId, status, violations } = snapshot;
+    const { txId, status } = snapshot;
     const { opener, clocks } = this.tx(txId);
     const isOver = status === "CONFIRMED" || status === "ABORTED_BYZANTINE";
-    if (opener !== null)
-      this.#put(txId, { snapshot: { ...emptySnapshot(txId), violations }, opener: null });
+    if (opener !== null) this.#expireLone(snapshot);
     else if (isOver && clocks.deadline === null)
       this.#put(txId, { snapshot: { ...snapshot, votes: new Map() } });
     else
       this.#put(txId, { clocks: { ...clocks, day: this.#start("day", LIMITS.loneTransactionMs) } });
+  }
+
+  /** Its votes still bind their trustees. From version 2 on they stay known, for a node that loses its journal. */
+  #expireLone(snapshot: TxSnapshot): void {
+    const { txId, votes, violations } = snapshot;
+    this.#put(txId, { snapshot: { ...emptySnapshot(txId), violations }, opener: null });
+    if (this.charter.rules.version < 2) return;
+    const expiredVotes = new Map(this.tx(txId).expiredVotes);
+    for (const { nodeId, peerId } of this.#setOf(snapshot).trustees) {
+      const value = votes.get(nodeId)?.vote.value;
+      if (value !== undefined) expiredVotes.set(peerId, value);
+    }
+    this.#put(txId, { expiredVotes });
   }
 
   /** Its trustees sign from the next block on. */

@@ -10,6 +10,7 @@ import {
   type TxId,
   type TxSnapshot,
   type TxStatus,
+  type Value,
   type ViolationType,
   utf8,
 } from "@quorate/core";
@@ -36,6 +37,8 @@ export interface Tx {
   readonly opener: PeerId | null;
   /** The proposers that have seen its value in the contract. */
   readonly seenBy: readonly PeerId[];
+  /** What trustees had voted when it expired as a lone id. */
+  readonly expiredVotes?: ReadonlyMap<PeerId, Value>;
 }
 
 /** All state that belongs to no single id. */
