@@ -31,6 +31,7 @@ Commands:
   fuzz      send mutated frames through a node's front door and check what it does
   sim       run thousands of faulty worlds through the production code, each from one seed
   sim:consensus  the same for the trustees' own consensus, with twins and lost disks
+  sim:log   the same for whole nodes in the trustees' order, with liars and new charters
   check:tla
             check the TLA+ model, and that each broken twin of it is caught
   check:trace
@@ -67,6 +68,7 @@ const COMMANDS = {
   "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
   sim: (args) => runSource("test/simulation/main.ts", args),
   "sim:consensus": (args) => runSource("test/consensus/main.ts", args),
+  "sim:log": (args) => runSource("test/log-simulation/main.ts", args),
   "check:tla": (args) => runSource("test/tla/main.ts", args),
   "check:trace": (args) =>
     runSource("test/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),

@@ -2,56 +2,108 @@ import { emptyJournal, FINALS_MAX } from "@quorate/consensus";
 import { type BlockLog, type LogStorage, StateStore } from "@quorate/ordering";
 import type { Clock } from "@quorate/ports";
 
-const SYNC_MS = 3;
-
-/** A block log whose syncs take simulated time. */
+/** A block log whose syncs take simulated time, and which can lose what is not synced. */
 export class MemoryBlockLog implements BlockLog {
   /** The journal as of the last sync. */
   durableJournal = null;
+  syncMs = 3;
   readonly #clock: Clock;
-  readonly #blocks: string[] = [];
-  readonly #notes = new Map();
+  readonly #blocks = new Map<number, string>();
+  /** By kind, then by source. */
+  readonly #notes = new Map<string, Map<string, unknown>>();
+  /** What takes back each write since the last sync, oldest first. */
+  readonly #undo: (() => void)[] = [];
+  #crashes = 0;
 
   constructor(clock: Clock, { isNew }) {
     this.#clock = clock;
-    if (isNew) this.note("journal", "", emptyJournal(0));
-  }
-
-  loadJournal() {
-    return this.notes("journal")[0] ?? null;
-  }
-
-  async persist(journal) {
-    this.note("journal", "", journal);
-    await this.#clock.sleep(SYNC_MS);
+    if (isNew) this.#putJournal(emptyJournal(0));
     this.sync();
   }
 
+  get unsyncedWrites() {
+    return this.#undo.length;
+  }
+
+  /** Keeps only the oldest `kept` unsynced writes. A sync that is under way never returns. */
+  crash(kept = 0) {
+    this.#crashes++;
+    while (this.#undo.length > kept) this.#undo.pop()();
+  }
+
+  loadJournal() {
+    this.sync();
+    return structuredClone(this.durableJournal);
+  }
+
+  persist(journal) {
+    const crashes = this.#crashes;
+    this.#putJournal(journal);
+    return new Promise<void>((resolve) =>
+      this.#clock.schedule(this.syncMs, () => {
+        if (crashes !== this.#crashes) return;
+        this.sync();
+        resolve();
+      }),
+    );
+  }
+
   sync() {
-    this.durableJournal = this.loadJournal();
+    this.#undo.length = 0;
+    this.durableJournal = this.#notesOf("journal").get("") ?? null;
   }
 
   append(final) {
-    this.#blocks.push(JSON.stringify(final));
+    const { height } = final.block;
+    if (this.#blocks.has(height)) throw new Error(`block ${height} is stored already`);
+    this.#write(this.#blocks, height, JSON.stringify(final));
   }
 
   from(height: number) {
-    return height < 1 ? [] : this.#blocks.slice(height - 1, height - 1 + FINALS_MAX);
+    const found = [];
+    while (found.length < FINALS_MAX && this.#blocks.has(height + found.length))
+      found.push(this.#blocks.get(height + found.length));
+    return found;
   }
 
   note(kind: string, source: string, value: unknown) {
-    this.#notes.set(`${kind} ${source}`, { kind, source, value: structuredClone(value) });
+    this.#write(this.#notesOf(kind), source, structuredClone(value));
   }
 
   notes(kind: string, source = "%") {
-    return [...this.#notes.values()]
-      .filter((note) => note.kind === kind && (source === "%" || note.source === source))
-      .map(({ value }) => structuredClone(value));
+    return [...this.#notesOf(kind)]
+      .filter(([from]) => source === "%" || from === source)
+      .map(([, value]) => structuredClone(value));
   }
 
   close() {}
+
+  /** A journal is immutable, so it needs no copy. */
+  #putJournal(journal) {
+    this.#write(this.#notesOf("journal"), "", journal);
+  }
+
+  #notesOf(kind: string) {
+    if (!this.#notes.has(kind)) this.#notes.set(kind, new Map());
+    return this.#notes.get(kind);
+  }
+
+  /** @param value undefined deletes */
+  #write(table, key, value) {
+    const put = (one) => (one === undefined ? table.delete(key) : table.set(key, one));
+    const before = table.get(key);
+    this.#undo.push(() => put(before));
+    put(value);
+  }
 }
 
 export function memoryStorage(clock: Clock, options = { isNew: true }): LogStorage {
   return { blocks: new MemoryBlockLog(clock, options), state: new StateStore(null) };
+}
+
+/** Leaves what a power cut leaves. @param kept how many of the unsynced writes have reached the disk */
+export function crashStorage({ blocks, state }, kept = 0) {
+  blocks.crash(kept);
+  state.db.begin();
+  state.db.run("ROLLBACK");
 }

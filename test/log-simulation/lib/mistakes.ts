@@ -1,0 +1,35 @@
+import { LAWS } from "./laws.ts";
+
+/** Mistakes to plant in each process, with the law that must notice. The product has no switch for them. */
+export const MISTAKES = {
+  "sends-before-sync": {
+    law: LAWS.synced,
+    plant: ({ log: { store } }) => {
+      const persist = store.blocks.persist.bind(store.blocks);
+      store.blocks.persist = async (journal) => void persist(journal);
+    },
+  },
+  "votes-before-sync": {
+    law: LAWS.synced,
+    plant: ({ journal }) => {
+      const { append } = journal;
+      journal.append = async (entries) => void append(entries);
+    },
+  },
+  "clocks-not-stored": {
+    law: LAWS.state,
+    plant: ({ log: { store } }) => {
+      const putTx = store.state.putTx.bind(store.state);
+      store.state.putTx = (tx, ...rest) =>
+        putTx({ ...tx, clocks: { ...tx.clocks, day: null } }, ...rest);
+    },
+  },
+  "one-proposer-ends-a-clock": {
+    law: LAWS.dissent,
+    plant: ({ log }) => Object.defineProperty(log.store.tally, "witnesses", { value: 1 }),
+  },
+  "confirmations-not-reported": {
+    law: LAWS.ends,
+    plant: ({ onWire }) => onWire.push((mempool) => (mempool.attest = () => {})),
+  },
+};

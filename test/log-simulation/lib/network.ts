@@ -1,0 +1,110 @@
+import { MemoryNetwork } from "@quorate/testkit";
+
+/** Each message begins with `{"kind":"`. */
+export const kindOf = (data: Uint8Array) =>
+  String.fromCharCode(...data.subarray(9, data.indexOf(34, 9)));
+
+/**
+ * Gossip and direct links between the seats. As with libp2p, two processes are connected while each
+ * admits the other, and a link hands over one message at a time, in order.
+ */
+export class Network {
+  readonly gossip: MemoryNetwork;
+  /** Each is asked about two seats, in both directions. No connection crosses a cut. */
+  readonly cuts = new Set<(one, other) => boolean>();
+  /** Each returns how much longer a message takes, in ms. Infinity loses it. Frames have the kind "gossip". */
+  readonly delays = new Set<(from, to, kind: string) => number>();
+  readonly #world;
+  readonly #ends = new Set();
+
+  constructor(world) {
+    this.#world = world;
+    this.gossip = new MemoryNetwork(world, {
+      linked: (one, other) => !this.#isCut(world.seatOf(one), world.seatOf(other)),
+      fault: ({ from, to }) => {
+        const delayMs = this.#latencyMs(world.seatOf(from), world.seatOf(to), "gossip");
+        return { delayMs, drop: delayMs === Infinity };
+      },
+    });
+  }
+
+  /** @returns heals it */
+  cut(separates) {
+    this.cuts.add(separates);
+    this.reconnect();
+    return () => {
+      this.cuts.delete(separates);
+      this.reconnect();
+    };
+  }
+
+  /** @returns ends it */
+  delay(delayMs) {
+    this.delays.add(delayMs);
+    return () => this.delays.delete(delayMs);
+  }
+
+  linkOf(seat, process, gossip) {
+    const end = { seat, process, gossip, peers: new Set(), streams: new Map() };
+    process.onEnd(() => {
+      this.#ends.delete(end);
+      end.streams.clear();
+      this.reconnect();
+    });
+    return {
+      isConnected: (peer) => end.streams.has(peer),
+      setPeers: (peers) => {
+        end.peers = new Set(peers);
+        this.reconnect();
+      },
+      listen: (onMessage, onConnect) => {
+        this.#ends.add(Object.assign(end, { onMessage, onConnect }));
+        this.reconnect();
+      },
+      send: (peer, data) => this.#send(end, peer, data),
+    };
+  }
+
+  /** Opens and closes connections, after any change of who may reach whom. */
+  reconnect() {
+    for (const end of this.#ends) {
+      for (const [peer, { to }] of end.streams)
+        if (!this.#mayConnect(end, to)) end.streams.delete(peer);
+      for (const to of this.#ends) {
+        const { peerId } = to.seat;
+        if (end.streams.has(peerId) || !this.#mayConnect(end, to)) continue;
+        end.streams.set(peerId, { to, dueMs: 0, handled: Promise.resolve() });
+        end.process.after(1, () => end.onConnect(peerId));
+      }
+    }
+  }
+
+  #mayConnect(one, other) {
+    const admits = (end, { seat }) => end.peers.has(seat.peerId) || end.gossip.admits(seat.peerId);
+    if (!this.#ends.has(other) || one.seat.peerId === other.seat.peerId) return false;
+    return admits(one, other) && admits(other, one) && !this.#isCut(one.seat, other.seat);
+  }
+
+  #isCut(one, other) {
+    return this.cuts.values().some((separates) => separates(one, other) || separates(other, one));
+  }
+
+  #latencyMs(from, to, kind) {
+    let ms = 1 + this.#world.random.below(20);
+    for (const delayMs of this.delays) ms += delayMs(from, to, kind);
+    return ms;
+  }
+
+  #send(end, peer, data) {
+    const stream = end.streams.get(peer);
+    if (stream === undefined) return;
+    const latencyMs = this.#latencyMs(end.seat, stream.to.seat, kindOf(data));
+    if (latencyMs === Infinity) return;
+    const nowMs = this.#world.clock.monotonicMs();
+    stream.dueMs = Math.max(stream.dueMs, Math.ceil(nowMs + latencyMs));
+    // A message outlives its sender's crash.
+    stream.to.process.after(stream.dueMs - nowMs, () => {
+      stream.handled = stream.handled.then(() => stream.to.onMessage(end.seat.peerId, data));
+    });
+  }
+}

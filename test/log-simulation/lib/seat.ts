@@ -1,0 +1,209 @@
+import { NodeCourier, overriding, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { StateStore, TrusteesLog } from "@quorate/ordering";
+import {
+  createMemorySubmissionStore,
+  MemoryGossip,
+  MemoryNetwork,
+  memoryChainSigner,
+  memoryCharterFile,
+  memoryOutcomeJournal,
+  quietMetrics,
+  SimDisk,
+  SimProcess,
+  simAccusationJournal,
+  simVerify,
+  simVoteJournal,
+  simVoteSigner,
+} from "@quorate/testkit";
+import { crashStorage, memoryStorage } from "../../ordering/memory-storage.ts";
+
+const FINALITY = { kind: "confirmations", blocks: 1 };
+const NODE = {
+  chain: { finality: FINALITY, endpoints: 1 },
+  publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
+  presenceTtlSeconds: 10,
+  apiUrl: null,
+  version: "sim",
+};
+const COURIER = {
+  finality: FINALITY,
+  batchMax: 5,
+  batchWindowMs: 100,
+  windowMax: 4,
+  resendMs: 3_000,
+  bumpAfterMs: 8_000,
+  cancelAfterMs: 60_000,
+  feeCapWei: 10n ** 11n,
+  requeuesMax: 50,
+  resetAdvice: "",
+};
+const NO_WAIT = { signal: AbortSignal.abort() };
+
+/** A trustee's machine. Its disk outlives the processes, each a real node with a real log and courier. */
+export class Seat {
+  /** The laws hold for honest seats only. */
+  isHonest = true;
+  /** The present process: `{ process, node, log, link, gossip, mempool, isUp }`, or null. */
+  now = null;
+  /** Called with each new process before its start, to watch it or to plant a fault in it. */
+  readonly onBuild = [];
+  readonly #world;
+
+  constructor(world, identity, { isTwin = false } = {}) {
+    this.#world = world;
+    this.identity = identity;
+    this.peerId = identity.peerId;
+    this.name = isTwin ? `${identity.nodeId}'s twin` : identity.nodeId;
+    this.isTwin = isTwin;
+    this.disk = this.#emptyDisk({ isNew: true });
+  }
+
+  get tally() {
+    return this.now.log.store.tally;
+  }
+
+  start() {
+    if (this.now !== null) return;
+    const world = this.#world;
+    world.note(`${this.name} starts`);
+    const now = this.#build(new SimProcess({ name: this.name }, world));
+    this.now = now;
+    const wire = now.log.wire.bind(now.log);
+    now.log.wire = (...parts) => {
+      now.mempool = wire(...parts);
+      for (const hook of now.onWire) hook(now.mempool);
+      return now.mempool;
+    };
+    for (const hook of this.onBuild) hook(now, this);
+    now.node.start().then(
+      () => (now.isUp = true),
+      (error) => world.laws.threw(this, error),
+    );
+  }
+
+  /** A power cut: some of the unsynced writes are lost. */
+  crash() {
+    if (this.now === null) return;
+    const { storage } = this.disk;
+    const lost = this.#world.random.below(storage.blocks.unsyncedWrites + 1);
+    this.#world.note(`${this.name} crashes, and loses ${lost} writes`);
+    this.#world.count("crashes");
+    this.#world.count("lost writes", lost);
+    this.now.process.kill();
+    this.now = null;
+    crashStorage(storage, storage.blocks.unsyncedWrites - lost);
+  }
+
+  /** Only the keys are left. */
+  loseDisk() {
+    this.crash();
+    this.#world.count("lost disks");
+    this.disk.storage.state.db.close();
+    this.disk = this.#emptyDisk({ isNew: false });
+  }
+
+  /** The operator moves state.db aside. */
+  loseState() {
+    this.crash();
+    this.#world.count("lost states");
+    this.disk.storage.state.db.close();
+    this.disk.storage = { ...this.disk.storage, state: new StateStore(null) };
+  }
+
+  #emptyDisk(options) {
+    const { clock } = this.#world;
+    return {
+      storage: memoryStorage(clock, options),
+      journals: new SimDisk(),
+      outcomes: memoryOutcomeJournal(),
+      charters: memoryCharterFile(),
+      sender: createMemorySubmissionStore({ nowMs: () => clock.nowMs() }),
+    };
+  }
+
+  #build(process) {
+    const world = this.#world;
+    const { disk, identity } = this;
+    const { nodeId, signer, certifier } = identity;
+    const { clusterId, fingerprint: first } = world.first;
+    const { clock } = process;
+    const chain = overriding(world.chain, {
+      watchHeads: (onHead, call) =>
+        world.chain.watchHeads((head) => process.enter(() => onHead(head)), call),
+    });
+    const shared = {
+      clock,
+      chain,
+      signer,
+      verify: simVerify,
+      recover: world.keys.recover,
+      logger: this.#logger(),
+      metrics: quietMetrics,
+    };
+    // A twin hears no gossip, so its blocks differ from those of the other process with its key.
+    const network = this.isTwin ? new MemoryNetwork(world) : world.network.gossip;
+    const gossip = new MemoryGossip(identity, network, { enter: (work) => process.enter(work) });
+    process.onEnd(() => gossip.crash());
+    const link = world.network.linkOf(this, process, gossip);
+    const log = new TrusteesLog({
+      ...shared,
+      self: this.peerId,
+      directory: "memory",
+      storage: disk.storage,
+      randomBytes: (length) => world.random.bytes(length),
+      yieldTurn: () => clock.sleep(0),
+      gossip: { link, setAddresses: () => {} },
+      first: world.first,
+      peers: new Map(world.charter.trustees.map(({ peerId }) => [peerId, []])),
+      domain: chain.domain,
+      signerOf: simVoteSigner,
+      send: null,
+      turnMs: 2_000,
+    });
+    const { store, deliverer } = log;
+    const charters = new TrustedCharters(
+      { clusterId, first, finality: FINALITY },
+      { ...shared, store, addressOf: () => chain.contractAddress, file: disk.charters },
+    );
+    const journal = simVoteJournal(disk.journals, process);
+    const node = new TrusteeNode(
+      { ...NODE, clusterId, nodeId },
+      {
+        ...shared,
+        order: log,
+        store,
+        charters,
+        certifier,
+        gossip,
+        journal,
+        outcomes: disk.outcomes.restarted(),
+        accusations: simAccusationJournal(disk.journals, process, "accusations"),
+        bans: simAccusationJournal(disk.journals, process, "bans"),
+        onFatal: (error) => world.laws.threw(this, error),
+      },
+    );
+    const delivery = {
+      ...shared,
+      charters,
+      signer: memoryChainSigner(certifier.address),
+      openStore: () => ({ ...disk.sender, close: async () => {} }),
+      isPresent: (peerId) => store.isOnline(peerId),
+      watchResult: (txId) => void node.lookAtContract(txId, NO_WAIT),
+    };
+    const options = { ...COURIER, clusterId, delivers: this.isHonest };
+    deliverer.attach(
+      (outcomes, requests) => new NodeCourier(options, { ...delivery, outcomes, requests }),
+    );
+    return { process, node, log, link, gossip, journal, mempool: null, onWire: [], isUp: false };
+  }
+
+  #logger() {
+    const write = (message, { error } = {}) => {
+      this.#world.note(`${this.name} logs: ${message}${error ? `: ${error}` : ""}`);
+      if (/^(Assertion|Type|Range|Reference)Error/.test(error?.name))
+        this.#world.laws.threw(this, error);
+    };
+    const logger = { error: write, warn: write, info: write, debug: () => {}, child: () => logger };
+    return logger;
+  }
+}

@@ -1,0 +1,159 @@
+import { RULES_VERSION } from "@quorate/core";
+import { prng } from "@quorate/testkit";
+import { after } from "./laws.ts";
+import { addTwin, LIES, makeLiar } from "./liar.ts";
+import { inWorld, type WorldOptions } from "./world.ts";
+
+// One seed's run: a cluster, its clients and its faults. Then calm, in which all work must end.
+
+const STORM_MS = 4_000;
+const TINY = {
+  PAYLOAD_MAX: { votes: 3, parts: 2, confirmed: 1 },
+  TALLY_MAX: { ended: 1, lone: 1, cached: 2 },
+  LIMITS: { loneTransactionMs: 2_500 },
+};
+
+const pick = (random, items) => items[random.below(items.length)];
+
+function restart(seats, stop) {
+  for (const seat of seats) seat[stop]();
+  return () => seats.forEach((seat) => seat.start());
+}
+
+/** Each strikes, and returns what ends it. */
+const FAULTS = {
+  crash: (_, seat) => restart([seat], "crash"),
+  blackout: (world) => restart(world.members, "crash"),
+  "crash in a sync": ({ clock }, seat) => {
+    let isArmed = true;
+    const crash = () => isArmed && seat.crash();
+    after(seat.disk.storage.blocks, "persist", () => clock.schedule(1, crash));
+    return () => {
+      isArmed = false;
+      seat.start();
+    };
+  },
+  "lost state": (_, seat) => restart([seat], "loseState"),
+  // More than N − c lost disks stop the log.
+  "lost disk": ({ counts }, seat) => restart([seat], counts["lost disks"] ? "crash" : "loseDisk"),
+  "slow disk": (_, { disk: { storage } }) => {
+    storage.blocks.syncMs = 200;
+    return () => (storage.blocks.syncMs = 3);
+  },
+  pause: (_, { now }) => {
+    now?.process.pause();
+    return () => now?.process.resume();
+  },
+  partition: ({ network, seats, random }, seat) => {
+    const side = [seat, pick(random, seats)];
+    return network.cut((one, other) => side.includes(one) && !side.includes(other));
+  },
+  "missing link": ({ network, seats, random }, seat) => {
+    const far = pick(random, seats);
+    return network.cut((one, other) => one === seat && other === far);
+  },
+  "late gossip": ({ network }, seat) =>
+    network.delay((_, to, kind) => (to === seat && kind === "gossip" ? 1_500 : 0)),
+  "slow links": ({ network }, seat) => network.delay((from) => (from === seat ? 400 : 0)),
+  loss: ({ network, random }) => network.delay(() => (random.next() < 0.15 ? Infinity : 0)),
+};
+
+/** Each returns what the next charter changes. */
+const CHANGES = {
+  rules: ({ charter }) => ({ rules: { ...charter.rules, version: RULES_VERSION, settleMs: 800 } }),
+  add: (world) => ({ trustees: [...world.charter.trustees, newcomer(world)] }),
+  replace: (world) => {
+    const staying = world.random.shuffled(world.charter.trustees).slice(1);
+    return { trustees: [...staying, newcomer(world)] };
+  },
+};
+
+function newcomer(world) {
+  const seat = world.addSeat();
+  seat.start();
+  return seat.identity.trustee;
+}
+
+function drawOptions(seed: number): WorldOptions {
+  const random = prng(~seed);
+  const trustees = random.next() < 0.85 ? 4 : pick(random, [5, 5, 7]);
+  return {
+    seed,
+    trustees,
+    threshold: pick(random, { 4: [2, 3, 3, 3], 5: [3, 4], 7: [4, 5] }[trustees]),
+    rules: {
+      version: pick(random, [1, RULES_VERSION, RULES_VERSION]),
+      policy: pick(random, ["strict-abort", "quarantine-and-continue"]),
+      deadlineMs: 2_000,
+    },
+    limits: random.next() < 0.35 ? TINY : {},
+    // The ledger begins a shard each year.
+    startMs: random.next() < 0.1 ? Date.UTC(2030, 0) - STORM_MS / 2 : undefined,
+  };
+}
+
+/** Up to f trustees lie, or run twice. @returns what ends each */
+function corrupt(world) {
+  const { random, seats } = world;
+  const faulty = random.shuffled(seats).slice(0, Math.floor((seats.length - 1) / 3));
+  return faulty.flatMap((seat) => {
+    const lies = ["hurry", ...random.shuffled(Object.keys(LIES)).slice(0, random.below(4))];
+    const draw = random.next();
+    if (draw < 0.5) return makeLiar(world, seat, lies);
+    return draw < 0.7 ? addTwin(world, seat) : [];
+  });
+}
+
+/** Only one honest trustee dissents, since f + 1 must stay unbanned to end a clock. */
+function scheduleVotes(world) {
+  const { random, clock, seats, first } = world;
+  const dissenter = pick(random, world.members);
+  for (let id = 2 + random.below(2); id > 0; id--) {
+    const txId = `id-${id}`;
+    const atMs = random.below(STORM_MS - 1_500);
+    const hasDissent = random.next() < 0.3;
+    const voters = random.shuffled(seats.filter((seat) => !hasDissent || seat !== dissenter));
+    const count = pick(random, [1, 2, first.threshold, first.threshold, seats.length]);
+    for (const seat of hasDissent ? voters : voters.slice(0, count)) {
+      const value = seat.isTwin ? pick(random, [7, 9]) : 7;
+      clock.schedule(atMs + random.below(15), () => world.cast(seat, txId, value));
+    }
+    if (hasDissent) clock.schedule(atMs + random.below(900), () => world.cast(dissenter, txId, 8));
+  }
+}
+
+function scheduleFaults(world) {
+  const { random, clock } = world;
+  for (let left = random.below(4); left > 0; left--) {
+    const name = pick(random, Object.keys(FAULTS));
+    const seat = pick(random, world.members);
+    const atMs = random.below(STORM_MS - 500);
+    clock.schedule(atMs, () => {
+      world.note(`fault: ${name} at ${seat.name}`);
+      clock.schedule(random.below(STORM_MS - atMs), FAULTS[name](world, seat));
+    });
+  }
+}
+
+async function changeCharter(world) {
+  const { random, clock } = world;
+  const signed = await world.approve(pick(random, Object.values(CHANGES))(world));
+  clock.schedule(random.below(1_500), () => world.putInForce(signed));
+}
+
+export async function runSeed(seed: number, options: WorldOptions = {}) {
+  const drawn = drawOptions(seed);
+  const { laws, counts, trace } = await inWorld({ ...drawn, ...options }, async (world) => {
+    world.note(JSON.stringify(drawn));
+    const ends = corrupt(world);
+    await world.start();
+    scheduleVotes(world);
+    scheduleFaults(world);
+    if (world.random.next() < 0.25) await changeCharter(world);
+    await world.clock.advance(STORM_MS);
+    world.note("the storm is over");
+    for (const end of ends) end();
+    await world.settle();
+  });
+  return { seed, broken: laws.broken, counts, digest: trace.digest("hex") };
+}

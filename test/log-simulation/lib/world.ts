@@ -1,0 +1,187 @@
+import { createHash } from "node:crypto";
+import { LIMITS, makeCharter, unwrap } from "@quorate/core";
+import {
+  MemoryChain,
+  prng,
+  SimClock,
+  signedCharter,
+  simVerify,
+  simVoteSigner,
+  testCluster,
+  vote,
+} from "@quorate/testkit";
+import { PAYLOAD_MAX } from "../../../packages/ordering/src/application/payload.ts";
+import { TALLY_MAX } from "../../../packages/ordering/src/application/tally.ts";
+import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
+import { Laws } from "./laws.ts";
+import { Network } from "./network.ts";
+import { Seat } from "./seat.ts";
+
+const KEYS = {
+  ...testCluster({ trustees: 9, threshold: 5, signerOf: simVoteSigner }),
+  verify: simVerify,
+};
+/** The product's tables of limits, which a world may shrink while it runs. */
+const TABLES = { LIMITS, PAYLOAD_MAX, TALLY_MAX };
+const BLOCK_MS = 500;
+const STEP_MS = 250;
+
+export interface WorldOptions {
+  readonly seed?: number;
+  readonly trustees?: number;
+  readonly threshold?: number;
+  readonly rules?: object;
+  /** For example `{ PAYLOAD_MAX: { votes: 2 } }`. */
+  readonly limits?: object;
+  readonly startMs?: number;
+  /** Plants a mistake in each process. */
+  readonly mistake?: (now, seat: Seat) => void;
+  readonly say?: (line: string) => void;
+}
+
+/** Builds a world whose seats have yet to start, and cleans up after `play`. One at a time. */
+export async function inWorld(options: WorldOptions, play: (world: World) => Promise<void>) {
+  const before = structuredClone(TABLES);
+  const setLimits = (tables) => {
+    for (const [name, limits] of Object.entries(tables)) Object.assign(TABLES[name], limits);
+  };
+  const world = new World(options);
+  const stray = (error) => world.laws.threw({ name: "a task", isHonest: true }, error);
+  const restoreSignals = usePlainSignals();
+  process.on("unhandledRejection", stray);
+  setLimits(options.limits ?? {});
+  try {
+    await play(world);
+    return world;
+  } finally {
+    setLimits(before);
+    process.off("unhandledRejection", stray);
+    restoreSignals();
+    for (const { disk } of world.seats) disk.storage.state.db.close();
+  }
+}
+
+/** A cluster in the trustees' order with its chain, in one thread under virtual time. */
+export class World {
+  readonly keys = KEYS;
+  readonly seats: Seat[] = [];
+  /** What has happened how often. */
+  readonly counts = {};
+  /** Of all that was noted. */
+  readonly trace = createHash("sha256");
+  readonly #options;
+
+  constructor(options: WorldOptions) {
+    const { seed = 1, trustees = 4, threshold = trustees - 1, startMs } = options;
+    this.#options = options;
+    this.random = prng(seed);
+    this.clock = new SimClock({ startMs });
+    const founders = KEYS.nodes.slice(0, trustees);
+    const rules = { ...KEYS.set.rules, deadlineMs: 3_000, ...options.rules };
+    const members = founders.map(({ trustee }) => trustee);
+    this.first = unwrap(makeCharter({ ...KEYS.set, trustees: members, threshold, rules }));
+    /** The one that the contract has in force. */
+    this.charter = this.first;
+    this.chain = new MemoryChain({ cluster: { ...KEYS, set: this.first } }, this);
+    this.network = new Network(this);
+    this.laws = new Laws(this);
+    for (const identity of founders) this.addSeat(identity);
+    this.#mine();
+  }
+
+  /** The honest seats of the charter in force. */
+  get members() {
+    return this.seats.filter((seat) => seat.isHonest && this.charter.byPeerId.has(seat.peerId));
+  }
+
+  seatOf(peerId) {
+    return this.seats.find((seat) => seat.peerId === peerId);
+  }
+
+  /** @param identity default: an unused one */
+  addSeat(identity = KEYS.nodes.find(({ peerId }) => !this.seatOf(peerId)), options = {}) {
+    const seat = new Seat(this, identity, options);
+    if (this.#options.mistake) seat.onBuild.push(this.#options.mistake);
+    seat.onBuild.push((now) => seat.isHonest && this.laws.watch(seat, now));
+    this.chain.fund(identity.certifier.address, 10n ** 21n);
+    this.seats.push(seat);
+    return seat;
+  }
+
+  async start() {
+    for (const seat of this.seats) seat.start();
+    await this.clock.advance(STEP_MS);
+  }
+
+  /** A client's request. @returns its outcome, whose `kind` is set once the node has answered */
+  cast(seat, txId, value) {
+    const outcome = { kind: null };
+    const { now } = seat;
+    if (!now?.isUp) return { kind: "STOPPED" };
+    now.process.enter(async () => {
+      Object.assign(outcome, await now.node.cast(txId, BigInt(value)));
+      this.note(`${seat.name} answers ${outcome.kind} to ${txId}=${value}`);
+    });
+    return outcome;
+  }
+
+  /** Signed with the seat's key, past its node and journal. */
+  voteOf(seat, txId, value, set = this.charter) {
+    const index = KEYS.nodes.indexOf(seat.identity);
+    return vote({ ...KEYS, set }, index, txId, value, Math.floor(this.clock.nowMs()));
+  }
+
+  /** All trustees approve the next charter, and leave it with each running node. @returns it, signed */
+  async approve(change) {
+    const { epoch, fingerprint: previous, trustees } = this.charter;
+    const terms = { epoch: epoch + 1, previous, validUntilSeconds: 2_000_000_000 };
+    const next = unwrap(makeCharter({ ...this.charter, ...terms, ...change }));
+    const by = trustees.map(({ peerId }) => KEYS.nodes.findIndex((one) => one.peerId === peerId));
+    for (const { store } of this.seats.flatMap(({ now }) => now?.log ?? [])) {
+      if (store.tally.charter.fingerprint !== previous) continue;
+      await store.propose(next);
+      for (const index of by) {
+        const [signature] = signedCharter(KEYS, next, this.chain.domain, [index]).signatures;
+        await store.approve(next.fingerprint, KEYS.nodes[index].certifier.address, signature);
+      }
+      store.blocks.sync();
+    }
+    this.approved = signedCharter(KEYS, next, this.chain.domain, by);
+    return this.approved;
+  }
+
+  putInForce({ charter }) {
+    this.note(`the contract takes charter ${charter.epoch}`);
+    this.count("charters");
+    this.charter = charter;
+    this.chain.putInForce(charter);
+  }
+
+  /** Lets time pass until all work has ended. Work that is left after `patienceMs` breaks a law. */
+  async settle(patienceMs = 90_000) {
+    const { laws, clock } = this;
+    for (let ms = 0; laws.broken.length === 0; ms += STEP_MS) {
+      await clock.advance(STEP_MS);
+      const open = laws.openWork();
+      if (open === null) return laws.checkEnd();
+      if (ms >= patienceMs) laws.accuse("ends", open);
+    }
+  }
+
+  note(text: string) {
+    const line = `${this.clock.monotonicMs().toFixed().padStart(6)} ${text}`;
+    this.trace.update(line);
+    this.#options.say?.(line);
+  }
+
+  count(what: string, times = 1) {
+    this.counts[what] = (this.counts[what] ?? 0) + times;
+  }
+
+  #mine() {
+    this.chain.mine();
+    // Gossip's bans and authors change who is admitted.
+    this.network.reconnect();
+    this.clock.schedule(BLOCK_MS, () => this.#mine());
+  }
+}

@@ -1,0 +1,51 @@
+import { Command, Option } from "commander";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { MISTAKES } from "./lib/mistakes.ts";
+import { runSeed } from "./lib/storm.ts";
+
+/** The first seed, and each so many after it, runs twice. */
+const REPEAT_EVERY = 100;
+
+async function simulate(options) {
+  const { seeds, firstSeed, trace } = options;
+  const mistake = MISTAKES[options.mistake]?.plant;
+  const counts = {};
+  const failed = [];
+  for (let done = 0; done < seeds; done++) {
+    const seed = firstSeed + done;
+    const run = await runSeed(seed, { mistake, say: trace && say });
+    if (done % REPEAT_EVERY === 0 && (await runSeed(seed, { mistake })).digest !== run.digest)
+      run.broken.push("a second run of this seed differs");
+    for (const [what, n] of Object.entries(run.counts)) counts[what] = (counts[what] ?? 0) + n;
+    if (run.broken.length > 0) {
+      failed.push({ seed, broken: run.broken });
+      say(`seed ${seed}: ${run.broken[0]}`);
+    }
+    if ((done + 1) % 100 === 0) say(`${done + 1} of ${seeds}`);
+  }
+  const { user, system } = process.cpuUsage();
+  const cpuSeconds = Math.round((user + system) / 1e6);
+  const sums = Object.entries(counts).map(([what, n]) => `${n} ${what}`);
+  printReport(options, { seeds, cpuSeconds, counts, failed }, [
+    sums.join(", "),
+    `${seeds - failed.length} of ${seeds} runs are clean, in ${cpuSeconds} s of CPU`,
+    ...failed.slice(0, 1).map(({ seed }) => `To see one: --first-seed ${seed} --seeds 1 --trace`),
+  ]);
+  return failed.length === 0;
+}
+
+const program = new Command("npm run sim:log --")
+  .description(
+    "Runs whole nodes in the trustees' order with liars, twins, crashes, lost disks and new charters.",
+  )
+  .option("--seeds <n>", "how many runs", wholeNumberFrom(1), 2_000)
+  .option("--first-seed <n>", "the first one's seed", wholeNumberFrom(0), 1)
+  .addOption(
+    new Option("--mistake <name>", "plant one: runs must then fail").choices(Object.keys(MISTAKES)),
+  )
+  .option("--trace", "say all that happens")
+  .option("--json", "print one JSON document")
+  .action(async (options) => {
+    process.exitCode = (await simulate(options)) ? 0 : 1;
+  });
+await runCommandLine(program);
