@@ -795,6 +795,9 @@ importers:
       '@quorate/files':
         specifier: workspace:*
         version: link:../files
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports

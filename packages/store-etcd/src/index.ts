@@ -1,4 +1,5 @@
 export { withEtcdSnapshot } from "./admin/backup.ts";
+export { readEtcdKeys } from "./admin/read-keys.ts";
 export { secureEtcd } from "./admin/secure-etcd.ts";
 export { etcdMetrics } from "./client/etcd-hosts.ts";
 export { isWrongPassword } from "./client/store-error.ts";

@@ -3,6 +3,7 @@ export { createViolationHistory } from "./audit/violation-history.ts";
 export { lastBackupSeconds, recordBackup } from "./backup/backup-log.ts";
 export { type DumpFacts, dumpPostgres } from "./backup/dump.ts";
 export { loadPostgres } from "./backup/load.ts";
+export { withConnection } from "./connect/one-connection.ts";
 export { databaseBytes } from "./database-size.ts";
 export { createLedgerDatabase } from "./ledger-store.ts";
 export { migrate, type SchemaState, schemaState } from "./migrate.ts";
