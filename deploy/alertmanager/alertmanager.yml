@@ -15,7 +15,7 @@ route:
 # What follows from something worse is not told as well.
 inhibit_rules:
   - source_matchers: [alertname = QuorumLost]
-    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent"]
+    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent|LogStalled"]
   - source_matchers: [alertname = EtcdClusterUnhealthy, cause = alarm]
     target_matchers: [alertname =~ "EtcdQuotaNearlyFull|ProjectorStuck"]
   - source_matchers: [alertname = PostgreSQLDown]

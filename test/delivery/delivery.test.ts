@@ -125,3 +125,15 @@ test("a program's own `send` gets the results that the trustees sign", async () 
   await world.pass(29);
   expect([sent, world.abortSigners.size]).toEqual([["tx-0", "tx-2"], 3]);
 });
+
+test("a node's metrics tell what it has sent, and an empty account shows before its turn", async () => {
+  const world = await new DeliveryWorld().start();
+  const [first, , , last] = world.seats;
+  world.chain.fund(last.address, -(10n ** 18n));
+  world.decide(["a"]);
+  await world.pass(15);
+  expect(first.metrics.value("delivery_attempts_total", { kind: "ORIGINAL" })).toBe(1);
+  expect(first.metrics.value("delivery_results_total", { outcome: "finalized" })).toBe(1);
+  expect(world.seats.map(({ metrics }) => metrics.value("delivery_able"))).toEqual([1, 1, 1, 0]);
+  expect(last.deliverer.checks().filter(({ ok }) => !ok)).toMatchObject([{ name: "account" }]);
+});

@@ -4,6 +4,7 @@ import {
   MemoryChain,
   memoryChainSigner,
   memoryLogger,
+  memoryMetrics,
   SimClock,
   testCluster,
   txIdOf,
@@ -151,6 +152,7 @@ export class DeliveryWorld {
     });
     const parts = {
       ...shared,
+      metrics: memoryMetrics(),
       signer: memoryChainSigner(address),
       charters: { counting: () => charters.toReversed() },
       openStore: () => this.openStore(),
@@ -163,7 +165,7 @@ export class DeliveryWorld {
         (outcomes, requests) => new NodeCourier(all, { ...parts, outcomes, requests }),
       );
     chain.fund(address, 10n ** 18n);
-    return { self, address, exchange, deliverer };
+    return { self, address, exchange, deliverer, metrics: parts.metrics };
   }
 
   #carry(from, to, note) {

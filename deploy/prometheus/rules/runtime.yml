@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ProcessUnhealthy
         expr: |
-          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|ledger"} == 0
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|ledger|account|chain endpoint"} == 0
         for: 2m
         labels:
           severity: warning
@@ -12,17 +12,18 @@ groups:
           summary: "{{ $labels.instance }} {{ if $labels.check }}fails its check {{ $labels.check }}{{ else }}does not answer{{ end }}"
           description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer. Start it. If it runs, check its machine: quorate doctor --config FILE"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProcessUnhealthy"
-      # All nodes watch the same etcd, so each must see the same votes.
+      # All nodes follow the same order, so each must see the same votes.
       - alert: NodeBehind
         expr: |
           sum by (instance) (rate(trustee_votes_total[1m]))
             < scalar(max(sum by (instance) (rate(trustee_votes_total[1m])))) / 2
+          or on (instance) log_behind_blocks > 50
         for: 2m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is behind the other nodes"
-          description: "It sees less than half of the votes that etcd records, so its answers are old. Check its CPU and its way to etcd."
+          description: "It sees less than half of the recorded votes, or lacks blocks, so its answers are old. Check its CPU, and its way to etcd or to the other trustees."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeBehind"
       - alert: NodeOverloaded
         expr: rate(votes_refused_overload_total[1m]) > 0

@@ -77,6 +77,6 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "etcd holds a {{ $labels.cause }} that does not verify"
-          description: "A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They name the id."
+          summary: "The tally holds a {{ $labels.cause }} that does not verify"
+          description: "In the trustees' order: Check this node's chain endpoints. If they are current, audit the ledger with --rpc. With etcd: A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They name the id."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#StoreTampered"

@@ -4,7 +4,9 @@ groups:
     rules:
       # [spec §13.3]
       - alert: HighSubmissionLatency
-        expr: histogram_quantile(0.99, sum by (le) (rate(submission_latency_seconds_bucket{stage="broadcast"}[5m]))) > 5
+        expr: |
+          histogram_quantile(0.99, sum by (le) (rate(submission_latency_seconds_bucket{stage="broadcast"}[5m]))) > 5
+          or histogram_quantile(0.99, sum by (le) (rate(delivery_latency_seconds_bucket{stage="broadcast"}[5m]))) > 5
         for: 5m
         labels:
           severity: warning
@@ -12,21 +14,25 @@ groups:
           summary: "Results wait {{ $value | humanizeDuration }} (p99) to be sent"
           description: "From the queue to the first broadcast, without the chain's own time."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighSubmissionLatency"
-      # One alert for one symptom. The last cause covers every reason that has no line here.
+      # One alert for one symptom. "old value" covers every reason that has no line here.
+      # The last three lines are for the trustees' order, which has no leader to miss.
       - alert: SubmissionsStuck
         expr: |
-          label_replace((sum(submitter_leader) or vector(0)) == 0, "cause", "no leader", "", "")
+          label_replace((sum(submitter_leader) or vector(0)) == 0 unless on () count_over_time(log_height[1h]), "cause", "no leader", "", "")
           or label_replace(min(chain_endpoints_up) == 0, "cause", "no endpoint", "", "")
           or label_replace(min(submitter_balance_ether) < 0.005 or sum(increase(submission_sends_total{outcome="insufficient-funds"}[5m])) > 0, "cause", "no money", "", "")
           or label_replace(max(submitter_frozen) == 1, "cause", "frozen", "", "")
           or label_replace(max(submitter_head_of_line_seconds) > 300, "cause", "unmined nonce", "", "")
           or label_replace(max(max_over_time(submissions_oldest_pending_seconds[1m])) > 600, "cause", "old value", "", "")
+          or label_replace(max(delivery_able) == 0, "cause", "no trustee delivers", "", "")
+          or label_replace(max(delivery_head_of_line_seconds) > 300, "cause", "unmined nonce", "", "")
+          or label_replace(max(log_oldest_claim_seconds) > 3600, "cause", "old claim", "", "")
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "Values do not reach the chain: {{ $labels.cause }}"
-          description: "Decided values wait. None is lost. Start or unfreeze the submitter, or check it: quorate doctor --config FILE"
+          description: "Decided values wait. None is lost. In the trustees' order: Run quorate doctor --config node.json at each trustee. Any one that can pay delivers in its turn. With etcd: Start or unfreeze the submitter, or check it: quorate doctor --config FILE"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsStuck"
       # A new process may count before its first scrape, which `increase` does not see.
       - alert: SubmitterKeyUsedElsewhere
@@ -40,28 +46,28 @@ groups:
           description: "Another program uses the key, or the database lost writes."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterKeyUsedElsewhere"
       - alert: SubmitterLowBalance
-        expr: min(submitter_balance_ether) < 0.1
+        expr: min(submitter_balance_ether) < 0.1 or delivery_balance_ether < 0.1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The submitter's account has {{ $value }} ether left"
-          description: "Soon it pays for no transaction. Fund the account. Decided results wait."
+          summary: "{{ with $labels.instance }}The account of {{ . }}{{ else }}The submitter's account{{ end }} has {{ $value }} ether left"
+          description: "Soon it pays for no transaction. In the trustees' order: Fund the account. Meanwhile the next trustee delivers, a turn later. With etcd: Fund the account. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterLowBalance"
       - alert: SubmissionsQuarantined
-        expr: max(submissions{state="QUARANTINED"}) > 0
+        expr: max(submissions{state="QUARANTINED"}) > 0 or delivery_quarantined > 0
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} submissions are quarantined"
-          description: "They are not sent until a person decides. See why: quorate submissions list --state QUARANTINED"
+          summary: "{{ with $labels.instance }}{{ . }} has quarantined results{{ else }}{{ $value }} submissions are quarantined{{ end }}"
+          description: "They are not sent until a person decides. In the trustees' order, quorate status gives the reason. With etcd: See why: quorate submissions list --state QUARANTINED"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsQuarantined"
       - alert: ChainEndpointDown
-        expr: min(chain_endpoints_up) < max(chain_endpoints)
+        expr: min(chain_endpoints_up) < max(chain_endpoints) or node_check{check="chain endpoint"} == 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} RPC endpoints are left"
+          summary: "{{ with $labels.instance }}An RPC endpoint of {{ . }} fails{{ else }}{{ $value }} RPC endpoints are left{{ end }}"
           description: "What decides for good needs two that agree, where there are two. Start the endpoint, or add another. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChainEndpointDown"

@@ -44,24 +44,27 @@ groups:
           description: "The rate of votes from other trustees fell by more than half against the 30 minutes before. A partition, or simply less work. Start the other nodes, or open their gossip ports."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NetworkPartitionSuspected"
       - alert: QuorumAtRisk
-        expr: max(quorum_trustees_voting) <= max(quorum_threshold) and max(quorum_trustees) > max(quorum_threshold)
+        expr: |
+          max(quorum_trustees_voting) <= max(quorum_threshold) and max(quorum_trustees) > max(quorum_threshold)
+          or max(log_trustees_spare) == 0
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "No trustee may fail any more"
-          description: "Only {{ $value }} trustees are online, not banned and not absent: as many as the threshold needs. One more lost and nothing is decided. Bring back the trustees that are offline, absent or banned."
+          description: "Only as many trustees take part as the threshold or the trustees' log needs. One more lost and nothing is decided. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumAtRisk"
       - alert: QuorumLost
         expr: |
           max(quorum_trustees_voting) < max(quorum_threshold)
           or (sum(up{job="quorate-node"}) or vector(0)) == 0
+          or max(log_trustees_spare) < 0
         for: 30s
         labels:
           severity: critical
         annotations:
           summary: "Too few trustees to decide anything"
-          description: "{{ $value }} trustees are online, not banned and not absent, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted. Bring back the trustees that are offline, absent or banned."
+          description: "Fewer trustees take part than the threshold or the trustees' log needs, or no node answers. Transactions may run into their deadline and be aborted. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: TrusteeAbsent
         expr: floor(min by (node) (trustee_absent_since_timestamp_seconds > 0))

@@ -27,6 +27,7 @@ export {
   problemOf,
   problemsHeard,
   problemsOfChecks,
+  LOG_REMEDIES,
   REMEDIES,
   unknownProblems,
   worstFirst,

@@ -83,6 +83,16 @@ const trustee = z.object({
 });
 export type TrusteeView = Json<typeof trustee>;
 
+const logStatus = z.object({
+  height: whole.describe("Of the last block that this node has executed."),
+  round: whole.describe("Of the next block. It rises with each leader that fails."),
+  leader: text,
+  connected: whole.describe("Trustees, this one included."),
+  needed: whole.describe("Trustees that must sign each block."),
+  behind: whole.describe("Blocks that this node lacks."),
+  waitMs: whole.describe("How long work has waited for the next block."),
+});
+
 export const nodeStatus = z.object({
   clusterId: text,
   nodeId: text,
@@ -103,6 +113,8 @@ export const nodeStatus = z.object({
     .literal([64, 256])
     .optional()
     .describe("The width of the cluster's values. Release 0.1.0 leaves it out, and has 64."),
+  order: z.enum(["etcd", "trustees"]).optional().describe("Who orders the votes. Absent in 0.1.0."),
+  log: logStatus.nullable().optional().describe("Null with etcd. Absent in 0.1.0."),
   threshold: whole,
   totalNodes: whole,
   faultBounds: z.object({

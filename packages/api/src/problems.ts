@@ -38,9 +38,25 @@ export const REMEDIES = {
 } as const;
 export type AlertName = keyof typeof REMEDIES;
 
-/** The trustees' order has no submitter to start. */
+/** Where the trustees' order needs other words than `REMEDIES`. Each alert's description has them too. */
+export const LOG_REMEDIES = {
+  StoreTampered:
+    "Check this node's chain endpoints. If they are current, audit the ledger with --rpc.",
+  SubmissionsStuck:
+    "Run quorate doctor --config node.json at each trustee. Any one that can pay delivers in its turn.",
+  SubmitterLowBalance: "Fund the account. Meanwhile the next trustee delivers, a turn later.",
+} as const;
+
+const LOG_REMEDY =
+  "Wait if it catches up or rejoins. Otherwise start or reconnect the other trustees' nodes.";
 const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
+
+const LOG_REMEDY_OF_CHECK = new Map([
+  ["log", LOG_REMEDY],
+  ["delivery", DELIVERY_REMEDY],
+  ["account", LOG_REMEDIES.SubmitterLowBalance],
+]);
 
 const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["etcd", "EtcdClusterUnhealthy"],
@@ -60,12 +76,13 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
 
 /** The failing checks of `/ready` as problems, in the same words. @param owner the process that has made them */
 export function problemsOfChecks(owner: string, checks: readonly Check[]): Problem[] {
+  const hasLog = checks.some(({ name }) => name === "log" || name === "delivery");
   return checks.flatMap(({ name, ok, detail, advisory }) => {
     const alert = ALERT_OF_CHECK.get(name) ?? "ProcessUnhealthy";
     const cause = `${owner}, ${name}: ${detail}`;
     if (ok) return [];
     const found = problemOf(advisory ? "warning" : "critical", alert, cause);
-    return name === "delivery" ? { ...found, remedy: DELIVERY_REMEDY } : found;
+    return hasLog ? { ...found, remedy: LOG_REMEDY_OF_CHECK.get(name) ?? found.remedy } : found;
   });
 }
 

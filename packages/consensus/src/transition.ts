@@ -45,7 +45,7 @@ export class Transition {
   }
 
   leaderOf(round: number): PeerId | undefined {
-    return this.committee[(this.state.height + round) % this.committee.length];
+    return leaderOf(this.committee, this.state.height, round);
   }
 
   send(to: PeerId | null, packet: Packet): void {
@@ -64,4 +64,9 @@ export class Transition {
   updatePeer(peer: PeerId, news: Partial<Peer>): void {
     this.state.peers = new Map(this.state.peers).set(peer, { ...this.peer(peer), ...news });
   }
+}
+
+/** The trustee that proposes in a round: the next one for each block and round. */
+export function leaderOf(committee: Committee, height: number, round: number): PeerId | undefined {
+  return committee[(height + round) % committee.length];
 }

@@ -6,6 +6,15 @@ import { Facts, Section } from "./parts.tsx";
 /** Only a node that takes part in the trustees' log has this check. */
 export const isOrderedByTrustees = ({ checks }: NodeStatus): boolean => checks.some(({ name }) => name === "log");
 
+const SENDER_CHECKS = [["Delivery", "delivery"], ["Endpoints", "chain endpoint"], ["Paying account", "account"]] as const;
+
+function logFacts(log: NonNullable<NodeStatus["log"]>) {
+  return [
+    ["Next block", `${log.height + 1}, led by ${log.leader} in round ${log.round}`],
+    ["Connected", `${log.connected} trustees, and a block needs ${log.needed}`],
+  ] as const;
+}
+
 /** Where results go, and by which rules, as this node knows it. */
 export function Cluster({ status }: { status: NodeStatus }) {
   const stateOf = (wanted: string) => {
@@ -20,6 +29,8 @@ export function Cluster({ status }: { status: NodeStatus }) {
           ["Values", `${status.valueBits ?? 64} bits`],
           ["Deadline", duration(status.rules.deadlineMs)],
           ["Ordered by", isOrderedByTrustees(status) ? <>the trustees: {stateOf("log")}</> : "etcd"],
+          ...(status.log ? logFacts(status.log) : []),
+          ...(status.log ? SENDER_CHECKS.map(([label, name]) => [label, stateOf(name) ?? "–"] as const) : []),
           ["Ledger", stateOf("ledger") ?? "off at this node"],
         ]}
       />

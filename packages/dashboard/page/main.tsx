@@ -1,3 +1,4 @@
+import type { NodeStatus } from "@quorate/api";
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { type ApiError, takeLinkedToken, token } from "./api.ts";
@@ -116,7 +117,7 @@ function Page() {
           key={open.id}
           txId={open.id}
           known={state.transactions.find(({ txId }) => txId === open.id)}
-          explorerUrl={submitter?.explorerUrl ?? null}
+          explorerUrl={state.explorerUrl}
           onClose={close}
           onEvidence={(id) => setOpen({ kind: "evidence", id })}
         />
@@ -241,11 +242,18 @@ function Tiles({ state }: { state: State }) {
         note={isBlind(state) ? "as last seen in etcd" : spare < 0 ? `${-spare} too few for a decision` : `${status.threshold} needed, ${spare} to spare`}
         tone={spare < 0 ? "bad" : spare === 0 || isBlind(state) ? "warn" : "good"}
       />
+      {status.log && <LogTile log={status.log} />}
       <Tile label="Awaiting a vote or their deadline" value={known(status.openTransactions)} note={`votes not recorded yet: ${status.pendingVotes}`} />
       <Tile label="Bans" value={known(bans.length)} tone={bans.length > 0 ? "bad" : isBlind(state) ? "warn" : "good"} />
       <OnChainTile state={state} />
     </dl>
   );
+}
+
+function LogTile({ log }: { log: NonNullable<NodeStatus["log"]> }) {
+  const spare = log.connected - log.needed;
+  const note = spare < 0 ? `${-spare} too few nodes for the next` : `${log.needed} nodes needed, ${spare} to spare`;
+  return <Tile label="Final block" value={log.height} note={note} tone={spare < 0 ? "bad" : spare === 0 ? "warn" : "good"} />;
 }
 
 function OnChainTile({ state }: { state: State }) {

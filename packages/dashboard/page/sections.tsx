@@ -8,6 +8,15 @@ export function Trustees({ state }: { state: State }) {
   const { status, submitter, nowMs } = state;
   if (status === null) return null;
   const scores = new Map(submitter?.reputations.map((r) => [r.peerId, r]));
+  // Only a submitter keeps these.
+  const fromHistory = {
+    Reputation: ({ peerId, banned }: TrusteeView) => {
+      const score = scores.get(peerId)?.score ?? (banned ? 0 : null);
+      if (score !== null) return <Bar share={score} label={score.toFixed(2)} />;
+      return <span class="note">{scores.size === 0 ? "not known here" : "no history yet"}</span>;
+    },
+    Absences: ({ peerId }: TrusteeView) => `${scores.get(peerId)?.absences ?? "–"}`,
+  };
   return (
     <Section id="trustees" title="Trustees" aside={`${status.threshold} of ${status.totalNodes} must agree`}>
       <Table
@@ -22,12 +31,7 @@ export function Trustees({ state }: { state: State }) {
             </span>
           ),
           State: (trustee) => <TrusteeState trustee={trustee} />,
-          Reputation: ({ peerId, banned }) => {
-            const score = scores.get(peerId)?.score ?? (banned ? 0 : null);
-            if (score !== null) return <Bar share={score} label={score.toFixed(2)} />;
-            return <span class="note">{scores.size === 0 ? "not known here" : "no history yet"}</span>;
-          },
-          Absences: ({ peerId }) => `${scores.get(peerId)?.absences ?? "–"}`,
+          ...(status.order === "trustees" ? {} : fromHistory),
           Participation: ({ participation: { votes, transactions } }) =>
             transactions === 0 ? "–" : <Bar share={votes / transactions} label={`${votes}/${transactions}`} />,
           Version: ({ version }) => version ?? "–",

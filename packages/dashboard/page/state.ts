@@ -34,6 +34,7 @@ export interface State {
   readonly transactions: readonly TransactionUpdate[];
   readonly bans: readonly Ban[];
   readonly submitter: SubmitterView | null;
+  readonly explorerUrl: string | null;
   readonly nowMs: number;
 }
 
@@ -46,6 +47,7 @@ const EMPTY: State = {
   transactions: [],
   bans: [],
   submitter: null,
+  explorerUrl: null,
   nowMs: Date.now(),
 };
 
@@ -139,6 +141,7 @@ function watchNode(change: Change, signal: AbortSignal): void {
   every(SUBMITTER_INTERVAL_MS, signal, () =>
     take<SubmitterOverview>("/v1/submitter", (view) => ({
       submitter: view.configured ? view : null,
+      explorerUrl: view.explorerUrl,
     })),
   );
   every(DRAW_INTERVAL_MS, signal, () => {

@@ -24,6 +24,8 @@ export { TrusteeNode } from "./trustee-node.ts";
 export { verifyOnce } from "./util/verify-once.ts";
 export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";
 export { Retirer } from "./retirement/retirer.ts";
+export { deliveryMetrics } from "./telemetry/delivery-metrics.ts";
+export { logMetrics } from "./telemetry/log-metrics.ts";
 export { NodeCourier } from "./sending/node-courier.ts";
 
 // Release 0.1.0 had these here. New code imports them from their own package.

@@ -2,13 +2,14 @@ import { join } from "node:path";
 import { openKey, recoverSigner } from "@quorate/chain-evm";
 import { NodeCourier, type TrustedCharters, type TrusteeNode } from "@quorate/engine";
 import type { TrusteesLog } from "@quorate/ordering";
-import type { Chain, ChainSigner, Clock, Logger } from "@quorate/ports";
+import type { Chain, ChainSigner, Clock, Logger, MetricsFactory } from "@quorate/ports";
 import { type NodeSettings, nodeSenderOf, payerKeySourceOf, weiOfGwei } from "@quorate/settings";
 import { openSenderStore } from "./sender-store/sqlite-sender-store.ts";
 
 export interface CourierParts {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly metrics: MetricsFactory;
   readonly chain: Chain;
   readonly charters: TrustedCharters;
   readonly node: TrusteeNode;

@@ -1,6 +1,7 @@
 import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
+import { logMetrics } from "@quorate/engine";
 import { TrusteesLog } from "@quorate/ordering";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 import { attachCourier } from "./compose-courier.ts";
@@ -15,7 +16,12 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   const delivery = { domain: chain.domain, send: null, turnMs };
   const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery });
   const { store, deliverer } = log;
+  logMetrics(parts.metrics, () => {
+    const status = log.status();
+    return status && { ...status, oldestClaimMs: deliverer.oldestClaimMs };
+  });
   return {
+    logStatus: () => log.status(),
     ports: { ...parts.portsOf(store), order: log },
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),

@@ -176,7 +176,15 @@ export function composeNode(
       return problemsOf(statusJson(routes), others);
     },
   });
-  const routes = { ...self, ...keys, node, store: node.store, peerId: gossip.localPeerId, clock };
+  const routes = {
+    ...self,
+    ...keys,
+    node,
+    store: node.store,
+    peerId: gossip.localPeerId,
+    clock,
+    logStatus: order.logStatus,
+  };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {

@@ -11,6 +11,7 @@ import type {
   Clock,
   Gossip,
   Logger,
+  LogStatus,
   MetricsFactory,
   NodeTally,
   PeerLink,
@@ -50,6 +51,8 @@ export interface ComposedOrder {
   readonly attach?: (node: TrusteeNode, charters: TrustedCharters) => void;
   /** Absent where the tally names each result's chain transaction. */
   readonly findRecord?: FindRecord;
+  /** Absent with etcd. It gives null until the log is loaded. */
+  readonly logStatus?: () => LogStatus | null;
   /** The ledger that the node serves, if it keeps one. */
   readonly ledgerOf: (node: TrusteeNode) => Parameters<typeof addLedgerRoutes>[1] | undefined;
   /** Folders that grow, by their label in the storage metrics. */

@@ -1,6 +1,8 @@
 import {
+  deliveryMetrics,
   garbageMetrics,
   ledgerMetrics,
+  logMetrics,
   nodeMetrics,
   receiptMetrics,
   submitterMetrics,
@@ -27,11 +29,14 @@ export interface MetricEntry {
   readonly initial: readonly string[];
   readonly subject: string;
   readonly apps: readonly MetricApp[];
+  /** Only nodes of this order have it. */
+  readonly order?: "trustees" | undefined;
 }
 
 interface Source {
   readonly subject: string;
   readonly apps: readonly MetricApp[];
+  readonly order?: "trustees";
   readonly declare: (factory: MetricsFactory) => unknown;
 }
 
@@ -46,6 +51,18 @@ const SOURCES: readonly Source[] = [
     subject: "Gossip",
     apps: ["node"],
     declare: (f) => createGossipMetrics(f, { meshPeers: none }),
+  },
+  {
+    subject: "The trustees' log",
+    apps: ["node"],
+    order: "trustees",
+    declare: (f) => logMetrics(f, () => null),
+  },
+  {
+    subject: "Delivery by the trustees",
+    apps: ["node"],
+    order: "trustees",
+    declare: deliveryMetrics,
   },
   { subject: "Disks", apps: ["node"], declare: diskMetrics },
   { subject: "Growth of the stores", apps: ["node", "submitter"], declare: storageMetrics },
@@ -65,12 +82,12 @@ const SOURCES: readonly Source[] = [
 
 /** Every metric that Quorate's own code declares, in the order of its code. */
 export function catalogue(): readonly MetricEntry[] {
-  return SOURCES.flatMap(({ subject, apps, declare }) => {
+  return SOURCES.flatMap(({ subject, apps, order, declare }) => {
     const entries: MetricEntry[] = [];
     const noting = (kind: MetricKind) => (options: MetricOptions<string>) => {
       const { name, help, labels = [], initial: sets = [] } = options;
       const initial = labels.length === 1 ? sets.flatMap((set) => Object.values(set)) : [];
-      entries.push({ name, kind, help, labels, initial, subject, apps });
+      entries.push({ name, kind, help, labels, initial, subject, apps, order });
       return { inc: none, set: none, observe: none };
     };
     declare({ counter: noting("counter"), gauge: noting("gauge"), histogram: noting("histogram") });

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { REMEDIES } from "@quorate/api";
+import { LOG_REMEDIES, REMEDIES } from "@quorate/api";
 import { parse } from "yaml";
 import type { AlertRule } from "./alert-rules.ts";
 import { catalogue, processMetricNames, seriesNames } from "./catalogue.ts";
@@ -83,6 +83,7 @@ function lintAlerts(root: string, alerts: readonly AlertRule[]): readonly string
   const seen = new Set<string>();
   const tests = testsOf(root);
   const remedies = new Map<string, string>(Object.entries(REMEDIES));
+  const logRemedies = new Map<string, string>(Object.entries(LOG_REMEDIES));
   for (const name of remedies.keys())
     if (!alerts.some(({ alert }) => alert === name))
       faults.push(`no alert follows problem ${name}`);
@@ -94,6 +95,8 @@ function lintAlerts(root: string, alerts: readonly AlertRule[]): readonly string
       if (!annotations[name]) faults.push(`alert ${alert} has no ${name}`);
     if (!annotations["description"]?.endsWith(remedies.get(alert) ?? ""))
       faults.push(`alert ${alert} does not end with the remedy that the page and status give`);
+    if (annotations["description"]?.includes(logRemedies.get(alert) ?? "") === false)
+      faults.push(`alert ${alert} lacks the remedy of the trustees' order`);
     if (!tests.fires.has(alert)) faults.push(`alert ${alert} has no test in which it fires`);
     if (!tests.quiet.has(alert)) faults.push(`alert ${alert} has no test in which it is quiet`);
   }

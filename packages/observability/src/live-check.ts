@@ -47,7 +47,9 @@ export async function checkLive(
 async function checkNames(app: MetricApp, url: string): Promise<readonly string[]> {
   const text = await (await fetch(`${url}/metrics`)).text();
   const served = new Set([...text.matchAll(/^# TYPE (\S+) /gm)].map(([, name]) => name ?? ""));
-  const declared = catalogue().filter(({ apps }) => apps.includes(app));
+  const declared = catalogue().filter(
+    ({ apps, order }) => apps.includes(app) && order === undefined,
+  );
   const expected = new Set([...declared.map(({ name }) => name), ...(await processMetricNames())]);
   return [
     ...declared

@@ -45,6 +45,10 @@ export class Deliverer {
     return this.#courier.run(options);
   }
 
+  get oldestClaimMs(): number {
+    return this.#turns.oldestResultMs;
+  }
+
   checks(): readonly CourierCheck[] {
     return this.#courier.checks();
   }

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { type Block, type Event, readPacket, type Replica, restore } from "@quorate/consensus";
 import { assert, type Charter, ok, parseJson, type PeerId, type TxId } from "@quorate/core";
-import type { Check, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
+import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
 import { checkOf, News } from "@quorate/runtime";
 import { COST_MS } from "./host/costs.ts";
 import { Deliverer, type DelivererDependencies } from "./deliverer.ts";
@@ -10,6 +10,7 @@ import { type Application, Driver } from "./host/driver.ts";
 import { Exchange, type Options } from "./exchange.ts";
 import { LogLedger, type LogLedgerDependencies } from "./application/log-ledger.ts";
 import { logProblem } from "./host/log-problem.ts";
+import { logStatus } from "./host/log-status.ts";
 import type { LogStorage } from "./storage/log-storage.ts";
 import { LogStore, type Tell } from "./log-store.ts";
 import { Mempool } from "./application/mempool.ts";
@@ -158,6 +159,13 @@ export class TrusteesLog implements Ordering {
     });
     const log = checkOf("log", problem, `block ${tally.head.height} is final`);
     return [log, ...this.deliverer.checks(), this.ledger.health.check()];
+  }
+
+  /** Null before `load`. */
+  status(): LogStatus | null {
+    const replica = this.#parts.loaded?.driver.replica;
+    if (replica === undefined) return null;
+    return logStatus(replica, this.store.tally, this.#network, this.#deps.clock.monotonicMs());
   }
 
   get #loaded(): Loaded {

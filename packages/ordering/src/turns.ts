@@ -37,6 +37,12 @@ export class Turns implements OpenOutcomes {
     return this.#open.results.size === 0 && this.#open.aborts.size === 0;
   }
 
+  /** How long the oldest result has been open; 0 without one. */
+  get oldestResultMs(): number {
+    const [oldest] = this.#open.results.values();
+    return oldest === undefined ? 0 : this.#deps.clock.monotonicMs() - oldest.sinceMs;
+  }
+
   add(kind: Batch["kind"], txId: TxId): void {
     if (this.#open[kind].has(txId)) return;
     this.#open[kind].set(txId, { sinceMs: this.#deps.clock.monotonicMs(), notBeforeMs: 0 });

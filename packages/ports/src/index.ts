@@ -200,3 +200,4 @@ export type {
   OpenOutcomes,
   SignatureRequests,
 } from "./courier.ts";
+export type { LogStatus } from "./log-status.ts";

@@ -131,7 +131,7 @@ function checkEndpoint({ clock, head: newest }: Look, report: EndpointReport): D
   if (finalized !== null && ageMsOf(finalized, clock) > FINALITY_AGE_WARN_MS)
     return but("finality lags", "nothing is lost: results stay INCLUDED until the chain finalizes");
   if (latencyMs !== null && latencyMs > LATENCY_WARN_MS)
-    return but("it is slow", "the submitter follows the chain only as fast as it is answered");
+    return but("it is slow", "the process follows the chain only as fast as it is answered");
   return ok(detail);
 }
 
@@ -228,7 +228,7 @@ function checkFees(
   if (costWei > COST_CAP_WEI)
     return warn(
       `${detail}; a full batch may cost ${etherOf(costWei)} ETH, and geth refuses more than 1`,
-      "the submitter sends smaller batches then; on your own node raise --rpc.txfeecap",
+      "smaller batches are sent then; on your own node raise --rpc.txfeecap",
     );
   return ok(detail);
 }

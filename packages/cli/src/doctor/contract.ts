@@ -18,8 +18,8 @@ export async function checkContract(
   if (first?.fingerprint !== settings.charter)
     return fail(
       // Not which one it began with: somebody would copy that from etcd, and so believe whoever writes there.
-      `the cluster in etcd did not begin with charter ${settings.charter}, which this configuration names`,
-      "compare the setting charter with another trustee's; or see clusterId and etcd.hosts",
+      `the stored cluster did not begin with charter ${settings.charter}, which this configuration names`,
+      "compare the setting charter with another trustee's; or see clusterId, and etcd.hosts or consensus.directory",
     );
   const expected = recorderAddressOf(first, factoryAddress);
   const held = await probe((signal) => chain.charterAt(first.epoch, "latest", { signal }));

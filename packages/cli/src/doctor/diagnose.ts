@@ -19,6 +19,7 @@ import {
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
+import { peekConfig } from "../find-tokens.ts";
 import type { Env } from "../options.ts";
 import { checkCertificates } from "./certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
@@ -147,9 +148,10 @@ async function lookAtServers({ file, set, env }: Given, clock: Clock, hasPostgre
       ? ok(`it answers, and is on chain ${look.value.chainId}`)
       : fail(look.problem, "see chain.rpcUrls");
   };
+  const order: unknown = env["QUORATE_ORDER"] ?? (file && Object(peekConfig(file)).order);
   const chain = load(chainSchema);
   return await Promise.all([
-    etcd(),
+    ...(order === "trustees" ? [] : [etcd()]),
     ...(hasPostgres ? [postgres()] : []),
     ...(chain.ok
       ? chain.value.chain.rpcUrls.map(endpoint)

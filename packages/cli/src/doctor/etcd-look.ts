@@ -52,12 +52,7 @@ export async function lookAtEtcd(
     : unasked(isUp ? "the cluster is not known" : "etcd can't be asked");
   const live = presence.ok ? presence.value : [];
   const others = live.filter(({ peerId }) => peerId !== self);
-  const apis = others
-    .map((other) => ({ ...other, url: apiFrom(other) }))
-    .filter(({ url }) => url !== null);
-  const clocks = await Promise.all(
-    apis.slice(0, CLOCKS_MAX).map(({ nodeId, url }) => readClock(nodeId, `${url}/health`, clock)),
-  );
+  const clocks = await readClocks(others, clock);
   const readings = [...members.map(({ reading }) => reading), ...clocks];
   return {
     etcd: checkEtcdMembers(members),
@@ -70,6 +65,16 @@ export async function lookAtEtcd(
     others: presence.ok ? { ...presence, value: others } : presence,
     own: live.find(({ peerId }) => peerId === self),
   };
+}
+
+/** The clocks of some nodes whose API this machine can reach. */
+export function readClocks(others: readonly Presence[], clock: Clock) {
+  const apis = others
+    .map((other) => ({ ...other, url: apiFrom(other) }))
+    .filter(({ url }) => url !== null);
+  return Promise.all(
+    apis.slice(0, CLOCKS_MAX).map(({ nodeId, url }) => readClock(nodeId, `${url}/health`, clock)),
+  );
 }
 
 /** Asks each member of etcd alone, as a process with these settings would. */
@@ -157,7 +162,7 @@ async function clustersIn(endpoint: string): Promise<readonly string[]> {
 }
 
 /** Whether all live nodes run this release. */
-function checkVersions(live: readonly Presence[]): DoctorCheck {
+export function checkVersions(live: readonly Presence[]): DoctorCheck {
   const { ok, warn } = verdicts("versions");
   const others = live.filter(({ version }) => version !== VERSION);
   if (live.length === 0) return ok(`${VERSION}; no node is up to compare with`);

@@ -42,7 +42,7 @@ export async function canDial(target: { host: string; port: number }): Promise<b
 }
 
 /** Whether any of a peer's addresses takes a TCP connection. */
-export async function reach({ nodeId, addresses }: Presence) {
+export async function reach({ nodeId, addresses }: Pick<Presence, "nodeId" | "addresses">) {
   const answers = await Promise.all(targetsOf(addresses).map(canDial));
   return { name: String(nodeId), reachable: answers.includes(true), addresses };
 }

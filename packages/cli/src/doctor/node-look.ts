@@ -4,6 +4,7 @@ import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
 import {
+  type BanEntry,
   type Clock,
   type ClusterConfig,
   type Presence,
@@ -17,10 +18,11 @@ import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
+import { lookAtLog, readStoredLog } from "./log-look.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
 import { checkPayerKey, checkTrusteeKey } from "./trustee-key.ts";
 
-/** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
+/** Looks at every part that a node needs. @param tally null in the trustees' order */
 export async function lookAtNode(
   settings: NodeSettings,
   tally: TallyStore | null,
@@ -44,19 +46,39 @@ export async function lookAtNode(
     await checkProcess(runsHere, look?.own, settings.journalFile),
   ];
   if (tally === null || look === null)
-    return [...local, ...(runsHere ? await askProcess(api, clock.nowMs()) : [])];
+    return [
+      ...local,
+      ...(await checkLog(settings, peerId, clock)),
+      ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
+    ];
   return [
     ...local,
     look.etcd,
     look.cluster,
     ...(await checkChain(settings, look.config, clock)),
-    await checkMembership(settings.nodeId, peerId, look.config, tally),
+    await checkMembership(settings.nodeId, peerId, look.config, (signal) =>
+      tally.readBans({ signal }),
+    ),
     look.clock,
     look.others.ok
       ? checkPeers(await Promise.all(look.others.value.map(reach)))
       : notChecked("peers", look.others.problem),
     look.versions,
     ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
+  ];
+}
+
+async function checkLog(
+  settings: NodeSettings,
+  peerId: PeerId | null,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const log = await probe(() => readStoredLog(settings));
+  if (!log.ok) return [notChecked("log", log.problem)];
+  const config = { ok: true, value: log.value.config } as const;
+  return [
+    await checkMembership(settings.nodeId, peerId, config, async () => log.value),
+    ...(await lookAtLog(settings, log.value, peerId, clock)),
   ];
 }
 
@@ -107,12 +129,12 @@ async function checkMembership(
   nodeId: NodeId,
   peerId: PeerId | null,
   config: Probe<ClusterConfig>,
-  tally: TallyStore,
+  readBans: (signal: AbortSignal) => Promise<{ readonly bans: ReadonlyMap<PeerId, BanEntry> }>,
 ): Promise<DoctorCheck> {
   const { ok, warn, fail, skip } = verdicts("membership");
   if (peerId === null) return skip("the key can't be read");
   if (!config.ok) return skip("the trustee set is not known");
-  const bans = await probe((signal) => tally.readBans({ signal }));
+  const bans = await probe(readBans);
   if (!bans.ok) return skip(bans.problem);
   const ban = bansInForce(bans.value.bans, config.value, verify).get(peerId);
   if (ban !== undefined)

@@ -26,7 +26,7 @@ export function renderStatus(
   submitter: SubmitterHealth,
   style: Style,
 ): string {
-  const { problems } = status;
+  const { problems, log } = status;
   const { specified, safety, liveness } = status.faultBounds;
   const head = fields([
     ["node", `${style.bold(status.nodeId)} (${status.peerId})`],
@@ -35,7 +35,13 @@ export function renderStatus(
     ["tolerates", `f = ${specified} as specified; safety ${safety}, liveness ${liveness}`],
     ["version", status.version],
     ["this node", status.ready ? style.good("ready") : style.bad("not ready")],
-    ["submitter", paintHealth(submitter, style)],
+    [
+      "log",
+      log
+        ? `block ${log.height}, next leader ${log.leader}; ${log.connected} trustees connected, ${log.needed} needed`
+        : null,
+    ],
+    [log ? "delivery" : "submitter", paintHealth(submitter, style)],
     ["open", `${status.openTransactions} transactions, ${status.pendingVotes} pending votes`],
   ]);
   const checks = table(

@@ -11,6 +11,7 @@ import {
   type SubmissionStore,
 } from "@quorate/ports";
 import type { Need, Problems } from "@quorate/runtime";
+import { LeastCost } from "../util/least-cost.ts";
 
 const WATCHED = ["chain", "postgres", "backup"] as const;
 
@@ -77,8 +78,6 @@ const INTERVAL_MS = 10_000;
 const LOOK_TIMEOUT_MS = 8_000;
 const WEI_PER_ETHER = 1e18;
 const MS_PER_SECOND = 1_000;
-/** How long an estimate of the smallest delivery is kept, in ms. Only a fork changes it much. */
-const LEAST_GAS_MS = 600_000;
 
 /**
  * Looks at the account, the queue and the servers from time to time, and says what is wrong with them: in a process that
@@ -88,11 +87,12 @@ export class SubmitterGauges {
   readonly #finality: FinalityMode;
   readonly #deps: SubmitterGaugesDependencies;
   readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
-  #leastGas = { gas: 1n, untilMs: Number.NEGATIVE_INFINITY };
+  readonly #leastCost: LeastCost;
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
     this.#finality = finality;
     this.#deps = dependencies;
+    this.#leastCost = new LeastCost(dependencies);
     this.#metrics = submitterWatchMetrics(dependencies.metrics);
     // Not 0: nobody has looked yet, and 0 is an alarm.
     this.#metrics.balance.set({}, Number.NaN);
@@ -168,28 +168,13 @@ export class SubmitterGauges {
   }
 
   async #checkBalance(balanceWei: bigint, options: AbortOptions): Promise<void> {
-    const { chain, signer, problems } = this.#deps;
+    const { signer, problems } = this.#deps;
     // What gas costs is another question to the endpoints, and the look has succeeded without it.
-    const fees = await chain.suggestFees(options).catch(() => null);
-    if (fees === null) return;
-    const { maxFeePerGasWei } = fees;
-    const isPoor = balanceWei < (await this.#estimateLeastGas(options)) * maxFeePerGasWei;
+    const costWei = await this.#leastCost.readWei(options);
+    if (costWei === null) return;
+    const isPoor = balanceWei < costWei;
     const text = `the submitter's account holds ${balanceWei} wei, which pays for no transaction: fund ${signer.address}`;
     problems.set("looking at the account", isPoor ? text : null, "account");
-  }
-
-  /** Less than the delivery of one result needs. While endpoints give no estimate, the last one stands. */
-  async #estimateLeastGas(options: AbortOptions): Promise<bigint> {
-    const { chain, signer, clock, logger } = this.#deps;
-    if (clock.monotonicMs() < this.#leastGas.untilMs) return this.#leastGas.gas;
-    try {
-      const transfer = await chain.emptyTransferGas(signer.address, options);
-      const result = (await chain.resultGas(signer.address, options)) ?? 0n;
-      this.#leastGas = { gas: transfer + result, untilMs: clock.monotonicMs() + LEAST_GAS_MS };
-    } catch (error) {
-      logger.debug("the gas of a delivery can't be estimated", { error });
-    }
-    return this.#leastGas.gas;
   }
 
   /** @param need what is in trouble when it fails; none when that says nothing of a server */

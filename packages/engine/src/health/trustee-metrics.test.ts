@@ -76,6 +76,7 @@ test("the board shows who is connected, how far away, and how many could vote", 
   expect(series("trustee_connected")).toEqual([null, 1, 0]);
   expect(series("trustee_round_trip_seconds")[1]).toBe(0.02);
   expect(["etcd", "peers"].map((check) => metrics.value("node_check", { check }))).toEqual([1, 0]);
+  expect(metrics.value("node_check", { check: "log" })).toBeNaN();
 });
 
 test("without etcd it is unknown how many could vote", () => {

@@ -60,7 +60,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
     }),
     check: factory.gauge({
       name: "node_check",
-      help: "1 while this node passes the check of its readiness, by check.",
+      help: "1 while this node passes the check of its readiness, by check; not a number for a check that it does not have.",
       ...oneLabel("check", NODE_CHECKS),
     }),
   };
@@ -140,6 +140,8 @@ export class TrusteeBoard {
     // Without etcd the view of who is online is old.
     const isBlind = checks.some(({ name, ok }) => name === "etcd" && !ok);
     metrics.voting.set({}, isBlind ? Number.NaN : voting);
+    // Left at 0, the checks of the other order would raise alerts for ever.
+    for (const check of NODE_CHECKS) metrics.check.set({ check }, Number.NaN);
     for (const { name, ok } of checks) metrics.check.set({ check: name }, ok ? 1 : 0);
   }
 

@@ -2,6 +2,7 @@ import type { ClusterId, PeerId, TxId } from "@quorate/core";
 import type {
   Courier,
   CourierCheck,
+  EndpointReport,
   FinalityMode,
   MetricsFactory,
   OpenOutcomes,
@@ -21,6 +22,8 @@ import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { leadAccount, refreshAccount } from "./account.ts";
 import { Finality } from "./finality.ts";
 import { type SenderOptions, SubmissionSender } from "./submission-sender.ts";
+import { type DeliveryMetrics, deliveryMetrics } from "../telemetry/delivery-metrics.ts";
+import { LeastCost } from "../util/least-cost.ts";
 import { submitterMetrics } from "../telemetry/metrics.ts";
 import { recoverOnce } from "../util/verify-once.ts";
 import { queueDueResults } from "./queue-due.ts";
@@ -38,6 +41,7 @@ export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
 
 export interface NodeCourierDependencies
   extends SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer" | "charters"> {
+  readonly metrics: MetricsFactory;
   readonly outcomes: OpenOutcomes;
   readonly requests: SignatureRequests;
   /** Called again for as long as it throws. Votes go on meanwhile. */
@@ -52,8 +56,10 @@ const TURN_POLL_MS = 250;
 const CHECK_MS = 10_000;
 /** Open results given back to the node's watch at each check. It holds four times as many. */
 const WATCH_PAGE = 5_000;
+const WEI_PER_ETHER = 1e18;
+const CHECKS = ["delivery", "chain endpoint", "account"] as const;
 
-/** Alerts and dashboards take a process with the sender's metrics for a submitter, so a node exports none. */
+/** For the submitter's metrics that mean nothing in a node, such as those of its election. */
 const UNEXPORTED: MetricsFactory = {
   counter: () => ({ inc: () => {} }),
   gauge: () => ({ set: () => {} }),
@@ -69,19 +75,29 @@ const UNEXPORTED: MetricsFactory = {
  */
 export class NodeCourier implements Courier {
   readonly #options: NodeCourierOptions;
-  readonly #deps: NodeCourierDependencies & SubmitterUses<"problems" | "metrics" | "clusterId">;
+  readonly #deps: Omit<NodeCourierDependencies, "metrics"> &
+    SubmitterUses<"problems" | "metrics" | "clusterId">;
+  readonly #metrics: DeliveryMetrics;
+  readonly #leastCost: LeastCost;
+  /** The store is open, and the sender is not frozen. */
+  #isSending = false;
+  /** An endpoint answers, and the account has money. */
+  #canPay = false;
   /** Both do nothing until the store is open and the account's nonce is known. */
   #onOutcome = (): void => {};
   #onHead = (): void => {};
 
   constructor(options: NodeCourierOptions, dependencies: NodeCourierDependencies) {
     this.#options = options;
+    this.#metrics = deliveryMetrics(dependencies.metrics);
+    this.#metrics.balance.set({}, Number.NaN);
+    this.#leastCost = new LeastCost(dependencies);
     this.#deps = {
       ...dependencies,
       clusterId: options.clusterId,
       recover: recoverOnce(dependencies.recover),
       problems: new Problems(dependencies),
-      metrics: submitterMetrics(UNEXPORTED),
+      metrics: { ...submitterMetrics(UNEXPORTED), ...this.#metrics.sender },
     };
   }
 
@@ -105,10 +121,11 @@ export class NodeCourier implements Courier {
   }
 
   checks(): readonly CourierCheck[] {
-    const byCheck = Map.groupBy(this.#deps.problems.all, ({ name }) =>
-      name === "chain endpoint" ? name : "delivery",
-    );
-    return (["delivery", "chain endpoint"] as const).map((name) => {
+    const byCheck = Map.groupBy(this.#deps.problems.all, ({ name }) => {
+      if (name === "balance") return "account";
+      return name === "chain endpoint" ? name : "delivery";
+    });
+    return CHECKS.map((name) => {
       const texts = byCheck.get(name)?.map(({ text }) => text);
       return { name, ok: !texts, detail: texts?.join("; ") ?? "nothing fails", advisory: true };
     });
@@ -126,13 +143,14 @@ export class NodeCourier implements Courier {
       const refresh = (call: Options): Promise<void> => refreshAccount(lease, account, call);
       await this.#runParts(lease, submissions, refresh, options);
     } finally {
+      this.#isSending = false;
       await submissions.close();
     }
   }
 
   async #runParts(
     lease: SenderLease,
-    submissions: SenderStore,
+    submissions: OwnSenderStore,
     refreshNonce: (call: Options) => Promise<void>,
     options: Options,
   ): Promise<void> {
@@ -166,7 +184,7 @@ export class NodeCourier implements Courier {
     const turn = new Job({ name: "queueing due results", everyMs, work: takeDue }, this.#deps);
     const account = this.#job("reading the account's nonce", refreshNonce);
     const review = this.#job("reading the queue", (call) =>
-      this.#checkQuarantine(submissions, call),
+      this.#reviewStore(lease, submissions, call),
     );
     this.#onOutcome = () => turn.wake();
     this.#onHead = () => sender.noteHead();
@@ -185,6 +203,34 @@ export class NodeCourier implements Courier {
     });
     const text = `${faults.length} of ${reports.length} can't be used: ${faults.join("; ")}`;
     problems.set("endpoints", faults.length === 0 ? null : text, "chain endpoint");
+    if (this.#options.delivers) await this.#checkBalance(reports, options);
+  }
+
+  /** A trustee must learn of an empty account before its turn comes. */
+  async #checkBalance(reports: readonly EndpointReport[], options: Options): Promise<void> {
+    const { signer, problems } = this.#deps;
+    const [leastWei] = reports
+      .flatMap(({ problem, balanceWei }) => (problem === null ? (balanceWei ?? []) : []))
+      .sort((a, b) => Number(a - b));
+    this.#metrics.balance.set({}, Number(leastWei) / WEI_PER_ETHER);
+    const costWei = leastWei === undefined ? null : await this.#leastCost.readWei(options);
+    const isKnown = leastWei !== undefined && costWei !== null;
+    this.#canPay = isKnown && leastWei >= costWei;
+    this.#reportAbility();
+    if (!isKnown) return;
+    const text = `the paying account holds ${leastWei} wei, which pays for no transaction: fund ${signer.address}`;
+    problems.set("balance", this.#canPay ? null : text);
+  }
+
+  #reportAbility(): void {
+    this.#metrics.able.set({}, this.#isSending && this.#canPay ? 1 : 0);
+  }
+
+  async #reviewStore(lease: SenderLease, store: OwnSenderStore, options: Options): Promise<void> {
+    this.#isSending = (await store.senderState(lease, options))?.frozen === null;
+    this.#reportAbility();
+    await this.#checkQuarantine(store, options);
+    await store.prune(options);
   }
 
   async #checkQuarantine(store: SenderStore, options: Options): Promise<void> {
@@ -193,6 +239,7 @@ export class NodeCourier implements Courier {
     const advice = `When the cause is fixed, ${this.#options.resetAdvice}`;
     const text = first && `${first.txId} is quarantined: ${first.reason}. ${advice}`;
     this.#deps.problems.set("quarantine", text ?? null);
+    this.#metrics.quarantined.set({}, first ? 1 : 0);
   }
 
   #job(name: string, work: (options: Options) => Promise<void>): Job {

@@ -11,11 +11,19 @@ function said(
     checks = [] as NodeStatus["checks"],
     decidedAtMs = [] as number[],
     missing = 0,
+    order = "etcd",
     state = "THRESHOLD_REACHED",
   } = {},
 ) {
   const trustees = [0, 1, 2, 3, 4].map((i) => ({ nodeId: `t${i}`, online: true, ...changes[i] }));
-  const status = { nodeId: "t0", threshold: 4, rules: { settleMs: 1_000 }, checks, trustees };
+  const status = {
+    nodeId: "t0",
+    threshold: 4,
+    rules: { settleMs: 1_000 },
+    checks,
+    trustees,
+    order,
+  };
   const waitsMs = (one: string) => (one === state ? decidedAtMs.map((ms) => NOW_MS - ms) : []);
   return problemsOf(status as unknown as NodeStatus, { waitsMs, nowMs: NOW_MS, missing });
 }
@@ -70,3 +78,18 @@ test("every failing check is told in its own words, also an advisory one, and th
   ];
   expect(causes([], { checks })).toEqual(["t0, new: odd", "t0, disk: full"]);
 });
+
+test.each(["THRESHOLD_REACHED", "SUBMITTED"])(
+  "the trustees' order blames no server for %s",
+  (state) => {
+    const checks = ["log", "delivery", "account"].map((name) => ({
+      name,
+      ok: false,
+      detail: "bad",
+    }));
+    const found = said([], { order: "trustees", checks, state, decidedAtMs: [0], missing: 1 });
+    expect(found).toHaveLength(5);
+    for (const { cause, remedy } of found)
+      expect(`${cause} ${remedy}`).not.toMatch(/etcd|submitter|results wait/);
+  },
+);

@@ -1,11 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AlertName,
+  LOG_REMEDIES,
   NODE_API,
   type NodeStatus,
   type Problem,
   problemOf,
   problemsOfChecks,
+  REMEDIES,
   worstFirst,
 } from "@quorate/api";
 import { isoTime, type TxStatus } from "@quorate/core";
@@ -24,6 +26,20 @@ const CLOCK_OFFSET_MS = 2_000;
 const UNCLAIMED_MS = 20_000;
 /** Finality takes a quarter of an hour on Ethereum, and longer on its rollups. */
 const UNCONFIRMED_MS = 3_600_000;
+
+const ETCD_WORDS = {
+  tally: "etcd",
+  unclaimed: "no submitter takes the decided results",
+  unclaimedRemedy: REMEDIES.SubmissionsStuck,
+  remedies: REMEDIES,
+};
+/** A claim follows from the blocks of f + 1 unbanned proposers. */
+const LOG_WORDS = {
+  tally: "the log",
+  unclaimed: "the log does not claim the decided results",
+  unclaimedRemedy: REMEDIES.QuorumLost,
+  remedies: LOG_REMEDIES,
+};
 
 /** A probe of `/ready` waits so long for the submitter, and then gets the answer before. Anybody may probe, and each question costs PostgreSQL. */
 const PROBE_MS = { wait: 200, fresh: 4_000 };
@@ -64,23 +80,32 @@ export function problemsOf(
       .waitsMs(state)
       .filter((ms) => ms > status.rules.settleMs + longerThanMs)
       .map((ms) => Math.round(others.nowMs - ms));
-  const falsely = `etcd calls results confirmed that the contract lacks: ${others.missing}`;
+  const words = status.order === "trustees" ? LOG_WORDS : ETCD_WORDS;
+  const stuckResults = [
+    ...stuck(words.unclaimed, waiting("THRESHOLD_REACHED", UNCLAIMED_MS), words.unclaimedRemedy),
+    ...stuck(
+      "claimed results do not become final",
+      waiting("SUBMITTED", UNCONFIRMED_MS),
+      words.remedies.SubmissionsStuck,
+    ),
+  ];
+  const falsely = `${words.tally} calls results confirmed that the contract lacks: ${others.missing}`;
+  const tampered = problemOf("critical", "StoreTampered", falsely);
   return worstFirst([
     ...problemsOfChecks(status.nodeId, status.checks),
-    ...stuck("no submitter takes the decided results", waiting("THRESHOLD_REACHED", UNCLAIMED_MS)),
-    ...stuck("claimed results do not become final", waiting("SUBMITTED", UNCONFIRMED_MS)),
-    ...(others.missing > 0 ? [problemOf("critical", "StoreTampered", falsely)] : []),
+    ...stuckResults,
+    ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
   ]);
 }
 
 /** A node sees this without a link to the submitter. */
-function stuck(what: string, sinceMs: readonly number[]): Problem[] {
+function stuck(what: string, sinceMs: readonly number[], remedy: string): Problem[] {
   if (sinceMs.length === 0) return [];
   const cause = `${what}: ${sinceMs.length} wait`;
   const since = isoTime(sinceMs.reduce((a, b) => Math.min(a, b)));
-  return [problemOf("critical", "SubmissionsStuck", cause, since)];
+  return [{ ...problemOf("critical", "SubmissionsStuck", cause, since), remedy }];
 }
 
 function quorum({ trustees, threshold, checks }: NodeStatus): Problem[] {

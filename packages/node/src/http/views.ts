@@ -14,6 +14,7 @@ import {
 } from "@quorate/core";
 import { quorumSizeOf } from "@quorate/ordering";
 import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
+import type { LogStatus } from "@quorate/ports";
 
 /** Transactions that participation is told of: the newest in view that are decided. */
 export const PARTICIPATION_WINDOW = 100;
@@ -35,6 +36,8 @@ export interface StatusContext {
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
   readonly version: string;
+  /** Absent with etcd. */
+  readonly logStatus?: (() => LogStatus | null) | undefined;
 }
 
 /**
@@ -146,6 +149,8 @@ export function statusJson(context: StatusContext): NodeStatus {
     rules: set.rules,
     contractAddress: node.contractAddress,
     valueBits: valueBitsOf(set),
+    order: context.logStatus ? "trustees" : "etcd",
+    log: context.logStatus?.() ?? null,
     threshold: set.threshold,
     totalNodes: set.trustees.length,
     faultBounds: { ...bounds, liveness },

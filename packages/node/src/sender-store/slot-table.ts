@@ -74,7 +74,10 @@ export class SlotTable {
 
   gaps(from: bigint, nextNonce: bigint, limit: number): bigint[] {
     const gaps: bigint[] = [];
-    for (let nonce = from; nonce < nextNonce && gaps.length < limit; nonce++)
+    // All nonces below a final one are used, though their slots may be pruned.
+    const sql = `SELECT nonce FROM slot WHERE account = ? AND NOT ${IS_LIVE} ORDER BY nonce LIMIT 1`;
+    const used = this.#file.all<{ nonce: bigint }>(sql, this.#account)[0]?.nonce ?? 0n;
+    for (let nonce = from > used ? from : used; nonce < nextNonce && gaps.length < limit; nonce++)
       if (this.#find(nonce) === undefined) gaps.push(nonce);
     return gaps;
   }

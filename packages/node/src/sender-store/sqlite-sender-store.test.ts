@@ -63,3 +63,33 @@ test("a file that is in use, newer or damaged is refused by name, and left as it
   writeFileSync(path, Buffer.alloc(8_192));
   expect(() => open(path)).toThrow(/sender\.db .* move it and its -wal file aside/);
 });
+
+test("pruning leaves the newest, open and quarantined rows, and makes no gap in the nonces", async () => {
+  const path = newPath();
+  const store = openSenderStore(path, { nowMs: () => 1 }, { results: 2, nonces: 2 });
+  const lease = await store.becomeLeader(SENDER, 0n);
+  const { certify } = submissionSteps(store);
+  await certify(lease, "open", "beside-open");
+  await store.markAlreadyRecorded(lease, "beside-open", 1n);
+  await certify(lease, "bad");
+  await store.quarantine(lease, "bad", "why");
+  for (let nonce = 0n; nonce < 8n; nonce++) {
+    const txId = `tx-${nonce}`;
+    const batch = certifiedBatch(await certify(lease, txId)).id;
+    await store.assign(lease, { batch, windowMax: 1, gasLimit: GAS_LIMIT, sign });
+    await store.prune();
+    const txHash = (await sign(nonce)).hash;
+    await store.markIncluded(lease, nonce, submissionRows.inclusion(txHash, 1n));
+    const items = [{ txId, outcome: "finalized", txHash }];
+    await store.markFinalized(lease, nonce, { state: "FINALIZED_OK", blockNumber: 1n, items });
+  }
+  await store.prune();
+  const { submissions } = await store.list({ after: null, limit: 99 });
+  expect(submissions.map(({ txId }) => txId).join()).toBe("open,bad,tx-6,tx-7");
+  expect(await store.gaps(SENDER, 0n, 9)).toEqual([]);
+  expect((await store.peekCertified(SENDER, 9))[0].certificate).not.toBe(null);
+  await store.close();
+  using database = new DatabaseSync(path);
+  const count = (table: string) => database.prepare(`SELECT count(*) n FROM ${table}`).get().n;
+  expect([count("slot"), count("certificate")]).toEqual([2, 3]);
+});

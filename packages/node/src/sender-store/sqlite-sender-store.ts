@@ -10,6 +10,7 @@ import type {
   TakeRequest,
 } from "@quorate/ports";
 import { AccountTable } from "./account-table.ts";
+import { KEPT_ROWS, type KeptRows, pruneFinished } from "./prune.ts";
 import { accountIdOf, type Durability, SenderFile } from "./sender-file.ts";
 import { SlotTable } from "./slot-table.ts";
 import { SubmissionTable, submissionOf } from "./submission-table.ts";
@@ -21,7 +22,11 @@ type Call = AbortOptions | undefined;
  * A lost file costs gas at most: the log knows what is open, and the chain knows the used nonces.
  * @throws SqliteFileError, NewerFormatError
  */
-export function openSenderStore(path: string, clock: Pick<Clock, "nowMs">): OwnSenderStore {
+export function openSenderStore(
+  path: string,
+  clock: Pick<Clock, "nowMs">,
+  kept: KeptRows = KEPT_ROWS,
+): OwnSenderStore {
   const nowMs = (): number => Math.floor(clock.nowMs());
   const file = new SenderFile(path);
   const accounts = new AccountTable(file);
@@ -63,6 +68,7 @@ export function openSenderStore(path: string, clock: Pick<Clock, "nowMs">): OwnS
 
   return {
     close: () => file.close(),
+    prune: (call) => run(call, () => pruneFinished(file, kept)),
 
     becomeLeader: (sender, floor, call) =>
       run(call, () => {

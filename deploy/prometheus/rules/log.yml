@@ -1,0 +1,13 @@
+# The trustees' own log. Each alert has a runbook in deploy/runbooks and a test in deploy/prometheus/tests.
+groups:
+  - name: quorate-log
+    rules:
+      - alert: LogStalled
+        expr: log_wait_seconds > 30
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has waited {{ $value | humanizeDuration }} for the next block"
+          description: "It records no vote. If all nodes say so, the log stands still. Ask each node what it waits for: quorate status --node URL"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LogStalled"

@@ -1,0 +1,144 @@
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { createEvmChain, openKey } from "@quorate/chain-evm";
+import { type Charter, type PeerId, valueBitsOf } from "@quorate/core";
+import { LogReader, quorumSizeOf } from "@quorate/ordering";
+import {
+  type BanEntry,
+  type Clock,
+  type ClusterConfig,
+  type Presence,
+  SILENT,
+} from "@quorate/ports";
+import {
+  evmKeySourceOf,
+  type NodeSettings,
+  nodeSenderOf,
+  payerKeySourceOf,
+  readFirstCharter,
+  weiOfGwei,
+} from "@quorate/settings";
+import { lookAtChain } from "./chain-look.ts";
+import { type DoctorCheck, probe, verdicts } from "./check.ts";
+import { checkClock } from "./clock.ts";
+import { checkContract } from "./contract.ts";
+import { checkVersions, readClocks } from "./etcd-look.ts";
+import { reach } from "./network.ts";
+import { RPC_TIMEOUT_MS } from "./submitter-look.ts";
+
+/** What a node's own files tell of its cluster, in the trustees' order. */
+export interface StoredLog {
+  readonly height: number;
+  readonly config: ClusterConfig;
+  readonly bans: ReadonlyMap<PeerId, BanEntry>;
+  /** Each trustee's last announcement. */
+  readonly known: readonly Presence[];
+}
+
+/** Before the node's first start that is the first charter alone. @throws when a file is unreadable */
+export async function readStoredLog(settings: NodeSettings): Promise<StoredLog> {
+  const { directory } = settings.consensus;
+  // Opening a missing file would create it.
+  const hasFiles = ["log.db", "state.db"].every(
+    (name) => statSync(join(directory, name), { throwIfNoEntry: false })?.size,
+  );
+  if (!hasFiles) {
+    const set = readFirstCharter(settings);
+    const signed = [{ charter: set, signatures: [] }];
+    const config = { set, signed, sets: new Map([[set.epoch, set]]), epochVersion: 1n };
+    return { height: 0, config, bans: new Map(), known: [] };
+  }
+  const log = new LogReader(directory);
+  try {
+    return {
+      height: Number(await log.revision()),
+      config: await log.readConfig(),
+      bans: (await log.readBans()).bans,
+      known: log.blocks.notes<Presence>("address"),
+    };
+  } finally {
+    log.close();
+  }
+}
+
+/** Checks chain, paying account and the other trustees. The node need not run. */
+export async function lookAtLog(
+  settings: NodeSettings,
+  { height, config, known }: StoredLog,
+  self: PeerId | null,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const { set } = config;
+  const others = known.filter(({ peerId }) => peerId !== self && set.byPeerId.has(peerId));
+  const [chain, peers, clocks] = await Promise.all([
+    checkDelivery(settings, config, clock),
+    checkTrustees(set, self, settings.consensus.peers, others),
+    readClocks(others, clock),
+  ]);
+  return [
+    verdicts("log").ok(`block ${height}, charter ${set.epoch}, rules version ${set.rules.version}`),
+    ...chain,
+    peers,
+    checkClock(clocks.flatMap((reading) => (reading.ok ? [reading.value] : []))),
+    checkVersions(others),
+  ];
+}
+
+/** Never a failure: the others may start later, or dial this node. A running node knows its connections. */
+async function checkTrustees(
+  { trustees }: Charter,
+  self: PeerId | null,
+  configured: readonly string[],
+  known: readonly Presence[],
+): Promise<DoctorCheck> {
+  const { ok, warn } = verdicts("peers");
+  const dials = trustees
+    .filter(({ peerId }) => peerId !== self)
+    .map(({ nodeId, peerId }) => {
+      const announced = known.find((one) => one.peerId === peerId)?.addresses ?? [];
+      const given = configured.filter((address) => address.endsWith(`/p2p/${peerId}`));
+      return reach({ nodeId, addresses: [...new Set([...given, ...announced])] });
+    });
+  const away = (await Promise.all(dials)).filter(({ reachable }) => !reachable);
+  const detail = `${dials.length - away.length} of ${dials.length} other trustees reached, and a block needs ${quorumSizeOf(trustees.length)} of all ${trustees.length}`;
+  if (away.length === 0) return ok(detail);
+  const names = away.map(({ name, addresses }) => `${name} (${addresses[0] ?? "no address"})`);
+  return warn(
+    `${detail}; not reached: ${names.join(", ")}`,
+    "start their nodes, or check consensus.peers and the firewalls",
+  );
+}
+
+async function checkDelivery(
+  settings: NodeSettings,
+  config: ClusterConfig,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const dependencies = { clock, logger: SILENT };
+  const timeoutMs = Math.min(settings.chain.timeoutMs, RPC_TIMEOUT_MS);
+  const place = { ...settings.chain, clusterId: settings.clusterId, timeoutMs };
+  const chain = createEvmChain(place, dependencies);
+  const endpoints = place.rpcUrls.map((url) =>
+    createEvmChain({ ...place, rpcUrls: [url] }, dependencies),
+  );
+  const { batchMax, feeCapGwei } = nodeSenderOf(settings);
+  const sender = { batchMax, feeCapWei: weiOfGwei(feeCapGwei), valueBits: valueBitsOf(config.set) };
+  const source = payerKeySourceOf(settings) ?? evmKeySourceOf(settings);
+  try {
+    const payer = await probe(async () => openKey(source, dependencies).signer.address);
+    const [contract, { checks }] = await Promise.all([
+      checkContract(settings, { ok: true, value: config }, chain),
+      lookAtChain({ ...place, ...sender, chain, endpoints, clock }, payer),
+    ]);
+    const forNode = (one: DoctorCheck): DoctorCheck[] => {
+      if (one.name !== "balance" && one.name !== "fees") return [one];
+      if (!settings.consensus.delivers) return [];
+      const account = one.name === "balance" && payer.ok ? `${payer.value}: ` : "";
+      // A node that can't pay still votes, and the next trustee delivers.
+      return [{ ...one, level: one.level === "ok" ? "ok" : "warn", detail: account + one.detail }];
+    };
+    return [contract, ...checks.flatMap(forNode)];
+  } finally {
+    await Promise.allSettled([chain, ...endpoints].map((one) => one.stop()));
+  }
+}

@@ -1,0 +1,69 @@
+import { ATTEMPT_KINDS } from "@quorate/core";
+import { type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
+
+export type DeliveryMetrics = ReturnType<typeof deliveryMetrics>;
+
+/**
+ * The metrics of a node's sender. They have names of their own, because alerts take a process with
+ * the submitter's metrics for the cluster's only payer. `sender` has the keys of `submitterMetrics`.
+ */
+export function deliveryMetrics(factory: MetricsFactory) {
+  return {
+    able: factory.gauge({
+      name: "delivery_able",
+      help: "1 while this node could deliver: it is set to, an endpoint answers, its account can pay, and its sender runs and is not frozen.",
+    }),
+    balance: factory.gauge({
+      name: "delivery_balance_ether",
+      help: "The balance of this node's paying account; not a number while it is unknown, or if the node does not deliver.",
+    }),
+    quarantined: factory.gauge({
+      name: "delivery_quarantined",
+      help: "1 while this node's sender holds a quarantined result.",
+    }),
+    sender: {
+      submissions: factory.counter({
+        name: "delivery_results_total",
+        help: "Results that this node queued, and that became final or were quarantined.",
+        ...oneLabel("outcome", ["finalized", "quarantined"]),
+      }),
+      latency: factory.histogram({
+        name: "delivery_latency_seconds",
+        help: "From this node's queue to broadcast, inclusion and finality.",
+        ...oneLabel("stage", ["broadcast", "included", "finalized"]),
+        buckets: [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900],
+      }),
+      certificates: factory.counter({
+        name: "delivery_certificates_total",
+        help: "Batches for which this node has collected enough signatures, by kind.",
+        ...oneLabel("kind", ["results", "aborts"]),
+      }),
+      attempts: factory.counter({
+        name: "delivery_attempts_total",
+        help: "Chain transactions that this node has signed, by kind.",
+        ...oneLabel("kind", ATTEMPT_KINDS),
+      }),
+      sends: factory.counter({
+        name: "delivery_sends_total",
+        help: "Answers of RPC endpoints to this node's raw transactions.",
+        ...oneLabel("outcome", SEND_OUTCOMES),
+      }),
+      foreignNonces: factory.counter({
+        name: "delivery_foreign_nonces_total",
+        help: "Nonces of the paying account that another program used, such as the trustee's own commands.",
+      }),
+      frozen: factory.gauge({
+        name: "delivery_frozen",
+        help: "1 while this node's sender is frozen, because a final block has left the chain.",
+      }),
+      headOfLineAge: factory.gauge({
+        name: "delivery_head_of_line_seconds",
+        help: "How long this node's lowest unmined nonce has waited; 0 when none waits.",
+      }),
+      feeCapReached: factory.gauge({
+        name: "delivery_fee_cap_reached",
+        help: "1 while a transaction of this node waits at the fee cap.",
+      }),
+    },
+  };
+}

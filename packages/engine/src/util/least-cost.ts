@@ -1,0 +1,41 @@
+import type { AbortOptions, Chain, ChainSigner, Clock, Logger } from "@quorate/ports";
+
+export interface LeastCostDependencies {
+  readonly chain: Pick<Chain, "suggestFees" | "emptyTransferGas" | "resultGas">;
+  readonly signer: Pick<ChainSigner, "address">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** How long an estimate of the smallest delivery is kept, in ms. Only a fork changes it much. */
+const LEAST_GAS_MS = 600_000;
+
+/** A lower bound of what one delivery costs. An account below it pays for nothing. */
+export class LeastCost {
+  readonly #deps: LeastCostDependencies;
+  #leastGas = { gas: 1n, untilMs: Number.NEGATIVE_INFINITY };
+
+  constructor(dependencies: LeastCostDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Null while no endpoint quotes fees. Never rejects. */
+  async readWei(options: AbortOptions): Promise<bigint | null> {
+    const fees = await this.#deps.chain.suggestFees(options).catch(() => null);
+    return fees && (await this.#estimateGas(options)) * fees.maxFeePerGasWei;
+  }
+
+  /** While endpoints give no estimate, the last one stands. */
+  async #estimateGas(options: AbortOptions): Promise<bigint> {
+    const { chain, signer, clock, logger } = this.#deps;
+    if (clock.monotonicMs() < this.#leastGas.untilMs) return this.#leastGas.gas;
+    try {
+      const transfer = await chain.emptyTransferGas(signer.address, options);
+      const result = (await chain.resultGas(signer.address, options)) ?? 0n;
+      this.#leastGas = { gas: transfer + result, untilMs: clock.monotonicMs() + LEAST_GAS_MS };
+    } catch (error) {
+      logger.debug("the gas of a delivery can't be estimated", { error });
+    }
+    return this.#leastGas.gas;
+  }
+}

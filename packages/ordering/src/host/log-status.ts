@@ -1,0 +1,26 @@
+import { leaderOf, quorumSizeOf, type Replica } from "@quorate/consensus";
+import type { LogStatus } from "@quorate/ports";
+import type { ReplicatedTally } from "../application/tally.ts";
+import type { PeerNetwork } from "../peers/peer-network.ts";
+
+/** @param nowMs by the monotonic clock */
+export function logStatus(
+  replica: Replica,
+  tally: ReplicatedTally,
+  network: PeerNetwork,
+  nowMs: number,
+): LogStatus {
+  const { self, peers, height, round, activeMs } = replica;
+  const { committee, witnesses } = tally;
+  // The word of f + 1, for one peer may claim any height.
+  const leads = Array.from(peers.values(), (peer) => peer.height - height).sort((a, b) => b - a);
+  return {
+    height: tally.head.height,
+    round,
+    leader: tally.nameOf(leaderOf(committee, height, round) ?? self),
+    connected: committee.filter((peer) => peer === self || network.isConnected(peer)).length,
+    needed: quorumSizeOf(committee.length),
+    behind: Math.max(0, leads[witnesses - 1] ?? 0),
+    waitMs: Math.max(0, Math.round(nowMs - (activeMs ?? nowMs))),
+  };
+}
