@@ -1,28 +1,24 @@
-import { DATA_VERSIONS } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
-import { fillOpenIndex, verifiedFormats } from "@quorate/engine";
+import { DATA_VERSIONS, RULES_VERSION } from "@quorate/core";
+import { fillOpenIndex } from "@quorate/engine";
 import type { EtcdTallyStore } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import { type ClusterAccess, withCluster } from "../../cluster-access.ts";
 import { command, flag, repeated, toggle } from "../../command.ts";
 import { EXIT, usageError } from "../../failure.ts";
-import { table } from "../../render/table.ts";
 import type { Output } from "../../terminal.ts";
+import {
+  isBlocking,
+  leaveOut,
+  processTable,
+  readProcesses,
+  refuseUnknownNames,
+} from "./processes.ts";
 
 const PROGRESS_EVERY_IDS = 50_000;
 
 interface UpgradeRequest {
   readonly dryRun: boolean | undefined;
   readonly without: readonly string[];
-}
-
-/** A trustee's node or a submitter. Those that are `offline` or `outdated` block the upgrade. */
-interface Process {
-  readonly name: string;
-  readonly kind: "node" | "submitter";
-  /** The newest data version that it understands; null while it is offline. */
-  readonly understands: number | null;
-  readonly state: "ready" | "outdated" | "offline" | "banned" | "left-out";
 }
 
 export const upgradeCluster = command({
@@ -54,11 +50,13 @@ export async function upgradeAction(
       { outcome: "current", from: null, to: null, processes: [] },
       "this cluster has no etcd, so there is nothing to switch: upgrade each node",
     );
+    if (config.set.rules.version < RULES_VERSION)
+      out.note(`Then raise the rules: quorate trustee rules --rules-version ${RULES_VERSION}`);
     return EXIT.ok;
   }
   const from = config.dataVersion ?? DATA_VERSIONS.oldest;
   const to = DATA_VERSIONS.newest;
-  const found = await readProcesses(etcd, cluster);
+  const found = await readProcesses(cluster, "data", to);
   refuseUnknownNames(found, without);
   let processes = leaveOut(found, without);
   const report = (outcome: "current" | "blocked" | "ready" | "upgraded", verdict: string): void =>
@@ -92,7 +90,7 @@ export async function upgradeAction(
   // The mark comes last, so an upgrade that is interrupted has switched nothing on.
   await indexOpenIds(etcd, out);
   // That takes minutes in an old cluster, and a trustee may have rolled back meanwhile.
-  processes = leaveOut(await readProcesses(etcd, cluster), without);
+  processes = leaveOut(await readProcesses(cluster, "data", to), without);
   if (processes.some(isBlocking)) return reportBlocked();
   await etcd.raiseDataVersion(to);
   report("upgraded", `etcd went from data version ${from} to ${to}`);
@@ -109,51 +107,4 @@ async function indexOpenIds(store: EtcdTallyStore, out: Output): Promise<void> {
   };
   const { scanned, open } = await fillOpenIndex({ store, clock: systemClock(), onProgress }, {});
   out.note(`${open} of ${scanned} ids are open`);
-}
-
-/** Every member of the charter in force, and every running submitter. */
-async function readProcesses(
-  etcd: EtcdTallyStore,
-  { config: { set: charter }, bans }: ClusterAccess,
-): Promise<readonly Process[]> {
-  const presences = await etcd.readPresence();
-  const nodes = charter.trustees.map((trustee): Process => {
-    const presence = presences.find(({ peerId }) => peerId === trustee.peerId);
-    const formats =
-      presence && verifiedFormats(charter.clusterId, trustee, presence, verifyEd25519);
-    const understands = formats?.data ?? null;
-    const state = bans.has(trustee.peerId) ? "banned" : stateOf(understands);
-    return { name: trustee.nodeId, kind: "node", understands, state };
-  });
-  const submitters = (await etcd.readSubmitters()).map(({ name, formats }): Process => {
-    return { name, kind: "submitter", understands: formats.data, state: stateOf(formats.data) };
-  });
-  return [...nodes, ...submitters];
-}
-
-function stateOf(understands: number | null): Process["state"] {
-  if (understands === null) return "offline";
-  return understands >= DATA_VERSIONS.newest ? "ready" : "outdated";
-}
-
-function isBlocking({ state }: Process): boolean {
-  return state === "offline" || state === "outdated";
-}
-
-function refuseUnknownNames(processes: readonly Process[], names: readonly string[]): void {
-  const known = processes.map(({ name }) => name);
-  const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw usageError(`--without ${unknown} names no process. There are ${known.join(", ")}`);
-}
-
-function leaveOut(processes: readonly Process[], names: readonly string[]): readonly Process[] {
-  return processes.map((one) =>
-    isBlocking(one) && names.includes(one.name) ? { ...one, state: "left-out" } : one,
-  );
-}
-
-function processTable(processes: readonly Process[]): string {
-  const rows = processes.map((one) => [one.name, one.kind, `${one.understands ?? "-"}`, one.state]);
-  return table(["NAME", "KIND", "READS UP TO", "STATE"], rows);
 }

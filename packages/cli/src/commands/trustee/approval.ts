@@ -28,12 +28,15 @@ import { CliError, must, usageError } from "../../failure.ts";
 import { charterSummary, warningsOf } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
 import { jsonDocument, type Output } from "../../terminal.ts";
+import { checkRulesSwitch } from "./rules-switch.ts";
 
 export interface ApproveOptions {
   /** File with the key that pays for the call that puts the charter in force. */
   readonly payWith?: string | undefined;
   /** File for the charter with its signatures, to be handed on. */
   readonly out?: string | undefined;
+  /** Processes that need not understand a new version of the rules. */
+  readonly without?: readonly string[] | undefined;
 }
 
 /**
@@ -53,6 +56,7 @@ export async function approveAction(
     : await joinApprovals(named, cluster.chain.domain);
   checkOpen(proposal.charter, cluster);
   showProposal(proposal.charter, terminal, cluster);
+  await checkRulesSwitch(proposal.charter, options.without ?? [], terminal, cluster);
   if (!(await terminal.confirm("Sign it? A signature can't be taken back.")))
     throw new CliError("nothing is signed");
   if (!isHash) await offerProposal(proposal, options, terminal, cluster);

@@ -26,6 +26,7 @@ import {
   signProposal,
   warn,
 } from "./approval.ts";
+import { checkRulesSwitch } from "./rules-switch.ts";
 
 export interface ProposeOptions extends ApproveOptions {
   readonly threshold?: number | undefined;
@@ -101,6 +102,7 @@ export async function proposeAction(
     throw new CliError(`nothing is proposed to charter ${current.epoch}: ${next.error.join("; ")}`);
   const charter = next.value;
   showProposal(charter, out, cluster);
+  await checkRulesSwitch(charter, options.without ?? [], out, cluster);
   if (dryRun)
     return out.answer(
       { proposed: false, ...charterSummary(charter) },

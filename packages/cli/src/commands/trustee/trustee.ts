@@ -4,9 +4,10 @@ import {
   changeThreshold,
   parseNodeId,
   removeTrustee,
+  type Rules,
 } from "@quorate/core";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
-import { argument, command, flag, flagOr, group, toggle } from "../../command.ts";
+import { argument, command, flag, flagOr, group, repeated, toggle } from "../../command.ts";
 import { durationIn } from "../../duration-flags.ts";
 import { anyNumber, parsedBy, RULES, rulesFrom } from "../../options.ts";
 import { readCard } from "../card-file.ts";
@@ -25,6 +26,10 @@ const THRESHOLD = flag(
   "-t, --threshold <t>",
   "identical votes that decide from then on",
   anyNumber,
+);
+const WITHOUT = repeated(
+  "--without <name>",
+  "raise the rules' version without waiting for this process; may be repeated",
 );
 const SIGNING = {
   config: CONFIG,
@@ -101,11 +106,27 @@ const threshold = command({
 
 const rules = command({
   about: "propose new voting rules",
-  inputs: { ...PROPOSING, ...RULES },
-  examples: ["quorate trustee rules --settle-ms 1000"],
-  run: onCluster((given, ...rest) =>
-    proposeAction((now, terms) => changeRules(now, rulesFrom(given), terms), given, ...rest),
-  ),
+  inputs: {
+    ...PROPOSING,
+    ...RULES,
+    rulesVersion: flag(
+      "--rules-version <n>",
+      "raise the version of the rules, once every process understands it",
+      anyNumber,
+    ),
+    without: WITHOUT,
+  },
+  examples: [
+    "quorate trustee rules --settle-ms 1000",
+    "quorate trustee rules --rules-version 2 --dry-run",
+  ],
+  notes: "After a new version of the rules, no node can be rolled back to a release that lacks it.",
+  run: onCluster((given, out, cluster) => {
+    // `changeRules` refuses a number that is no version.
+    const version = (given.rulesVersion ?? cluster.config.set.rules.version) as Rules["version"];
+    const change = { ...rulesFrom(given), version };
+    return proposeAction((now, terms) => changeRules(now, change, terms), given, out, cluster);
+  }),
 });
 
 const proposals = command({
@@ -121,6 +142,7 @@ const approve = command({
       "its whole hash, or files that other trustees have signed",
     ),
     ...SIGNING,
+    without: WITHOUT,
   },
   examples: [
     "quorate approve 0x5d3c…                           in the trustee's directory",

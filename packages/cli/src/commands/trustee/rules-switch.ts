@@ -1,0 +1,47 @@
+import type { Charter } from "@quorate/core";
+import { quorumSizeOf } from "@quorate/ordering";
+import type { ClusterAccess } from "../../cluster-access.ts";
+import { CliError } from "../../failure.ts";
+import type { Output } from "../../terminal.ts";
+import {
+  isBlocking,
+  leaveOut,
+  processTable,
+  readProcesses,
+  refuseUnknownNames,
+} from "../cluster/processes.ts";
+
+/**
+ * A process stops at a charter whose rules it does not understand, and no later charter can lower
+ * their version. So each trustee checks all processes before it signs a charter that raises it.
+ * @param without the processes not to wait for
+ * @throws CliError if one is not ready
+ */
+export async function checkRulesSwitch(
+  next: Charter,
+  without: readonly string[],
+  out: Output,
+  cluster: ClusterAccess,
+): Promise<void> {
+  const { rules, trustees } = cluster.config.set;
+  const { version } = next.rules;
+  if (version <= rules.version) return;
+  const found = await readProcesses(cluster, "rules", version);
+  refuseUnknownNames(found, without);
+  const processes = leaveOut(found, without);
+  out.note(processTable(processes));
+  const refusal = `nothing is signed, and the rules stay at version ${rules.version}`;
+  const blocking = processes.filter(isBlocking).map(({ name }) => name);
+  if (blocking.length > 0)
+    throw new CliError(
+      `${refusal}: start this release on ${blocking.join(", ")}, or leave a process out with --without NAME`,
+    );
+  const unready = processes.filter(({ understands }) => (understands ?? 0) < version);
+  const needed = quorumSizeOf(trustees.length);
+  const names = unready.map(({ name }) => name);
+  if (cluster.etcd === undefined && trustees.length - unready.length < needed)
+    throw new CliError(
+      `${refusal}: the log needs ${needed} trustees, and would stop without ${names.join(", ")}`,
+    );
+  for (const name of names) out.warn(`${name} must stay stopped until it has this release`);
+}
