@@ -82,6 +82,7 @@ export {
   thresholdProblems,
   type Trustee,
 } from "./charter/charter.ts";
+export type { LogRestart } from "./charter/restart.ts";
 export {
   DEFAULT_RULES,
   type DissentPolicy,
@@ -147,6 +148,7 @@ export {
   type CharterChange,
   removeTrustee,
   renewCharter,
+  restartLog,
 } from "./governance/charter-change.ts";
 export {
   checkProposal,

@@ -46,10 +46,12 @@ const DOCUMENT_FIELDS = {
   rules: ordered({ version: asIs, policy: asIs, settleMs: asIs, deadlineMs: asIs }),
 };
 
-/** Only the charters of a 256-bit cluster name their width. */
+/** Only the charters of a 256-bit cluster name their width, and only a restart names a block. */
 const charterDocument: Normaliser = (input, at) => {
   const width = isRecord(input) && "valueBits" in input ? { valueBits: asIs } : {};
-  return ordered({ ...DOCUMENT_FIELDS, ...width })(input, at);
+  const block = ordered({ segment: asIs, height: asIs, hash: asIs });
+  const restart = isRecord(input) && "restart" in input ? { restart: block } : {};
+  return ordered({ ...DOCUMENT_FIELDS, ...width, ...restart })(input, at);
 };
 
 const charterFields = marked("charter", {

@@ -3,6 +3,7 @@ import { type Charter, documentOf, makeCharter, peerIdOf } from "./charter.ts";
 import { parseBytes32, parseClusterId, parseEvmAddress, parseNodeId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
+import { type LogRestart, restartJson } from "./restart.ts";
 import type { Rules } from "./rules.ts";
 import { parseSignature, type Signature } from "../signature.ts";
 import {
@@ -69,11 +70,19 @@ const wideBits: Reader<256> = (input, at) =>
   input === 256 ? ok(input) : err(`${at} must be 256, or be left out for 64`);
 const narrowDocument = objectOf(DOCUMENT_FIELDS);
 const wideDocument = objectOf({ ...DOCUMENT_FIELDS, valueBits: wideBits });
+const narrowRestart = objectOf({ ...DOCUMENT_FIELDS, restart: restartJson });
+const wideRestart = objectOf({ ...DOCUMENT_FIELDS, valueBits: wideBits, restart: restartJson });
 
-type DocumentJson = ReadBy<typeof narrowDocument> & { readonly valueBits?: 256 };
+type DocumentJson = ReadBy<typeof narrowDocument> & {
+  readonly valueBits?: 256;
+  readonly restart?: LogRestart;
+};
 
-const documentJson: Reader<DocumentJson> = (input, at) =>
-  isRecord(input) && "valueBits" in input ? wideDocument(input, at) : narrowDocument(input, at);
+const documentJson: Reader<DocumentJson> = (input, at) => {
+  const has = (key: string): boolean => isRecord(input) && key in input;
+  if (has("restart")) return has("valueBits") ? wideRestart(input, at) : narrowRestart(input, at);
+  return has("valueBits") ? wideDocument(input, at) : narrowDocument(input, at);
+};
 
 /** The exact shape; whether it can be a charter is `charterFromJson`'s matter. */
 export const charterJson = objectOf({

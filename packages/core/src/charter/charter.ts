@@ -4,6 +4,7 @@ import type { Bytes32, ClusterId, Epoch, EvmAddress, NodeId, PeerId } from "../i
 import { parsePeerId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result, unwrap } from "../result.ts";
+import { type LogRestart, restartField } from "./restart.ts";
 import { type Rules, rulesProblems } from "./rules.ts";
 import {
   bytes32Of,
@@ -38,6 +39,8 @@ export interface CharterTerms {
   readonly rules: Rules;
   /** The same in all charters of a cluster. Absent means 64: read it with `valueBitsOf`. */
   readonly valueBits?: ValueBits | undefined;
+  /** Only in a charter that restarts the trustees' log. Its successors don't repeat it. */
+  readonly restart?: LogRestart | undefined;
   /** Until when the contract takes it, in seconds since the Unix epoch by block time; 0 in the first one. */
   readonly validUntilSeconds: number;
 }
@@ -102,6 +105,8 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
     problems.push(`validUntil must be a time in seconds, but is ${validUntilSeconds}`);
   if (![64, 256].includes(valueBitsOf(terms)))
     problems.push(`valueBits must be 64 or 256, but is ${terms.valueBits}`);
+  if (terms.restart !== undefined && (rules.version < 2 || terms.restart.segment >= epoch))
+    problems.push("a restart needs rules version 2, and must name an earlier epoch as its segment");
   const trustees = [...terms.trustees].sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
   const byNodeId = new Map(trustees.map((t) => [t.nodeId, t]));
   const byPeerId = new Map(trustees.map((t) => [t.peerId, t]));
@@ -130,6 +135,7 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
   return ok({
     ...said,
     ...widthField(terms),
+    ...restartField(terms.restart),
     validUntilSeconds,
     byNodeId,
     byPeerId,
@@ -158,6 +164,7 @@ export function documentOf(terms: CharterTerms) {
     })),
     rules: { version, policy, settleMs, deadlineMs },
     ...widthField(terms),
+    ...restartField(terms.restart),
   };
 }
 

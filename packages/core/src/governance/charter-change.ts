@@ -3,7 +3,8 @@ import type { NodeId } from "../ids.ts";
 import { parseEpoch } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, type Result, unwrap } from "../result.ts";
-import type { Rules } from "../charter/rules.ts";
+import type { LogRestart } from "../charter/restart.ts";
+import { RULES_VERSION, type Rules } from "../charter/rules.ts";
 
 /** The charter that would follow, or everything that speaks against the change. */
 export type CharterChange = Result<Charter, readonly string[]>;
@@ -85,9 +86,14 @@ export function renewCharter(set: Charter, terms: ChangeTerms): CharterChange {
   return next(set, {}, terms, []);
 }
 
+/** The next charter, which restarts the trustees' log after a block, under the newest rules. */
+export function restartLog(set: Charter, restart: LogRestart, terms: ChangeTerms): CharterChange {
+  return next(set, { restart, rules: { ...set.rules, version: RULES_VERSION } }, terms, []);
+}
+
 function next(
   set: Charter,
-  change: Partial<Pick<Charter, "trustees" | "rules">>,
+  change: Partial<Pick<Charter, "trustees" | "rules" | "restart">>,
   { validUntilSeconds, threshold = set.threshold }: ChangeTerms,
   found: readonly string[],
 ): CharterChange {
@@ -96,6 +102,7 @@ function next(
   if (problems.length > 0) return err(problems);
   return makeCharter({
     ...set,
+    restart: undefined,
     ...change,
     threshold,
     validUntilSeconds,
