@@ -4,3 +4,5 @@ export { quorumSizeOf, readPacket } from "./messages.ts";
 export { type Event, restore, step } from "./replica.ts";
 export { type Context, type Effect, emptyJournal, type Journal, type Replica } from "./state.ts";
 export { leaderOf } from "./transition.ts";
+export { readStatements, type Statement } from "./messages.ts";
+export { isPrepared } from "./votes.ts";

@@ -57,6 +57,7 @@ const statement = fieldsOf({
 });
 
 const statements = listOf(statement, LIMITS.trusteesMax);
+export { statements as readStatements };
 /** A block with c statements of one round for it: PREPAREs make it prepared, and COMMITs final. */
 const certified = fieldsOf({ block, statements });
 

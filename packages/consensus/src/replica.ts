@@ -3,6 +3,7 @@ import { type Certified, type Committee, hashOf, type Packet, type PacketOf } fr
 import { changeRounds } from "./pacemaker.ts";
 import { applyRejoins, onRecall, reviewStanding, waitingRejoins } from "./rejoin.ts";
 import { commit, findFinal, onProposal, prepare, propose } from "./round.ts";
+import { journalOf } from "./signing.ts";
 import { type Context, type Effect, newHeight, type Replica, TIMES } from "./state.ts";
 import { catchUp, onFinals, onHead, sendHead, takeFetched } from "./sync.ts";
 import { Transition } from "./transition.ts";
@@ -125,6 +126,7 @@ function onStatement(next: Transition, from: PeerId, packet: Signed): void {
 function advance(next: Transition): Certified | null {
   const { state, context } = next;
   reviewStanding(next);
+  if (context.lastBlock) return findLastBlock(next, context.lastBlock.hash);
   const hasWork = context.hasWork();
   if (hasWork || state.heard.length > 0 || waitingRejoins(next).length > 0)
     state.activeMs ??= context.nowMs;
@@ -134,7 +136,7 @@ function advance(next: Transition): Certified | null {
     state.hasWanted = true;
     sendHead(next, null);
   }
-  const maySign = state.standing === "signing" && next.isMember(state.self);
+  const maySign = state.standing === "signing" && next.isMember(state.self) && !context.isHalted;
   if (maySign && findFinal(next) === null) {
     changeRounds(next);
     if (next.leaderOf(state.round) === state.self) propose(next, state.activeMs);
@@ -142,6 +144,13 @@ function advance(next: Transition): Certified | null {
     commit(next);
   }
   return findFinal(next);
+}
+
+/** The log's last block, if it is the next one and this trustee has it. Else it is fetched. */
+function findLastBlock(next: Transition, hash: string): Certified | null {
+  const known = [journalOf(next).lock?.block, next.state.proposal?.block];
+  const block = known.find((one) => one && hashOf(one) === hash);
+  return block ? { block, statements: [] } : null;
 }
 
 function finalize(next: Transition, final: Certified): void {

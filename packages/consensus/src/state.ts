@@ -124,6 +124,10 @@ export interface Context {
   payload(): string;
   /** Whether a new block may follow the executed ones. */
   isValid(block: Block): boolean;
+  /** This trustee follows the log, and signs nothing. */
+  readonly isHalted?: boolean;
+  /** The log ends with this block, which is final without COMMITs. Another log continues it. */
+  readonly lastBlock?: { readonly height: number; readonly hash: string } | null;
 }
 
 export const newHeight = (): Height => ({

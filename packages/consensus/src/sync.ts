@@ -47,7 +47,12 @@ export function takeFetched(next: Transition): Certified | null {
   if (state.fetched === null || first === undefined) return null;
   const { block, statements } = first;
   const follows = block.height === state.height && block.parent === state.parent;
-  const isFinal = follows && isQuorum(next, statements, "COMMIT", hashOf(block));
+  const { lastBlock } = next.context;
+  const isProven = (): boolean =>
+    lastBlock?.height === block.height
+      ? lastBlock.hash === hashOf(block)
+      : isQuorum(next, statements, "COMMIT", hashOf(block));
+  const isFinal = follows && isProven();
   if (!isFinal) shun(next, state.fetched.from);
   state.fetched = isFinal && finals.length > 0 ? { ...state.fetched, finals } : null;
   return isFinal ? first : null;

@@ -1,5 +1,6 @@
 import type { PeerId } from "@quorate/core";
-import { type Certified, hashOf, type Statement, signedText } from "./messages.ts";
+import { type Certified, hashOf, quorumSizeOf, type Statement, signedText } from "./messages.ts";
+import type { Context, Replica } from "./state.ts";
 import type { Transition } from "./transition.ts";
 
 // The vote keeper: it holds the statements of one height, and finds and verifies quorums of them.
@@ -52,15 +53,38 @@ export function isQuorum(
   type: Type,
   hash?: string,
 ): boolean {
+  return isQuorumAt(next.state, next.context, all, type, hash);
+}
+
+/** Whether c PREPAREs lock a block at the replica's height. For a host that surveys its peers. */
+export function isPrepared(
+  all: readonly Statement[],
+  replica: Replica,
+  verify: Context["verify"],
+): boolean {
+  return isQuorumAt(replica, { verify }, all, "PREPARE", all[0]?.hash);
+}
+
+function isQuorumAt(
+  { log, height, committee }: Replica,
+  context: Pick<Context, "verify">,
+  all: readonly Statement[],
+  type: Type,
+  hash: string | undefined,
+): boolean {
+  if (committee === null) return false;
   const fits = (one: Statement): boolean =>
     one.type === type &&
-    one.height === next.state.height &&
+    one.height === height &&
     one.round === all[0]?.round &&
     (hash === undefined || one.hash === hash) &&
-    next.isMember(one.from);
+    committee.includes(one.from);
   const senders = new Set(all.map(({ from }) => from));
-  if (all.length !== next.quorum || senders.size !== all.length) return false;
-  return all.every(fits) && all.every((one) => isGenuine(next, one));
+  if (all.length !== quorumSizeOf(committee.length) || senders.size !== all.length) return false;
+  return (
+    all.every(fits) &&
+    all.every((one) => context.verify(one.from, signedText(log, one), one.signature))
+  );
 }
 
 /** Whether a CHANGE names this lock's round and block. */
