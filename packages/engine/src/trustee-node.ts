@@ -359,9 +359,14 @@ export class TrusteeNode {
   }
 
   #wire(): NodeParts {
-    const { clock, journal } = this.#deps;
+    const { clock, journal, charters } = this.#deps;
     this.#observers = [];
     const node: OrderedNode = {
+      charters: {
+        verified: () => this.config.signed,
+        counting: () => charters.counting(),
+        closedAt: (epoch) => charters.closedAt(epoch),
+      },
       observe: (listener) => void this.#observers.push(listener),
       committed: this.committed,
       metrics: this.#metrics,

@@ -145,6 +145,7 @@ export type {
   CastOutcome,
   CharterStore,
   Check,
+  NodeCharters,
   NodeFeed,
   NodeObservation,
   NodeTally,

@@ -1,4 +1,6 @@
 import type {
+  Charter,
+  Epoch,
   RefusedByRules,
   SignedCharter,
   SignedVote,
@@ -81,8 +83,19 @@ export type NodeObservation =
   /** An id's deadline has passed. It began at `sinceMs`, by the monotonic clock. */
   | { readonly kind: "overdue"; readonly txId: TxId; readonly sinceMs: number };
 
+/** The charters as a node has found them in the contract. Its ordering may be behind or ahead. */
+export interface NodeCharters {
+  /** From the first on. */
+  verified(): readonly SignedCharter[];
+  /** Those whose signatures the contract takes now, newest first. */
+  counting(): readonly Charter[];
+  /** A final block from which on the contract takes nothing under this epoch; null before. */
+  closedAt(epoch: Epoch): bigint | null;
+}
+
 /** The node, as its ordering sees it. */
 export interface OrderingHost {
+  readonly charters: NodeCharters;
   /** The listener is called synchronously, and must not throw. */
   observe(listener: (observation: NodeObservation) => void): void;
   /** Corrects a status by what the node has verified. `value` is what the contract holds. */
