@@ -4,7 +4,7 @@ import type { Connection, PeerId as Libp2pPeerId, Stream } from "@libp2p/interfa
 import { LIMITS, type PeerId } from "@quorate/core";
 import type { Clock, GossipRefusal, GossipRefusalReason } from "@quorate/ports";
 import { BoundedTimeCache } from "./bounded-time-cache.ts";
-import { latin1, peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
+import { latin1, peerIdFromCanonicalMultihash, toLibp2pPeerId, toPeerId } from "../identity.ts";
 import { COST_MS } from "../options.ts";
 import { fastMessageId, IWANT_IDS_MAX } from "./router-options.ts";
 
@@ -72,11 +72,13 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
   const isSeen = (id: string): boolean => seen.has(id);
   /** Peers with an announcement that waits. Meanwhile their others are dropped: other peers announce the same. */
   const announcing = new Set<PeerId>();
+  const holdSubscription = heldSubscriptions(router, rules);
   router.handleReceivedRpc = async (from, rpc) => {
     const forwarder = toPeerId(from);
     // Nothing at all is heard from a shut-out peer while its connection is closing, nor
     // from one whose connection is gone: GossipSub would remember it for ever.
-    if (forwarder === null || rules.isShut(forwarder) || !router.peers.has(forwarder)) return;
+    if (forwarder === null || !router.peers.has(forwarder)) return;
+    if (rules.isShut(forwarder)) return holdSubscription(forwarder, rpc);
     rules.charge(forwarder, costOf(rpc, fast));
     rpc.messages = rpc.messages.filter((message) => {
       const reason = refusalOf(message, rules);
@@ -109,6 +111,26 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
     await handle(from, rpc);
   };
   return router;
+}
+
+/**
+ * A peer subscribes once a connection. One that is connected only for the trustees' log may become
+ * a trustee later, so its subscription is applied then. @returns a function that holds one back
+ */
+function heldSubscriptions(router: Router, rules: GuardRules): (peer: PeerId, rpc: RPC) => void {
+  const held = new Set<PeerId>();
+  router.addEventListener("gossipsub:heartbeat", () => {
+    for (const peer of held) {
+      if (rules.isShut(peer) && router.peers.has(peer)) continue;
+      held.delete(peer);
+      const rpc = { subscriptions: [{ topic: rules.topic, subscribe: true }], messages: [] };
+      router.handleReceivedRpc(toLibp2pPeerId(peer), rpc).catch(() => {});
+    }
+  });
+  return (peer, { subscriptions }) => {
+    if (subscriptions.some(({ topic, subscribe }) => subscribe && topic === rules.topic))
+      held.add(peer);
+  };
 }
 
 /** Refusals that show in the message itself: no honest peer can have sent it. */
