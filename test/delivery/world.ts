@@ -75,6 +75,12 @@ export class DeliveryWorld {
     for (const { deliverer } of this.seats) deliverer.onChanges(changes);
   }
 
+  expire(id) {
+    this.#snapshots.set(id, { status: "ABORTED_BYZANTINE", claim: null });
+    for (const { deliverer } of this.seats)
+      deliverer.onChanges([{ kind: "claim", txId: id, value: null }]);
+  }
+
   /** The next charter needs all five trustees, and its newcomer signs nothing that was voted before. */
   addNewcomer() {
     const { trustee } = testCluster({ trustees: 5, threshold: 5 }).nodes[4];
@@ -132,7 +138,13 @@ export class DeliveryWorld {
         clock.schedule(20, () => void exchange.answer(id, address, signature));
       }
     };
-    const store = { tally, publish, isOnline: () => true, state: { withStatus: () => [] } };
+    const store = {
+      tally,
+      publish,
+      blocks: { notes: () => [] },
+      isOnline: () => true,
+      state: { withStatus: () => [] },
+    };
     const shared = {
       self,
       clock,

@@ -31,7 +31,6 @@ export const CLUSTER = {
   ...testCluster({ trustees: 4, threshold: 3, rules: RULES, signerOf: simVoteSigner }),
   verify: simVerify,
 };
-const ALL = [0, 1, 2, 3];
 
 export function etcdOrder(clock: SimClock) {
   const shared = new SharedTally({ clock });
@@ -48,17 +47,18 @@ export function etcdOrder(clock: SimClock) {
   };
 }
 
-export function trusteesOrder(clock: SimClock, seed = 1) {
+/** @param more further dependencies of each log */
+export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more = {}) {
   const links = new MemoryLinks(clock);
-  const disks = ALL.map(() => memoryStorage(clock));
+  const disks = cluster.nodes.map(() => memoryStorage(clock));
   const random = prng(seed);
   return {
     implementation: TrusteesLog,
     links,
     disks,
-    cutOff: (index: number) => links.disconnect(CLUSTER.nodes[index].peerId),
+    cutOff: (index: number) => links.disconnect(cluster.nodes[index].peerId),
     portsOf: (index: number, shared) => {
-      const { peerId: self } = CLUSTER.nodes[index];
+      const { peerId: self } = cluster.nodes[index];
       const order = new TrusteesLog({
         ...shared,
         self,
@@ -67,24 +67,33 @@ export function trusteesOrder(clock: SimClock, seed = 1) {
         randomBytes: (length) => random.bytes(length),
         yieldTurn: () => clock.sleep(0),
         gossip: { link: links.linkOf(self), setAddresses: () => {} },
-        first: CLUSTER.set,
+        first: cluster.set,
         peers: new Map(),
         domain: shared.chain.domain,
         signerOf: simVoteSigner,
         send: null,
         turnMs: 1_000,
+        ...more,
       });
       return { order, store: order.store };
     },
   };
 }
 
-/** Four real nodes over one ordering, under a simulated clock. They stop with the test. */
-export async function openWorld(makeOrder) {
+/**
+ * Real nodes over one ordering, under a simulated clock. They stop with the test.
+ * @param cluster may have further nodes after the founders, which `start` starts
+ * @param chainOf what a node's endpoint shows of the chain
+ */
+export async function openWorld(
+  makeOrder,
+  { cluster = CLUSTER, endpoints = 1, chainOf = (chain, _index) => chain } = {},
+) {
+  const founders = [...cluster.set.trustees.keys()];
   const clock = new SimClock();
   const order = makeOrder(clock);
   const network = new MemoryNetwork({ clock });
-  const chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1 }, { clock });
+  const chain = new MemoryChain({ cluster, finalizedDepth: 1 }, { clock });
   // All nodes share this client, so one that stops must leave it open.
   chain.stop = async () => {};
   const seats = [];
@@ -102,12 +111,12 @@ export async function openWorld(makeOrder) {
   }
 
   async function start(index: number) {
-    const { nodeId, signer, certifier } = CLUSTER.nodes[index];
-    const { verify, recover, set } = CLUSTER;
+    const { nodeId, signer, certifier } = cluster.nodes[index];
+    const { verify, recover, set } = cluster;
     const { clusterId } = set;
     const shared = {
       clock,
-      chain,
+      chain: chainOf(chain, index),
       signer,
       verify,
       recover,
@@ -123,7 +132,7 @@ export async function openWorld(makeOrder) {
       {
         clusterId,
         nodeId,
-        chain: { finality: FINALIZED, endpoints: 1 },
+        chain: { finality: FINALIZED, endpoints },
         pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
         publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
         presenceTtlSeconds: 10,
@@ -135,7 +144,7 @@ export async function openWorld(makeOrder) {
         ...ports,
         charters,
         certifier,
-        gossip: new MemoryGossip(CLUSTER.nodes[index], network),
+        gossip: new MemoryGossip(cluster.nodes[index], network),
         journal: memoryVoteJournal(),
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),
@@ -165,10 +174,10 @@ export async function openWorld(makeOrder) {
   }
 
   onTestFinished(async () => {
-    for (const index of seats.keys()) await stop(index);
+    for (const index of seats.keys()) if (seats[index]) await stop(index);
     expect(fatal).toEqual([]);
   });
-  for (const index of ALL) await start(index);
+  for (const index of founders) await start(index);
   await clock.advance(500);
   return {
     clock,
@@ -179,14 +188,14 @@ export async function openWorld(makeOrder) {
     start,
     stop,
     /** @returns the kind of each vote's outcome */
-    cast: async (id: string, value: number, by = ALL) => {
+    cast: async (id: string, value: number, by = founders) => {
       const casts = by.map((index) => seats[index].node.cast(txIdOf(id), valueOf(value)));
       const outcomes = await finish(Promise.all(casts));
       await clock.advance(100);
       return outcomes.map(({ kind }) => kind);
     },
     /** The id's snapshot, on which these nodes must agree. */
-    agreed: async (id: string, among = ALL) => {
+    agreed: async (id: string, among = founders) => {
       const reads = await finish(Promise.all(among.map((i) => seats[i].store.read(txIdOf(id)))));
       for (const { snapshot } of reads) expect(snapshot).toEqual(reads[0].snapshot);
       return reads[0].snapshot;

@@ -12,6 +12,7 @@ import { CallbackCourier, type CallbackCourierDependencies } from "./callback-co
 import type { Options } from "./exchange.ts";
 import type { LogStore } from "./log-store.ts";
 import { Turns, type TurnsDependencies } from "./turns.ts";
+import { UnverifiedResults } from "./unverified-results.ts";
 
 export interface DelivererDependencies extends TurnsDependencies, CallbackCourierDependencies {
   readonly logger: Logger;
@@ -24,12 +25,14 @@ export class Deliverer {
   readonly problems: Problems;
   readonly #deps: DelivererDependencies;
   readonly #turns: Turns;
+  readonly #unverified: UnverifiedResults;
   #courier: Courier;
 
   constructor(dependencies: DelivererDependencies) {
     this.#deps = dependencies;
     this.problems = new Problems(dependencies);
     this.#turns = new Turns(dependencies);
+    this.#unverified = new UnverifiedResults(dependencies.store.blocks);
     this.#courier = new CallbackCourier(this.#turns, this.problems, dependencies);
   }
 
@@ -40,6 +43,7 @@ export class Deliverer {
 
   run(options: Options): Promise<void> {
     const { state } = this.#deps.store;
+    for (const txId of this.#unverified.all) this.#turns.add("results", txId);
     for (const txId of state.withStatus("SUBMITTED")) this.#turns.add("results", txId);
     for (const txId of state.withStatus("ABORTED_BYZANTINE")) this.#turns.add("aborts", txId);
     return this.#courier.run(options);
@@ -59,8 +63,27 @@ export class Deliverer {
       if (change.kind === "decision" && change.decision !== null)
         this.#turns.add(change.decision.kind === "SUBMIT" ? "results" : "aborts", change.txId);
       else if (change.kind === "status" && change.status === "CONFIRMED")
+        this.#onAttested(change.txId);
+      else if (change.kind === "claim" && change.value === null)
         this.#turns.removeResult(change.txId);
+      // Without its votes no trustee would sign it.
+      else if (change.kind === "archived") this.release([change.txId]);
     if (wasEmpty && !this.#turns.isEmpty) this.#courier.wake();
+  }
+
+  /** The log's word does not end a delivery. This node's own reading of the contract does. */
+  #onAttested(txId: TxId): void {
+    if (this.#deps.isDone(txId) || !this.#unverified.add(txId)) this.#turns.removeResult(txId);
+  }
+
+  /** Ends the delivery of those that the log has confirmed. */
+  release(txIds: Iterable<TxId>): void {
+    for (const txId of txIds) if (this.#unverified.delete(txId)) this.#turns.removeResult(txId);
+  }
+
+  /** Stores what the log's state does not show. Call it before that is committed. */
+  save(): void {
+    this.#unverified.save();
   }
 
   /** Asks the trustees anew. @returns null if the id has no outcome, or too few sign */

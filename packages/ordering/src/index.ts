@@ -3,3 +3,6 @@ export { LogReader } from "./log-reader.ts";
 export { type LogDependencies, TrusteesLog } from "./trustees-log.ts";
 export type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 export { StateStore } from "./storage/state-store.ts";
+export { readHalt, writeHalt } from "./handover/halt.ts";
+export { planRestart, type RestartPlan } from "./handover/restart-plan.ts";
+export { readSurvey, stateOfNode, type Survey, whyUnready } from "./handover/survey.ts";

@@ -1,4 +1,4 @@
-import { type Bytes32, LIMITS, type PeerId, type SignedCharter } from "@quorate/core";
+import { type Bytes32, type Charter, LIMITS, type PeerId, type SignedCharter } from "@quorate/core";
 import {
   type CharterProposal,
   type CharterProposals,
@@ -118,12 +118,14 @@ export class LogReader implements CharterStore, CharterProposals {
 
   readPresence: Port["readPresence"] = async () => this.blocks.notes<Presence[]>("online").flat();
 
-  /** Those that may still follow the charter in force. */
+  /** Those that may still follow the log's charter. The contract may be several charters ahead. */
   offered(source = "%"): Offered[] {
-    const current = this.head().charters.at(-1)?.charter.fingerprint;
+    const current = this.head().charters.at(-1)?.charter;
+    const mayFollow = ({ previous, epoch }: Charter): boolean =>
+      previous === current?.fingerprint || epoch > (current?.epoch ?? 0) + 1;
     return this.blocks.notes<Offered>("proposals", source).map((one) => ({
       ...one,
-      proposals: one.proposals.filter(({ charter }) => charter.charter.previous === current),
+      proposals: one.proposals.filter(({ charter }) => mayFollow(charter.charter)),
     }));
   }
 

@@ -74,11 +74,8 @@ export class LogStore extends LogReader implements NodeTally {
     this.#deps.mempool()?.accuse(entry, options) ??
     Promise.reject(refused("the log has not begun"));
 
-  /** The node repeats this until the log has the charter. */
-  override advanceCharter: CharterStore["advanceCharter"] = async (next) => {
-    this.#deps.mempool()?.attest([], next);
-    return "pending";
-  };
+  /** The handover attests the charter once its trustees are ready. */
+  override advanceCharter: CharterStore["advanceCharter"] = async () => "pending";
 
   recordReceipts: NodeTally["recordReceipts"] = async (receipts) => {
     this.#receipts = [...receipts.toReversed(), ...this.#receipts].slice(0, RECEIPTS_MAX);

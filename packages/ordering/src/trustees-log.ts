@@ -8,6 +8,8 @@ import { COST_MS } from "./host/costs.ts";
 import { Deliverer, type DelivererDependencies } from "./deliverer.ts";
 import { type Application, Driver } from "./host/driver.ts";
 import { Exchange, type Options } from "./exchange.ts";
+import { Handover } from "./handover/handover.ts";
+import { StrandedClaims, type StrandedClaimsDependencies } from "./handover/stranded-claims.ts";
 import { LogLedger, type LogLedgerDependencies } from "./application/log-ledger.ts";
 import { logProblem } from "./host/log-problem.ts";
 import { logStatus } from "./host/log-status.ts";
@@ -21,6 +23,7 @@ import { VoteGate } from "./host/vote-gate.ts";
 export interface LogDependencies
   extends Omit<LogLedgerDependencies, "store" | "tell">,
     PeerNetworkDependencies,
+    Pick<StrandedClaimsDependencies, "expiryPatienceMs">,
     Pick<DelivererDependencies, "chain" | "send" | "turnMs"> {
   readonly directory: string;
   readonly first: Charter;
@@ -49,6 +52,8 @@ interface Loaded {
 interface Wired {
   readonly node: OrderingHost;
   readonly mempool: Mempool;
+  readonly handover: Handover;
+  readonly stranded: StrandedClaims;
 }
 
 /** The state is committed so long after a block, in ms. A restart executes the blocks since then again. */
@@ -100,6 +105,7 @@ export class TrusteesLog implements Ordering {
 
   get mayVote(): boolean {
     const { driver, gate } = this.#loaded;
+    if (this.#parts.wired?.handover.segments.isHalted) return false;
     return driver.replica.standing === "signing" && gate.isOpen;
   }
 
@@ -122,10 +128,14 @@ export class TrusteesLog implements Ordering {
       this.#news.tell();
     };
     const mempool = new Mempool({ ...this.#deps, ...hooks, onWork });
-    this.#parts.wired = { node, mempool };
-    const isSeen = (txId: TxId): boolean => this.#standingOf(txId).value !== null;
+    const shared = { ...this.#deps, charters: node.charters, exchange: this.exchange };
+    const replica = (): Replica => this.#loaded.driver.replica;
+    const handover = new Handover({ ...shared, mempool, replica, network: this.#network });
+    const stranded = new StrandedClaims({ ...shared, attest: (id) => mempool.attestExpiry(id) });
+    this.#parts.wired = { node, mempool, handover, stranded };
     node.observe((seen) => {
-      if (seen.kind === "confirmed") mempool.attest([...seen.txIds].filter(isSeen));
+      if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
+      else if (seen.kind === "charters") handover.review();
     });
     return mempool;
   }
@@ -135,6 +145,7 @@ export class TrusteesLog implements Ordering {
     const { store, gossip } = this.#deps;
     const onConnect = (peer: PeerId): void => {
       store.roster.greet(peer);
+      this.#wired.handover.onConnect(peer);
       this.#enqueue({ event: { kind: "connected", peer } });
     };
     gossip.link.listen((from, data) => this.#receive(from, data, options), onConnect);
@@ -142,21 +153,25 @@ export class TrusteesLog implements Ordering {
     for (const txId of store.state.withStatus("SUBMITTED"))
       void this.#wired.node.lookAtContract(txId, options);
     const delivering = this.deliverer.run(options);
+    const expiring = this.#wired.stranded.run(options);
     await this.#handleEvents(options);
     for (const { onHandled } of this.#queue.splice(0)) onHandled?.(0);
     await delivering;
+    await expiring;
     this.#commit();
   }
 
   checks(): readonly Check[] {
     const { tally } = this.store;
-    const problem = logProblem({
-      replica: this.#loaded.driver.replica,
-      tally,
-      network: this.#network,
-      mayVote: this.mayVote,
-      nowMs: this.#deps.clock.monotonicMs(),
-    });
+    const problem =
+      this.#parts.wired?.handover.problem ??
+      logProblem({
+        replica: this.#loaded.driver.replica,
+        tally,
+        network: this.#network,
+        mayVote: this.mayVote,
+        nowMs: this.#deps.clock.monotonicMs(),
+      });
     const log = checkOf("log", problem, `block ${tally.head.height} is final`);
     return [log, ...this.deliverer.checks(), this.ledger.health.check()];
   }
@@ -176,6 +191,24 @@ export class TrusteesLog implements Ordering {
   get #wired(): Wired {
     assert(this.#parts.wired !== undefined, "the log is wired to its node");
     return this.#parts.wired;
+  }
+
+  /** This node has seen these ids in the contract. Only the claimed value confirms a claim. */
+  #onRecorded(txIds: ReadonlySet<TxId>): void {
+    const matching: TxId[] = [];
+    for (const txId of txIds) {
+      const { value } = this.#standingOf(txId);
+      const { claim } = this.store.tally.tx(txId).snapshot;
+      if (value === null || claim === null) continue;
+      if (value === claim) matching.push(txId);
+      else
+        this.#deps.logger.error(
+          "the contract holds another value than the log has claimed: audit the ledger",
+          { txId },
+        );
+    }
+    this.#wired.mempool.attest(matching);
+    this.deliverer.release(txIds);
   }
 
   /** By the contract and by signed aborts alone. */
@@ -239,6 +272,7 @@ export class TrusteesLog implements Ordering {
     if (nowMs >= this.#beatDueMs) {
       this.#beatDueMs = nowMs + BEAT_MS;
       this.store.roster.beat();
+      this.#wired.handover.beat();
     }
     await this.ledger.certify();
   }
@@ -260,6 +294,8 @@ export class TrusteesLog implements Ordering {
     const note = readNote(json.value);
     if (note?.kind === "hello") this.store.roster.onHello(from, note);
     else if (note?.kind === "echo") this.store.roster.onEcho(note);
+    else if (note?.kind === "status") this.#wired.handover.onStatus(from, note);
+    else if (note?.kind === "charter") return this.#wired.handover.onCharter(from, note);
     else if (note?.kind === "ask") this.exchange.onAsk(from, note.certificate);
     else if (note?.kind === "answer") this.exchange.onAnswer(from, note.batchId, note.signature);
     else if (note?.kind === "checkpoint") await this.ledger.onCheckpoint(from, note.note);
@@ -270,14 +306,27 @@ export class TrusteesLog implements Ordering {
   #application(): Application {
     const { store, clock } = this.#deps;
     const { mempool } = this.#wired;
+    const { segments } = this.#wired.handover;
     return {
+      align: (replica) => this.#align(replica),
+      segment: () => segments.segment,
+      isHalted: () => segments.isHalted,
       hasWork: () => this.#loaded.gate.awaitsBlocks || mempool.hasWork(),
       dueAfter: (nowMs) => mempool.dueAfter(nowMs),
       propose: () => mempool.payload(),
-      isValid: (block) => store.tally.isValid(block, clock.nowMs()),
+      isValid: (block) => store.tally.isValid(block, clock.nowMs(), segments.opening),
       execute: (block) => this.#execute(block),
       onStanding: (before, after) => this.#onStanding(before, after),
     };
+  }
+
+  #align(replica: Replica): Replica {
+    const { handover } = this.#wired;
+    const aligned = handover.segments.align(replica);
+    if (aligned === replica) return replica;
+    this.#loaded.gate.onStanding(replica, aligned);
+    handover.review();
+    return aligned;
   }
 
   #onStanding(before: Replica, after: Replica): void {
@@ -299,6 +348,8 @@ export class TrusteesLog implements Ordering {
     this.#wired.mempool.onExecuted(executed, block.proposer === self);
     this.deliverer.onChanges(changes);
     store.publish(changes);
+    // First, so that a trustee that leaves the committee keeps its connections.
+    if (changes.some(({ kind }) => kind === "config")) this.#wired.handover.review();
     if (changes.some(({ kind }) => kind === "ban" || kind === "config"))
       this.#network.refresh(store);
     gate.onExecuted();
@@ -313,6 +364,7 @@ export class TrusteesLog implements Ordering {
     state.db.begin();
     ledger.save();
     state.putHead(tally.head);
+    this.deliverer.save();
     blocks.sync();
     state.db.commit();
   }

@@ -52,7 +52,9 @@ export class Mempool implements VoteRecorder {
   readonly #byId = new Map<TxId, Waiting[]>();
   readonly #offences = new Set<StandaloneViolation>();
   readonly #confirmed = new Set<TxId>();
+  readonly #expired = new Set<TxId>();
   #charter: SignedCharter | null = null;
+  #via: readonly SignedCharter[] = [];
   readonly #timers: ClockTimers;
   readonly #executed = new News();
   #isStopped = false;
@@ -142,10 +144,21 @@ export class Mempool implements VoteRecorder {
     return true;
   }
 
-  /** This node has seen these ids, or the next charter, in the contract at a final block. */
-  attest(txIds: Iterable<TxId>, charter = this.#charter): void {
+  /** This node has found that the id's claim can't be paid any more. */
+  attestExpiry(txId: TxId): void {
+    this.#expired.add(txId);
+    this.#dropAttested();
+    this.#deps.onWork();
+  }
+
+  /**
+   * This node has seen these ids, or a later charter, in the contract at a final block.
+   * @param via the charters between the log's and that one
+   */
+  attest(txIds: Iterable<TxId>, charter = this.#charter, via = this.#via): void {
     for (const txId of txIds) this.#confirmed.add(txId);
     this.#charter = charter;
+    this.#via = via;
     this.#dropAttested();
     this.#deps.onWork();
   }
@@ -154,7 +167,12 @@ export class Mempool implements VoteRecorder {
     const { tally, self } = this.#deps;
     for (const txId of this.#confirmed)
       if (!tally.awaitsWordOf(self, txId)) this.#confirmed.delete(txId);
-    if (this.#charter?.charter.previous !== tally.charter.fingerprint) this.#charter = null;
+    for (const txId of this.#expired)
+      if (!tally.awaitsExpiryBy(self, txId)) this.#expired.delete(txId);
+    const next = this.#via[0] ?? this.#charter;
+    if (next?.charter.previous === tally.charter.fingerprint) return;
+    this.#charter = null;
+    this.#via = [];
   }
 
   /** After the view has it, so a voter's answer shows its own vote. */
@@ -174,7 +192,7 @@ export class Mempool implements VoteRecorder {
     const { votesRejectedByzantine, thresholdReached, transactionsAborted } = this.#deps.metrics;
     for (const one of isOwn ? changes : [])
       if (one.kind === "violation") votesRejectedByzantine.inc({ type: one.violation.type });
-      else if (one.kind === "claim") thresholdReached.inc({});
+      else if (one.kind === "claim" && one.value !== null) thresholdReached.inc({});
       else if (one.kind === "decision" && one.decision?.kind === "ABORT")
         transactionsAborted.inc({ reason: one.decision.reason });
     for (const [clock, ms] of started) this.#timers.start(clock, height, ms);
@@ -205,7 +223,9 @@ export class Mempool implements VoteRecorder {
 
   hasWork(): boolean {
     const { tally, state, self, clock } = this.#deps;
+    if (this.#charter?.charter.restart !== undefined) return true;
     if (!tally.charter.byPeerId.has(self)) return false;
+    if (this.#expired.size > 0) return true;
     if (this.#oldestMs() < Infinity || this.#offences.size + this.#confirmed.size > 0) return true;
     const attested = tally.head.said.get(self)?.charter;
     if (this.#charter !== null && this.#charter.charter.fingerprint !== attested) return true;
@@ -228,7 +248,15 @@ export class Mempool implements VoteRecorder {
       ({ violation }) => violation.evidence,
     );
     const confirmed = [...this.#confirmed.values().take(PAYLOAD_MAX.confirmed)];
-    const rest = { timeMs: Math.floor(clock.nowMs()), evidence, confirmed, charter: this.#charter };
+    const expired = [...this.#expired.values().take(PAYLOAD_MAX.expired)];
+    const rest = {
+      timeMs: Math.floor(clock.nowMs()),
+      evidence,
+      confirmed,
+      charter: this.#charter,
+      via: this.#via.length > 0 ? this.#via : undefined,
+      expired: expired.length > 0 ? expired : undefined,
+    };
     for (let count = Math.min(all.length, PAYLOAD_MAX.votes); ; count = Math.floor(0.7 * count)) {
       // Two charters may each have the same vote.
       const votes = new Map(all.slice(0, count).map(({ vote }) => [keyOf(vote), vote]));

@@ -29,7 +29,14 @@ export type Marks = Readonly<Record<Clock, number>>;
 export const NO_MARKS: Marks = { settle: 0, deadline: 0, day: 0 };
 
 /** Each part costs a signature, and each confirmed id up to 130 bytes. A forged frame has up to 90 kB. */
-export const PAYLOAD_MAX = { votes: 2_000, parts: 200, evidence: 1, confirmed: 500 } as const;
+export const PAYLOAD_MAX = {
+  votes: 2_000,
+  parts: 200,
+  evidence: 1,
+  confirmed: 500,
+  expired: 100,
+  via: 32,
+} as const;
 
 /**
  * What a block holds. Votes and evidence bear their own signatures. The rest is the proposer's
@@ -54,13 +61,22 @@ const optional =
 
 /** What version 2 of the rules adds. A proposer leaves out a field that says nothing. */
 const ADDED_IN_2 = {
+  /** Claimed ids that can't be paid any more. */
+  expired: optional(listOf(parsedBy(parseTxId), PAYLOAD_MAX.expired)),
   /** The hash of the state after the parent block. */
   state: optional(textLike(/^[0-9a-f]{64}$/, "a hash")),
 };
 
-const READERS = { 1: fieldsOf(VERSION_1), 2: fieldsOf({ ...VERSION_1, ...ADDED_IN_2 }) };
+/** The charters between the log's and `charter`. Under version 1 only a restart may have any. */
+const via = optional(listOf(readCharter, PAYLOAD_MAX.via));
 
-export type Payload = ReadBy<(typeof READERS)[1]> & Partial<ReadBy<(typeof READERS)[2]>>;
+const READERS = {
+  1: fieldsOf({ ...VERSION_1, via }),
+  2: fieldsOf({ ...VERSION_1, via, ...ADDED_IN_2 }),
+};
+
+export type Payload = Omit<ReadBy<(typeof READERS)[1]>, "via"> &
+  Partial<ReadBy<(typeof READERS)[2]>>;
 
 /** @param version of the rules in force before the block. Fields of later versions are not read */
 export function parsePayload(text: string, version: Rules["version"] = 1): Result<Payload, string> {
@@ -69,7 +85,11 @@ export function parsePayload(text: string, version: Rules["version"] = 1): Resul
 
 /** In ASCII, so that its length is its bytes. */
 export function formatPayload({ parts, charter, ...rest }: Payload): string {
-  const json = { ...rest, parts: parts.map(({ part }) => fieldsOfPart(part)) };
+  const json = {
+    ...rest,
+    via: rest.via?.map(charterToJson),
+    parts: parts.map(({ part }) => fieldsOfPart(part)),
+  };
   return JSON.stringify({ ...json, charter: charter && charterToJson(charter) }).replace(
     /[^ -~]/g,
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,

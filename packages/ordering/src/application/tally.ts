@@ -4,7 +4,6 @@ import {
   applyWrites,
   assert,
   type Charter,
-  checkSuccessor,
   decide,
   decideClaim,
   emptySnapshot,
@@ -35,6 +34,8 @@ import {
 import type { BanEntry, Change, StandaloneViolation } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { changesOf } from "./changes.ts";
+import { areChartersValid, attestationsNeeded } from "./charter-change.ts";
+import { attestExpiry, awaitsExpiry } from "./expiry.ts";
 import {
   type Clock,
   CLOCKS,
@@ -194,6 +195,10 @@ export class ReplicatedTally {
     return snapshot.status === "SUBMITTED" && !seenBy.includes(proposer);
   }
 
+  awaitsExpiryBy(proposer: PeerId, txId: TxId): boolean {
+    return awaitsExpiry(this.tx(txId), proposer, this.charter);
+  }
+
   /** The height up to which f + 1 proposers say that the clock has run out. So no liar can hurry it, or hold it. */
   agreedMark(clock: Clock): number {
     // A banned trustee hears no gossip, so its block would lack the dissent.
@@ -202,11 +207,17 @@ export class ReplicatedTally {
     return marks.sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
   }
 
-  /** Every entry must be genuine and change something, or a lying proposer could fill the disks. */
-  isValid(block: Block, nowMs: number): boolean {
+  /**
+   * Every entry must be genuine and change something, or a lying proposer could fill the disks.
+   * @param opening the charter that restarts the log with this block, if the contract holds one
+   */
+  isValid(block: Block, nowMs: number, opening?: Charter): boolean {
     const opened = this.#open(block);
     if (opened === null || Math.abs(opened.timeMs - nowMs) > TIME_SKEW_MS_MAX) return false;
     const { votes, confirmed, marks } = opened;
+    const { expired = [], charter: next } = opened;
+    const restarting = next?.charter.restart && next.charter;
+    if (restarting?.fingerprint !== opening?.fingerprint) return false;
     const distinct = new Set(votes.map(keyOf));
     return (
       block.rejoins.length <= this.charter.trustees.length &&
@@ -214,6 +225,8 @@ export class ReplicatedTally {
       new Set(confirmed).size === confirmed.length &&
       votes.every((vote) => this.standingOf(vote) === "NEW") &&
       confirmed.every((txId) => this.awaitsWordOf(block.proposer, txId)) &&
+      new Set(expired).size === expired.length &&
+      expired.every((txId) => this.awaitsExpiryBy(block.proposer, txId)) &&
       CLOCKS.every((clock) => marks[clock] < block.height)
     );
   }
@@ -224,12 +237,12 @@ export class ReplicatedTally {
   }
 
   #verified(block: Block): Opened | null {
-    const { verify, recover, domain } = this.#deps;
+    const { verify } = this.#deps;
     const read = parsePayload(block.payload, this.charter.rules.version);
     const charters = this.#charters();
     // No padding, and no more work than an honest leader causes.
     if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
-    const { parts, evidence, charter, timeMs } = read.value;
+    const { parts, evidence, timeMs } = read.value;
     if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
     const votes: VerifiedVote[] = [];
     for (const { part } of parts) {
@@ -243,7 +256,7 @@ export class ReplicatedTally {
       }
     }
     const offences = evidence.flatMap((one) => this.offenceOf(one, timeMs) ?? []);
-    const follows = charter === null || checkSuccessor(this.charter, charter, domain, recover).ok;
+    const follows = areChartersValid(this.charter, read.value, block, this.#deps);
     return follows && offences.length === evidence.length
       ? { ...read.value, votes, offences }
       : null;
@@ -265,10 +278,12 @@ export class ReplicatedTally {
       this.#decide(txId, votes, false);
     for (const offence of opened.offences) this.#convict(offence);
     for (const txId of opened.confirmed) this.#confirm(txId, proposer);
+    for (const txId of opened.expired ?? [])
+      this.#put(txId, attestExpiry(this.tx(txId), proposer, this.charter));
     // First, so that a threshold that these votes have lost has no clock any more.
     this.#save();
     for (const clock of CLOCKS) this.#endClocks(clock);
-    if (charter !== null) this.#adopt(charter);
+    if (charter !== null) this.#adopt(charter, opened.via ?? []);
     this.#save();
     const changes = [...this.#touched.values()].flatMap(changesOf);
     this.#touched.clear();
@@ -427,13 +442,13 @@ export class ReplicatedTally {
   }
 
   /** Its trustees sign from the next block on. */
-  #adopt(signed: SignedCharter): void {
+  #adopt(signed: SignedCharter, via: readonly SignedCharter[]): void {
     const { said, charters, bans } = this.head;
     const hasSeen = this.charter.trustees.filter(
       ({ peerId }) => said.get(peerId)?.charter === signed.charter.fingerprint,
     );
-    if (hasSeen.length < this.witnesses) return;
-    charters.push(signed);
+    if (hasSeen.length < attestationsNeeded(this.charter, signed.charter)) return;
+    charters.push(...via, signed);
     for (const [peerId, ban] of bans) if (hasEnded(ban, { set: this.charter })) bans.delete(peerId);
     for (const peerId of said.keys()) if (!this.charter.byPeerId.has(peerId)) said.delete(peerId);
     this.#run.changes.push({ kind: "config" });

@@ -6,14 +6,27 @@ import {
   type Replica,
   step,
 } from "@quorate/consensus";
-import { fromBase64, LogPace, type PeerId, toBase64, utf8, type Verify } from "@quorate/core";
+import {
+  type Charter,
+  fromBase64,
+  LogPace,
+  type PeerId,
+  toBase64,
+  utf8,
+  type Verify,
+} from "@quorate/core";
 import type { Clock, Logger, VoteSigner } from "@quorate/ports";
+import type { Segment } from "../handover/segments.ts";
 import type { LogStore } from "../log-store.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { COST_MS } from "./costs.ts";
 
 /** What consensus asks of the state machine whose blocks it orders. */
 export interface Application {
+  /** Another replica, if the log restarts before the next block. Else the given one. */
+  align(replica: Replica): Replica;
+  segment(): Segment;
+  isHalted(): boolean;
   hasWork(): boolean;
   /** When it may next have work without any event, by the monotonic clock. */
   dueAfter(nowMs: number): number;
@@ -91,6 +104,12 @@ export class Driver {
   }
 
   #step(event: Event, application: Application): readonly Effect[] {
+    const aligned = application.align(this.#replica);
+    if (aligned !== this.#replica) {
+      this.#replica = aligned;
+      // A new replica has its committee already.
+      return this.#step(event.kind === "executed" ? { kind: "tick" } : event, application);
+    }
     const context = this.#context(application);
     const { state, effects, dueMs } = step(this.#replica, event, context);
     if (state.standing !== this.#replica.standing) application.onStanding(this.#replica, state);
@@ -102,10 +121,14 @@ export class Driver {
 
   #context(application: Application): Context {
     const { clock, signer, network, store } = this.#deps;
+    const { charter, isOpening, end } = application.segment();
+    const signers = isOpening ? charter : store.tally.charter;
     return {
+      isHalted: application.isHalted(),
+      lastBlock: end,
       nowMs: clock.monotonicMs(),
       sign: (text) => toBase64(signer.sign(utf8(text))),
-      verify: (peer, text, signature) => this.#verify(peer, text, signature),
+      verify: (peer, text, signature) => this.#verify(signers, peer, text, signature),
       // A process that stands still keeps its connections for a while.
       isConnected: (peer) => network.isConnected(peer) && store.isOnline(peer),
       hasWork: () => application.hasWork(),
@@ -114,9 +137,9 @@ export class Driver {
     };
   }
 
-  #verify(peer: PeerId, text: string, signature: string): boolean {
-    const { signer, store, verify } = this.#deps;
-    const holder = peer === this.#replica.self ? signer : store.tally.charter.byPeerId.get(peer);
+  #verify(signers: Charter, peer: PeerId, text: string, signature: string): boolean {
+    const { signer, verify } = this.#deps;
+    const holder = peer === this.#replica.self ? signer : signers.byPeerId.get(peer);
     const bytes = fromBase64(signature);
     return holder !== undefined && bytes !== null && verify(holder.publicKey, utf8(text), bytes);
   }

@@ -24,9 +24,12 @@ export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState
   const leads = Array.from(peers.values(), (peer) => peer.height - height);
   const behind = leads.sort((a, b) => b - a)[witnesses - 1] ?? 0;
   if (behind > 50) return `it catches up, and lacks ${behind} blocks`;
+  if (!committee.includes(self))
+    return "it follows the log, and is not among the trustees that sign it";
   if (standing === "asking") return "it asks the others what it has signed before";
   const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
-  if (standing === "rejoining") return `${lost}, and ${needed} others must let it rejoin`;
+  if (standing === "rejoining")
+    return `${lost}, and ${needed} others must let it rejoin. If fewer can, see "quorate log restart --help"`;
   if (!mayVote) return "it waits a moment for votes, or a second process, with its key";
   const waitS = Math.round((nowMs - (activeMs ?? Infinity)) / 1_000);
   return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;

@@ -1,3 +1,4 @@
+import { readStatements } from "@quorate/consensus";
 import {
   fieldsOf,
   isRecord,
@@ -18,6 +19,8 @@ import {
   readFormatVersion,
   textLike,
   timeMs,
+  trueOrFalse,
+  wholeNumber,
 } from "@quorate/core";
 
 /** Proposed charters that one trustee may hold before the others. */
@@ -53,6 +56,20 @@ const NOTES = {
   hello: fieldsOf({ presence, proposals: listOf(proposal, PROPOSALS_MAX) }),
   /** The receiver's own presence, to all processes with its key. So a double is found. */
   echo: fieldsOf({ presence }),
+  /** How far the sender's log is. */
+  status: fieldsOf({
+    /** Of the newest charter that it has found in the contract. */
+    epoch: wholeNumber,
+    segment: wholeNumber,
+    /** Of its last final block. */
+    height: wholeNumber,
+    hasJournal: trueOrFalse,
+    isHalted: trueOrFalse,
+    /** While it is halted, the PREPAREs behind its lock on the next block. */
+    lock: readStatements,
+  }),
+  /** The first charter that the receiver lacks. */
+  charter: fieldsOf({ signed: readCharter }),
   /** A batch to sign. A batch of aborts comes again with its signatures. */
   ask: fieldsOf({ certificate: readCertificate }),
   answer: fieldsOf({ batchId: parsedBy(parseBytes32), signature }),

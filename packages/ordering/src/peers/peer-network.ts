@@ -14,6 +14,7 @@ export interface PeerNetworkDependencies {
 export class PeerNetwork {
   readonly #deps: PeerNetworkDependencies;
   #linked: readonly PeerId[] = [];
+  #guests: readonly PeerId[] = [];
 
   constructor(dependencies: PeerNetworkDependencies) {
     this.#deps = dependencies;
@@ -21,6 +22,13 @@ export class PeerNetwork {
 
   isConnected(peer: PeerId): boolean {
     return this.#deps.gossip.link.isConnected(peer);
+  }
+
+  /** Also links these peers, which follow the log and sign no blocks. */
+  setGuests(guests: readonly PeerId[], store: LogStore): void {
+    if (guests.join() === this.#guests.join()) return;
+    this.#guests = guests;
+    this.refresh(store);
   }
 
   /** @param to null: all linked peers */
@@ -38,7 +46,9 @@ export class PeerNetwork {
     const trustees = fit.length >= quorumSizeOf(members.length) ? fit : members;
     // One that is no member yet may know only trustees that its log has yet to reach.
     const guides = members.includes(self) ? [] : peers.keys();
-    this.#linked = [...new Set([...trustees, ...guides])].filter((peer) => peer !== self);
+    this.#linked = [...new Set([...trustees, ...guides, ...this.#guests])].filter(
+      (peer) => peer !== self,
+    );
     gossip.link.setPeers(this.#linked);
     for (const peer of this.#linked) {
       const heard = store.blocks.notes<Presence>("address", peer)[0]?.addresses ?? [];

@@ -37,6 +37,8 @@ export interface Tx {
   readonly opener: PeerId | null;
   /** The proposers that have seen its value in the contract. */
   readonly seenBy: readonly PeerId[];
+  /** The proposers that have found that its claim can't be paid any more. */
+  readonly expiredBy?: readonly PeerId[];
   /** What trustees had voted when it expired as a lone id. */
   readonly expiredVotes?: ReadonlyMap<PeerId, Value>;
 }

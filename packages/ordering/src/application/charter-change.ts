@@ -1,0 +1,44 @@
+import { type Block, faultsOf, quorumSizeOf } from "@quorate/consensus";
+import { type Charter, checkSuccessor, type Recover, type SigningDomain } from "@quorate/core";
+import type { Payload } from "./payload.ts";
+
+// The rules by which the log takes another charter.
+
+/**
+ * Whether the log may pass through charters on its way to a later one. Their trustees then never
+ * sign a block, so a charter whose newcomers don't come can be corrected.
+ */
+export function maySkipCharters(current: Charter): boolean {
+  return current.rules.version >= 2;
+}
+
+/** Whether a block's charters are signed, and follow the log's. Only attestations show that the contract holds them. */
+export function areChartersValid(
+  current: Charter,
+  { charter: last, via }: Pick<Payload, "charter" | "via">,
+  block: Pick<Block, "parent">,
+  { domain, recover }: { readonly domain: SigningDomain; readonly recover: Recover },
+): boolean {
+  if (last === null) return via === undefined;
+  const { restart } = last.charter;
+  if (restart !== undefined && restart.hash !== block.parent) return false;
+  if (restart === undefined && via !== undefined) {
+    const skipsRestart = via.some(({ charter }) => charter.restart !== undefined);
+    if (skipsRestart || !maySkipCharters(current)) return false;
+  }
+  const chain = [...(via ?? []), last];
+  return chain.every(
+    (next, i) => checkSuccessor(chain[i - 1]?.charter ?? current, next, domain, recover).ok,
+  );
+}
+
+/**
+ * How many proposers must have seen the next charter in the contract. The log can't take a charter
+ * back, and f + 1 may be the liars and one node with a false endpoint. So version 2 asks for c.
+ */
+export function attestationsNeeded(current: Charter, next: Charter): number {
+  // c trustees have signed the block in this charter's domain, which says as much.
+  if (next.restart !== undefined) return 0;
+  const { length } = current.trustees;
+  return current.rules.version >= 2 ? quorumSizeOf(length) : faultsOf(length) + 1;
+}

@@ -1,0 +1,33 @@
+import { quorumSizeOf } from "@quorate/consensus";
+import type { Charter, PeerId } from "@quorate/core";
+import type { Tx } from "../storage/state-store.ts";
+
+// The rules by which the log ends a claim that the trustees can no longer sign.
+
+/** Whether a proposer may attest that the id's claim has expired, and has not done so. */
+export function awaitsExpiry(tx: Tx, proposer: PeerId, current: Charter): boolean {
+  const { status, record } = tx.snapshot;
+  if (current.rules.version < 2 || status !== "SUBMITTED" || record === null) return false;
+  return record.epoch < current.epoch && tx.expiredBy?.includes(proposer) !== true;
+}
+
+/** Counts an attestation. With c of them the id is aborted, as the submitter would do it in etcd. */
+export function attestExpiry(tx: Tx, proposer: PeerId, current: Charter): Partial<Tx> {
+  const { snapshot, clocks } = tx;
+  if (snapshot.record === null || !awaitsExpiry(tx, proposer, current)) return {};
+  const earlier = tx.expiredBy?.filter((peer) => current.byPeerId.has(peer)) ?? [];
+  const expiredBy = [...earlier, proposer];
+  if (expiredBy.length < quorumSizeOf(current.trustees.length)) return { expiredBy };
+  const reason = "QUORUM_UNREACHABLE";
+  return {
+    expiredBy,
+    clocks: { ...clocks, deadline: null },
+    snapshot: {
+      ...snapshot,
+      status: "ABORTED_BYZANTINE",
+      record: { ...snapshot.record, value: null, unanimous: false, thresholdAtMs: null, reason },
+      claim: null,
+      decision: { kind: "ABORT", reason },
+    },
+  };
+}

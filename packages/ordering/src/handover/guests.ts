@@ -1,0 +1,48 @@
+import { faultsOf } from "@quorate/consensus";
+import type { Charter, PeerId } from "@quorate/core";
+import type { NodeCharters } from "@quorate/ports";
+import type { LogStore } from "../log-store.ts";
+
+export interface GuestSources {
+  readonly self: PeerId;
+  readonly store: Pick<LogStore, "tally" | "offered">;
+  readonly charters: NodeCharters;
+  /** By the wall clock. */
+  readonly nowMs: number;
+}
+
+/**
+ * Who may follow the log beside its committee. Learners catch up before they count. Leavers sign
+ * the results of their time, for as long as the contract takes their signatures.
+ */
+export function guestsOf(sources: GuestSources): PeerId[] {
+  const { tally } = sources.store;
+  const charters = [...sources.charters.counting(), ...backed(sources)];
+  const peers = new Set(charters.flatMap(({ byPeerId }) => [...byPeerId.keys()]));
+  return [...peers].filter(
+    (peerId) => !tally.charter.byPeerId.has(peerId) && !tally.isKnown({ peerId }),
+  );
+}
+
+/**
+ * The open proposals that f + 1 trustees have approved, so that no liar can invite a stranger.
+ * Each trustee's own node vouches for its approval, which saves verifying signatures.
+ */
+function backed({ self, store, charters, nowMs }: GuestSources): Charter[] {
+  const inForce = charters.verified().at(-1)?.charter ?? store.tally.charter;
+  const approved = store.offered().flatMap(({ source, proposals }) => {
+    const address = inForce.byPeerId.get(source ?? self)?.evmAddress;
+    return proposals
+      .filter(({ approvals }) => approvals.some(({ signer }) => signer === address))
+      .map(({ charter: { charter } }) => ({ address, charter }));
+  });
+  const open = approved.filter(
+    ({ charter }) =>
+      charter.previous === inForce.fingerprint && charter.validUntilSeconds * 1_000 >= nowMs,
+  );
+  return [...Map.groupBy(open, ({ charter }) => charter.fingerprint).values()]
+    .filter(
+      (all) => new Set(all.map(({ address }) => address)).size > faultsOf(inForce.trustees.length),
+    )
+    .flatMap((all) => all[0]?.charter ?? []);
+}

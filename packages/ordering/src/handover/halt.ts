@@ -1,0 +1,14 @@
+import type { Epoch } from "@quorate/core";
+import type { BlockLog } from "../storage/log-storage.ts";
+
+// An operator's order to stop signing blocks. A command writes it, and the running node reads it.
+
+/** The epoch that was in force when the operator halted this node. Null if it is not halted. */
+export function readHalt(blocks: BlockLog): Epoch | null {
+  return blocks.notes<Epoch | null>("halt", "")[0] ?? null;
+}
+
+/** @param epoch null lets the node sign again */
+export function writeHalt(blocks: BlockLog, epoch: Epoch | null): void {
+  blocks.note("halt", "", epoch);
+}

@@ -1,0 +1,123 @@
+import type { Replica } from "@quorate/consensus";
+import type { PeerId, SignedCharter } from "@quorate/core";
+import type { Clock, Logger, NodeCharters } from "@quorate/ports";
+import { maySkipCharters } from "../application/charter-change.ts";
+import type { Mempool } from "../application/mempool.ts";
+import { PAYLOAD_MAX } from "../application/payload.ts";
+import type { TallyDependencies } from "../application/tally.ts";
+import { COST_MS } from "../host/costs.ts";
+import type { LogStore } from "../log-store.ts";
+import type { NoteOf, Tell } from "../peers/notes.ts";
+import type { PeerNetwork } from "../peers/peer-network.ts";
+import { CharterRelay } from "./charter-relay.ts";
+import { guestsOf } from "./guests.ts";
+import { whyUnready, writeSurvey } from "./survey.ts";
+import { SegmentKeeper } from "./segment-keeper.ts";
+import { StatusBoard } from "./status-board.ts";
+
+export interface HandoverDependencies extends TallyDependencies {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly store: LogStore;
+  readonly tell: Tell;
+  readonly network: PeerNetwork;
+  readonly mempool: Mempool;
+  readonly charters: NodeCharters;
+  readonly replica: () => Replica;
+}
+
+/**
+ * Leads the log from one charter to the next. The contract decides which charter that is, and this
+ * decides when: the old trustees go on signing blocks until enough of the new ones can.
+ */
+export class Handover {
+  readonly segments: SegmentKeeper;
+  readonly #deps: HandoverDependencies;
+  readonly #board: StatusBoard;
+  readonly #relay: CharterRelay;
+
+  constructor(dependencies: HandoverDependencies) {
+    const shared = { ...dependencies, verified: () => dependencies.charters.verified() };
+    this.#deps = dependencies;
+    this.segments = new SegmentKeeper(shared);
+    this.#board = new StatusBoard({ ...shared, segments: this.segments });
+    this.#relay = new CharterRelay(shared);
+  }
+
+  /** Call it every few seconds, between two events of the driver. */
+  beat(): void {
+    const { store, charters, tell, replica } = this.#deps;
+    this.segments.refreshHalt();
+    const report = this.#board.beat(replica());
+    tell(null, { kind: "status", epoch: charters.verified().length, ...report });
+    writeSurvey(store.blocks, this.#board.survey(replica()));
+    this.review();
+  }
+
+  /** Decides anew which peers to link, and which charter to attest. */
+  review(): void {
+    const { network, store, mempool, clock } = this.#deps;
+    network.setGuests(guestsOf({ ...this.#deps, nowMs: clock.nowMs() }), store);
+    const due = this.#dueCharters();
+    mempool.attest([], due.at(-1) ?? null, due.slice(0, -1));
+  }
+
+  onConnect(peer: PeerId): void {
+    this.#board.forget(peer);
+  }
+
+  onStatus(from: PeerId, note: NoteOf<"status">): void {
+    this.#board.onReport(from, note);
+    this.#relay.serve(from, note.epoch);
+  }
+
+  /** @returns the work that it may have caused, in ms */
+  onCharter(from: PeerId, { signed }: NoteOf<"charter">): number {
+    this.#relay.onCharter(from, signed);
+    return COST_MS.fault * (1 + signed.signatures.length);
+  }
+
+  /** Why the log does not follow the contract, for the operator. Null if it does, or is about to. */
+  get problem(): string | null {
+    const { store, charters, replica } = this.#deps;
+    const { head, charter } = store.tally;
+    const { end, isOpening } = this.segments.segment;
+    const held = charters.verified()[charter.epoch - 1]?.charter ?? charter;
+    if (held.fingerprint !== charter.fingerprint)
+      return `the log has another charter ${charter.epoch} than this node's endpoints show in the contract: check chain.rpcUrls`;
+    if (end !== null && head.height >= end.height)
+      return `a restart of the log has dropped blocks that this node has: stop it, move its folder of blocks aside, and start it again`;
+    if (end !== null)
+      return `the log restarts after block ${end.height}, which this node has yet to fetch`;
+    if (this.segments.isHaltedByOperator)
+      return `the operator has halted its log: see "quorate log status"`;
+    const next = this.#candidates().at(-1)?.charter;
+    if (isOpening || next === undefined) return null;
+    const why = whyUnready(next, this.#board.survey(replica()));
+    return why && `votes on new ids wait, because ${why}`;
+  }
+
+  /** The charters that this node's next block should name, in order. */
+  #dueCharters(): readonly SignedCharter[] {
+    const { store, charters, replica } = this.#deps;
+    const { charter: opening, isOpening } = this.segments.segment;
+    if (isOpening) return charters.verified().slice(store.tally.charter.epoch, opening.epoch);
+    const candidates = this.#candidates();
+    if (candidates.length === 0) return [];
+    const status = this.#board.survey(replica());
+    const newestReady = candidates.findLastIndex(
+      ({ charter }) => whyUnready(charter, status) === null,
+    );
+    return candidates.slice(0, newestReady + 1);
+  }
+
+  /** The contract's charters that the log could adopt by attestations. */
+  #candidates(): readonly SignedCharter[] {
+    const { charter: adopted } = this.#deps.store.tally;
+    const pending = this.#deps.charters.verified().slice(adopted.epoch);
+    const restartAt = pending.findIndex(({ charter }) => charter.restart !== undefined);
+    const reachable = restartAt < 0 ? pending : pending.slice(0, restartAt);
+    return reachable.slice(0, maySkipCharters(adopted) ? PAYLOAD_MAX.via + 1 : 1);
+  }
+}

@@ -1,0 +1,103 @@
+import { emptyJournal, type Journal, type Replica, restore } from "@quorate/consensus";
+import type { Charter, Epoch, SignedCharter } from "@quorate/core";
+import type { Logger } from "@quorate/ports";
+import type { LogStore } from "../log-store.ts";
+import { readHalt, writeHalt } from "./halt.ts";
+import { type Segment, segmentAfter } from "./segments.ts";
+
+export interface SegmentKeeperDependencies {
+  readonly logger: Logger;
+  readonly store: Pick<LogStore, "blocks" | "tally">;
+  /** The charters that this node has found in the contract. */
+  readonly verified: () => readonly SignedCharter[];
+}
+
+/**
+ * Keeps a node's replica and journal in the right segment of the log.
+ *
+ *     signing → halted    the operator halts the node, or a charter ends the segment
+ *     halted → signing    the operator resumes it, or it has the segment's last block
+ */
+export class SegmentKeeper {
+  readonly #deps: SegmentKeeperDependencies;
+  /** The segment that the stored journal belongs to. */
+  #journalSegment: number;
+  #haltedUnder: Epoch | null = null;
+
+  constructor(dependencies: SegmentKeeperDependencies) {
+    this.#deps = dependencies;
+    this.#journalSegment = dependencies.store.blocks.notes<number>("segment", "")[0] ?? 1;
+    this.refreshHalt();
+  }
+
+  get segment(): Segment {
+    return segmentAfter(this.#deps.store.tally.head, this.#deps.verified());
+  }
+
+  /** The charter that the next block must adopt to restart the log. */
+  get opening(): Charter | undefined {
+    const { charter, isOpening } = this.segment;
+    return isOpening ? charter : undefined;
+  }
+
+  get isHaltedByOperator(): boolean {
+    return this.#haltedUnder !== null;
+  }
+
+  get isHalted(): boolean {
+    const { charter, end } = this.segment;
+    return this.isHaltedByOperator || end !== null || charter.epoch !== this.#journalSegment;
+  }
+
+  /** Takes up the operator's order. It is durable before any peer hears of it. */
+  refreshHalt(): void {
+    const { store, logger } = this.#deps;
+    const epoch = readHalt(store.blocks);
+    if (epoch === this.#haltedUnder) return;
+    store.blocks.sync();
+    this.#haltedUnder = epoch;
+    if (epoch === null) logger.info("the operator has resumed this node's log");
+    else logger.warn("the operator has halted this node's log, so it signs no block");
+  }
+
+  /** A replica for the next block, if that lies in another segment. Else the given one. */
+  align(replica: Replica): Replica {
+    const { head, charter: adopted } = this.#deps.store.tally;
+    const { charter, isOpening } = this.segment;
+    if (replica.log === charter.fingerprint) return replica;
+    return restore({
+      log: charter.fingerprint,
+      committee: (isOpening ? charter : adopted).trustees.map(({ peerId }) => peerId),
+      height: head.height + 1,
+      parent: head.hash,
+      self: replica.self,
+      nonce: replica.nonce,
+      journal: this.#enter(charter.epoch, head.height + 1),
+    });
+  }
+
+  /** @returns the journal for that segment */
+  #enter(segment: Epoch, height: number): Journal | null {
+    const { store, logger } = this.#deps;
+    const { blocks } = store;
+    // In an earlier segment the node only fetches blocks.
+    if (segment < this.#journalSegment) return emptyJournal(height);
+    const stored = blocks.loadJournal();
+    if (segment === this.#journalSegment) return stored;
+    // An older journal, or a halt from before this segment, shows that it has signed nothing there.
+    // With neither, the disk may have been lost after the restart, so the node must rejoin.
+    const wasHaltedBefore = this.#haltedUnder !== null && this.#haltedUnder < segment;
+    const journal = stored !== null || wasHaltedBefore ? emptyJournal(0) : null;
+    // Writes become durable in this order. After a crash between two, all are repeated.
+    blocks.note("journal", "", journal);
+    if (wasHaltedBefore) {
+      writeHalt(blocks, null);
+      this.#haltedUnder = null;
+    }
+    blocks.note("segment", "", segment);
+    blocks.sync();
+    this.#journalSegment = segment;
+    logger.info("a charter restarts the log", { epoch: segment, height });
+    return journal;
+  }
+}

@@ -1,0 +1,48 @@
+import { LIMITS, type TxId } from "@quorate/core";
+import type { BlockLog } from "./storage/log-storage.ts";
+
+/** As many as a node watches in the contract. A replay of the log would else keep every id. */
+const KEPT_MAX = LIMITS.viewTransactionsMax;
+/** The oldest are stored: they are the ones that the contract may lack. */
+const STORED_MAX = 1_000;
+
+/**
+ * Results that the log calls confirmed, and that this node has not seen in the contract. The log
+ * needs only f + 1 proposers for that, who may be the liars and one node with a false endpoint.
+ */
+export class UnverifiedResults {
+  readonly #blocks: BlockLog;
+  /** Oldest first. */
+  readonly #txIds: Set<TxId>;
+  #hasChanged = false;
+
+  constructor(blocks: BlockLog) {
+    this.#blocks = blocks;
+    this.#txIds = new Set(blocks.notes<TxId[]>("unverified", "")[0]);
+  }
+
+  get all(): Iterable<TxId> {
+    return this.#txIds;
+  }
+
+  /** @returns false if there is no room */
+  add(txId: TxId): boolean {
+    if (this.#txIds.size >= KEPT_MAX) return false;
+    this.#txIds.add(txId);
+    this.#hasChanged = true;
+    return true;
+  }
+
+  /** @returns whether it was there */
+  delete(txId: TxId): boolean {
+    const wasThere = this.#txIds.delete(txId);
+    this.#hasChanged ||= wasThere;
+    return wasThere;
+  }
+
+  save(): void {
+    if (this.#hasChanged)
+      this.#blocks.note("unverified", "", this.#txIds.values().take(STORED_MAX).toArray());
+    this.#hasChanged = false;
+  }
+}
