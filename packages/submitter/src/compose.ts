@@ -86,8 +86,8 @@ export interface SubmitterPorts {
 
 /** How often etcd's size and alarms are looked at, in ms. */
 const STORAGE_WATCH_INTERVAL_MS = 15_000;
-/** Decided results gather for a moment, and fill one etcd Txn at most. */
-const CLAIMS = { windowMs: 10, batchMax: 100 };
+/** Decided results gather for a moment, and fill at most the four etcd Txns that are sent at once. */
+const CLAIMS = { windowMs: 10, batchMax: 400 };
 
 /**
  * Puts a submitter together. Nothing is opened before `start`.
