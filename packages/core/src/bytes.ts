@@ -76,7 +76,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 /** All that core takes from the runtime. `Uint8Array.prototype.toBase64` replaces it from Node 25 on. */
 declare const Buffer: {
   alloc(size: number): Uint8Array & {
-    toString(as: "base64", from: number, to: number): string;
+    toString(as: "base64" | "hex", from: number, to: number): string;
     write(text: string, as: "base64"): number;
   };
   compare(a: Uint8Array, b: Uint8Array): number;
@@ -92,10 +92,26 @@ export function toBase64(bytes: Uint8Array, length = bytes.length): string {
   return copy.toString("base64", 0, Math.min(length, bytes.length));
 }
 
+/** Apart from `scratch`, whose bytes a caller may still be reading. */
+const word = Buffer.alloc(32);
+
+/** As `bytesToHex`, which makes a string for each byte, but faster for a hash. */
+export function hashToHex(bytes: Uint8Array): string {
+  if (bytes.length !== word.length) return bytesToHex(bytes);
+  word.set(bytes);
+  return word.toString("hex", 0, word.length);
+}
+
 /** Reads canonical base64; anything else (wrong padding, stray bits) is null. */
 export function fromBase64(text: string): Uint8Array | null {
   const bytes = new Uint8Array(Buffer.from(text, "base64"));
   return toBase64(bytes) === text ? bytes : null;
+}
+
+/** Like `fromBase64` for up to 1,024 bytes, without allocating them. They last until the next use of base64. */
+export function peekCanonicalBase64(text: string): Uint8Array | null {
+  const bytes = peekBase64(text);
+  return scratch.toString("base64", 0, bytes.length) === text ? bytes : null;
 }
 
 /** Reads a short base64 text in any spelling, and allocates nothing for it. The bytes last until the next call of this file. */

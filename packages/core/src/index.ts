@@ -254,7 +254,14 @@ export {
   type ValueBits,
   valueBitsOf,
 } from "./vote/value.ts";
-export { type FramePart, framePartsOf, isGenuinePart, votesOfPart } from "./vote/frame-part.ts";
+export {
+  type FramePart,
+  framePartsOf,
+  isGenuinePart,
+  verifyByFrame,
+  verifyPart,
+  votesOfPart,
+} from "./vote/frame-part.ts";
 export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";

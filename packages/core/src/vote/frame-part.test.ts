@@ -4,7 +4,13 @@ import { concatBytes, equalBytes, hash, toBase64 } from "../bytes.ts";
 import { parseTxId, parseValue } from "../ids.ts";
 import { unwrap } from "../result.ts";
 import { charterOf, forAll, trustee } from "../testing/fixtures.ts";
-import { framePartsOf, isGenuinePart, votesOfPart } from "./frame-part.ts";
+import {
+  framePartsOf,
+  isGenuinePart,
+  verifyByFrame,
+  verifyPart,
+  votesOfPart,
+} from "./frame-part.ts";
 import {
   encodeVote,
   openFrame,
@@ -15,6 +21,7 @@ import {
 } from "./vote.ts";
 
 const set = charterOf(2, 2);
+const charters = new Map([[set.epoch, set]]);
 const signatureOf = (key: Uint8Array, message: Uint8Array) => concatBytes(key, hash(message));
 const verify: Verify = (key, message, signature) =>
   equalBytes(signature, signatureOf(key, message));
@@ -44,6 +51,9 @@ test("any votes of a frame make one part, which gives each its proof back", () =
     expect(parts.map((part) => isGenuinePart({ ...part }, set, verify))).toEqual([true]);
     const verified = votes.map((one) => unwrap(verifyVote(one, set, verify)));
     expect(framePartsOf(verified, verify)).toEqual(parts);
+    expect(verifyPart(parts[0], set, verify)).toEqual(byIndex(verified));
+    const together = verifyByFrame(votes, charters, verify);
+    expect(votes.map((one) => together.get(one))).toEqual(verified);
   });
 });
 
@@ -77,6 +87,28 @@ test("beside forged votes, the genuine parts hold just the votes that verify alo
       );
     },
   );
+});
+
+test("votes that verify by frame are as they verify alone, whatever is forged beside them", () => {
+  const forgeries = fc.constantFrom(
+    ...FORGERIES,
+    ({ vote, proof }) => ({ vote, proof: { ...proof, leaf: toBase64(hash()) } }),
+    ({ vote, proof }) => ({ vote, proof: { ...proof, signature: new Uint8Array(64) } }),
+    ({ vote, proof }) => ({ vote: { ...vote, txId: "other" }, proof }),
+  );
+  forAll(150, someVotes, forgeries, fc.nat(), (votes, forge, at) => {
+    const mixed = votes.with(at % votes.length, forge(votes[at % votes.length]));
+    for (const [stored, value] of verifyByFrame(mixed, charters, verify))
+      expect(verifyVote(stored, set, verify)).toEqual({ ok: true, value });
+  });
+});
+
+test("a trustee can't sign another's vote inside its own part", () => {
+  const [own, other] = frameOf(2).map(({ vote }) => vote);
+  const votes = [own, { ...other, nodeId: trustee(2).nodeId }];
+  const { signature } = signFrame(votes, (message) => signatureOf(trustee(1).publicKey, message));
+  const part = { votes, indexes: [0, 1], size: 2, path: "", signature };
+  expect(verifyPart(part, set, verify)).toBeNull();
 });
 
 test("a part is genuine only under its charter, and only with its own path", () => {

@@ -1,15 +1,19 @@
 import { equalBytes, fromBase64, peekBase64, toBase64 } from "../bytes.ts";
-import type { Charter } from "../charter/charter.ts";
+import type { Charter, Charters } from "../charter/charter.ts";
 import { LIMITS } from "../limits.ts";
 import { assert } from "../result.ts";
 import { leafHash, multiproofPlaces, partialTree } from "./merkle.ts";
+import { isSameVote } from "./stored-votes.ts";
 import {
   encodeVotes,
   isVerifiedBy,
+  type OpenedFrame,
   pathText,
   rootSigningBytes,
   type SignedVote,
+  type VerifiedVote,
   type Verify,
+  verifyUnderRoot,
   type Vote,
 } from "./vote.ts";
 import { allFitValueBits, valueBitsOf } from "./value.ts";
@@ -53,8 +57,8 @@ const pathTexts = (paths: readonly Uint8Array[][]): string[] =>
 
 const joined = new Uint8Array(32 * LIMITS.votesPerFrameMax);
 
-/** Null unless each vote's own path leads to the same root. @param signed of one signature, by index */
-function join(signed: readonly SignedVote[], verify: Verify): FramePart | null {
+/** Picks a multiproof from the votes' own paths, unchecked. @param signed of one signature, by index */
+function partOf(signed: readonly SignedVote[]): FramePart | null {
   const [first, ...rest] = signed;
   assert(first !== undefined, "a part has a vote");
   const { size, signature } = first.proof;
@@ -70,7 +74,13 @@ function join(signed: readonly SignedVote[], verify: Verify): FramePart | null {
   }
   const path = toBase64(joined.subarray(0, 32 * places.length));
   const votes = [first.vote, ...rest.map(({ vote }) => vote)] as const;
-  const part = { votes, indexes, size, path, signature };
+  return { votes, indexes, size, path, signature };
+}
+
+/** Null unless each vote's own path leads to the same root. */
+function join(signed: readonly SignedVote[], verify: Verify): FramePart | null {
+  const part = partOf(signed);
+  if (part === null) return null;
   if (signed.every((one) => isVerifiedBy(one, verify))) known.set(part, verify);
   else {
     const tree = treeOf(part);
@@ -87,6 +97,14 @@ function join(signed: readonly SignedVote[], verify: Verify): FramePart | null {
  * fit its index is left out.
  */
 export function framePartsOf(signed: readonly SignedVote[], verify: Verify): FramePart[] {
+  return groupByFrame(signed).flatMap((frame) => {
+    const whole = areAlike(frame) ? join(frame, verify) : null;
+    return whole ?? frame.flatMap((one) => join([one], verify) ?? []);
+  });
+}
+
+/** The votes of each signature, by index. */
+function groupByFrame(signed: readonly SignedVote[]): SignedVote[][] {
   // Votes that were read from etcd each have a copy of the signature. Those of one trustee mostly have the same.
   const last = new Map<string, { readonly signature: Uint8Array; readonly text: string }>();
   const frames = Map.groupBy(signed, ({ vote: { nodeId }, proof: { signature } }) => {
@@ -96,16 +114,40 @@ export function framePartsOf(signed: readonly SignedVote[], verify: Verify): Fra
     last.set(nodeId, { signature, text });
     return text;
   });
-  return [...frames.values()].flatMap((frame) => {
-    const [first] = frame.sort((a, b) => a.proof.index - b.proof.index);
-    const isAlike = ({ vote, proof }: SignedVote): boolean =>
+  return [...frames.values()].map((frame) => frame.sort((a, b) => a.proof.index - b.proof.index));
+}
+
+function areAlike(frame: readonly SignedVote[]): boolean {
+  const [first] = frame;
+  return frame.every(
+    ({ vote, proof }) =>
       proof.size === first?.proof.size &&
       vote.nodeId === first.vote.nodeId &&
       vote.epoch === first.vote.epoch &&
-      vote.charter === first.vote.charter;
-    const whole = frame.every(isAlike) ? join(frame, verify) : null;
-    return whole ?? frame.flatMap((one) => join([one], verify) ?? []);
-  });
+      vote.charter === first.vote.charter,
+  );
+}
+
+/**
+ * Verifies stored votes with one tree and one signature for each frame.
+ * @returns what `verifyVote` would. A forged vote may keep its whole frame out, so absence proves nothing.
+ */
+export function verifyByFrame(
+  signed: readonly SignedVote[],
+  charters: Charters,
+  verify: Verify,
+): ReadonlyMap<SignedVote, VerifiedVote> {
+  const verified = new Map<SignedVote, VerifiedVote>();
+  for (const frame of groupByFrame(signed)) {
+    const part = areAlike(frame) ? partOf(frame) : null;
+    const set = part && charters.get(part.votes[0].epoch);
+    const genuine = (part && set && verifyPart(part, set, verify)) ?? [];
+    for (const [i, vote] of genuine.entries()) {
+      const stored = frame[i];
+      if (stored !== undefined && isSameVote(stored, vote)) verified.set(stored, vote);
+    }
+  }
+  return verified;
 }
 
 /** Whether the trustee that the votes name has signed them under this charter. */
@@ -122,11 +164,29 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
 
 /** Each vote with a proof of its own. None if the path does not fit. They are not verified. */
 export function votesOfPart(part: FramePart): SignedVote[] {
-  const { votes, indexes, size, signature } = part;
-  const { paths = [], leaves = [] } = treeOf(part) ?? {};
-  return pathTexts(paths).map((path, i) => {
-    const [vote, index, leaf] = [votes[i], indexes[i], leaves[i]];
+  return openPart(part)?.votes ?? [];
+}
+
+/** The same votes, verified together. Null unless all are genuine under this charter. */
+export function verifyPart(
+  part: FramePart,
+  set: Charter,
+  verify: Verify,
+): readonly VerifiedVote[] | null {
+  const opened = openPart(part);
+  if (opened === null || !areAlike(opened.votes)) return null;
+  const verified = verifyUnderRoot(opened, part.size, set, verify);
+  return verified.ok ? verified.value : null;
+}
+
+function openPart(part: FramePart): (OpenedFrame & { readonly votes: SignedVote[] }) | null {
+  const { indexes, size, signature } = part;
+  const tree = treeOf(part);
+  if (tree === null) return null;
+  const votes = pathTexts(tree.paths).map((path, i) => {
+    const [vote, index, leaf] = [part.votes[i], indexes[i], tree.leaves[i]];
     assert(vote !== undefined && index !== undefined && leaf !== undefined, "each vote has a path");
     return { vote, proof: { leaf: toBase64(leaf), index, size, path, signature } };
   });
+  return { signature, root: tree.root, votes };
 }

@@ -1,4 +1,4 @@
-import { fromBase64, toBase64 } from "../bytes.ts";
+import { peekCanonicalBase64, toBase64 } from "../bytes.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
 import { decodeVote, type SignedVote, type VoteError } from "./vote.ts";
@@ -40,10 +40,11 @@ export function voteFromJson(json: unknown): Result<SignedVote, VoteError> {
   const bad = (message: string): Result<never, VoteError> => err({ code: "MALFORMED", message });
   if (typeof json !== "object" || json === null) return bad("stored vote is not an object");
   const fields = json as Partial<Record<keyof VoteJson, unknown>>;
-  const leaf = bytesOf(fields.leaf, LIMITS.voteLeafBytesMax);
-  const signature = bytesOf(fields.signature, 64);
-  const joined = bytesOf(fields.path, 32 * 16);
-  if (leaf === null || signature === null || joined === null || joined.length % 32 !== 0)
+  const signatureBytes = peekBytes(fields.signature, 64);
+  const signature = signatureBytes && new Uint8Array(signatureBytes);
+  const pathLength = peekBytes(fields.path, 32 * 16)?.length;
+  const leaf = peekBytes(fields.leaf, LIMITS.voteLeafBytesMax);
+  if (leaf === null || signature === null || pathLength === undefined || pathLength % 32 !== 0)
     return bad("stored vote has no readable proof");
   const { index, size } = fields;
   if (typeof index !== "number" || typeof size !== "number")
@@ -56,12 +57,22 @@ export function voteFromJson(json: unknown): Result<SignedVote, VoteError> {
   return ok({ vote: vote.value, proof });
 }
 
-function bytesOf(text: unknown, bytesMax: number): Uint8Array | null {
+/** Each call overwrites the bytes of the one before. */
+function peekBytes(text: unknown, bytesMax: number): Uint8Array | null {
   if (typeof text !== "string" || text.length > Math.ceil(bytesMax / 3) * 4) return null;
-  return fromBase64(text);
+  return peekCanonicalBase64(text);
 }
+
+/** The votes of a frame share their time, and come in turns with those of other frames. */
+const isoTimes = new Map<number, string>();
+const ISO_TIMES_MAX = 256;
 
 /** ISO 8601 in UTC with ms. @param ms since the Unix epoch. */
 export function isoTime(ms: number): string {
-  return new Date(ms).toISOString();
+  const known = isoTimes.get(ms);
+  if (known !== undefined) return known;
+  if (isoTimes.size >= ISO_TIMES_MAX) isoTimes.clear();
+  const text = new Date(ms).toISOString();
+  isoTimes.set(ms, text);
+  return text;
 }

@@ -470,6 +470,16 @@ export function verifyOpenedFrame(
   set: Charter,
   verify: Verify,
 ): Result<readonly VerifiedVote[], VoteError> {
+  return verifyUnderRoot(opened, opened.votes.length, set, verify);
+}
+
+/** @param opened votes of one trustee, each hashed up to the root of a frame of `size` votes */
+export function verifyUnderRoot(
+  opened: OpenedFrame,
+  size: number,
+  set: Charter,
+  verify: Verify,
+): Result<readonly VerifiedVote[], VoteError> {
   const first = opened.votes[0];
   assert(first !== undefined, "a frame holds at least one vote");
   for (const signed of opened.votes) {
@@ -478,7 +488,7 @@ export function verifyOpenedFrame(
   }
   const trustee = set.byNodeId.get(first.vote.nodeId);
   assert(trustee !== undefined, "membership was checked");
-  const signedBytes = rootSigningBytes(opened.votes.length, opened.root);
+  const signedBytes = rootSigningBytes(size, opened.root);
   if (!verify(trustee.publicKey, signedBytes, opened.signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${trustee.nodeId}`);
   return ok(opened.votes.map((signed) => new Verified(signed, trustee.peerId, verify)));
