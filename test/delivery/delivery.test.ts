@@ -137,3 +137,14 @@ test("a node's metrics tell what it has sent, and an empty account shows before 
   expect(world.seats.map(({ metrics }) => metrics.value("delivery_able"))).toEqual([1, 1, 1, 0]);
   expect(last.deliverer.checks().filter(({ ok }) => !ok)).toMatchObject([{ name: "account" }]);
 });
+
+test("a result whose claim has expired leaves the sender's queue", async () => {
+  const world = await new DeliveryWorld().start();
+  world.refused.add("a");
+  world.decide(["a"]);
+  await world.pass(15);
+  expect(world.problems()).toContain("wait for trustees' signatures");
+  world.expire("a");
+  await world.pass(90);
+  expect(world.problems()).toBe("");
+});

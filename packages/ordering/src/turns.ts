@@ -64,6 +64,11 @@ export class Turns implements OpenOutcomes {
     return this.#due("aborts", limit);
   }
 
+  hasExpired(txId: TxId): boolean {
+    if (this.#open.results.has(txId)) return false;
+    return this.#deps.store.tally.tx(txId).snapshot.status === "ABORTED_BYZANTINE";
+  }
+
   postpone(txIds: readonly TxId[]): void {
     this.#holdUntil(txIds, this.#deps.clock.monotonicMs() + this.#deps.turnMs);
   }

@@ -14,6 +14,8 @@ export interface OpenOutcomes {
   /** Oldest first. They stay due until they are postponed or marked as handled. */
   dueResults(limit: number): readonly OpenResult[];
   dueAborts(limit: number): readonly TxId[];
+  /** Whether the log has taken the claim back, because it can no longer be signed. */
+  hasExpired(txId: TxId): boolean;
   /** They are due again a turn later, unless they are final by then. */
   postpone(txIds: readonly TxId[]): void;
   /** They are not due again before a restart. */

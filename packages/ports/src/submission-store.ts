@@ -327,6 +327,8 @@ export interface SenderStore {
 
 /** A store that one process has opened for itself. */
 export interface OwnSenderStore extends SenderStore {
+  /** Those of them that are QUEUED become ABORTED. Idempotent. */
+  abortQueued(txIds: readonly TxId[], reason: string, options?: AbortOptions): Promise<void>;
   /** Deletes some old final results and nonces. Call it every few seconds. */
   prune(options?: AbortOptions): Promise<void>;
   /** Waits for the calls under way. */

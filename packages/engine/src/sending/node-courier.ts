@@ -248,9 +248,14 @@ export class NodeCourier implements Courier {
 }
 
 /** Results wait in the store. Aborts wait in the log, and each node's journal notes their certificates. */
-function certifierQueue(store: SenderStore, outcomes: OpenOutcomes): CertifierQueue {
+function certifierQueue(store: OwnSenderStore, outcomes: OpenOutcomes): CertifierQueue {
   return {
-    peekQueued: (sender, limit, call) => store.peekQueued(sender, limit, call),
+    peekQueued: async (sender, limit, call) => {
+      const queued = await store.peekQueued(sender, limit, call);
+      const expired = queued.map(({ txId }) => txId).filter((txId) => outcomes.hasExpired(txId));
+      if (expired.length > 0) await store.abortQueued(expired, "its claim has expired", call);
+      return queued.filter(({ txId }) => !expired.includes(txId));
+    },
     peekCertified: (sender, limit, call) => store.peekCertified(sender, limit, call),
     peekAborted: async (limit) => outcomes.dueAborts(limit),
     certify: async (lease, certificate, call) => {

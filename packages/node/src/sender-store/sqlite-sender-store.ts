@@ -108,6 +108,11 @@ export function openSenderStore(
       underLease(lease, call, () => submissions.end(txId, "FINALIZED", { block_number: block })),
     quarantine: (lease, txId, reason, call) =>
       underLease(lease, call, () => submissions.end(txId, "QUARANTINED", { reason })),
+    abortQueued: (txIds, reason, call) =>
+      run(call, () => {
+        for (const row of txIds.map((txId) => submissions.find(txId)))
+          if (row?.state === "QUEUED") submissions.move(row, "ABORTED", { reason });
+      }),
     list: (page, call) => run(call, () => submissions.list(page)),
     get: (txId, call) =>
       run(call, () => {
