@@ -62,6 +62,10 @@ test.each([
   for (const height of [1, 2, 3]) log.append({ block: { height } });
   expect(log.from(2).map((json) => JSON.parse(json).block.height)).toEqual([2, 3]);
   expect([log.from(0), log.from(4)]).toEqual([[], []]);
+  log.prune(3);
+  expect([log.oldest(), log.from(2), log.from(3).length]).toEqual([3, [], 1]);
+  log.prune(9);
+  expect(log.oldest()).toBe(null);
   log.note("address", "a", 1n);
   log.note("address", "a", 2n);
   log.note("address", "b", 3n);

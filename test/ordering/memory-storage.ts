@@ -66,6 +66,15 @@ export class MemoryBlockLog implements BlockLog {
     return found;
   }
 
+  oldest() {
+    return this.#blocks.size === 0 ? null : Math.min(...this.#blocks.keys());
+  }
+
+  prune(height: number) {
+    for (const stored of this.#blocks.keys())
+      if (stored < height) this.#write(this.#blocks, stored, undefined);
+  }
+
   note(kind: string, source: string, value: unknown) {
     this.#write(this.#notesOf(kind), source, structuredClone(value));
   }

@@ -161,6 +161,7 @@ export async function openWorld(
     seats[index] = {
       node,
       changes,
+      logger: shared.logger,
       store: ports.store,
       ordering: contexts[0],
       recorder: results[0].value,

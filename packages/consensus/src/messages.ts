@@ -79,6 +79,8 @@ const PACKETS = {
   recall: fieldsOf({ nonce, height: wholeNumber, newest: nullable(statement) }),
   fetch: fieldsOf({ height: wholeNumber }),
   finals: fieldsOf({ finals: listOf(certified, FINALS_MAX) }),
+  /** The answer to a fetch of blocks that a snapshot has replaced. */
+  pruned: fieldsOf({ height: wholeNumber }),
 };
 
 type Kind = keyof typeof PACKETS;

@@ -55,7 +55,10 @@ export function applyRejoins(next: Transition, block: Block): void {
     state.standing = "signing";
     next.persist(emptyJournal(state.height));
   }
-  // Peers forget its statements when they restart. Its own blocks still show that the journal is older.
-  if (block.proposer === state.self && block.height > (state.journal?.height ?? 0))
-    beginRejoin(next);
+  if (block.proposer === state.self) onOwnBlock(next, block.height);
+}
+
+/** Peers forget its statements when they restart. Its own blocks still show that the journal is older. */
+export function onOwnBlock(next: Transition, height: number): void {
+  if (height > (next.state.journal?.height ?? 0)) beginRejoin(next);
 }

@@ -1,11 +1,11 @@
 import { assert, assertNever, type PeerId } from "@quorate/core";
 import { type Certified, type Committee, hashOf, type Packet, type PacketOf } from "./messages.ts";
 import { changeRounds } from "./pacemaker.ts";
-import { applyRejoins, onRecall, reviewStanding, waitingRejoins } from "./rejoin.ts";
+import { applyRejoins, onOwnBlock, onRecall, reviewStanding, waitingRejoins } from "./rejoin.ts";
 import { commit, findFinal, onProposal, prepare, propose } from "./round.ts";
 import { journalOf } from "./signing.ts";
 import { type Context, type Effect, newHeight, type Replica, TIMES } from "./state.ts";
-import { catchUp, onFinals, onHead, sendHead, takeFetched } from "./sync.ts";
+import { catchUp, onFinals, onHead, onPruned, sendHead, takeFetched } from "./sync.ts";
 import { Transition } from "./transition.ts";
 import { heardFrom, isGenuine, keep, provesLock } from "./votes.ts";
 
@@ -22,7 +22,18 @@ export type Event =
   | { readonly kind: "connected"; readonly peer: PeerId }
   | { readonly kind: "packet"; readonly from: PeerId; readonly packet: Packet }
   /** The final block is executed. These are the trustees of the next one. */
-  | { readonly kind: "executed"; readonly committee: Committee };
+  | { readonly kind: "executed"; readonly committee: Committee }
+  | Skipped;
+
+/** The host has installed a snapshot. These are the height, parent and trustees of the next block. */
+interface Skipped {
+  readonly kind: "skipped";
+  readonly height: number;
+  readonly parent: string;
+  readonly committee: Committee;
+  /** The last skipped block that this trustee has proposed, or 0. */
+  readonly proposedAt: number;
+}
 
 export interface Step {
   readonly state: Replica;
@@ -53,12 +64,13 @@ export function restore(
  * state, event and answers of the context give the same step. @see tla/Consensus.tla
  */
 export function step(before: Replica, event: Event, context: Context): Step {
-  const committee = event.kind === "executed" ? event.committee : before.committee;
+  const committee = "committee" in event ? event.committee : before.committee;
   assert(committee !== null, "a final block is executed before anything else");
   const next = new Transition(before, committee, context);
   const { state, effects } = next;
   if (event.kind === "packet") receive(next, event.from, event.packet);
   else if (event.kind === "connected") sendHead(next, event.peer);
+  else if (event.kind === "skipped") skip(next, event);
   else if (event.kind === "executed") {
     state.early = [];
     for (const [from, packet] of before.early) receive(next, from, packet);
@@ -87,6 +99,8 @@ function receive(next: Transition, from: PeerId, packet: Packet): void {
       return void next.effects.push({ kind: "serve", to: from, height: packet.height });
     case "finals":
       return onFinals(next, from, packet.finals);
+    case "pruned":
+      return onPruned(next, from, packet.height);
     default:
       return assertNever(packet);
   }
@@ -151,6 +165,19 @@ function findLastBlock(next: Transition, hash: string): Certified | null {
   const known = [journalOf(next).lock?.block, next.state.proposal?.block];
   const block = known.find((one) => one && hashOf(one) === hash);
   return block ? { block, statements: [] } : null;
+}
+
+function skip(next: Transition, { height, parent, proposedAt }: Skipped): void {
+  const { state } = next;
+  assert(
+    height > (state.journal?.height ?? 0) || state.journal?.statements.length === 0,
+    "a snapshot leads past all that was signed",
+  );
+  Object.assign(state, newHeight(), { height, parent, early: [], fetched: null, asked: null });
+  for (const peer of state.peers.keys()) next.updatePeer(peer, { shunnedUntilMs: -Infinity });
+  // A skipped block may have held its nonce, so the peers must hear that again.
+  state.heartbeatMs = -Infinity;
+  onOwnBlock(next, proposedAt);
 }
 
 function finalize(next: Transition, final: Certified): void {

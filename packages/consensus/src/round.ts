@@ -66,7 +66,8 @@ export function propose(next: Transition, activeMs: number): void {
     .filter((one) => one.round === round && (one.prepared === 0 || shownLock(next, one) !== null))
     .slice(0, next.quorum);
   if (round === 1) {
-    const dueMs = Math.max(activeMs + TIMES.gather, state.proposedMs + TIMES.pace);
+    const paceMs = context.isIdling && !context.hasWork() ? TIMES.idlePace : TIMES.pace;
+    const dueMs = Math.max(activeMs + TIMES.gather, state.proposedMs + paceMs);
     if (next.waitUntil(dueMs) === "waiting") return;
   } else if (changes.length < next.quorum) return;
 

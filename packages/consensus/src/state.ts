@@ -6,6 +6,8 @@ export const TIMES = {
   /** A leader waits so long for more entries, and so long after the proposal before. */
   gather: 20,
   pace: 100,
+  /** The pace of a leader without work, after too many empty blocks. It leaves time for the round. */
+  idlePace: 600,
   /** Without a proposal by then, a trustee tells the others that it has something to order. */
   want: 250,
   /** The first round. Each later one takes half as much again. */
@@ -103,8 +105,10 @@ export type Effect =
   | { readonly kind: "persist"; readonly journal: Journal | null }
   /** Null: to all peers. Packets may be lost. */
   | { readonly kind: "send"; readonly to: PeerId | null; readonly packet: Packet }
-  /** Send the stored final blocks from this height on, as a `finals` packet. */
+  /** Send the stored final blocks from this height on, as a `finals` packet, or else `pruned`. */
   | { readonly kind: "serve"; readonly to: PeerId; readonly height: number }
+  /** A peer has pruned the next block. The host may install a snapshot, and then report `skipped`. */
+  | { readonly kind: "pruned" }
   /** Store and execute the block. The next event must be `executed`. */
   | { readonly kind: "final"; readonly final: Certified }
   /** Two statements of one round. A restored disk can cause that, so it is no reason for a ban. */
@@ -116,6 +120,8 @@ export type Effect =
 export interface Context {
   /** By a monotonic clock. */
   readonly nowMs: number;
+  /** Too many of the last blocks have changed nothing. */
+  readonly isIdling?: boolean;
   sign(text: string): string;
   verify(signer: PeerId, text: string, signature: string): boolean;
   isConnected(peer: PeerId): boolean;

@@ -33,6 +33,14 @@ export function onFinals(next: Transition, from: PeerId, finals: readonly Certif
   if (finals.length === 0) shun(next, from);
 }
 
+/** An honest answer, so the peer is only passed over. Another one may still have the block. */
+export function onPruned(next: Transition, from: PeerId, height: number): void {
+  if (next.state.asked !== from) return;
+  endWait(next, from);
+  next.updatePeer(from, { shunnedUntilMs: next.context.nowMs + TIMES.fetch });
+  if (height === next.state.height) next.effects.push({ kind: "pruned" });
+}
+
 /** However a wait ends, a long one puts its peer far back. So a liar takes a tenth of the time at most. */
 function endWait(next: Transition, peer: PeerId): void {
   const { nowMs } = next.context;

@@ -32,6 +32,8 @@ export interface ExchangeDependencies {
   readonly store: Pick<LogStore, "publish" | "tally">;
   readonly recover: Recover;
   readonly domain: SigningDomain;
+  /** From then on the cosigner gets no batch, and its answers are dropped. */
+  readonly hasDiverged?: () => boolean;
 }
 
 /** Batches of one trustee that wait here. Its oldest gives way. */
@@ -121,6 +123,7 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, Si
   }
 
   onAsk(from: PeerId, { batch, signatures }: Certificate): void {
+    if (this.#deps.hasDiverged?.()) return;
     const { store, recover, domain } = this.#deps;
     const id = batchIdOf(batch, store.tally.charter.clusterId);
     const asked = this.#asked.get(id) ?? { batch, askers: new Set(), own: null };
@@ -142,6 +145,7 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, Si
   }
 
   answer: SignatureExchange["answer"] = async (batchId, _, signature) => {
+    if (this.#deps.hasDiverged?.()) return;
     const asked = this.#asked.get(batchId);
     if (asked !== undefined) asked.own = signature;
     for (const asker of asked?.askers ?? []) this.#reply(asker, batchId, signature);

@@ -2,7 +2,14 @@ import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { type Block, type Event, readPacket, type Replica, restore } from "@quorate/consensus";
 import { assert, type Charter, ok, parseJson, type PeerId, type TxId } from "@quorate/core";
-import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
+import type {
+  Change,
+  Check,
+  LogStatus,
+  Ordering,
+  OrderingHost,
+  RecorderHooks,
+} from "@quorate/ports";
 import { checkOf, News } from "@quorate/runtime";
 import { COST_MS } from "./host/costs.ts";
 import { Deliverer, type DelivererDependencies } from "./deliverer.ts";
@@ -18,6 +25,12 @@ import { LogStore, type Tell } from "./log-store.ts";
 import { Mempool } from "./application/mempool.ts";
 import { readNote } from "./peers/notes.ts";
 import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.ts";
+import { applyBlock, type ReplicatedState } from "./application/apply-block.ts";
+import { Divergence } from "./host/divergence.ts";
+import { EmptyBlocks } from "./host/empty-blocks.ts";
+import { replay } from "./host/replay.ts";
+import { OwnSnapshots } from "./snapshots/own-snapshots.ts";
+import { SnapshotSync } from "./snapshots/snapshot-sync.ts";
 import { VoteGate } from "./host/vote-gate.ts";
 
 export interface LogDependencies
@@ -45,6 +58,7 @@ interface Queued {
 interface Loaded {
   readonly ledger: LogLedger;
   readonly gate: VoteGate;
+  readonly own: OwnSnapshots;
   readonly driver: Driver;
 }
 
@@ -52,6 +66,7 @@ interface Loaded {
 interface Wired {
   readonly node: OrderingHost;
   readonly mempool: Mempool;
+  readonly snapshots: SnapshotSync;
   readonly handover: Handover;
   readonly stranded: StrandedClaims;
 }
@@ -64,7 +79,7 @@ const BEAT_MS = 2_000;
  * A node's part in the trustees' log. It connects the parts, and feeds the driver one event at a time.
  *
  *     mempool → driver ⇄ peers      final block → tally → the node's watch
- *                 ↓ journal                         ↳ ledger, deliverer
+ *                 ↓ journal                         ↳ ledger, deliverer, snapshots
  *
  * Clock, link, storage and randomness are all dependencies, so a seed can reproduce a run.
  */
@@ -72,8 +87,14 @@ export class TrusteesLog implements Ordering {
   readonly store: LogStore;
   readonly exchange: Exchange;
   readonly deliverer: Deliverer;
-  readonly #deps: LogDependencies & { readonly store: LogStore; readonly tell: Tell };
+  readonly #deps: LogDependencies & {
+    readonly store: LogStore;
+    readonly tell: Tell;
+    readonly yieldTurn: () => Promise<void>;
+  };
   readonly #network: PeerNetwork;
+  readonly #divergence: Divergence;
+  readonly #emptyBlocks: EmptyBlocks;
   readonly #queue: Queued[] = [];
   readonly #news = new News();
   readonly #parts: { loaded?: Loaded; wired?: Wired } = {};
@@ -81,10 +102,11 @@ export class TrusteesLog implements Ordering {
   #commitDueMs = Infinity;
 
   constructor(dependencies: LogDependencies) {
-    const { directory, first, gossip } = dependencies;
+    const { directory, first, gossip, yieldTurn = () => setImmediate() } = dependencies;
     this.#network = new PeerNetwork(dependencies);
-    const tell: Tell = (to, note, everywhere) =>
-      this.#network.send(to, JSON.stringify(note), everywhere);
+    const tell: Tell = (to, note, everywhere) => {
+      if (!this.hasDiverged) this.#network.send(to, JSON.stringify(note), everywhere);
+    };
     this.store = new LogStore(directory, first, {
       ...dependencies,
       tell,
@@ -92,8 +114,10 @@ export class TrusteesLog implements Ordering {
       mempool: () => this.#parts.wired?.mempool,
       requests: () => this.exchange,
     });
-    this.#deps = { ...dependencies, tell, store: this.store };
-    this.exchange = new Exchange(this.#deps);
+    this.#deps = { ...dependencies, tell, yieldTurn, store: this.store };
+    this.#divergence = new Divergence(this.#deps);
+    this.#emptyBlocks = new EmptyBlocks(dependencies.clock);
+    this.exchange = new Exchange({ ...this.#deps, hasDiverged: () => this.hasDiverged });
     const isDone = (txId: TxId): boolean => this.#standingOf(txId).status !== null;
     this.deliverer = new Deliverer({ ...this.#deps, exchange: this.exchange, isDone });
   }
@@ -103,7 +127,18 @@ export class TrusteesLog implements Ordering {
     return this.#loaded.ledger;
   }
 
+  /** Its state differs from a quorum's, so it signs and sends nothing. */
+  get hasDiverged(): boolean {
+    return this.#divergence.isFound;
+  }
+
+  /** Of its newest snapshot, or 0. */
+  get snapshotHeight(): number {
+    return this.#parts.loaded?.own.last?.height ?? 0;
+  }
+
   get mayVote(): boolean {
+    if (this.hasDiverged || this.#parts.wired?.snapshots.isInstalling) return false;
     const { driver, gate } = this.#loaded;
     if (this.#parts.wired?.handover.segments.isHalted) return false;
     return driver.replica.standing === "signing" && gate.isOpen;
@@ -111,15 +146,16 @@ export class TrusteesLog implements Ordering {
 
   async load(): Promise<void> {
     const ledger = await LogLedger.load(this.#deps);
-    this.#replay(ledger);
-    const { yieldTurn = () => setImmediate() } = this.#deps;
+    const commit = (): void => this.#commit(ledger);
+    const files = { ...this.#deps, ...this.#replicated(ledger), blocks: this.store.blocks, commit };
+    const own = new OwnSnapshots(files);
+    await this.#divergence.guard(() => replay({ ...files, own }));
     const gate = new VoteGate(this.#deps);
     const driver = new Driver(this.#restoreReplica(), {
       ...this.#deps,
       network: this.#network,
-      yieldTurn,
     });
-    this.#parts.loaded = { ledger, gate, driver };
+    this.#parts.loaded = { ledger, own, gate, driver };
   }
 
   wire(node: OrderingHost, hooks: RecorderHooks): Mempool {
@@ -132,7 +168,15 @@ export class TrusteesLog implements Ordering {
     const replica = (): Replica => this.#loaded.driver.replica;
     const handover = new Handover({ ...shared, mempool, replica, network: this.#network });
     const stranded = new StrandedClaims({ ...shared, attest: (id) => mempool.attestExpiry(id) });
-    this.#parts.wired = { node, mempool, handover, stranded };
+    const snapshots = new SnapshotSync({
+      ...shared,
+      ...this.#replicated(),
+      own: this.#loaded.own,
+      network: this.#network,
+      publish: (changes) => this.#publish(changes),
+      onWork: () => this.#news.tell(),
+    });
+    this.#parts.wired = { node, snapshots, mempool, handover, stranded };
     node.observe((seen) => {
       if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
       else if (seen.kind === "charters") handover.review();
@@ -144,7 +188,9 @@ export class TrusteesLog implements Ordering {
   async run(options: Options): Promise<void> {
     const { store, gossip } = this.#deps;
     const onConnect = (peer: PeerId): void => {
+      if (this.hasDiverged) return;
       store.roster.greet(peer);
+      this.#wired.snapshots.offer(peer);
       this.#wired.handover.onConnect(peer);
       this.#enqueue({ event: { kind: "connected", peer } });
     };
@@ -154,8 +200,12 @@ export class TrusteesLog implements Ordering {
       void this.#wired.node.lookAtContract(txId, options);
     const delivering = this.deliverer.run(options);
     const expiring = this.#wired.stranded.run(options);
-    await this.#handleEvents(options);
+    await this.#divergence.guard(() => this.#handleEvents(options));
     for (const { onHandled } of this.#queue.splice(0)) onHandled?.(0);
+    if (this.hasDiverged) {
+      this.#commit();
+      this.#wired.mempool.stop();
+    }
     await delivering;
     await expiring;
     this.#commit();
@@ -164,6 +214,8 @@ export class TrusteesLog implements Ordering {
   checks(): readonly Check[] {
     const { tally } = this.store;
     const problem =
+      this.#divergence.problem ??
+      this.#parts.wired?.snapshots.problem ??
       this.#parts.wired?.handover.problem ??
       logProblem({
         replica: this.#loaded.driver.replica,
@@ -216,19 +268,8 @@ export class TrusteesLog implements Ordering {
     return this.#wired.node.standingOf({ txId, status: null, claim: null });
   }
 
-  /** Executes the stored blocks that the state lacks. */
-  #replay(ledger: LogLedger): void {
-    const { blocks, state, tally } = this.store;
-    const { directory } = this.#deps;
-    if (tally.head.height > 0 && blocks.from(tally.head.height).length === 0)
-      throw new Error(`log.db is older than state.db: remove ${directory}, and the node rejoins`);
-    for (;;) {
-      const page = blocks.from(tally.head.height + 1);
-      if (page.length === 0) return;
-      state.db.begin();
-      for (const json of page) ledger.apply(tally.execute(JSON.parse(json).block));
-      this.#commit(ledger);
-    }
+  #replicated(ledger = this.ledger): ReplicatedState {
+    return { state: this.store.state, tally: this.store.tally, ledger };
   }
 
   #restoreReplica(): Replica {
@@ -241,7 +282,8 @@ export class TrusteesLog implements Ordering {
       parent: tally.head.hash,
       self,
       nonce: Buffer.from(random(16)).toString("hex"),
-      journal: blocks.loadJournal(),
+      // A state that has diverged may have stopped short of the journal.
+      journal: this.hasDiverged ? null : blocks.loadJournal(),
     });
   }
 
@@ -254,9 +296,15 @@ export class TrusteesLog implements Ordering {
       const upkeepDueMs = Math.min(this.#commitDueMs, this.#beatDueMs);
       if (nowMs >= upkeepDueMs) {
         await this.#doUpkeep(nowMs);
+      } else if (this.#wired.snapshots.hasWork) {
+        const { height } = this.store.tally.head;
+        const isInstalled = await this.#wired.snapshots.work(options.signal);
+        if (isInstalled) await driver.handle(this.#skipFrom(height), application);
       } else if (this.#queue.length > 0 || nowMs >= driver.tickDueMs) {
-        const queued = this.#queue.shift();
+        // It stays in the queue meanwhile, so that its sender is released even if this throws.
+        const [queued] = this.#queue;
         const workMs = await driver.handle(queued?.event ?? { kind: "tick" }, application);
+        if (queued !== undefined) this.#queue.shift();
         queued?.onHandled?.(workMs);
       } else {
         const waitMs = Math.ceil(Math.min(upkeepDueMs, driver.tickDueMs) - nowMs);
@@ -272,6 +320,7 @@ export class TrusteesLog implements Ordering {
     if (nowMs >= this.#beatDueMs) {
       this.#beatDueMs = nowMs + BEAT_MS;
       this.store.roster.beat();
+      this.#wired.snapshots.beat();
       this.#wired.handover.beat();
     }
     await this.ledger.certify();
@@ -284,6 +333,7 @@ export class TrusteesLog implements Ordering {
 
   /** @returns the work that the message has caused, in ms */
   async #receive(from: PeerId, data: Uint8Array, { signal }: Options): Promise<number> {
+    if (this.hasDiverged) return COST_MS.packet;
     const json = parseJson(Buffer.from(data).toString(), "", ok);
     if (!json.ok || signal.aborted) return COST_MS.fault;
     const packet = readPacket(json.value, "");
@@ -296,6 +346,9 @@ export class TrusteesLog implements Ordering {
     else if (note?.kind === "echo") this.store.roster.onEcho(note);
     else if (note?.kind === "status") this.#wired.handover.onStatus(from, note);
     else if (note?.kind === "charter") return this.#wired.handover.onCharter(from, note);
+    else if (note?.kind === "snapshots") this.#wired.snapshots.onOffer(from, note);
+    else if (note?.kind === "getChunk") return this.#wired.snapshots.onGetChunk(from, note);
+    else if (note?.kind === "chunk") return this.#wired.snapshots.onChunk(from, note);
     else if (note?.kind === "ask") this.exchange.onAsk(from, note.certificate);
     else if (note?.kind === "answer") this.exchange.onAnswer(from, note.batchId, note.signature);
     else if (note?.kind === "checkpoint") await this.ledger.onCheckpoint(from, note.note);
@@ -314,8 +367,15 @@ export class TrusteesLog implements Ordering {
       hasWork: () => this.#loaded.gate.awaitsBlocks || mempool.hasWork(),
       dueAfter: (nowMs) => mempool.dueAfter(nowMs),
       propose: () => mempool.payload(),
-      isValid: (block) => store.tally.isValid(block, clock.nowMs(), segments.opening),
+      isValid: (block) => {
+        const isValid = store.tally.isValid(block, clock.nowMs(), segments.opening);
+        if (!isValid) this.#divergence.onInvalidProposal(block);
+        return isValid;
+      },
       execute: (block) => this.#execute(block),
+      afterBlock: () => this.#wired.snapshots.takeIfDue(),
+      isIdling: () => this.#emptyBlocks.areTooMany,
+      onPruned: () => this.#wired.snapshots.onPruned(),
       onStanding: (before, after) => this.#onStanding(before, after),
     };
   }
@@ -339,27 +399,46 @@ export class TrusteesLog implements Ordering {
   }
 
   #execute(block: Block): void {
-    const { store, self, clock } = this.#deps;
+    const { self, clock } = this.#deps;
     const { ledger, gate } = this.#loaded;
-    store.state.db.begin();
-    const executed = store.tally.execute(block);
-    const { changes } = executed;
-    ledger.apply(executed);
+    const executed = applyBlock(block, this.#replicated());
+    const { changes, written } = executed;
+    if (changes.length + written.length === 0) this.#emptyBlocks.count();
     this.#wired.mempool.onExecuted(executed, block.proposer === self);
+    this.#publish(changes);
+    gate.onExecuted();
+    this.#commitDueMs = Math.min(this.#commitDueMs, clock.monotonicMs() + COMMIT_MS);
+    if (ledger.isFull) this.#commit();
+  }
+
+  #publish(changes: readonly Change[]): void {
+    const { store } = this;
     this.deliverer.onChanges(changes);
     store.publish(changes);
     // First, so that a trustee that leaves the committee keeps its connections.
     if (changes.some(({ kind }) => kind === "config")) this.#wired.handover.review();
     if (changes.some(({ kind }) => kind === "ban" || kind === "config"))
       this.#network.refresh(store);
-    gate.onExecuted();
-    this.#commitDueMs = Math.min(this.#commitDueMs, clock.monotonicMs() + COMMIT_MS);
-    if (ledger.isFull) this.#commit();
+  }
+
+  /** The state has jumped from this height to a snapshot. @returns the news for consensus */
+  #skipFrom(height: number): Event {
+    const { head, committee } = this.store.tally;
+    const { node, mempool } = this.#wired;
+    // The node has not seen its own votes in the skipped blocks (I6).
+    node.noteGaps();
+    mempool.onSnapshot();
+    this.#loaded.gate.onExecuted();
+    const lastOwn = head.said.get(this.#deps.self)?.height ?? 0;
+    const proposedAt = lastOwn > height ? lastOwn : 0;
+    return { kind: "skipped", height: head.height + 1, parent: head.hash, committee, proposedAt };
   }
 
   /** The state must never be ahead of the blocks on disk. */
   #commit(ledger = this.ledger): void {
     const { state, blocks, tally } = this.store;
+    // An installation that was interrupted has left a head without its ids.
+    if (this.#parts.wired?.snapshots.isInstalling) return;
     this.#commitDueMs = Infinity;
     state.db.begin();
     ledger.save();

@@ -7,6 +7,7 @@ import {
   cosignCheckpoint,
   headIn,
   type HealthDependencies,
+  type Place,
   isLonger,
   LedgerCopy,
   LedgerHealth,
@@ -40,7 +41,7 @@ const ROUND_MS = 5_000;
 export class LogLedger {
   readonly health: LedgerHealth;
   readonly #deps: LogLedgerDependencies;
-  readonly #copy: LedgerCopy;
+  #copy: LedgerCopy;
   /** The format wants a log's key. Anybody can derive this one, so only the cosignatures prove anything. */
   readonly #logSigner: VoteSigner;
   /** Each trustee's newest request that is not answered. */
@@ -60,15 +61,27 @@ export class LogLedger {
     return new LogLedger(copy, dependencies);
   }
 
+  /** A snapshot has replaced the ledger's files. */
+  async reload(): Promise<void> {
+    this.#copy = await LedgerCopy.load(this.#deps.store.state.ledger, this.#deps);
+    this.#round = null;
+  }
+
   get isFull(): boolean {
     return this.#copy.isFull;
   }
 
-  apply({ height: revision, timeMs, changes, confirmed }: Executed): void {
+  /** @returns the new entries */
+  apply({ height: revision, timeMs, changes, confirmed }: Executed): Uint8Array[] {
     const copy = this.#copy;
     const { store, verify } = this.#deps;
     let step = 0;
-    const place = (claim: Claim) => void copy.offer(claim, { revision, step, placed: true });
+    const entries: Uint8Array[] = [];
+    const offer = (claim: Claim, at: Place): void => {
+      const admitted = copy.offer(claim, at);
+      if (admitted.ok) entries.push(admitted.value.bytes);
+    };
+    const place = (claim: Claim): void => offer(claim, { revision, step, placed: true });
     if (copy.fold.isEmpty || new Date(timeMs).getUTCFullYear() > copy.fold.state.shard.year)
       this.#beginShard(timeMs, place);
     for (const claim of claimsOf(changes, verify)) {
@@ -76,11 +89,12 @@ export class LogLedger {
       for (const one of claim.type === "decisions" ? claim.decisions : [])
         if (!copy.fold.judgeDecision(one).ok)
           voteClaims([...store.tally.tx(one.txId).snapshot.votes.values()], verify).forEach(place);
-      copy.offer(claim, { revision, step: step++, placed: false });
+      offer(claim, { revision, step: step++, placed: false });
     }
     for (let at = 0, max = LIMITS.chainBatchMax; at < confirmed.length; at += max)
       place({ type: "final", submission: null, results: confirmed.slice(at, at + max) });
     this.#placeCharters(place);
+    return entries;
   }
 
   #beginShard(timeMs: number, place: (claim: Claim) => void): void {

@@ -62,9 +62,19 @@ export class Mempool implements VoteRecorder {
   /** A node that starts counts each running clock from its start. */
   constructor(dependencies: MempoolDependencies) {
     const { tally, state } = dependencies.store;
-    const { height, charters } = tally.head;
     this.#deps = { ...dependencies, tally, state };
     this.#timers = new ClockTimers(dependencies.clock);
+    this.#startAllClocks();
+  }
+
+  /** The tally has jumped to a snapshot. */
+  onSnapshot(): void {
+    this.#startAllClocks();
+    this.#dropOrdered();
+  }
+
+  #startAllClocks(): void {
+    const { height, charters } = this.#deps.tally.head;
     const rules = charters.slice(-2).map(({ charter }) => charter.rules);
     this.#timers.start("settle", height, Math.max(...rules.map(({ settleMs }) => settleMs)));
     this.#timers.start("deadline", height, Math.max(...rules.map(({ deadlineMs }) => deadlineMs)));
@@ -196,6 +206,10 @@ export class Mempool implements VoteRecorder {
       else if (one.kind === "decision" && one.decision?.kind === "ABORT")
         transactionsAborted.inc({ reason: one.decision.reason });
     for (const [clock, ms] of started) this.#timers.start(clock, height, ms);
+    this.#dropOrdered();
+  }
+
+  #dropOrdered(): void {
     for (const one of this.#offences)
       if (this.#deps.tally.isKnown(one.violation)) this.#offences.delete(one);
     this.#dropAttested();
@@ -263,7 +277,7 @@ export class Mempool implements VoteRecorder {
       const parts = framePartsOf([...votes.values()], verify).map((part) => ({ part }));
       if (parts.length > PAYLOAD_MAX.parts) continue;
       const marks = this.#marksAt(all[count]?.sinceMs ?? clock.monotonicMs());
-      const text = formatPayload({ ...rest, parts, marks });
+      const text = formatPayload({ ...rest, state: this.#deps.tally.head.stateHash, parts, marks });
       if (text.length <= PAYLOAD_CHARS_MAX || count === 0) return text;
     }
   }

@@ -77,6 +77,8 @@ export interface Executed {
   readonly confirmed: readonly ResultItem[];
   /** Each application of the rules, with the status that its id had before. */
   readonly commits: readonly Commit[];
+  /** The ids that it has written, as they are now, sorted by id. */
+  readonly written: readonly Tx[];
   /** The clocks that it has started, each with the longest time to run, in ms. */
   readonly started: ReadonlyMap<Clock, number>;
 }
@@ -153,6 +155,17 @@ export class ReplicatedTally {
     return tx;
   }
 
+  /** Takes a snapshot's head. */
+  resetTo(head: Head): void {
+    for (const field of Object.keys(this.head)) Reflect.deleteProperty(this.head, field);
+    Object.assign(this.head, head);
+  }
+
+  /** A snapshot has replaced the id in the store. */
+  forget(txId: TxId): void {
+    this.#txs.delete(txId);
+  }
+
   /** What `decide` would make of the vote now. */
   standingOf({ vote, peerId }: VerifiedVote): Standing {
     const { snapshot } = this.tx(vote.txId);
@@ -220,6 +233,7 @@ export class ReplicatedTally {
     if (restarting?.fingerprint !== opening?.fingerprint) return false;
     const distinct = new Set(votes.map(keyOf));
     return (
+      opened.state === this.head.stateHash &&
       block.rejoins.length <= this.charter.trustees.length &&
       distinct.size === votes.length &&
       new Set(confirmed).size === confirmed.length &&
@@ -286,8 +300,11 @@ export class ReplicatedTally {
     if (charter !== null) this.#adopt(charter, opened.via ?? []);
     this.#save();
     const changes = [...this.#touched.values()].flatMap(changesOf);
+    const written = [...this.#touched.keys()]
+      .sort((a, b) => (a < b ? -1 : 1))
+      .map((txId) => this.tx(txId));
     this.#touched.clear();
-    return { height, ...this.#run, changes: [...changes, ...this.#run.changes] };
+    return { height, written, ...this.#run, changes: [...changes, ...this.#run.changes] };
   }
 
   #save(): void {

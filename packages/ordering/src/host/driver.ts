@@ -35,6 +35,12 @@ export interface Application {
   isValid(block: Block): boolean;
   /** Called once for each final block, in order, after it is stored. */
   execute(block: Block): void;
+  /** Awaited after each `execute`, before anything else happens. */
+  afterBlock(): Promise<void>;
+  /** Too many of the last blocks have changed nothing. */
+  isIdling(): boolean;
+  /** A peer has pruned the next block. */
+  onPruned(): void;
   /** This trustee has begun to sign, or to rejoin. Called before the step's effects. */
   onStanding(before: Replica, after: Replica): void;
 }
@@ -97,6 +103,7 @@ export class Driver {
       }
       const hasFinalized = this.#replica.committee === null;
       if (!hasFinalized) return workMs;
+      await application.afterBlock();
       // A long catch-up must not starve the node's watch or its API.
       await yieldTurn();
       event = { kind: "executed", committee: store.tally.committee };
@@ -127,6 +134,7 @@ export class Driver {
       isHalted: application.isHalted(),
       lastBlock: end,
       nowMs: clock.monotonicMs(),
+      isIdling: application.isIdling(),
       sign: (text) => toBase64(signer.sign(utf8(text))),
       verify: (peer, text, signature) => this.#verify(signers, peer, text, signature),
       // A process that stands still keeps its connections for a while.
@@ -155,8 +163,16 @@ export class Driver {
         store.blocks.append(effect.final);
         application.execute(effect.final.block);
         return 0;
+      case "pruned":
+        application.onPruned();
+        return 0;
       case "serve": {
-        const json = `{"kind":"finals","finals":[${store.blocks.from(effect.height).join()}]}`;
+        const { height } = effect;
+        const finals = store.blocks.from(height);
+        const isPruned = finals.length === 0 && height <= store.tally.head.height;
+        const json = isPruned
+          ? JSON.stringify({ kind: "pruned", height })
+          : `{"kind":"finals","finals":[${finals.join()}]}`;
         network.send(effect.to, json);
         return json.length * COST_MS.servedByte;
       }

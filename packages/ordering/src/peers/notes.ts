@@ -22,6 +22,7 @@ import {
   trueOrFalse,
   wholeNumber,
 } from "@quorate/core";
+import { SNAPSHOT_NOTES } from "../snapshots/notes.ts";
 
 /** Proposed charters that one trustee may hold before the others. */
 export const PROPOSALS_MAX = 8;
@@ -76,6 +77,7 @@ const NOTES = {
   /** A checkpoint of the ledger to cosign, and the answer. */
   checkpoint: fieldsOf({ note: text(1_000) }),
   cosignature: fieldsOf({ note: text(1_000) }),
+  ...SNAPSHOT_NOTES,
 };
 
 type Kind = keyof typeof NOTES;

@@ -71,6 +71,14 @@ export class BlockStore implements BlockLog {
     return found;
   }
 
+  oldest(): number | null {
+    return this.#db.column<number | null>("SELECT min(height) FROM block")[0] ?? null;
+  }
+
+  prune(height: number): void {
+    this.#db.run("DELETE FROM block WHERE height < ?", height);
+  }
+
   note(kind: string, source: string, value: unknown): void {
     this.#db.run("REPLACE INTO note VALUES (?, ?, ?)", kind, source, pack(value));
   }

@@ -41,6 +41,17 @@ export class Database {
     if (this.#db.isTransaction) this.#db.exec("COMMIT");
   }
 
+  rollback(): void {
+    if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
+  }
+
+  /** Syncs the write-ahead log with this write, and so all commits before it. Not within a transaction. */
+  durably(write: () => void): void {
+    this.#db.exec("PRAGMA synchronous = FULL");
+    write();
+    this.#db.exec("PRAGMA synchronous = NORMAL");
+  }
+
   close(): void {
     this.#db.close();
   }

@@ -15,6 +15,10 @@ export interface BlockLog {
   append(final: Certified): void;
   /** Final blocks from a height on, each as JSON: as many as one answer holds. */
   from(height: number): string[];
+  /** The height of the first stored block. Null if there is none. */
+  oldest(): number | null;
+  /** Removes the blocks below a height. */
+  prune(height: number): void;
   /** Replaces what a source has said of this kind. */
   note(kind: string, source: string, value: unknown): void;
   /** @param source "%", the default, stands for all */

@@ -25,6 +25,7 @@ import type {
 import type { SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
+import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
 import { CLOCKS, type Clock, type Marks } from "../application/payload.ts";
 
 export type Violation = StandaloneViolation["violation"];
@@ -48,6 +49,9 @@ export interface Head {
   /** Of the last executed block. */
   height: number;
   hash: string;
+  /** Since version 2 of the rules: the hash that the next block must name, and the size of all blocks. */
+  stateHash?: string;
+  logChars?: number;
   readonly charters: SignedCharter[];
   readonly bans: Map<PeerId, BanEntry>;
   readonly lone: Map<PeerId, number>;
@@ -68,21 +72,41 @@ const OPEN_INDEX = `CREATE INDEX open_tx ON tx (day, id) WHERE ${IS_OPEN}`;
 
 const FORMAT: SqliteFormat = {
   name: "the log's state",
-  migrations: [SCHEMA, OPEN_INDEX],
-  remedies: { damaged: "move it and its -wal file aside: the node then rebuilds it from log.db" },
+  migrations: [SCHEMA, OPEN_INDEX, SNAPSHOT_SCHEMA],
+  remedies: {
+    damaged:
+      "move it and its -wal file aside: the node then rebuilds it from log.db. If blocks are pruned, move its whole folder aside",
+  },
 };
 
 /**
- * What the blocks have led to: the tally and the ledger's files. It needs no sync, for the blocks
- * rebuild it. Its owner reads its own writes. A command beside the node reads what was committed.
+ * What the blocks have led to: the tally, the ledger's files and the snapshots. It needs a sync only
+ * before the blocks that could rebuild it are pruned. Its owner reads its own writes. A command
+ * beside the node reads what was committed.
  */
 export class StateStore {
   readonly db: Database;
+  readonly snapshots: SnapshotStore;
 
   /** @param directory null keeps the state in memory */
   constructor(directory: string | null, isOwner = true) {
     const file = directory === null ? ":memory:" : join(directory, "state.db");
     this.db = new Database(file, FORMAT, isOwner);
+    this.snapshots = new SnapshotStore(this.db);
+  }
+
+  /** Makes all commits durable. */
+  sync(): void {
+    this.db.durably(() => this.#putFile("head", this.head()));
+  }
+
+  /** The block at which this node has found its state to differ from the others'. */
+  divergedAt(): number | null {
+    return this.#file("diverged");
+  }
+
+  putDivergedAt(height: number): void {
+    this.#putFile("diverged", height);
   }
 
   #file<T>(path: string): T | null {
@@ -127,6 +151,23 @@ export class StateStore {
         this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
   }
 
+  /** Stores an id from a snapshot. @returns whether it was stored before */
+  replaceTx(tx: Tx): boolean {
+    const { txId } = tx.snapshot;
+    const wasStored = this.db.column("SELECT 1 FROM tx WHERE id = ?", txId).length > 0;
+    if (wasStored) this.db.run("DELETE FROM vote WHERE tx = ?", txId);
+    this.putTx(tx, new Map());
+    return wasStored;
+  }
+
+  /** The height at which the oldest running day began. */
+  oldestDay(): number | null {
+    return (
+      this.db.column<number>("SELECT day FROM tx WHERE day NOT NULL ORDER BY day LIMIT 1")[0] ??
+      null
+    );
+  }
+
   putViolation(violation: Violation): void {
     this.db.run("REPLACE INTO violation VALUES (?, ?)", idOf(violation), pack(violation));
   }
@@ -169,12 +210,31 @@ export class StateStore {
     return this.db.column(sql, status);
   }
 
+  /** @param path of a document, or of a full tile. That stands for the tile's widest form so far */
+  ledgerFile(path: string): Uint8Array | null {
+    return this.#file(`ledger/${path}`);
+  }
+
+  putLedgerFile(path: string, bytes: Uint8Array): void {
+    this.#putFile(`ledger/${path}`, bytes);
+  }
+
+  putLedgerHead(head: LedgerHead): void {
+    this.#putFile("ledger", head);
+  }
+
+  /** A year sorts before the name of any document. */
+  firstLedgerYear(): number {
+    const [path] = this.db.column<string>("SELECT min(path) FROM file WHERE path > 'ledger/'");
+    return Number(path?.split("/")[1]);
+  }
+
   /** Of a tile only the widest form is kept. */
   appendLedger({ head, tiles, documents }: LedgerAppend): void {
     for (const [path, bytes] of tiles)
       this.#putFile(`ledger/${tileIn(`${head.year}/${path}`)?.full}`, bytes);
     for (const [path, text] of documents) this.#putFile(`ledger/${path}`, utf8(text));
-    this.#putFile("ledger", head);
+    this.putLedgerHead(head);
   }
 
   readonly ledger: LedgerStore = {
@@ -182,7 +242,7 @@ export class StateStore {
     head: async () => this.#file<LedgerHead>("ledger"),
     read: async (path) => {
       const named = tileIn(path);
-      const bytes = this.#file<Uint8Array>(`ledger/${named?.full ?? path}`);
+      const bytes = this.ledgerFile(named?.full ?? path);
       return named && bytes ? cutTile(named.tile, bytes) : bytes;
     },
     put: async (path, text) => this.#putFile(`ledger/${path}`, utf8(text)),

@@ -14,6 +14,7 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
+import { applyBlock } from "../application/apply-block.ts";
 import { LogLedger } from "../application/log-ledger.ts";
 import { Mempool } from "../application/mempool.ts";
 import { formatPayload, type Payload, parsePayload } from "../application/payload.ts";
@@ -82,11 +83,10 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     };
   };
   const finalize = (block: Block): void => {
-    for (const { tally, mempool, ledger } of nodes) {
+    for (const { state, tally, mempool, ledger } of nodes) {
       const own = structuredClone(block);
       expect(tally.isValid(own, clock.nowMs())).toBe(true);
-      const executed = tally.execute(own);
-      ledger.apply(executed);
+      const executed = applyBlock(own, { state, tally, ledger });
       mempool.onExecuted(executed, false);
       mempool.onView();
       expect(tally.head.hash).toBe(hashOf(block));

@@ -1,0 +1,72 @@
+import type { Block } from "@quorate/consensus";
+import { LogPace } from "@quorate/core";
+import type { Clock, Logger } from "@quorate/ports";
+import { DivergedError } from "../application/apply-block.ts";
+import { stateHashIn } from "../application/state-hash.ts";
+import type { LogStore } from "../log-store.ts";
+
+export interface DivergenceDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly directory: string;
+  readonly store: Pick<LogStore, "state" | "tally">;
+}
+
+/** Whether this node's state differs from a quorum's. Only a new state ends that. */
+export class Divergence {
+  readonly #deps: DivergenceDependencies;
+  readonly #logPace = new LogPace();
+  #height: number | null;
+
+  constructor(dependencies: DivergenceDependencies) {
+    this.#deps = dependencies;
+    this.#height = dependencies.store.state.divergedAt();
+    if (this.isFound) this.#report(undefined);
+  }
+
+  get isFound(): boolean {
+    return this.#height !== null;
+  }
+
+  get problem(): string | null {
+    if (!this.isFound) return null;
+    return `its state has diverged from the other trustees' at block ${this.#height}, so it signs nothing: ${this.#remedy}`;
+  }
+
+  /** Runs the work until it finds a divergence, and not at all after one. The caller commits the state. */
+  async guard(work: () => Promise<void>): Promise<void> {
+    if (this.isFound) return;
+    try {
+      await work();
+    } catch (error) {
+      if (!(error instanceof DivergedError)) throw error;
+      this.#height = error.height;
+      this.#deps.store.state.putDivergedAt(error.height);
+      this.#report(error.message);
+    }
+  }
+
+  /** One proposer proves nothing. But if too few agree for a final block, this is the only sign. */
+  onInvalidProposal(block: Block): void {
+    const { store, logger, clock } = this.#deps;
+    const own = store.tally.head.stateHash;
+    const proposed = stateHashIn(block);
+    if (proposed === own || !this.#logPace.isDue(block.proposer, clock.monotonicMs())) return;
+    logger.warn("a proposal names another state: its proposer or this node may have diverged", {
+      nodeId: store.tally.nameOf(block.proposer),
+      height: block.height,
+    });
+  }
+
+  get #remedy(): string {
+    return `stop it, move ${this.#deps.directory} aside, keep the journals, and start it again`;
+  }
+
+  #report(cause: string | undefined): void {
+    this.#deps.logger.error("this node's state has diverged, so it signs nothing any more", {
+      height: this.#height,
+      cause,
+      remedy: this.#remedy,
+    });
+  }
+}

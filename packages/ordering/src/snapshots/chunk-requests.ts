@@ -1,0 +1,94 @@
+import type { PeerId } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import type { NoteOf, Tell } from "../peers/notes.ts";
+import type { SnapshotStore } from "../storage/snapshot-store.ts";
+import { type ChunkName, openChunk } from "./format.ts";
+
+export interface ChunkRequestDependencies {
+  readonly clock: Clock;
+  readonly tell: Tell;
+  readonly chunks: SnapshotStore;
+  readonly onFailure: (peer: PeerId, failure: ChunkFailure, name: ChunkName) => void;
+}
+
+/** How long a peer is passed over after each kind of failure. */
+const PASSED_OVER_MS = { false: 60_000, silent: 10_000, lacking: 4_000 } as const;
+export type ChunkFailure = keyof typeof PASSED_OVER_MS;
+
+/** The largest chunk comes within this time at half a Mbit/s. */
+const ANSWER_MS = 10_000;
+
+interface Source {
+  asked: { readonly name: ChunkName; readonly atMs: number } | null;
+  /** How long its last request took. */
+  tookMs: number;
+  passedOverUntilMs: number;
+}
+
+/** Asks each peer for one chunk at a time, and stores those that match their names. */
+export class ChunkRequests {
+  receivedBytes = 0;
+  readonly #deps: ChunkRequestDependencies;
+  readonly #sources = new Map<PeerId, Source>();
+
+  constructor(dependencies: ChunkRequestDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Call it after each answer, and every few seconds. The first name goes to the fastest peer. */
+  request(names: readonly ChunkName[], peers: readonly PeerId[]): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const open = new Set(names);
+    for (const [peer, { asked }] of this.#sources) {
+      if (asked === null) continue;
+      if (nowMs - asked.atMs >= ANSWER_MS) this.#end(peer, "silent");
+      else open.delete(asked.name);
+    }
+    const idle = peers
+      .map((peer) => ({ peer, source: this.#sourceOf(peer) }))
+      .filter(({ source }) => source.asked === null && source.passedOverUntilMs <= nowMs)
+      .sort((a, b) => a.source.tookMs - b.source.tookMs);
+    for (const name of open) {
+      const next = idle.shift();
+      if (next === undefined) return;
+      next.source.asked = { name, atMs: nowMs };
+      this.#deps.tell(next.peer, { kind: "getChunk", name });
+    }
+  }
+
+  /** @returns false if this peer was not asked for it */
+  onChunk(from: PeerId, { name, data }: NoteOf<"chunk">): boolean {
+    if (this.#sources.get(from)?.asked?.name !== name) return false;
+    const compressed = data === null ? null : Buffer.from(data, "base64");
+    if (compressed === null) this.#end(from, "lacking");
+    else if (openChunk(name, compressed) === null) this.#end(from, "false");
+    else {
+      this.#deps.chunks.putCompressed(name, compressed);
+      this.receivedBytes += compressed.length;
+      this.#end(from, null);
+    }
+    return true;
+  }
+
+  #end(peer: PeerId, failure: ChunkFailure | null): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const source = this.#sourceOf(peer);
+    const { asked } = source;
+    if (asked === null) return;
+    source.asked = null;
+    source.tookMs = nowMs - asked.atMs;
+    if (failure === null) return;
+    source.passedOverUntilMs = nowMs + PASSED_OVER_MS[failure];
+    this.#deps.onFailure(peer, failure, asked.name);
+  }
+
+  #sourceOf(peer: PeerId): Source {
+    const source = this.#sources.get(peer) ?? {
+      asked: null,
+      tookMs: 0,
+      passedOverUntilMs: -Infinity,
+    };
+    this.#sources.set(peer, source);
+    return source;
+  }
+}

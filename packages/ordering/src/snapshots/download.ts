@@ -1,0 +1,75 @@
+import { DivergedError } from "../application/apply-block.ts";
+import type { SnapshotStore } from "../storage/snapshot-store.ts";
+import {
+  type ChunkName,
+  heightOf,
+  idChunksOf,
+  type Layer,
+  type Manifest,
+  type SignedSnapshot,
+} from "./format.ts";
+
+/** Names that are looked up before their turn. Enough to keep all peers busy. */
+const AHEAD = 128;
+
+/**
+ * Walks a certified snapshot from its manifest down to this node's own last layer, and finds the
+ * chunks that the store lacks. So a download that was interrupted continues, also with a later snapshot.
+ */
+export class Download {
+  readonly target: SignedSnapshot;
+  /** Null until its chunk has come. */
+  manifest: Manifest | null = null;
+  /** The layers to install, newest first. */
+  readonly layers: ChunkName[] = [];
+  readonly #own: Manifest | null;
+  readonly #store: SnapshotStore;
+  /** The manifest or layer to read next. */
+  #next: ChunkName | null;
+  #lacking: ChunkName[] = [];
+
+  /** @param own this node's last snapshot */
+  constructor(target: SignedSnapshot, own: Manifest | null, store: SnapshotStore) {
+    this.target = target;
+    this.#own = own;
+    this.#store = store;
+    this.#next = target.root;
+  }
+
+  /**
+   * Reads on as far as the stored chunks allow.
+   * @returns chunks to fetch, the most urgent first. None when the snapshot is whole
+   * @throws DivergedError if the snapshot does not build on this node's own
+   */
+  advance(): readonly ChunkName[] {
+    const isLacking = (name: ChunkName): boolean => !this.#store.has(name);
+    this.#lacking = this.#lacking.filter(isLacking);
+    while (this.#next !== null && this.#lacking.length < AHEAD) {
+      if (isLacking(this.#next)) return [this.#next, ...this.#lacking];
+      this.#lacking.push(...this.#read(this.#next).filter(isLacking));
+    }
+    return this.#lacking;
+  }
+
+  /** @returns the chunks that the manifest or layer names */
+  #read(name: ChunkName): ChunkName[] {
+    if (this.manifest === null) {
+      this.manifest = this.#store.readJson<Manifest>(name);
+      const { layer, head, files } = this.manifest;
+      this.#descendTo(layer);
+      return [...head, ...files.flatMap(({ chunks }) => chunks)];
+    }
+    const layer = this.#store.readJson<Layer>(name);
+    this.layers.push(name);
+    this.#descendTo(layer.previous);
+    return [...idChunksOf(layer, this.manifest), ...layer.files.flatMap(({ chunks }) => chunks)];
+  }
+
+  #descendTo(layer: ChunkName | null): void {
+    const own = this.#own;
+    const isNew = layer !== null && heightOf(layer) > (own?.height ?? 0);
+    if (!isNew && own !== null && layer !== own.layer)
+      throw new DivergedError(own.height, own.layer, layer ?? "empty");
+    this.#next = isNew ? layer : null;
+  }
+}

@@ -1,0 +1,90 @@
+import { emptySnapshot } from "@quorate/core";
+import type { Change } from "@quorate/ports";
+import type { ReplicatedState } from "../application/apply-block.ts";
+import { changesOf } from "../application/changes.ts";
+import { decodeHead, decodeId, type StoredId } from "../application/state-codec.ts";
+import type { Head, StateStore } from "../storage/state-store.ts";
+import {
+  type ChunkName,
+  idChunksOf,
+  type Layer,
+  type LedgerFile,
+  type Manifest,
+} from "./format.ts";
+import { IDS_PER_TURN } from "./take.ts";
+
+export interface InstallDependencies extends ReplicatedState {
+  /** Tells the running node, as if blocks had made these changes. */
+  readonly publish: (changes: readonly Change[]) => void;
+  readonly yieldTurn: () => Promise<void>;
+}
+
+/**
+ * Brings an older state up to a snapshot whose chunks are stored. It writes into one transaction,
+ * which the caller commits. Meanwhile readers see each id as it was at some final block.
+ * @param layers those above this node's last snapshot, oldest first
+ */
+export async function installSnapshot(
+  manifest: Manifest,
+  layers: readonly ChunkName[],
+  dependencies: InstallDependencies,
+): Promise<void> {
+  const { state, tally, ledger, publish, yieldTurn } = dependencies;
+  const { snapshots } = state;
+  state.db.begin();
+  // The head goes first, because an id can't be read without its charter.
+  const head = decodeHead(snapshots.read(manifest.head).toString());
+  tally.resetTo(head);
+  publish([{ kind: "config" }]);
+  publish(Array.from(head.bans, ([peerId, ban]) => ({ kind: "ban", peerId, ban })));
+
+  for (const name of layers) {
+    const layer = snapshots.readJson<Layer>(name);
+    const lines = snapshots.read(idChunksOf(layer, manifest)).toString().split("\n").slice(0, -1);
+    putFiles(layer.files, state);
+    do {
+      const ids = lines.splice(0, IDS_PER_TURN).map(decodeId);
+      const changes = ids.flatMap((id) => putId(id, head, state));
+      for (const { tx } of ids) tally.forget(tx.snapshot.txId);
+      if (changes.length > 0) publish(changes);
+      await yieldTurn();
+    } while (lines.length > 0);
+  }
+
+  putFiles(manifest.files, state);
+  state.putLedgerHead(manifest.ledger);
+  snapshots.forgetChanged();
+  await ledger.reload();
+}
+
+function putFiles(files: readonly LedgerFile[], state: StateStore): void {
+  for (const { path, chunks } of files)
+    state.putLedgerFile(path, new Uint8Array(state.snapshots.read(chunks)));
+}
+
+/** @returns what the node must hear. As after a start, it reads a finished id only when it needs it */
+function putId(id: StoredId, head: Head, state: StateStore): Change[] {
+  const { snapshot, clocks } = id.tx;
+  const wasStored = state.replaceTx(id.tx);
+  for (const violation of id.violations) state.putViolation(violation);
+  const isFinished =
+    clocks.day === null || (snapshot.status === "CONFIRMED" && clocks.deadline === null);
+  return isFinished && !wasStored ? [] : changesCreating(id, head);
+}
+
+/** The id is told as a new one, which replaces whatever the node's view has of it. */
+function changesCreating({ tx, violations }: StoredId, { charters }: Head): Change[] {
+  const { txId, status } = tx.snapshot;
+  if (status === null) return [{ kind: "status", txId, status, created: false }];
+  const changes = changesOf({ before: { ...tx, snapshot: emptySnapshot(txId) }, now: tx });
+  const withVoters = changes.flatMap((change): Change[] => {
+    if (change.kind !== "vote") return [change];
+    const { epoch, nodeId } = change.vote.vote;
+    const voter = charters[epoch - 1]?.charter.byNodeId.get(nodeId);
+    return voter === undefined ? [] : [{ ...change, peerId: voter.peerId }];
+  });
+  return [
+    ...withVoters,
+    ...violations.map((violation): Change => ({ kind: "violation", violation })),
+  ];
+}

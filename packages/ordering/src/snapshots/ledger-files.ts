@@ -1,0 +1,43 @@
+import { assert } from "@quorate/core";
+import { MANIFEST } from "@quorate/ledger";
+import type { LedgerHead } from "@quorate/ports";
+import { TILE_WIDTH, type Tile, tilePath } from "@quorate/tlog";
+import type { StateStore } from "../storage/state-store.ts";
+
+export interface ChangedFile {
+  readonly path: string;
+  readonly bytes: Uint8Array;
+  /** It never changes again. */
+  readonly isFinished: boolean;
+}
+
+/** Enough for 2^56 entries a year. */
+const LEVELS: readonly Tile["level"][] = ["entries", 0, 1, 2, 3, 4, 5, 6];
+
+function fullTiles(level: Tile["level"], size: number): number {
+  return Math.floor(size / TILE_WIDTH ** (level === "entries" ? 1 : level + 1));
+}
+
+/**
+ * The ledger's files, without those that were finished at an earlier head. The checkpoint is left
+ * out, because each trustee has its own.
+ */
+export function* ledgerFilesSince(
+  before: LedgerHead | null,
+  now: LedgerHead,
+  state: StateStore,
+): Generator<ChangedFile> {
+  for (let year = before?.year ?? state.firstLedgerYear(); year <= now.year; year++)
+    for (const level of LEVELS)
+      for (let index = year === before?.year ? fullTiles(level, before.size) : 0; ; index++) {
+        const path = `${year}/${tilePath({ level, index, width: TILE_WIDTH })}`;
+        const bytes = state.ledgerFile(path);
+        if (bytes === null) break;
+        yield { path, bytes, isFinished: year < now.year || index < fullTiles(level, now.size) };
+      }
+  for (const path of ["policy", MANIFEST]) {
+    const bytes = state.ledgerFile(path);
+    assert(bytes !== null, "the first block writes the ledger's documents");
+    yield { path, bytes, isFinished: false };
+  }
+}

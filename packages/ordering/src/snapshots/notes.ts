@@ -1,0 +1,35 @@
+import {
+  err,
+  fieldsOf,
+  listOf,
+  nullable,
+  ok,
+  parsedBy,
+  parsePeerId,
+  type Reader,
+  textLike,
+} from "@quorate/core";
+import { CHUNK_NAME } from "./format.ts";
+import { SIGNATURES_MAX } from "./signatures.ts";
+
+const name = textLike(CHUNK_NAME, "a chunk's name");
+const signature = fieldsOf({
+  from: parsedBy(parsePeerId),
+  signature: textLike(/^[A-Za-z0-9+/]{86}==$/, "a signature"),
+});
+const snapshot = fieldsOf({
+  root: name,
+  block: textLike(/^[A-Za-z0-9+/]{43}=$/, "a hash"),
+  signatures: listOf(signature, SIGNATURES_MAX),
+});
+/** The link bounds its length, and the chunk's hash judges the rest. */
+const base64: Reader<string> = (input, at) =>
+  typeof input === "string" ? ok(input) : err(`${at} is not a text`);
+
+export const SNAPSHOT_NOTES = {
+  /** The sender's newest certified snapshot, and its last two. */
+  snapshots: fieldsOf({ snapshots: listOf(snapshot, 3) }),
+  getChunk: fieldsOf({ name }),
+  /** The compressed bytes, or null if the sender lacks them. */
+  chunk: fieldsOf({ name, data: nullable(base64) }),
+};

@@ -1,0 +1,95 @@
+import type { Logger } from "@quorate/ports";
+import type { ReplicatedState } from "../application/apply-block.ts";
+import type { BlockLog } from "../storage/log-storage.ts";
+import { type HeldSnapshot, type Manifest, SNAPSHOT_LIMITS } from "./format.ts";
+import { type SignatureDependencies, withOwnSignature } from "./signatures.ts";
+import { isSnapshotDue, takeSnapshot } from "./take.ts";
+
+export interface OwnSnapshotDependencies
+  extends ReplicatedState,
+    Pick<SignatureDependencies, "self" | "first" | "signer"> {
+  readonly logger: Logger;
+  readonly blocks: BlockLog;
+  /** Commits the state, after the blocks are durable. */
+  readonly commit: () => void;
+  readonly yieldTurn: () => Promise<void>;
+}
+
+/** Blocks that one call removes. A long log of version 1 so goes without a stall. */
+const PRUNED_BLOCKS_MAX = 2_000;
+
+/** The snapshots that this node holds: it takes and signs them, and prunes what they replace. */
+export class OwnSnapshots {
+  readonly #deps: OwnSnapshotDependencies;
+  #held: HeldSnapshot[];
+
+  constructor(dependencies: OwnSnapshotDependencies) {
+    this.#deps = dependencies;
+    this.#held = dependencies.state.snapshots.list();
+  }
+
+  /** Oldest first. */
+  get held(): readonly HeldSnapshot[] {
+    return this.#held;
+  }
+
+  get last(): Manifest | null {
+    return this.#held.at(-1)?.manifest ?? null;
+  }
+
+  /** Ask it after each block, and at the start. */
+  get isDue(): boolean {
+    return isSnapshotDue(this.#deps.tally.head, this.last);
+  }
+
+  async take(): Promise<void> {
+    const { tally, logger, yieldTurn } = this.#deps;
+    const { height } = tally.head;
+    if (this.last === null && height > 1)
+      logger.info("rules version 2 is in force, and the log waits for its first snapshot", {
+        height,
+      });
+    this.#add(await takeSnapshot(this.last, this.#deps, yieldTurn));
+  }
+
+  /** Stores a held snapshot again, with more signatures. */
+  update(snapshot: HeldSnapshot): void {
+    this.#held = this.#held.map((one) => (one.root === snapshot.root ? snapshot : one));
+    this.#deps.state.snapshots.put(snapshot);
+  }
+
+  /** Makes an installed snapshot durable. The stored blocks all lie before it, and lead nowhere. */
+  adopt(snapshot: HeldSnapshot): void {
+    this.#add(snapshot);
+    this.#dropBefore(snapshot.manifest);
+    this.#deps.blocks.prune(snapshot.manifest.height + 1);
+  }
+
+  /** Only a certified snapshot replaces blocks, because a peer would take no other. */
+  prune(certified: HeldSnapshot): void {
+    const { blocks } = this.#deps;
+    const oldestKept = this.#held[this.#held.indexOf(certified) + 1 - SNAPSHOT_LIMITS.kept];
+    if (oldestKept === undefined) return;
+    const oldestBlock = blocks.oldest() ?? Infinity;
+    const { manifest } = oldestKept;
+    if (oldestBlock >= manifest.height && oldestKept === this.#held[0]) return;
+    this.#dropBefore(manifest);
+    blocks.prune(Math.min(manifest.height, oldestBlock + PRUNED_BLOCKS_MAX));
+  }
+
+  #add(snapshot: HeldSnapshot): void {
+    const signed = withOwnSignature(snapshot, this.#deps);
+    this.#held.push(signed);
+    this.#deps.state.snapshots.put(signed);
+  }
+
+  /** Also syncs the state, which the blocks can't rebuild once they are pruned. */
+  #dropBefore(oldestKept: Manifest): void {
+    const { state, commit } = this.#deps;
+    state.db.begin();
+    state.snapshots.dropBefore(oldestKept);
+    this.#held = this.#held.filter(({ manifest }) => manifest.height >= oldestKept.height);
+    commit();
+    state.sync();
+  }
+}

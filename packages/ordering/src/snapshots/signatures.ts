@@ -1,0 +1,72 @@
+import { faultsOf, quorumSizeOf } from "@quorate/consensus";
+import {
+  type Charter,
+  fromBase64,
+  LIMITS,
+  type PeerId,
+  toBase64,
+  utf8,
+  type Verify,
+} from "@quorate/core";
+import type { NodeCharters, VoteSigner } from "@quorate/ports";
+import type { SignedSnapshot } from "./format.ts";
+
+/** The trustees of a few charters. The oldest signature gives way. */
+export const SIGNATURES_MAX = 3 * LIMITS.trusteesMax;
+
+export interface SignatureDependencies {
+  readonly self: PeerId;
+  readonly first: Charter;
+  readonly signer: VoteSigner;
+  readonly verify: Verify;
+  readonly charters: NodeCharters;
+}
+
+function signedBytes({ root, block }: SignedSnapshot, first: Charter): Uint8Array {
+  return utf8(`quorate/snapshot/v1 ${first.fingerprint} ${block} ${root}`);
+}
+
+export function withOwnSignature<S extends SignedSnapshot>(
+  snapshot: S,
+  { self, first, signer }: Pick<SignatureDependencies, "self" | "first" | "signer">,
+): S {
+  const own = { from: self, signature: toBase64(signer.sign(signedBytes(snapshot, first))) };
+  const others = snapshot.signatures.filter(({ from }) => from !== self);
+  return { ...snapshot, signatures: [...others, own].slice(-SIGNATURES_MAX) };
+}
+
+/** Adds the new signatures of past and present trustees. @returns the same object if there is none, and null if one is forged */
+export function withSignatures<S extends SignedSnapshot>(
+  snapshot: S,
+  offered: SignedSnapshot["signatures"],
+  { first, verify, charters }: SignatureDependencies,
+): S | null {
+  const signatures = [...snapshot.signatures];
+  for (const one of offered) {
+    if (signatures.some(({ from }) => from === one.from)) continue;
+    const named = charters.verified().findLast(({ charter }) => charter.byPeerId.has(one.from));
+    const key = named?.charter.byPeerId.get(one.from)?.publicKey;
+    if (key === undefined) continue;
+    const bytes = fromBase64(one.signature);
+    if (bytes === null || !verify(key, signedBytes(snapshot, first), bytes)) return null;
+    signatures.push(one);
+  }
+  if (signatures.length === snapshot.signatures.length) return snapshot;
+  return { ...snapshot, signatures: signatures.slice(-SIGNATURES_MAX) };
+}
+
+/**
+ * Whether verified signatures make a snapshot as good as a final block: c trustees of one charter
+ * have signed it. The keys of former trustees may be anywhere, so f + 1 signers must also belong to
+ * a charter that counts in the contract now.
+ */
+export function isCertified({ signatures }: SignedSnapshot, charters: NodeCharters): boolean {
+  const signersOf = ({ byPeerId }: Charter): number =>
+    signatures.filter(({ from }) => byPeerId.has(from)).length;
+  return (
+    charters.counting().some((charter) => signersOf(charter) > faultsOf(charter.trustees.length)) &&
+    charters
+      .verified()
+      .some(({ charter }) => signersOf(charter) >= quorumSizeOf(charter.trustees.length))
+  );
+}

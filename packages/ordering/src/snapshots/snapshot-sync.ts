@@ -1,0 +1,274 @@
+import { LogPace, type PeerId, toBase64 } from "@quorate/core";
+import type { Clock, Logger } from "@quorate/ports";
+import { DivergedError } from "../application/apply-block.ts";
+import { COST_MS } from "../host/costs.ts";
+import type { NoteOf, Tell } from "../peers/notes.ts";
+import type { PeerNetwork } from "../peers/peer-network.ts";
+import { type ChunkFailure, ChunkRequests } from "./chunk-requests.ts";
+import { Download } from "./download.ts";
+import { type HeldSnapshot, heightOf, type Manifest, type SignedSnapshot } from "./format.ts";
+import { type InstallDependencies, installSnapshot } from "./install.ts";
+import type { OwnSnapshots } from "./own-snapshots.ts";
+import { isCertified, type SignatureDependencies, withSignatures } from "./signatures.ts";
+
+export interface SnapshotSyncDependencies extends SignatureDependencies, InstallDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tell: Tell;
+  readonly network: Pick<PeerNetwork, "isConnected">;
+  readonly own: OwnSnapshots;
+  /** `hasWork` has become true. */
+  readonly onWork: () => void;
+}
+
+const FAULTS = {
+  forged: "a trustee offers a snapshot with a forged signature, which is refused",
+  false: "a trustee has sent a false or cut part of a snapshot, and another peer is asked",
+  silent: "a trustee withholds a part of a snapshot, and another peer is asked",
+  rival:
+    "a trustee has another snapshot of the same block, so its state or this node's has diverged",
+};
+
+/** What a node has while peers have pruned its next block. */
+interface Behind {
+  /** Its last block. If a peer still serves the next one, it needs no snapshot. */
+  readonly height: number;
+  readonly requests: ChunkRequests;
+  download: Download | null;
+  /** A peer lacked a chunk, so the snapshot may have been pruned too. */
+  mayBeOutdated: boolean;
+}
+
+/**
+ * Exchanges snapshots with the peers. Every node offers its newest ones with all signatures that it
+ * knows, and serves chunks.
+ *
+ *     following → behind       a peer answers "pruned"
+ *     behind → following       a block comes after all
+ *     behind → installing      all chunks of a certified snapshot are stored
+ *     installing → following
+ *
+ * Messages only leave work. `work` and `beat` do it, between two events of the driver.
+ */
+export class SnapshotSync {
+  readonly #deps: SnapshotSyncDependencies;
+  readonly #logPace = new LogPace();
+  /** Each peer's last offer. It is not verified. */
+  readonly #offers = new Map<PeerId, readonly SignedSnapshot[]>();
+  #behind: Behind | null = null;
+  #isInstalling = false;
+  #hasWork = false;
+
+  constructor(dependencies: SnapshotSyncDependencies) {
+    this.#deps = dependencies;
+  }
+
+  get hasWork(): boolean {
+    return this.#hasWork;
+  }
+
+  /** Meanwhile the state is a mix of heights, and the node must not vote. */
+  get isInstalling(): boolean {
+    return this.#isInstalling;
+  }
+
+  /** For the operator. One peer's "pruned" alone is no problem, because it may be a lie. */
+  get problem(): string | null {
+    const behind = this.#behind;
+    if (!behind?.download) return null;
+    const snapshot = `the snapshot of block ${heightOf(behind.download.target.root)}`;
+    if (this.#isInstalling) return `it installs ${snapshot}`;
+    return `it fetches ${snapshot}, and has received ${(behind.requests.receivedBytes / 1e6).toFixed(1)} MB`;
+  }
+
+  /** Call it every few seconds. @throws DivergedError */
+  beat(): void {
+    this.#collectAndOffer();
+    const certified = this.#newestCertified();
+    if (certified !== undefined) this.#deps.own.prune(certified);
+    this.#wake();
+  }
+
+  /** Call it after each block. @throws DivergedError */
+  async takeIfDue(): Promise<void> {
+    if (!this.#deps.own.isDue) return;
+    await this.#deps.own.take();
+    this.#collectAndOffer();
+  }
+
+  #collectAndOffer(): void {
+    for (const [peer, offers] of this.#offers)
+      for (const offer of offers) this.#compare(peer, offer);
+    this.offer(null);
+  }
+
+  /** The last but one too: peers that were ahead may have moved on before this node had it. */
+  offer(to: PeerId | null): void {
+    const { own, tell } = this.#deps;
+    const certified = this.#newestCertified();
+    const offered = new Set([...(certified ? [certified] : []), ...own.held.slice(-2)]);
+    const snapshots = Array.from(offered, ({ root, block, signatures }) => ({
+      root,
+      block,
+      signatures,
+    }));
+    if (snapshots.length > 0) tell(to, { kind: "snapshots", snapshots });
+  }
+
+  onOffer(from: PeerId, { snapshots }: NoteOf<"snapshots">): void {
+    this.#offers.set(from, snapshots);
+    this.#wake();
+  }
+
+  /** @returns the work that it has caused, in ms */
+  onGetChunk(from: PeerId, { name }: NoteOf<"getChunk">): number {
+    const { state, tell } = this.#deps;
+    const compressed = state.snapshots.compressed(name);
+    const data = compressed && toBase64(compressed);
+    tell(from, { kind: "chunk", name, data });
+    return COST_MS.packet + (data?.length ?? 0) * COST_MS.servedByte;
+  }
+
+  /** @returns the work that counts against its sender, in ms */
+  onChunk(from: PeerId, note: NoteOf<"chunk">): number {
+    if (this.#behind?.requests.onChunk(from, note) !== true) return COST_MS.fault;
+    this.#wake();
+    return COST_MS.packet;
+  }
+
+  onPruned(): void {
+    const { tally, state } = this.#deps;
+    const { height } = tally.head;
+    if (this.#behind?.height === height) return;
+    const onFailure = (peer: PeerId, failure: ChunkFailure, chunk: string): void => {
+      if (failure === "lacking") behind.mayBeOutdated = true;
+      else this.#blame(peer, failure, chunk);
+    };
+    const requests = new ChunkRequests({ ...this.#deps, chunks: state.snapshots, onFailure });
+    const behind: Behind = { height, requests, download: null, mayBeOutdated: false };
+    this.#behind = behind;
+    this.#wake();
+  }
+
+  /**
+   * Asks for the next chunks, or installs the snapshot. If that is interrupted, `isInstalling` stays
+   * true, and the state must not be committed.
+   * @returns whether the state has jumped to a snapshot
+   * @throws DivergedError before it changes the state
+   */
+  async work(signal: AbortSignal): Promise<boolean> {
+    const { tally, network } = this.#deps;
+    this.#hasWork = false;
+    if (this.#behind?.height !== tally.head.height) this.#behind = null;
+    const behind = this.#behind;
+    if (behind === null) return false;
+    if (behind.download === null || behind.mayBeOutdated) this.#chooseTarget(behind);
+    const { download, requests } = behind;
+    if (download === null) return false;
+    const lacking = download.advance();
+    if (lacking.length === 0 && download.manifest !== null) {
+      await this.#install(download, download.manifest, signal);
+      return !this.#isInstalling;
+    }
+    const height = heightOf(download.target.root);
+    const holders = [...this.#offers]
+      .filter(
+        ([peer, offers]) =>
+          network.isConnected(peer) && offers.some(({ root }) => heightOf(root) >= height),
+      )
+      .map(([peer]) => peer);
+    requests.request(lacking, holders);
+    return false;
+  }
+
+  #wake(): void {
+    if (this.#behind === null) return;
+    this.#hasWork = true;
+    this.#deps.onWork();
+  }
+
+  #newestCertified(): HeldSnapshot | undefined {
+    return this.#deps.own.held.findLast((one) => isCertified(one, this.#deps.charters));
+  }
+
+  /** Takes the signatures on a snapshot that this node has too. */
+  #compare(peer: PeerId, offer: SignedSnapshot): void {
+    const { own } = this.#deps;
+    const held = own.held.find(({ block }) => block === offer.block);
+    if (held === undefined) return;
+    if (held.root !== offer.root) {
+      if (this.#certified(peer, offer) !== null)
+        throw new DivergedError(held.manifest.height, held.root, offer.root);
+      return this.#blame(peer, "rival", offer.root);
+    }
+    const signed = withSignatures(held, offer.signatures, this.#deps);
+    if (signed === null) this.#refuseForged(peer, offer);
+    else if (signed !== held) own.update(signed);
+  }
+
+  /** The offer with its verified signatures, if they certify it. */
+  #certified(peer: PeerId, offer: SignedSnapshot): SignedSnapshot | null {
+    const verified = withSignatures<SignedSnapshot>(
+      { ...offer, signatures: [] },
+      offer.signatures,
+      this.#deps,
+    );
+    if (verified === null) this.#refuseForged(peer, offer);
+    return verified !== null && isCertified(verified, this.#deps.charters) ? verified : null;
+  }
+
+  #refuseForged(peer: PeerId, { root }: SignedSnapshot): void {
+    this.#offers.delete(peer);
+    this.#blame(peer, "forged", root);
+  }
+
+  /** Turns to the newest certified snapshot on offer, if that is newer than the present target. */
+  #chooseTarget(behind: Behind): void {
+    const { own, state, logger } = this.#deps;
+    let height = behind.download === null ? behind.height : heightOf(behind.download.target.root);
+    let target: SignedSnapshot | null = null;
+    for (const [peer, offers] of this.#offers)
+      for (const offer of offers) {
+        const certified = heightOf(offer.root) > height ? this.#certified(peer, offer) : null;
+        if (certified === null) continue;
+        target = certified;
+        height = heightOf(certified.root);
+      }
+    behind.mayBeOutdated = false;
+    if (target === null) return;
+    logger.info("the next block is pruned, so this node fetches a snapshot", { height });
+    behind.download = new Download(target, own.last, state.snapshots);
+  }
+
+  async #install(
+    { target, layers }: Download,
+    manifest: Manifest,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { own, state, logger } = this.#deps;
+    const yieldTurn = async (): Promise<void> => {
+      await this.#deps.yieldTurn();
+      signal.throwIfAborted();
+    };
+    this.#isInstalling = true;
+    try {
+      await installSnapshot(manifest, layers.toReversed(), { ...this.#deps, yieldTurn });
+    } catch (error) {
+      state.db.rollback();
+      if (signal.aborted) return;
+      throw error;
+    }
+    this.#isInstalling = false;
+    own.adopt({ ...target, manifest });
+    this.#behind = null;
+    logger.info("a snapshot is installed", { height: manifest.height });
+  }
+
+  #blame(peer: PeerId, fault: keyof typeof FAULTS, chunk: string): void {
+    const { logger, clock, charters } = this.#deps;
+    if (!this.#logPace.isDue(`${fault} ${peer}`, clock.monotonicMs())) return;
+    // The log of a node that is behind may not know the peer yet.
+    const named = charters.verified().findLast(({ charter }) => charter.byPeerId.has(peer));
+    logger.error(FAULTS[fault], { nodeId: named?.charter.byPeerId.get(peer)?.nodeId, peer, chunk });
+  }
+}

@@ -1,0 +1,131 @@
+import { assert, utf8 } from "@quorate/core";
+import type { ReplicatedState } from "../application/apply-block.ts";
+import { toCanonical } from "../application/canonical.ts";
+import { encodeHead, encodeId, type StoredId } from "../application/state-codec.ts";
+import type { SnapshotStore } from "../storage/snapshot-store.ts";
+import type { Head } from "../storage/state-store.ts";
+import {
+  type ChunkName,
+  type HeldSnapshot,
+  type Layer,
+  type LedgerFile,
+  type Manifest,
+  SNAPSHOT_LIMITS,
+} from "./format.ts";
+import { ledgerFilesSince } from "./ledger-files.ts";
+
+/** Some 10 ms of work, after which the process's other work may run. */
+export const IDS_PER_TURN = 250;
+
+/** The first snapshot follows the first block that leaves version 2 of the rules in force. */
+export function isSnapshotDue({ logChars }: Head, last: Manifest | null): boolean {
+  if (logChars === undefined) return false;
+  return last === null || logChars - last.logChars >= SNAPSHOT_LIMITS.intervalChars;
+}
+
+/**
+ * Writes the chunks of the present state. Equal states give equal names.
+ * No block may be executed meanwhile, and the caller commits the state.
+ */
+export async function takeSnapshot(
+  last: Manifest | null,
+  { state, tally, ledger }: ReplicatedState,
+  yieldTurn: () => Promise<void>,
+): Promise<HeldSnapshot> {
+  const { snapshots } = state;
+  const { height, hash, logChars = 0 } = tally.head;
+  const layers = new LayerWriter(snapshots, height, last?.layer ?? null);
+  state.db.begin();
+  if (last === null) snapshots.markAllChanged();
+  for (;;) {
+    const txIds = snapshots.takeChanged(IDS_PER_TURN);
+    for (const txId of txIds)
+      layers.addId({ tx: tally.tx(txId), violations: state.violationsOf(txId) });
+    if (txIds.length < IDS_PER_TURN) break;
+    await yieldTurn();
+  }
+
+  ledger.save();
+  const ledgerHead = await state.ledger.head();
+  assert(ledgerHead !== null, "the first block begins the ledger");
+  const files: LedgerFile[] = [];
+  for (const { path, bytes, isFinished } of ledgerFilesSince(
+    last?.ledger ?? null,
+    ledgerHead,
+    state,
+  )) {
+    if (isFinished) {
+      layers.addFile(path, bytes);
+      await yieldTurn();
+    } else files.push({ path, chunks: snapshots.write("top", height, bytes) });
+  }
+
+  const manifest: Manifest = {
+    format: "quorate-snapshot/1",
+    height,
+    logChars,
+    head: snapshots.write("top", height, utf8(encodeHead(tally.head))),
+    layer: layers.end(),
+    // Each live id was written when its day began, or later.
+    liveFrom: state.oldestDay() ?? height + 1,
+    ledger: ledgerHead,
+    files,
+  };
+  const root = snapshots.writeChunk("top", height, canonicalBytes(manifest));
+  return { root, block: hash, signatures: [], manifest };
+}
+
+function canonicalBytes(document: Manifest | Layer): Uint8Array {
+  return utf8(JSON.stringify(toCanonical(document)));
+}
+
+/** Puts ids and files into as many layers as they need. */
+class LayerWriter {
+  readonly #store: SnapshotStore;
+  readonly #height: number;
+  #previous: ChunkName | null;
+  readonly #archived: string[] = [];
+  readonly #live: string[] = [];
+  readonly #files: LedgerFile[] = [];
+  #size = 0;
+
+  constructor(store: SnapshotStore, height: number, previous: ChunkName | null) {
+    this.#store = store;
+    this.#height = height;
+    this.#previous = previous;
+  }
+
+  addId(id: StoredId): void {
+    const line = `${encodeId(id)}\n`;
+    (id.tx.clocks.day === null ? this.#archived : this.#live).push(line);
+    this.#grow(line.length);
+  }
+
+  addFile(path: string, bytes: Uint8Array): void {
+    this.#files.push({ path, chunks: this.#store.write("archive", this.#height, bytes) });
+    this.#grow(bytes.length);
+  }
+
+  /** Ends the open layer. Empty blocks add none. @returns the newest layer */
+  end(): ChunkName {
+    if (this.#size === 0 && this.#previous !== null) return this.#previous;
+    const layer: Layer = {
+      previous: this.#previous,
+      archived: this.#store.write(
+        "archive",
+        this.#height,
+        Buffer.from(this.#archived.splice(0).join("")),
+      ),
+      live: this.#store.write("live", this.#height, Buffer.from(this.#live.splice(0).join(""))),
+      files: this.#files.splice(0),
+    };
+    this.#size = 0;
+    this.#previous = this.#store.writeChunk("archive", this.#height, canonicalBytes(layer));
+    return this.#previous;
+  }
+
+  #grow(size: number): void {
+    this.#size += size;
+    if (this.#size >= SNAPSHOT_LIMITS.layerBytes) this.end();
+  }
+}

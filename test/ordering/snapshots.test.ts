@@ -1,0 +1,219 @@
+import { changeRules, unwrap, utf8 } from "@quorate/core";
+import { audit } from "@quorate/ledger";
+import { txIdOf } from "@quorate/testkit";
+import { beforeEach, expect, test } from "vitest";
+import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/snapshots/format.ts";
+import { openCharterWorld, TERMS } from "./charter-world.ts";
+import { crashStorage, memoryStorage } from "./memory-storage.ts";
+
+beforeEach(() => {
+  const limits = { ...SNAPSHOT_LIMITS };
+  Object.assign(SNAPSHOT_LIMITS, { intervalChars: 6_000, chunkBytes: 4_000, kept: 2 });
+  return () => void Object.assign(SNAPSHOT_LIMITS, limits);
+});
+
+async function begin(options = {}) {
+  const world = await openCharterWorld(options);
+  const { order, seats, clock, cast, cluster, heightAt } = world;
+  let ids = 0;
+  return {
+    ...world,
+    peerOf: (index: number) => cluster.nodes[index].peerId,
+    logged: (index: number, text: string) =>
+      seats[index].logger.records.filter(({ message }) => message.includes(text)),
+    /** Votes until the first three nodes have pruned the next block. */
+    prune: async () => {
+      const next = heightAt(0) + 1;
+      while ([0, 1, 2].some((index) => order.disks[index].blocks.oldest() <= next)) {
+        expect(ids).toBeLessThan(40);
+        await cast(`id-${ids++}`, 7, [0, 1, 2]);
+        await clock.advance(700);
+      }
+    },
+    loseDisk: async () => {
+      await world.stop(3);
+      order.disks[3] = memoryStorage(clock, { isNew: false });
+    },
+  };
+}
+
+test("a node with a lost disk starts from a snapshot, keeps its word, and serves the whole ledger", async () => {
+  const { cast, prune, loseDisk, start, stop, working, logged, agreed, seats, clock, cluster } =
+    await begin();
+  await cast("lone", 7, [3]);
+  await cast("all", 7);
+  await loseDisk();
+  await prune();
+  await start(3);
+  await working(1, [3]);
+  expect([logged(3, "snapshot is installed").length, logged(3, "withholds")]).toEqual([1, []]);
+  for (const id of ["lone", "all"]) expect(await cast(id, 8, [3])).toEqual(["ALREADY_VOTED"]);
+  // From here on no block is final without it.
+  await stop(0);
+  await cast("lone", 7, [1, 2]);
+  await clock.advance(5_000);
+  expect((await agreed("lone", [1, 2, 3])).status).toBe("SUBMITTED");
+  expect((await audit(seats[3].store.state.ledger, {}, cluster)).report.verdict).toBe("PASS");
+});
+
+test("a running node that falls behind the pruned blocks updates its view, and survives a power cut", async () => {
+  const { cast, prune, order, peerOf, seats, until, logged, stop, start, working, agreed } =
+    await begin();
+  await cast("a", 7, [3]);
+  order.links.isLost = (to) => to === peerOf(3);
+  await cast("a", 7, [0, 1, 2]);
+  await prune();
+  expect(seats[3].node.view.status(txIdOf("a"))).toBe("COLLECTING");
+  order.links.isLost = () => false;
+  await until("it installs", () => logged(3, "snapshot is installed").length > 0);
+  expect(seats[3].node.view.snapshot(txIdOf("a")).snapshot).toEqual(await agreed("a"));
+  await stop(3);
+  crashStorage(order.disks[3]);
+  await start(3);
+  await working(1, [3]);
+  expect(logged(3, "rejoins")).toEqual([]);
+});
+
+test("false and cut chunks are refused, their senders are named, and a third peer serves", async () => {
+  const { prune, loseDisk, order, start, working, logged, agreed } = await begin();
+  await loseDisk();
+  await prune();
+  const [first, second, honest] = order.disks.map(({ state }) => state.snapshots);
+  first.compressed = () => compress(utf8("{}"));
+  second.compressed = (name) => honest.compressed(name).subarray(0, -9);
+  await start(3);
+  await working(1, [3]);
+  expect(new Set(logged(3, "false or cut").map(({ fields }) => fields.nodeId))).toEqual(
+    new Set(["node-001", "node-002"]),
+  );
+  expect((await agreed("id-0")).claim).toBe(7n);
+});
+
+test("a snapshot with forged or too few signatures is not fetched", async () => {
+  const { prune, loseDisk, order, start, working, logged, clock, peerOf, heightAt, seats } =
+    await begin();
+  await loseDisk();
+  await prune();
+  const { root, block, signatures } = seats[0].store.state.snapshots.list()[0];
+  order.links.isLost = (to, { kind, isPlanted }) =>
+    to === peerOf(3) && kind === "snapshots" && !isPlanted;
+  await start(3);
+  await clock.advance(1_000);
+  const offer = (index, snapshot) =>
+    order.links
+      .linkOf(peerOf(index))
+      .send(
+        peerOf(3),
+        utf8(JSON.stringify({ kind: "snapshots", snapshots: [snapshot], isPlanted: true })),
+      );
+  offer(0, { root: root.replace("top/0", "top/1"), block, signatures });
+  offer(1, { root, block, signatures: [signatures[0], signatures[1], signatures[1]] });
+  await clock.advance(3_000);
+  expect(logged(3, "forged").map(({ fields }) => fields.nodeId)).toEqual(["node-001"]);
+  expect([heightAt(3), logged(3, "fetches a snapshot")]).toEqual([0, []]);
+  order.links.isLost = () => false;
+  await working(1, [3]);
+});
+
+test("a log of version 1 takes version 2 by charter, and a newcomer gets its older ids from a snapshot", async () => {
+  const {
+    cast,
+    cluster,
+    enact,
+    working,
+    prune,
+    successor,
+    approve,
+    start,
+    until,
+    logged,
+    agreed,
+    seats,
+  } = await begin({ version: 1 });
+  await cast("old", 7);
+  expect(seats[0].store.state.snapshots.list()).toEqual([]);
+  const second = unwrap(changeRules(cluster.set, { version: 2 }, TERMS));
+  await enact(second);
+  await working(2, [0, 1, 2, 3]);
+  await prune();
+  const third = successor(second, [0, 1, 2, 3, 4]);
+  await approve(third, [0, 1]);
+  await start(4);
+  await until("the learner installs", () => logged(4, "snapshot is installed").length > 0);
+  await enact(third);
+  await working(3, [0, 4]);
+  expect((await agreed("old", [0, 4])).claim).toBe(7n);
+  expect(await cast("new", 7, [4])).toEqual(["RECORDED"]);
+});
+
+test("a node whose state diverges signs neither blocks nor outcomes, also after a restart", async () => {
+  const {
+    cast,
+    stop,
+    start,
+    order,
+    working,
+    clock,
+    checkAt,
+    logged,
+    peerOf,
+    agreed,
+    seats,
+    finish,
+  } = await begin();
+  await cast("paid", 7);
+  await cast("a", 7, [0, 1]);
+  await stop(3);
+  order.disks[3].state.db.run("DELETE FROM vote WHERE tx = 'a' AND node = 'node-001'");
+  await start(3);
+  await working(1, [3]);
+  await cast("a", 7, [2]);
+  await clock.advance(6_000);
+  const sent = new Set();
+  order.links.onSend = (from, { kind }) => from === peerOf(3) && sent.add(kind);
+  for (const id of ["before", "after"]) {
+    expect(checkAt(3)).toMatchObject({ ok: false, detail: expect.stringContaining("diverged") });
+    expect(logged(3, "state has diverged")).toHaveLength(1);
+    expect(await cast(id, 7)).toEqual(["RECORDED", "RECORDED", "RECORDED", "REJOINING"]);
+    const options = { signal: new AbortController().signal };
+    for (const index of [0, 3]) {
+      const certificate = await finish(
+        seats[index].ordering.deliverer.certificateOf(txIdOf("paid"), options),
+      );
+      expect(certificate === null).toBe(index === 3);
+    }
+    await stop(3);
+    await start(3);
+  }
+  expect(
+    ["statement", "proposal", "answer", "cosignature", "snapshots"].filter((kind) =>
+      sent.has(kind),
+    ),
+  ).toEqual([]);
+  expect((await agreed("a", [0, 1, 2])).status).toBe("SUBMITTED");
+});
+
+test("damage from the time of version 1 shows in the first snapshot", async () => {
+  const { cast, stop, start, order, cluster, enact, until, checkAt } = await begin({ version: 1 });
+  await cast("old", 7);
+  await stop(3);
+  order.disks[3].state.db.run("DELETE FROM vote WHERE node = 'node-001'");
+  await start(3);
+  await enact(unwrap(changeRules(cluster.set, { version: 2 }, TERMS)));
+  await until("it has diverged", () => checkAt(3).detail.includes("diverged"));
+  expect(checkAt(0).ok).toBe(true);
+});
+
+test("a trustee that always asks for blocks gets few, and they are pruned", async () => {
+  SNAPSHOT_LIMITS.intervalChars = 20_000;
+  const { seats, clock, heightAt, order, cast } = await begin();
+  seats[3].recorder.hasWork = () => true;
+  // At four blocks a second, this uses up the allowance.
+  await clock.advance(40_000);
+  const before = heightAt(0);
+  await clock.advance(10_000);
+  expect(before).toBeGreaterThan(100);
+  expect(heightAt(0) - before).toBeLessThan(25);
+  expect(heightAt(0) - order.disks[0].blocks.oldest()).toBeLessThan(50);
+  expect(await cast("a", 7, [0])).toEqual(["RECORDED"]);
+});
