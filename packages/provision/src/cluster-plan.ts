@@ -123,13 +123,20 @@ export function planCluster(
   }));
   const guests = readers.map(({ entry }) => entry);
   const log = { level: logLevel };
+  const feeCap =
+    request.feeCapGwei === undefined ? {} : { sender: { feeCapGwei: request.feeCapGwei } };
   const charterFile = jsonFile("charter.json", charterToJson({ charter, signatures: [] }));
   const nodeFiles = members.flatMap(({ trustee: { nodeId }, files }, i) => {
     const own = plan.nodes[i];
     if (own === undefined) throw new Error(`${nodeId} has no address`);
     const config = { ...nodeConfig(nodeId, { place, addresses: own }), log };
     if (servers === null)
-      return below(nodeId, [configFile("node.json", config), charterFile, NEW_LOG, ...files]);
+      return below(nodeId, [
+        configFile("node.json", { ...config, ...feeCap }),
+        charterFile,
+        NEW_LOG,
+        ...files,
+      ]);
     return below(nodeId, [
       configFile("node.json", { ...config, submitter: submitterOf(plan, own) }),
       ...files,
@@ -139,7 +146,7 @@ export function planCluster(
     configFile("submitter/submitter.json", {
       ...place,
       postgres: { url: servers.postgresUrl },
-      ...(request.feeCapGwei === undefined ? {} : { sender: { feeCapGwei: request.feeCapGwei } }),
+      ...feeCap,
       keyFile: "submitter.key",
       api: plan.submitterApi,
       log,
