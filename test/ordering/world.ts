@@ -74,6 +74,7 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
         send: null,
         turnMs: 1_000,
         ...more,
+        ...more.sourcesOf?.(index, { ...shared, ...cluster.nodes[index] }),
       });
       return { order, store: order.store };
     },

@@ -6,3 +6,4 @@ export { StateStore } from "./storage/state-store.ts";
 export { readHalt, writeHalt } from "./handover/halt.ts";
 export { planRestart, type RestartPlan } from "./handover/restart-plan.ts";
 export { readSurvey, stateOfNode, type Survey, whyUnready } from "./handover/survey.ts";
+export type { Anchoring } from "./reports/anchorer.ts";

@@ -22,7 +22,7 @@ const RECEIPTS_MAX = 10_000;
 
 /**
  * The log's tally, as its node reads it. A revision is a number of this process: one for each
- * block, and one for each piece of news from beside the log. Receipts stay with the node that signed them.
+ * block, and one for each piece of news from beside the log. The newest receipts are kept in memory.
  */
 export class LogStore extends LogReader implements NodeTally {
   readonly tally: ReplicatedTally;
@@ -53,6 +53,8 @@ export class LogStore extends LogReader implements NodeTally {
   }
 
   publish(changes: readonly Change[]): void {
+    for (const change of changes)
+      if (change.kind === "receipts") this.#keepReceipts(change.receipts);
     this.#unwatched.push({ revision: ++this.#revision, changes });
     this.#news.tell();
   }
@@ -77,9 +79,16 @@ export class LogStore extends LogReader implements NodeTally {
   /** The handover attests the charter once its trustees are ready. */
   override advanceCharter: CharterStore["advanceCharter"] = async () => "pending";
 
+  /** Under rules version 1 no block holds receipts, so they stay with this node. */
   recordReceipts: NodeTally["recordReceipts"] = async (receipts) => {
-    this.#receipts = [...receipts.toReversed(), ...this.#receipts].slice(0, RECEIPTS_MAX);
+    const reports = this.#deps.mempool()?.reports;
+    if (reports?.isOn) reports.addReceipts(receipts);
+    else this.#keepReceipts(receipts);
   };
+
+  #keepReceipts(receipts: readonly Receipt[]): void {
+    this.#receipts = [...receipts.toReversed(), ...this.#receipts].slice(0, RECEIPTS_MAX);
+  }
 
   readReceipts: NodeTally["readReceipts"] = async (limit) => this.#receipts.slice(0, limit);
 

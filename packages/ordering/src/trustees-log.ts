@@ -31,11 +31,13 @@ import { EmptyBlocks } from "./host/empty-blocks.ts";
 import { replay } from "./host/replay.ts";
 import { OwnSnapshots } from "./snapshots/own-snapshots.ts";
 import { SnapshotSync } from "./snapshots/snapshot-sync.ts";
+import { Reporter, type ReportSources } from "./reports/reporter.ts";
 import { VoteGate } from "./host/vote-gate.ts";
 
 export interface LogDependencies
   extends Omit<LogLedgerDependencies, "store" | "tell">,
     PeerNetworkDependencies,
+    ReportSources,
     Pick<StrandedClaimsDependencies, "expiryPatienceMs">,
     Pick<DelivererDependencies, "chain" | "send" | "turnMs"> {
   readonly directory: string;
@@ -66,6 +68,7 @@ interface Loaded {
 interface Wired {
   readonly node: OrderingHost;
   readonly mempool: Mempool;
+  readonly reporter: Reporter;
   readonly snapshots: SnapshotSync;
   readonly handover: Handover;
   readonly stranded: StrandedClaims;
@@ -176,7 +179,8 @@ export class TrusteesLog implements Ordering {
       publish: (changes) => this.#publish(changes),
       onWork: () => this.#news.tell(),
     });
-    this.#parts.wired = { node, snapshots, mempool, handover, stranded };
+    const reporter = new Reporter(mempool, { ...this.#deps, ledger: () => this.ledger });
+    this.#parts.wired = { reporter, node, snapshots, mempool, handover, stranded };
     node.observe((seen) => {
       if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
       else if (seen.kind === "charters") handover.review();
@@ -199,6 +203,7 @@ export class TrusteesLog implements Ordering {
     for (const txId of store.state.withStatus("SUBMITTED"))
       void this.#wired.node.lookAtContract(txId, options);
     const delivering = this.deliverer.run(options);
+    const reporting = this.#wired.reporter.run(options);
     const expiring = this.#wired.stranded.run(options);
     await this.#divergence.guard(() => this.#handleEvents(options));
     for (const { onHandled } of this.#queue.splice(0)) onHandled?.(0);
@@ -207,6 +212,7 @@ export class TrusteesLog implements Ordering {
       this.#wired.mempool.stop();
     }
     await delivering;
+    await reporting;
     await expiring;
     this.#commit();
   }
@@ -224,15 +230,22 @@ export class TrusteesLog implements Ordering {
         mayVote: this.mayVote,
         nowMs: this.#deps.clock.monotonicMs(),
       });
+    const ledger = this.ledger.health.check();
     const log = checkOf("log", problem, `block ${tally.head.height} is final`);
-    return [log, ...this.deliverer.checks(), this.ledger.health.check()];
+    return [
+      log,
+      ...this.deliverer.checks(),
+      this.#parts.wired?.reporter.withAnchors(ledger) ?? ledger,
+    ];
   }
 
   /** Null before `load`. */
   status(): LogStatus | null {
     const replica = this.#parts.loaded?.driver.replica;
     if (replica === undefined) return null;
-    return logStatus(replica, this.store.tally, this.#network, this.#deps.clock.monotonicMs());
+    const { hasDiverged, snapshotHeight, store } = this;
+    const progress = logStatus(replica, store.tally, this.#network, this.#deps.clock.monotonicMs());
+    return { ...progress, hasDiverged, snapshotHeight };
   }
 
   get #loaded(): Loaded {
@@ -259,7 +272,7 @@ export class TrusteesLog implements Ordering {
           { txId },
         );
     }
-    this.#wired.mempool.attest(matching);
+    this.#wired.reporter.attest(matching);
     this.deliverer.release(txIds);
   }
 
@@ -342,6 +355,7 @@ export class TrusteesLog implements Ordering {
       return new Promise((onHandled) => this.#enqueue({ event, onHandled }));
     }
     const note = readNote(json.value);
+    this.#wired.reporter.onNote(from, note);
     if (note?.kind === "hello") this.store.roster.onHello(from, note);
     else if (note?.kind === "echo") this.store.roster.onEcho(note);
     else if (note?.kind === "status") this.#wired.handover.onStatus(from, note);
@@ -403,7 +417,9 @@ export class TrusteesLog implements Ordering {
     const { ledger, gate } = this.#loaded;
     const executed = applyBlock(block, this.#replicated());
     const { changes, written } = executed;
-    if (changes.length + written.length === 0) this.#emptyBlocks.count();
+    // A liar can sign any number of receipts.
+    if (written.length === 0 && changes.every(({ kind }) => kind === "receipts"))
+      this.#emptyBlocks.count();
     this.#wired.mempool.onExecuted(executed, block.proposer === self);
     this.#publish(changes);
     gate.onExecuted();

@@ -202,3 +202,4 @@ export type {
   SignatureRequests,
 } from "./courier.ts";
 export type { LogStatus } from "./log-status.ts";
+export type { FindRecords, ReadAnchorAt, RecordPlace } from "./chain-reports.ts";

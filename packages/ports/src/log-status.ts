@@ -14,4 +14,8 @@ export interface LogStatus {
   readonly behind: number;
   /** How long work has waited for the next block; 0 while the log is idle. */
   readonly waitMs: number;
+  /** Of this node's newest snapshot; 0 without one. */
+  readonly snapshotHeight: number;
+  /** Its state differs from that of a quorum, so it signs nothing. */
+  readonly hasDiverged: boolean;
 }

@@ -1,4 +1,14 @@
-import { hash, LIMITS, type PeerId, type SigningDomain, toBase64, utf8 } from "@quorate/core";
+import {
+  bytes32Of,
+  hash,
+  parseBytes32,
+  type ResultItem,
+  LIMITS,
+  type PeerId,
+  type SigningDomain,
+  toBase64,
+  utf8,
+} from "@quorate/core";
 import {
   banClaims,
   charterClaims,
@@ -12,12 +22,14 @@ import {
   LedgerCopy,
   LedgerHealth,
   originOf,
+  readText,
   Round,
+  Shard,
   shardClaim,
   type ShardHead,
   voteClaims,
 } from "@quorate/ledger";
-import type { VoteSigner } from "@quorate/ports";
+import type { Anchor, VoteSigner } from "@quorate/ports";
 import { formatCheckpoint, formatNote } from "@quorate/tlog";
 import type { LogStore, Tell } from "../log-store.ts";
 import type { Executed, TallyDependencies } from "./tally.ts";
@@ -72,7 +84,7 @@ export class LogLedger {
   }
 
   /** @returns the new entries */
-  apply({ height: revision, timeMs, changes, confirmed }: Executed): Uint8Array[] {
+  apply({ height: revision, timeMs, changes, confirmed, anchored }: Executed): Uint8Array[] {
     const copy = this.#copy;
     const { store, verify } = this.#deps;
     let step = 0;
@@ -91,10 +103,47 @@ export class LogLedger {
           voteClaims([...store.tally.tx(one.txId).snapshot.votes.values()], verify).forEach(place);
       offer(claim, { revision, step: step++, placed: false });
     }
-    for (let at = 0, max = LIMITS.chainBatchMax; at < confirmed.length; at += max)
-      place({ type: "final", submission: null, results: confirmed.slice(at, at + max) });
+    this.#placeFinals(confirmed, place);
+    if (anchored !== null) place({ type: "anchor", ...anchored, timeMs });
     this.#placeCharters(place);
     return entries;
+  }
+
+  /** One entry for each chain transaction. Under rules version 1 none is named. */
+  #placeFinals(confirmed: readonly ResultItem[], place: (claim: Claim) => void): void {
+    const bySubmission = Map.groupBy(confirmed, ({ txId }) => {
+      const named = parseBytes32(this.#deps.store.tally.tx(txId).snapshot.record?.chain?.txHash);
+      return named.ok ? named.value : null;
+    });
+    for (const [submission, all] of bySubmission)
+      for (let at = 0; at < all.length; at += LIMITS.chainBatchMax)
+        place({ type: "final", submission, results: all.slice(at, at + LIMITS.chainBatchMax) });
+  }
+
+  /** The shard's last anchor, or else its beginning. Null while the ledger is empty. */
+  get anchored(): { readonly size: number; readonly timeMs: number } | null {
+    const { fold } = this.#copy;
+    if (fold.isEmpty) return null;
+    const { anchor, shard } = fold.state;
+    return anchor ?? { size: shard.before, timeMs: shard.timeMs };
+  }
+
+  /** The checkpoint that this node serves, as the contract would hold it. Null while this shard has none. */
+  async certifiedAnchor(): Promise<Anchor | null> {
+    const head = headIn((await readText(this.#deps.store.state.ledger, "checkpoint", {})) ?? "");
+    const { fold } = this.#copy;
+    if (fold.isEmpty || head?.year !== fold.state.shard.year) return null;
+    return { size: fold.state.shard.before + head.size, root: bytes32Of(head.root) };
+  }
+
+  /** "unknown" if the anchor lies outside the stored entries of the present shard. */
+  async compare(anchor: Anchor): Promise<"included" | "different" | "unknown"> {
+    const { head, fold } = this.#copy;
+    if (head === null || head.year !== fold.state.shard.year) return "unknown";
+    const size = anchor.size - fold.state.shard.before;
+    if (size < 1 || size > head.size) return "unknown";
+    const root = await new Shard(this.#deps.store.state.ledger, head, {}).rootAt(size);
+    return bytes32Of(root) === anchor.root ? "included" : "different";
   }
 
   #beginShard(timeMs: number, place: (claim: Claim) => void): void {

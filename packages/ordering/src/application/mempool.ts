@@ -18,6 +18,7 @@ import {
   type VoteRecorder,
 } from "@quorate/ports";
 import { News } from "@quorate/runtime";
+import { type Notes, OwnReports } from "../reports/own-reports.ts";
 import { ClockTimers } from "./clock-timers.ts";
 import { type Clock, CLOCKS, formatPayload, type Marks, PAYLOAD_MAX } from "./payload.ts";
 import type { StateStore } from "../storage/state-store.ts";
@@ -25,7 +26,11 @@ import { type Executed, keyOf, type ReplicatedTally, type Standing } from "./tal
 
 export interface MempoolDependencies extends RecorderHooks {
   readonly self: PeerId;
-  readonly store: { readonly tally: ReplicatedTally; readonly state: StateStore };
+  readonly store: {
+    readonly tally: ReplicatedTally;
+    readonly state: StateStore;
+    readonly blocks: Notes;
+  };
   readonly clock: Clocks;
   readonly verify: Verify;
   /** There may be new work for the log. */
@@ -46,7 +51,8 @@ interface Waiting {
  * vote that it has heard, so a leader that leaves one out delays it by one block.
  */
 export class Mempool implements VoteRecorder {
-  readonly #deps: MempoolDependencies & MempoolDependencies["store"];
+  readonly reports: OwnReports;
+  readonly #deps: MempoolDependencies & Omit<MempoolDependencies["store"], "blocks">;
   /** Oldest first. */
   readonly #waiting = new Set<Waiting>();
   readonly #byId = new Map<TxId, Waiting[]>();
@@ -63,6 +69,7 @@ export class Mempool implements VoteRecorder {
   constructor(dependencies: MempoolDependencies) {
     const { tally, state } = dependencies.store;
     this.#deps = { ...dependencies, tally, state };
+    this.reports = new OwnReports(dependencies);
     this.#timers = new ClockTimers(dependencies.clock);
     this.#startAllClocks();
   }
@@ -205,6 +212,7 @@ export class Mempool implements VoteRecorder {
       else if (one.kind === "claim" && one.value !== null) thresholdReached.inc({});
       else if (one.kind === "decision" && one.decision?.kind === "ABORT")
         transactionsAborted.inc({ reason: one.decision.reason });
+    this.reports.onExecuted(changes);
     for (const [clock, ms] of started) this.#timers.start(clock, height, ms);
     this.#dropOrdered();
   }
@@ -239,6 +247,7 @@ export class Mempool implements VoteRecorder {
     const { tally, state, self, clock } = this.#deps;
     if (this.#charter?.charter.restart !== undefined) return true;
     if (!tally.charter.byPeerId.has(self)) return false;
+    if (this.reports.hasWork) return true;
     if (this.#expired.size > 0) return true;
     if (this.#oldestMs() < Infinity || this.#offences.size + this.#confirmed.size > 0) return true;
     const attested = tally.head.said.get(self)?.charter;
@@ -266,7 +275,7 @@ export class Mempool implements VoteRecorder {
     const rest = {
       timeMs: Math.floor(clock.nowMs()),
       evidence,
-      confirmed,
+      ...this.reports.next(confirmed),
       charter: this.#charter,
       via: this.#via.length > 0 ? this.#via : undefined,
       expired: expired.length > 0 ? expired : undefined,

@@ -19,6 +19,7 @@ import {
   wholeNumber,
 } from "@quorate/core";
 import { fieldsOfPart, readPart } from "@quorate/ledger";
+import { readAnchor, readDeliveries, readReceipts } from "../reports/reports.ts";
 
 /** An id's settle window, its deadline, and the day after which its votes are archived. */
 export const CLOCKS = ["settle", "deadline", "day"] as const;
@@ -65,6 +66,12 @@ const ADDED_IN_2 = {
   expired: optional(listOf(parsedBy(parseTxId), PAYLOAD_MAX.expired)),
   /** The hash of the state after the parent block. */
   state: optional(textLike(/^[0-9a-f]{64}$/, "a hash")),
+  /** The chain transactions that recorded the first ids of `confirmed`. */
+  deliveries: optional(readDeliveries),
+  /** The proposer's own signed refusals. */
+  receipts: optional(readReceipts),
+  /** An anchor of the ledger that the contract holds at a final block. */
+  anchor: optional(readAnchor),
 };
 
 /** The charters between the log's and `charter`. Under version 1 only a restart may have any. */

@@ -31,8 +31,15 @@ import {
   verifyVote,
   votesOfPart,
 } from "@quorate/core";
-import type { BanEntry, Change, StandaloneViolation } from "@quorate/ports";
+import type { Anchor, BanEntry, Change, StandaloneViolation } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import {
+  areReportsValid,
+  commonPlace,
+  isSameAnchor,
+  type Place,
+  placesOf,
+} from "../reports/reports.ts";
 import { changesOf } from "./changes.ts";
 import { areChartersValid, attestationsNeeded } from "./charter-change.ts";
 import { attestExpiry, awaitsExpiry } from "./expiry.ts";
@@ -79,6 +86,8 @@ export interface Executed {
   readonly commits: readonly Commit[];
   /** The ids that it has written, as they are now, sorted by id. */
   readonly written: readonly Tx[];
+  /** An anchor that f + 1 proposers have now seen in the contract. */
+  readonly anchored: Anchor | null;
   /** The clocks that it has started, each with the longest time to run, in ms. */
   readonly started: ReadonlyMap<Clock, number>;
 }
@@ -94,6 +103,7 @@ const newRun = (timeMs: number) => ({
   changes: [] as Change[],
   confirmed: [] as ResultItem[],
   commits: [] as Commit[],
+  anchored: null as Anchor | null,
   started: new Map<Clock, number>(),
 });
 
@@ -258,6 +268,7 @@ export class ReplicatedTally {
     if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
     const { parts, evidence, timeMs } = read.value;
     if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
+    if (!areReportsValid(read.value, block.proposer, charters, verify)) return null;
     const votes: VerifiedVote[] = [];
     for (const { part } of parts) {
       const set = charters.get(part.votes[0].epoch);
@@ -287,11 +298,17 @@ export class ReplicatedTally {
     this.#run = newRun(timeMs);
     head.height = height;
     head.hash = hashOf(block);
-    head.said.set(proposer, { height, marks, charter: charter?.charter.fingerprint ?? null });
+    const anchor = opened.anchor ?? head.said.get(proposer)?.anchor;
+    head.said.set(proposer, {
+      height,
+      marks,
+      charter: charter?.charter.fingerprint ?? null,
+      ...(anchor && { anchor }),
+    });
     for (const [txId, votes] of Map.groupBy(opened.votes, ({ vote }) => vote.txId))
       this.#decide(txId, votes, false);
     for (const offence of opened.offences) this.#convict(offence);
-    for (const txId of opened.confirmed) this.#confirm(txId, proposer);
+    this.#takeReports(opened, proposer);
     for (const txId of opened.expired ?? [])
       this.#put(txId, attestExpiry(this.tx(txId), proposer, this.charter));
     // First, so that a threshold that these votes have lost has no clock any more.
@@ -408,13 +425,27 @@ export class ReplicatedTally {
     this.#decide(txId, [], false);
   }
 
-  #confirm(txId: TxId, proposer: PeerId): void {
+  #takeReports(payload: Payload, proposer: PeerId): void {
+    const { confirmed, receipts = [], anchor } = payload;
+    const places = placesOf(payload);
+    for (const txId of confirmed) this.#confirm(txId, proposer, places.get(txId));
+    if (receipts.length > 0) this.#run.changes.push({ kind: "receipts", receipts });
+    if (anchor === undefined) return;
+    const alike = this.committee.filter((peer) =>
+      isSameAnchor(anchor, this.head.said.get(peer)?.anchor),
+    );
+    if (alike.length >= this.witnesses) this.#run.anchored = anchor;
+  }
+
+  #confirm(txId: TxId, proposer: PeerId, place: Place | undefined): void {
     const { byPeerId } = this.charter;
     const seenBy = [...this.tx(txId).seenBy.filter((peer) => byPeerId.has(peer)), proposer];
-    this.#put(txId, { seenBy });
-    const { claim: value } = this.tx(txId).snapshot;
+    const seenIn = seenBy.length === 1 ? place : commonPlace(this.tx(txId).seenIn, place);
+    this.#put(txId, { seenBy, seenIn: seenBy.length < this.witnesses ? seenIn : undefined });
+    const { claim: value, record } = this.tx(txId).snapshot;
     if (seenBy.length < this.witnesses || value === null) return;
-    this.#apply(statusWrites(txId, "CONFIRMED", { record: null, decision: null }));
+    const named = record && seenIn ? { ...record, chain: seenIn } : null;
+    this.#apply(statusWrites(txId, "CONFIRMED", { record: named, decision: null }));
     this.#run.confirmed.push({ txId, value });
   }
 

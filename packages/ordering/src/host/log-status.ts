@@ -9,7 +9,7 @@ export function logStatus(
   tally: ReplicatedTally,
   network: PeerNetwork,
   nowMs: number,
-): LogStatus {
+): Omit<LogStatus, "hasDiverged" | "snapshotHeight"> {
   const { self, peers, height, round, activeMs } = replica;
   const { committee, witnesses } = tally;
   // The word of f + 1, for one peer may claim any height.

@@ -22,6 +22,7 @@ import {
   trueOrFalse,
   wholeNumber,
 } from "@quorate/core";
+import { readAnchor } from "../reports/reports.ts";
 import { SNAPSHOT_NOTES } from "../snapshots/notes.ts";
 
 /** Proposed charters that one trustee may hold before the others. */
@@ -77,6 +78,9 @@ const NOTES = {
   /** A checkpoint of the ledger to cosign, and the answer. */
   checkpoint: fieldsOf({ note: text(1_000) }),
   cosignature: fieldsOf({ note: text(1_000) }),
+  /** A checkpoint to sign for the contract, and the answer. */
+  anchor: fieldsOf({ anchor: readAnchor }),
+  anchorSignature: fieldsOf({ signature }),
   ...SNAPSHOT_NOTES,
 };
 

@@ -8,6 +8,7 @@ import {
   type SignedCharter,
   type SignedVote,
   type TxId,
+  type TxRecord,
   type TxSnapshot,
   type TxStatus,
   type Value,
@@ -16,6 +17,7 @@ import {
 } from "@quorate/core";
 import { tileIn } from "@quorate/ledger";
 import type {
+  Anchor,
   BanEntry,
   LedgerAppend,
   LedgerHead,
@@ -38,6 +40,8 @@ export interface Tx {
   readonly opener: PeerId | null;
   /** The proposers that have seen its value in the contract. */
   readonly seenBy: readonly PeerId[];
+  /** The chain transaction that all of them have named, until the id is confirmed. */
+  readonly seenIn?: NonNullable<TxRecord["chain"]> | undefined;
   /** The proposers that have found that its claim can't be paid any more. */
   readonly expiredBy?: readonly PeerId[];
   /** What trustees had voted when it expired as a lone id. */
@@ -56,7 +60,10 @@ export interface Head {
   readonly bans: Map<PeerId, BanEntry>;
   readonly lone: Map<PeerId, number>;
   /** What each proposer has attested last, and at which height. */
-  readonly said: Map<PeerId, { height: number; marks: Marks; charter: Bytes32 | null }>;
+  readonly said: Map<
+    PeerId,
+    { height: number; marks: Marks; charter: Bytes32 | null; anchor?: Anchor }
+  >;
 }
 
 const SCHEMA = `

@@ -1,0 +1,114 @@
+import { parseBytes32, type PeerId, type Receipt, type TxId, unwrap } from "@quorate/core";
+import { type Anchor, type Change, type Clock, type RecordPlace, StoreError } from "@quorate/ports";
+import type { ReplicatedTally } from "../application/tally.ts";
+import type { BlockLog } from "../storage/log-storage.ts";
+import { type Delivery, isSameAnchor, leadingRun, type Reports, REPORTS_MAX } from "./reports.ts";
+
+export type Notes = Pick<BlockLog, "note" | "notes">;
+
+export interface OwnReportsDependencies {
+  readonly self: PeerId;
+  readonly store: { readonly tally: ReplicatedTally; readonly blocks: Notes };
+  readonly clock: Clock;
+  readonly onWork: () => void;
+}
+
+/** Beyond this the node's receipt book keeps its receipts, and then aggregates them. */
+const WAITING_RECEIPTS_MAX = 200;
+/** Strangers can cause receipts. So in an idle log a few of them ask for a block only so often, in ms. */
+const RECEIPTS_PAUSE_MS = 10_000;
+
+/** What this trustee will report in its next blocks: transaction hashes, its receipts, and an anchor. */
+export class OwnReports {
+  readonly #deps: OwnReportsDependencies;
+  readonly #places = new Map<TxId, RecordPlace>();
+  /** Oldest first. They are stored, so a node that stops need not wait for its turn to propose. */
+  #receipts: readonly Receipt[];
+  #receiptsDueMs = 0;
+  #anchor: Anchor | null = null;
+
+  constructor(dependencies: OwnReportsDependencies) {
+    const { store, self } = dependencies;
+    this.#deps = dependencies;
+    this.#receipts = store.blocks.notes<Receipt[]>("receipts", self).flat();
+  }
+
+  /** Rules version 1 has no reports. */
+  get isOn(): boolean {
+    const { charter } = this.#deps.store.tally;
+    return charter.rules.version >= 2 && charter.byPeerId.has(this.#deps.self);
+  }
+
+  get hasWork(): boolean {
+    const isDue = this.#deps.clock.monotonicMs() >= this.#receiptsDueMs;
+    const hasReceipts = this.#receipts.length >= (isDue ? 1 : REPORTS_MAX.receipts);
+    return this.isOn && (hasReceipts || this.#unsaidAnchor !== undefined);
+  }
+
+  addPlaces(found: ReadonlyMap<TxId, RecordPlace>): void {
+    for (const [txId, place] of found) this.#places.set(txId, place);
+  }
+
+  /** @throws StoreError while too many wait */
+  addReceipts(receipts: readonly Receipt[]): void {
+    const { store, self, onWork } = this.#deps;
+    if (this.#receipts.length >= WAITING_RECEIPTS_MAX)
+      throw new StoreError("UNAVAILABLE", "earlier receipts still wait for a block", {
+        retryable: true,
+      });
+    // Under a wrong `nodeId` they would make each of this trustee's blocks invalid.
+    const valid = receipts.filter(({ nodeId }) => nodeId === store.tally.nameOf(self));
+    this.#keepReceipts([...this.#receipts, ...valid]);
+    onWork();
+  }
+
+  /** @param anchor one that is final in the contract, fits this node's ledger, and has no entry yet */
+  setAnchor(anchor: Anchor | null): void {
+    this.#anchor = anchor;
+    if (this.#unsaidAnchor !== undefined) this.#deps.onWork();
+  }
+
+  /** The fields of the next payload. Ids beyond the limit of deliveries wait for another block. */
+  next(confirmable: readonly TxId[]): Reports {
+    if (!this.isOn) return { confirmed: confirmable };
+    const byHash = Map.groupBy(confirmable, (txId) => this.#places.get(txId)?.txHash);
+    const placed: TxId[] = [];
+    const deliveries: Delivery[] = [];
+    for (const txIds of byHash.values()) {
+      const place = txIds[0] && this.#places.get(txIds[0]);
+      if (!place || deliveries.length === REPORTS_MAX.deliveries) continue;
+      const txHash = unwrap(parseBytes32(place.txHash));
+      deliveries.push({ txHash, blockNumber: place.blockNumber.toString(), count: txIds.length });
+      placed.push(...txIds);
+    }
+    const receipts = leadingRun(this.#receipts.slice(0, REPORTS_MAX.receipts));
+    return {
+      confirmed: [...placed, ...(byHash.get(undefined) ?? [])],
+      deliveries: deliveries.length > 0 ? deliveries : undefined,
+      receipts: receipts.length > 0 ? receipts : undefined,
+      anchor: this.#unsaidAnchor,
+    };
+  }
+
+  onExecuted(changes: readonly Change[]): void {
+    const { store, self } = this.#deps;
+    for (const txId of this.#places.keys())
+      if (!store.tally.awaitsWordOf(self, txId)) this.#places.delete(txId);
+    for (const change of changes) {
+      if (change.kind !== "receipts" || change.receipts[0]?.peerId !== self) continue;
+      this.#receiptsDueMs = this.#deps.clock.monotonicMs() + RECEIPTS_PAUSE_MS;
+      const done = new Set(change.receipts.map(({ signature }) => signature));
+      this.#keepReceipts(this.#receipts.filter(({ signature }) => !done.has(signature)));
+    }
+  }
+
+  get #unsaidAnchor(): Anchor | undefined {
+    const said = this.#deps.store.tally.head.said.get(this.#deps.self)?.anchor;
+    return this.#anchor === null || isSameAnchor(this.#anchor, said) ? undefined : this.#anchor;
+  }
+
+  #keepReceipts(receipts: readonly Receipt[]): void {
+    this.#deps.store.blocks.note("receipts", this.#deps.self, receipts);
+    this.#receipts = receipts;
+  }
+}

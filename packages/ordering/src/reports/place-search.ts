@@ -1,0 +1,77 @@
+import { LIMITS, type TxId } from "@quorate/core";
+import type { Clock, FindRecords, Logger, RecordPlace } from "@quorate/ports";
+import { News } from "@quorate/runtime";
+import type { Options } from "../exchange.ts";
+
+export interface PlaceSearchDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly findRecords: FindRecords;
+  /** False once the log needs no word of this trustee on the id. */
+  readonly isAwaited: (txId: TxId) => boolean;
+  /** Called once for each awaited id, whether or not its transaction was found. */
+  readonly onSearched: (txIds: readonly TxId[], found: ReadonlyMap<TxId, RecordPlace>) => void;
+}
+
+/** A confirmation waits at most so long for its transaction's hash, in ms. */
+const SEARCH_MS = 5_000;
+const RETRY_MS = 1_000;
+
+/** Looks up the chain transactions of final results, before this trustee confirms them to the log. */
+export class PlaceSearch {
+  readonly #deps: PlaceSearchDependencies;
+  /** Each id with the end of its search, by the monotonic clock. Oldest first. */
+  readonly #waiting = new Map<TxId, number>();
+  readonly #added = new News();
+
+  constructor(dependencies: PlaceSearchDependencies) {
+    this.#deps = dependencies;
+  }
+
+  add(txIds: readonly TxId[]): void {
+    const untilMs = this.#deps.clock.monotonicMs() + SEARCH_MS;
+    for (const txId of txIds) if (!this.#waiting.has(txId)) this.#waiting.set(txId, untilMs);
+    this.#added.tell();
+  }
+
+  async run(options: Options): Promise<void> {
+    const { isAwaited, onSearched } = this.#deps;
+    while (!options.signal.aborted) {
+      const [untilMs] = this.#waiting.values();
+      if (untilMs === undefined) {
+        await this.#added.next(options);
+        continue;
+      }
+      const page = this.#waiting.keys().take(LIMITS.chainBatchMax).toArray();
+      const txIds = page.filter(isAwaited);
+      if (txIds.length > 0) onSearched(txIds, await this.#search(txIds, untilMs, options));
+      for (const txId of page) this.#waiting.delete(txId);
+    }
+  }
+
+  async #search(
+    txIds: readonly TxId[],
+    untilMs: number,
+    options: Options,
+  ): Promise<ReadonlyMap<TxId, RecordPlace>> {
+    const { clock, logger, findRecords } = this.#deps;
+    const leftMs = Math.ceil(untilMs - clock.monotonicMs());
+    if (leftMs <= 0) return new Map();
+    const late = new AbortController();
+    const cancel = clock.schedule(leftMs, () => late.abort());
+    const signal = AbortSignal.any([options.signal, late.signal]);
+    try {
+      while (!signal.aborted) {
+        try {
+          return await findRecords(txIds, { signal });
+        } catch (error) {
+          logger.debug("the transactions of final results can't be read", { error });
+          await clock.sleep(RETRY_MS, { signal }).catch(() => {});
+        }
+      }
+      return new Map();
+    } finally {
+      cancel();
+    }
+  }
+}

@@ -1,0 +1,94 @@
+import {
+  type Charters,
+  fieldsOf,
+  listOf,
+  parseBytes32,
+  parsedBy,
+  type PeerId,
+  type ReadBy,
+  type Receipt,
+  receiptFromJson,
+  textLike,
+  type TxId,
+  type TxRecord,
+  type Verify,
+  verifyReceipt,
+  wholeNumber,
+} from "@quorate/core";
+import type { Anchor } from "@quorate/ports";
+
+// What a proposer reports for the ledger, from rules version 2 on. These rules are part of a
+// block's validity and execution, so they read nothing that only one node knows.
+
+/** Together at most 45 kB, which a payload has left beside its largest other fields. */
+export const REPORTS_MAX = { deliveries: 100, receipts: 32 } as const;
+
+const delivery = fieldsOf({
+  txHash: parsedBy(parseBytes32),
+  blockNumber: textLike(/^(0|[1-9]\d{0,19})$/, "a block number"),
+  /** It recorded the next so many ids of the payload's `confirmed`. */
+  count: wholeNumber,
+});
+export type Delivery = ReadBy<typeof delivery>;
+
+export const readDeliveries = listOf(delivery, REPORTS_MAX.deliveries);
+export const readReceipts = listOf<Receipt>(receiptFromJson, REPORTS_MAX.receipts);
+export const readAnchor = fieldsOf<Anchor>({ size: wholeNumber, root: parsedBy(parseBytes32) });
+
+export interface Reports {
+  readonly confirmed: readonly TxId[];
+  readonly deliveries?: readonly Delivery[] | undefined;
+  readonly receipts?: readonly Receipt[] | undefined;
+  readonly anchor?: Anchor | undefined;
+}
+
+/** A result's chain transaction, as the tally keeps it. */
+export type Place = NonNullable<TxRecord["chain"]>;
+
+/** Deliveries must fit the confirmed ids. Receipts must be the proposer's own, of one run and in sequence. */
+export function areReportsValid(
+  reports: Reports,
+  proposer: PeerId,
+  charters: Charters,
+  verify: Verify,
+): boolean {
+  const { confirmed, deliveries = [], receipts = [] } = reports;
+  const placed = deliveries.reduce((sum, { count }) => sum + count, 0);
+  if (placed > confirmed.length || deliveries.some(({ count }) => count === 0)) return false;
+  if (leadingRun(receipts).length < receipts.length) return false;
+  return receipts.every(
+    (one) => one.peerId === proposer && verifyReceipt(one, charters, verify).ok,
+  );
+}
+
+/** The first receipts that follow each other in one run of a node. One ledger entry covers such a range. */
+export function leadingRun(receipts: readonly Receipt[]): readonly Receipt[] {
+  const [first] = receipts;
+  if (first === undefined) return [];
+  const end = receipts.findIndex(
+    (one, i) => one.runStartedAtMs !== first.runStartedAtMs || one.sequence !== first.sequence + i,
+  );
+  return end < 0 ? receipts : receipts.slice(0, end);
+}
+
+export function placesOf({ confirmed, deliveries = [] }: Reports): ReadonlyMap<TxId, Place> {
+  const places = new Map<TxId, Place>();
+  let at = 0;
+  for (const { count, txHash, blockNumber } of deliveries) {
+    for (const txId of confirmed.slice(at, at + count)) places.set(txId, { txHash, blockNumber });
+    at += count;
+  }
+  return places;
+}
+
+/**
+ * A place counts only if all f + 1 proposers that confirm a result name it. So a liar can keep a
+ * hash out of the ledger, but can neither put a false one in nor delay the confirmation.
+ */
+export function commonPlace(before: Place | undefined, said: Place | undefined): Place | undefined {
+  const isSame = before?.txHash === said?.txHash && before?.blockNumber === said?.blockNumber;
+  return isSame ? before : undefined;
+}
+
+export const isSameAnchor = (one: Anchor, other: Anchor | undefined): boolean =>
+  one.size === other?.size && one.root === other.root;
