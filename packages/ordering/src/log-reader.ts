@@ -9,6 +9,7 @@ import {
   type TallyReader,
   type TransactionsPage,
 } from "@quorate/ports";
+import { ReleasedReader } from "./released-log.ts";
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
@@ -29,12 +30,13 @@ export interface Offered {
  * The tally as a node's own files have it. A command beside the node reads it too, a second late,
  * and leaves proposals there for the node to pass on.
  */
-export class LogReader implements CharterStore, CharterProposals {
+export class LogReader extends ReleasedReader implements CharterStore, CharterProposals {
   readonly blocks: BlockLog;
   readonly state: StateStore;
 
   /** @param storage the log's folder, or stores that are open */
   constructor(storage: string | LogStorage, isOwner = false) {
+    super();
     const isFolder = typeof storage === "string";
     this.blocks = isFolder ? new BlockStore(storage, isOwner) : storage.blocks;
     this.state = isFolder ? new StateStore(storage, isOwner) : storage.state;
@@ -59,12 +61,6 @@ export class LogReader implements CharterStore, CharterProposals {
     const sets = new Map(kept.map((one) => [one.epoch, one]));
     return { set, sets, signed, epochVersion: BigInt(set.epoch) };
   };
-
-  /** The log loses no charter, so there is none to write back. */
-  restoreCharters: Port["restoreCharters"] = async () => {};
-
-  /** Only a running node can report a charter to the log. */
-  advanceCharter: Port["advanceCharter"] = async () => "conflict";
 
   read: Port["read"] = async (txId) => {
     const { snapshot } = this.state.tx(txId);

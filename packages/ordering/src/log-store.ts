@@ -1,5 +1,5 @@
 import type { Charter, PeerId, Receipt } from "@quorate/core";
-import type { Change, ChangeSet, CharterStore, NodeTally, SignatureAnswers } from "@quorate/ports";
+import type { Change, ChangeSet, NodeTally, SignatureAnswers } from "@quorate/ports";
 import { News } from "@quorate/runtime";
 import { LogReader, refused } from "./log-reader.ts";
 import type { Mempool } from "./application/mempool.ts";
@@ -75,9 +75,6 @@ export class LogStore extends LogReader implements NodeTally {
   recordViolation: NodeTally["recordViolation"] = (entry, options) =>
     this.#deps.mempool()?.accuse(entry, options) ??
     Promise.reject(refused("the log has not begun"));
-
-  /** The handover attests the charter once its trustees are ready. */
-  override advanceCharter: CharterStore["advanceCharter"] = async () => "pending";
 
   /** Under rules version 1 no block holds receipts, so they stay with this node. */
   recordReceipts: NodeTally["recordReceipts"] = async (receipts) => {

@@ -1,7 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { type Block, type Event, readPacket, type Replica, restore } from "@quorate/consensus";
-import { assert, type Charter, ok, parseJson, type PeerId, type TxId } from "@quorate/core";
+import {
+  assert,
+  type Charter,
+  ok,
+  parseJson,
+  type PeerId,
+  type TxId,
+  type Value,
+} from "@quorate/core";
 import type {
   Change,
   Check,
@@ -23,6 +31,15 @@ import { logStatus } from "./host/log-status.ts";
 import type { LogStorage } from "./storage/log-storage.ts";
 import { LogStore, type Tell } from "./log-store.ts";
 import { Mempool } from "./application/mempool.ts";
+import type { SavedTimer } from "./application/clock-timers.ts";
+import { ClockPoll } from "./peers/clock-poll.ts";
+import {
+  hostOf,
+  RELEASED_RECORDER,
+  type ReleasedHost,
+  type ReleasedStore,
+  withReleasedMethods,
+} from "./released-log.ts";
 import { readNote } from "./peers/notes.ts";
 import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.ts";
 import { applyBlock, type ReplicatedState } from "./application/apply-block.ts";
@@ -68,6 +85,7 @@ interface Loaded {
 interface Wired {
   readonly node: OrderingHost;
   readonly mempool: Mempool;
+  readonly poll: ClockPoll;
   readonly reporter: Reporter;
   readonly snapshots: SnapshotSync;
   readonly handover: Handover;
@@ -87,7 +105,7 @@ const BEAT_MS = 2_000;
  * Clock, link, storage and randomness are all dependencies, so a seed can reproduce a run.
  */
 export class TrusteesLog implements Ordering {
-  readonly store: LogStore;
+  readonly store: LogStore & ReleasedStore;
   readonly exchange: Exchange;
   readonly deliverer: Deliverer;
   readonly #deps: LogDependencies & {
@@ -110,13 +128,14 @@ export class TrusteesLog implements Ordering {
     const tell: Tell = (to, note, everywhere) => {
       if (!this.hasDiverged) this.#network.send(to, JSON.stringify(note), everywhere);
     };
-    this.store = new LogStore(directory, first, {
+    const store = new LogStore(directory, first, {
       ...dependencies,
       tell,
       link: gossip.link,
       mempool: () => this.#parts.wired?.mempool,
       requests: () => this.exchange,
     });
+    this.store = withReleasedMethods(store);
     this.#deps = { ...dependencies, tell, yieldTurn, store: this.store };
     this.#divergence = new Divergence(this.#deps);
     this.#emptyBlocks = new EmptyBlocks(dependencies.clock);
@@ -147,6 +166,10 @@ export class TrusteesLog implements Ordering {
     return driver.replica.standing === "signing" && gate.isOpen;
   }
 
+  expiredVoteOn(txId: TxId): Value | undefined {
+    return this.store.tally.tx(txId).expiredVotes?.get(this.#deps.self);
+  }
+
   async load(): Promise<void> {
     const ledger = await LogLedger.load(this.#deps);
     const commit = (): void => this.#commit(ledger);
@@ -161,12 +184,17 @@ export class TrusteesLog implements Ordering {
     this.#parts.loaded = { ledger, own, gate, driver };
   }
 
-  wire(node: OrderingHost, hooks: RecorderHooks): Mempool {
+  wire(
+    host: OrderingHost | ReleasedHost,
+    hooks: RecorderHooks,
+  ): Mempool & typeof RELEASED_RECORDER {
+    const node = hostOf(host, this.store);
     const onWork = (): void => {
       this.#loaded.driver.requestTick();
       this.#news.tell();
     };
-    const mempool = new Mempool({ ...this.#deps, ...hooks, onWork });
+    const [dayTimers] = this.store.blocks.notes<SavedTimer[]>("day-timers");
+    const mempool = new Mempool({ ...this.#deps, ...hooks, dayTimers, onWork });
     const shared = { ...this.#deps, charters: node.charters, exchange: this.exchange };
     const replica = (): Replica => this.#loaded.driver.replica;
     const handover = new Handover({ ...shared, mempool, replica, network: this.#network });
@@ -180,12 +208,13 @@ export class TrusteesLog implements Ordering {
       onWork: () => this.#news.tell(),
     });
     const reporter = new Reporter(mempool, { ...this.#deps, ledger: () => this.ledger });
-    this.#parts.wired = { reporter, node, snapshots, mempool, handover, stranded };
+    const poll = new ClockPoll({ ...this.#deps, mempool, snapshots });
+    this.#parts.wired = { poll, reporter, node, snapshots, mempool, handover, stranded };
     node.observe((seen) => {
       if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
       else if (seen.kind === "charters") handover.review();
     });
-    return mempool;
+    return Object.assign(mempool, RELEASED_RECORDER);
   }
 
   /** Rejects when the disk fails. A node that can't keep its journal must end. */
@@ -205,7 +234,11 @@ export class TrusteesLog implements Ordering {
     const delivering = this.deliverer.run(options);
     const reporting = this.#wired.reporter.run(options);
     const expiring = this.#wired.stranded.run(options);
-    await this.#divergence.guard(() => this.#handleEvents(options));
+    const handling = this.#divergence.guard(() => this.#handleEvents(options));
+    const polling = this.#wired.poll.run(options);
+    // A failed poll ends the node too.
+    await Promise.race([handling, polling]);
+    await handling;
     for (const { onHandled } of this.#queue.splice(0)) onHandled?.(0);
     if (this.hasDiverged) {
       this.#commit();
@@ -333,6 +366,8 @@ export class TrusteesLog implements Ordering {
     if (nowMs >= this.#beatDueMs) {
       this.#beatDueMs = nowMs + BEAT_MS;
       this.store.roster.beat();
+      this.#network.beat(this.store, this.#loaded.driver.replica);
+      this.store.blocks.note("day-timers", "", this.#wired.mempool.timers.save("day"));
       this.#wired.snapshots.beat();
       this.#wired.handover.beat();
     }
@@ -365,6 +400,8 @@ export class TrusteesLog implements Ordering {
     else if (note?.kind === "chunk") return this.#wired.snapshots.onChunk(from, note);
     else if (note?.kind === "ask") this.exchange.onAsk(from, note.certificate);
     else if (note?.kind === "answer") this.exchange.onAnswer(from, note.batchId, note.signature);
+    else if (note?.kind === "poll") this.#wired.poll.onPoll(from, note);
+    else if (note?.kind === "waiting") this.#wired.poll.onWaiting(from, note);
     else if (note?.kind === "checkpoint") await this.ledger.onCheckpoint(from, note.note);
     else if (note?.kind === "cosignature") await this.ledger.onCosignature(from, note.note);
     return COST_MS.note + data.length * COST_MS.noteByte;
@@ -421,6 +458,7 @@ export class TrusteesLog implements Ordering {
     if (written.length === 0 && changes.every(({ kind }) => kind === "receipts"))
       this.#emptyBlocks.count();
     this.#wired.mempool.onExecuted(executed, block.proposer === self);
+    this.#wired.poll.wake();
     this.#publish(changes);
     gate.onExecuted();
     this.#commitDueMs = Math.min(this.#commitDueMs, clock.monotonicMs() + COMMIT_MS);
@@ -444,6 +482,7 @@ export class TrusteesLog implements Ordering {
     // The node has not seen its own votes in the skipped blocks (I6).
     node.noteGaps();
     mempool.onSnapshot();
+    this.#wired.poll.wake();
     this.#loaded.gate.onExecuted();
     const lastOwn = head.said.get(this.#deps.self)?.height ?? 0;
     const proposedAt = lastOwn > height ? lastOwn : 0;

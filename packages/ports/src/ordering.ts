@@ -38,6 +38,8 @@ export interface Ordering {
   run(options: { readonly signal: AbortSignal }): Promise<void>;
   /** False while the order may hold a vote of this trustee that the tally does not show yet (I6). */
   readonly mayVote: boolean;
+  /** This trustee's vote on a lone id that has left the tally (I6). Absent if the order keeps none. */
+  expiredVoteOn?(txId: TxId): Value | undefined;
   /** Its part of the node's readiness, from `load` on. */
   checks(): readonly Check[];
 }
@@ -140,13 +142,14 @@ export interface NodeTally
 export interface CharterStore {
   readConfig(options?: ReadConfigOptions): Promise<ClusterConfig>;
   readProposals(options?: AbortOptions): Promise<readonly CharterProposal[]>;
-  /** Writes back those that the store has lost. Idempotent. */
-  restoreCharters(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
+  /** Writes back those that the store has lost. Idempotent. Absent if it can lose none. */
+  restoreCharters?(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
   /**
-   * Idempotent. @returns "conflict" when another process has to do it or was first, and "pending"
+   * Idempotent. Absent if this process can only read the store.
+   * @returns "conflict" when another process has to do it or was first, and "pending"
    * when more trustees must report it. The watch tells of the change in both cases
    */
-  advanceCharter(
+  advanceCharter?(
     next: SignedCharter,
     epochVersion: bigint,
     options?: AbortOptions,

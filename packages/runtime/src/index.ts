@@ -13,3 +13,4 @@ export {
 export { News } from "./news.ts";
 export { type Need, NEEDS, type Problem, Problems } from "./problems.ts";
 export { systemErrorCode, TelemetryError } from "./system-errors.ts";
+export { conflictOf, countWrites } from "./recorder-rules.ts";

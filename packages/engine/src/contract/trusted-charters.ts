@@ -400,13 +400,13 @@ export class TrustedCharters {
       const { count, isWhole } = this.#toldIn(claimed);
       if (claimed.epochVersion === 0n || !isWhole) {
         const lost = count === 0 ? this.#known : this.#known.slice(0, count);
-        await store.restoreCharters(lost, options);
+        await store.restoreCharters?.(lost, options);
         config = await this.#readStore(options);
       }
       if (config.problem !== undefined) return config;
       for (const next of this.#known.slice(this.#toldIn(config).count)) {
         // Where somebody else is at it, the change that he makes is heard of as any other.
-        if ((await store.advanceCharter(next, config.epochVersion, options)) !== "changed") break;
+        if ((await store.advanceCharter?.(next, config.epochVersion, options)) !== "changed") break;
         config = await this.#readStore(options);
       }
     } catch (error) {

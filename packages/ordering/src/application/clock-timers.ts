@@ -7,7 +7,10 @@ interface Timer {
   readonly dueMs: number;
 }
 
-/** When the log's clocks run out at this node. Its blocks report that as marks. */
+/** A timer as it is stored: its height, and the time that it has left in ms. */
+export type SavedTimer = readonly [height: number, leftMs: number];
+
+/** For each clock, the height up to which it has ended at any moment. */
 export class ClockTimers {
   readonly #time: MonotonicClock;
   /** Sorted. A timer that has ended stands for all before it. */
@@ -23,12 +26,24 @@ export class ClockTimers {
 
   /** A timer ends up to 1 % late, so that one block ends many. */
   start(clock: Clock, height: number, durationMs: number): void {
-    const timers = this.#timers[clock];
     const grainMs = Math.max(1, durationMs / 100);
-    const wantedMs = Math.ceil((this.#time.monotonicMs() + durationMs) / grainMs) * grainMs;
-    const dueMs = Math.max(wantedMs, timers.at(-1)?.dueMs ?? 0);
-    if (timers.length > 1 && timers.at(-1)?.dueMs === dueMs) timers.pop();
+    const dueMs = Math.ceil((this.#time.monotonicMs() + durationMs) / grainMs) * grainMs;
+    this.endAt(clock, height, dueMs);
+  }
+
+  /** Does nothing if an earlier timer covers the height. */
+  endAt(clock: Clock, height: number, atMs: number): void {
+    const timers = this.#timers[clock];
+    const last = timers.at(-1);
+    if (last === undefined || height <= last.height) return;
+    const dueMs = Math.max(atMs, last.dueMs);
+    if (dueMs === last.dueMs) timers.pop();
     timers.push({ height, dueMs });
+  }
+
+  save(clock: Clock): SavedTimer[] {
+    const nowMs = this.#time.monotonicMs();
+    return this.#timers[clock].map(({ height, dueMs }) => [height, Math.max(0, dueMs - nowMs)]);
   }
 
   dueAfter(nowMs: number): number {
@@ -39,16 +54,20 @@ export class ClockTimers {
   /** Drops what only a question about an earlier moment would need. */
   forgetBefore(atMs: number): void {
     for (const timers of Object.values(this.#timers))
-      while ((timers[1]?.dueMs ?? Infinity) <= atMs) timers.shift();
+      while ((timers[1]?.dueMs ?? Infinity) < atMs) timers.shift();
   }
 
-  /** @param reported this node's marks in the log, which it never takes back */
-  marksAt(atMs: number, reported: Marks): Marks {
+  endedAt(atMs: number): Marks {
+    return this.#marksOf(({ dueMs }) => dueMs <= atMs);
+  }
+
+  endedBefore(atMs: number): Marks {
+    return this.#marksOf(({ dueMs }) => dueMs < atMs);
+  }
+
+  #marksOf(hasEnded: (timer: Timer) => boolean): Marks {
     const marks = { ...NO_MARKS };
-    for (const clock of CLOCKS) {
-      const ended = this.#timers[clock].findLast(({ dueMs }) => dueMs <= atMs);
-      marks[clock] = Math.max(reported[clock], ended?.height ?? 0);
-    }
+    for (const clock of CLOCKS) marks[clock] = this.#timers[clock].findLast(hasEnded)?.height ?? 0;
     return marks;
   }
 }

@@ -17,9 +17,10 @@ import {
   StoreError,
   type VoteRecorder,
 } from "@quorate/ports";
-import { News } from "@quorate/runtime";
+import { conflictOf, countWrites, News } from "@quorate/runtime";
 import { type Notes, OwnReports } from "../reports/own-reports.ts";
-import { ClockTimers } from "./clock-timers.ts";
+import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
+import { QuotaVotes } from "./quota-votes.ts";
 import { type Clock, CLOCKS, formatPayload, type Marks, PAYLOAD_MAX } from "./payload.ts";
 import type { StateStore } from "../storage/state-store.ts";
 import { type Executed, keyOf, type ReplicatedTally, type Standing } from "./tally.ts";
@@ -33,6 +34,8 @@ export interface MempoolDependencies extends RecorderHooks {
   };
   readonly clock: Clocks;
   readonly verify: Verify;
+  /** The day clock's timers, as an earlier process saved them. */
+  readonly dayTimers?: readonly SavedTimer[] | undefined;
   /** There may be new work for the log. */
   readonly onWork: () => void;
 }
@@ -61,21 +64,30 @@ export class Mempool implements VoteRecorder {
   readonly #expired = new Set<TxId>();
   #charter: SignedCharter | null = null;
   #via: readonly SignedCharter[] = [];
-  readonly #timers: ClockTimers;
+  /** When the log's clocks run out at this node. */
+  readonly timers: ClockTimers;
+  /** When it had its peers' votes on those ids too. Only then do its blocks report a clock. */
+  readonly #cleared: ClockTimers;
+  readonly #beyondQuota = new QuotaVotes();
   readonly #executed = new News();
   #isStopped = false;
 
-  /** A node that starts counts each running clock from its start. */
+  /** A node that starts counts settle windows and deadlines anew. A day goes on where it was. */
   constructor(dependencies: MempoolDependencies) {
     const { tally, state } = dependencies.store;
     this.#deps = { ...dependencies, tally, state };
     this.reports = new OwnReports(dependencies);
-    this.#timers = new ClockTimers(dependencies.clock);
+    this.timers = new ClockTimers(dependencies.clock);
+    this.#cleared = new ClockTimers(dependencies.clock);
+    const nowMs = dependencies.clock.monotonicMs();
+    for (const [height, leftMs] of dependencies.dayTimers ?? [])
+      if (height <= tally.head.height) this.timers.endAt("day", height, nowMs + leftMs);
     this.#startAllClocks();
   }
 
   /** The tally has jumped to a snapshot. */
   onSnapshot(): void {
+    for (const vote of this.#beyondQuota.releaseAll()) this.offer(vote);
     this.#startAllClocks();
     this.#dropOrdered();
   }
@@ -83,9 +95,9 @@ export class Mempool implements VoteRecorder {
   #startAllClocks(): void {
     const { height, charters } = this.#deps.tally.head;
     const rules = charters.slice(-2).map(({ charter }) => charter.rules);
-    this.#timers.start("settle", height, Math.max(...rules.map(({ settleMs }) => settleMs)));
-    this.#timers.start("deadline", height, Math.max(...rules.map(({ deadlineMs }) => deadlineMs)));
-    this.#timers.start("day", height, LIMITS.loneTransactionMs);
+    this.timers.start("settle", height, Math.max(...rules.map(({ settleMs }) => settleMs)));
+    this.timers.start("deadline", height, Math.max(...rules.map(({ deadlineMs }) => deadlineMs)));
+    this.timers.start("day", height, LIMITS.loneTransactionMs);
   }
 
   get pendingVotes(): number {
@@ -114,14 +126,18 @@ export class Mempool implements VoteRecorder {
       for (const tell of waiters) tell({ kind: this.#isStopped ? "STOPPED" : "QUEUE_FULL" });
       return false;
     }
-    const rival = tally.tx(txId).snapshot.votes.get(nodeId) ?? own[0]?.vote;
-    if (rival !== undefined && rival.vote.value !== value) onConflict(rival, vote);
+    const earlier =
+      tally.tx(txId).snapshot.votes.get(nodeId) ?? this.#beyondQuota.get(vote.peerId, txId);
+    const conflict = conflictOf(
+      vote,
+      earlier,
+      own.map((one) => one.vote),
+    );
+    if (conflict !== null) onConflict(conflict.rival, vote);
     const waiting = { vote, sinceMs: clock.monotonicMs(), waiters };
     this.#waiting.add(waiting);
     this.#byId.set(txId, [...others, waiting]);
-    // Two values are the proof. More of them would only fill the queue.
-    if (own.length >= 2 && own.some((one) => one.vote.vote.value !== value))
-      this.#settle(waiting, "EQUIVOCATION");
+    if (conflict?.isSurplus) this.#settle(waiting, "EQUIVOCATION");
     else this.#review(waiting);
     onWork();
     return true;
@@ -138,6 +154,7 @@ export class Mempool implements VoteRecorder {
     if (rest.length > 0) this.#byId.set(vote.vote.txId, rest);
     else this.#byId.delete(vote.vote.txId);
     this.#waiting.delete(waiting);
+    if (kind === "QUOTA") this.#beyondQuota.hold(vote);
     // Not while its message is being judged.
     if (kind !== "RECORDED" && kind !== "QUOTA" && kind !== "STOPPED")
       queueMicrotask(() => this.#deps.onRefused(vote, kind));
@@ -200,20 +217,20 @@ export class Mempool implements VoteRecorder {
       if (waiting.waiters.length > 0 && !this.#waiting.has(waiting))
         metrics.recordLatency.observe({}, (clock.monotonicMs() - waiting.sinceMs) / 1_000);
     }
+    // No later block asks about a time before the oldest waiting vote.
+    const oldestMs = Math.min(clock.monotonicMs(), this.#oldestMs());
+    for (const timers of [this.timers, this.#cleared]) timers.forgetBefore(oldestMs);
     metrics.pendingVotes.set({}, this.#waiting.size);
     this.#executed.tell();
   }
 
   /** @param isOwn this node has proposed the block. As with etcd, one node counts each event */
-  onExecuted({ height, started, changes }: Executed, isOwn: boolean): void {
-    const { votesRejectedByzantine, thresholdReached, transactionsAborted } = this.#deps.metrics;
-    for (const one of isOwn ? changes : [])
-      if (one.kind === "violation") votesRejectedByzantine.inc({ type: one.violation.type });
-      else if (one.kind === "claim" && one.value !== null) thresholdReached.inc({});
-      else if (one.kind === "decision" && one.decision?.kind === "ABORT")
-        transactionsAborted.inc({ reason: one.decision.reason });
-    this.reports.onExecuted(changes);
-    for (const [clock, ms] of started) this.#timers.start(clock, height, ms);
+  onExecuted({ height, started, commits }: Executed, isOwn: boolean): void {
+    for (const { writes, before } of commits) {
+      if (isOwn) countWrites(this.#deps.metrics, writes, before);
+      for (const vote of this.#beyondQuota.release(writes.txId)) this.offer(vote);
+    }
+    for (const [clock, ms] of started) this.timers.start(clock, height, ms);
     this.#dropOrdered();
   }
 
@@ -225,14 +242,27 @@ export class Mempool implements VoteRecorder {
 
   /** When the next clock runs out, by the monotonic clock. */
   dueAfter(nowMs: number): number {
-    return this.#timers.dueAfter(nowMs);
+    return this.timers.dueAfter(nowMs);
   }
 
-  #marksAt(atMs: number): Marks {
-    const { tally, self } = this.#deps;
-    // No later call asks about a time before the oldest waiting vote.
-    this.#timers.forgetBefore(Math.min(atMs, this.#oldestMs()));
-    return this.#timers.marksAt(atMs, tally.marksOf(self));
+  /** The clocks that began up to this height have run out, and enough peers have handed over their votes. */
+  clear(clock: Clock, height: number): void {
+    this.#cleared.endAt(clock, height, this.#deps.clock.monotonicMs());
+    this.#deps.onWork();
+  }
+
+  /** The marks of a block that has all votes heard before this moment. A node never takes a mark back. */
+  #marksBefore(atMs: number): Marks {
+    const { tally, self, clock } = this.#deps;
+    const { day } = this.timers.endedAt(Math.min(atMs, clock.monotonicMs()));
+    const marks = { ...this.#cleared.endedBefore(atMs), day };
+    for (const one of CLOCKS) marks[one] = Math.max(marks[one], tally.marksOf(self)[one]);
+    return marks;
+  }
+
+  proposableOn(txId: TxId): VerifiedVote[] {
+    const votes = this.#byId.get(txId)?.map(({ vote }) => vote) ?? [];
+    return votes.filter((vote) => this.#deps.tally.standingOf(vote) === "NEW");
   }
 
   #proposable() {
@@ -244,7 +274,7 @@ export class Mempool implements VoteRecorder {
   }
 
   hasWork(): boolean {
-    const { tally, state, self, clock } = this.#deps;
+    const { tally, state, self } = this.#deps;
     if (this.#charter?.charter.restart !== undefined) return true;
     if (!tally.charter.byPeerId.has(self)) return false;
     if (this.reports.hasWork) return true;
@@ -252,7 +282,7 @@ export class Mempool implements VoteRecorder {
     if (this.#oldestMs() < Infinity || this.#offences.size + this.#confirmed.size > 0) return true;
     const attested = tally.head.said.get(self)?.charter;
     if (this.#charter !== null && this.#charter.charter.fingerprint !== attested) return true;
-    const marks = this.#marksAt(clock.monotonicMs());
+    const marks = this.#marksBefore(Infinity);
     const said = tally.marksOf(self);
     const runs = (one: Clock, after: number, through: number): boolean =>
       after < through && state.running(one, after, through, 1).length > 0;
@@ -285,7 +315,7 @@ export class Mempool implements VoteRecorder {
       const votes = new Map(all.slice(0, count).map(({ vote }) => [keyOf(vote), vote]));
       const parts = framePartsOf([...votes.values()], verify).map((part) => ({ part }));
       if (parts.length > PAYLOAD_MAX.parts) continue;
-      const marks = this.#marksAt(all[count]?.sinceMs ?? clock.monotonicMs());
+      const marks = this.#marksBefore(all[count]?.sinceMs ?? Infinity);
       const text = formatPayload({ ...rest, state: this.#deps.tally.head.stateHash, parts, marks });
       if (text.length <= PAYLOAD_CHARS_MAX || count === 0) return text;
     }

@@ -309,8 +309,7 @@ export class ReplicatedTally {
       this.#decide(txId, votes, false);
     for (const offence of opened.offences) this.#convict(offence);
     this.#takeReports(opened, proposer);
-    for (const txId of opened.expired ?? [])
-      this.#put(txId, attestExpiry(this.tx(txId), proposer, this.charter));
+    for (const txId of opened.expired ?? []) this.#expireClaim(txId, proposer);
     // First, so that a threshold that these votes have lost has no clock any more.
     this.#save();
     for (const clock of CLOCKS) this.#endClocks(clock);
@@ -435,6 +434,15 @@ export class ReplicatedTally {
       isSameAnchor(anchor, this.head.said.get(peer)?.anchor),
     );
     if (alike.length >= this.witnesses) this.#run.anchored = anchor;
+  }
+
+  #expireClaim(txId: TxId, proposer: PeerId): void {
+    const fields = attestExpiry(this.tx(txId), proposer, this.charter);
+    this.#put(txId, fields);
+    if (fields.snapshot === undefined) return;
+    const { record, decision } = fields.snapshot;
+    const writes = statusWrites(txId, "ABORTED_BYZANTINE", { record, decision });
+    this.#run.commits.push({ writes, before: "SUBMITTED" });
   }
 
   #confirm(txId: TxId, proposer: PeerId, place: Place | undefined): void {

@@ -22,11 +22,14 @@ import {
   trueOrFalse,
   wholeNumber,
 } from "@quorate/core";
+import { readPart } from "@quorate/ledger";
 import { readAnchor } from "../reports/reports.ts";
 import { SNAPSHOT_NOTES } from "../snapshots/notes.ts";
 
 /** Proposed charters that one trustee may hold before the others. */
 export const PROPOSALS_MAX = 8;
+/** Votes in one answer to a poll: two of each trustee, so all on one id fit. */
+export const WAITING_VOTES_MAX = 2 * LIMITS.trusteesMax;
 
 const text = (charsMax: number) => textLike(new RegExp(`^[^]{0,${charsMax}}$`), "a short text");
 const optional =
@@ -50,6 +53,7 @@ const approvals = listOf(
   fieldsOf({ signer: parsedBy(parseEvmAddress), signature }),
   LIMITS.trusteesMax,
 );
+const marks = fieldsOf({ settle: wholeNumber, deadline: wholeNumber });
 const proposal = fieldsOf({ charter: readCharter, approvals });
 export type Proposal = ReadBy<typeof proposal>;
 
@@ -75,6 +79,9 @@ const NOTES = {
   /** A batch to sign. A batch of aborts comes again with its signatures. */
   ask: fieldsOf({ certificate: readCertificate }),
   answer: fieldsOf({ batchId: parsedBy(parseBytes32), signature }),
+  /** These clocks have run out at the sender. The answer has the receiver's waiting votes on their ids. */
+  poll: fieldsOf({ marks }),
+  waiting: fieldsOf({ marks, parts: listOf(readPart, WAITING_VOTES_MAX) }),
   /** A checkpoint of the ledger to cosign, and the answer. */
   checkpoint: fieldsOf({ note: text(1_000) }),
   cosignature: fieldsOf({ note: text(1_000) }),

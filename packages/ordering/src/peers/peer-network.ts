@@ -1,4 +1,4 @@
-import { quorumSizeOf } from "@quorate/consensus";
+import { quorumSizeOf, type Replica } from "@quorate/consensus";
 import { type PeerId, utf8 } from "@quorate/core";
 import type { Gossip, PeerLink, Presence } from "@quorate/ports";
 import type { LogStore } from "../log-store.ts";
@@ -10,10 +10,14 @@ export interface PeerNetworkDependencies {
   readonly gossip: Pick<Gossip, "setAddresses"> & { readonly link: PeerLink };
 }
 
+/** Beats without a quorum before more peers are linked. A start needs a moment to connect. */
+const PATIENCE_BEATS = 3;
+
 /** The peers with which a node exchanges the log's packets. */
 export class PeerNetwork {
   readonly #deps: PeerNetworkDependencies;
   #linked: readonly PeerId[] = [];
+  #beatsWithoutQuorum = 0;
   #guests: readonly PeerId[] = [];
 
   constructor(dependencies: PeerNetworkDependencies) {
@@ -38,14 +42,31 @@ export class PeerNetwork {
       this.#deps.gossip.link.send(peer, data, everywhere);
   }
 
+  /** Call it every few seconds. It counts the unbanned trustees that are able to sign. */
+  beat(store: LogStore, { self, standing, peers }: Replica): void {
+    const { tally } = store;
+    const isAble = (peer: PeerId): boolean =>
+      peer === self ? standing !== "rejoining" : store.isOnline(peer) && !peers.get(peer)?.rejoin;
+    const able = tally.committee.filter((peerId) => !tally.isKnown({ peerId }) && isAble(peerId));
+    const lackedQuorum = this.#lacksQuorum;
+    const isQuorum = able.length >= quorumSizeOf(tally.committee.length);
+    this.#beatsWithoutQuorum = isQuorum ? 0 : this.#beatsWithoutQuorum + 1;
+    if (this.#lacksQuorum !== lackedQuorum) this.refresh(store);
+  }
+
+  get #lacksQuorum(): boolean {
+    return this.#beatsWithoutQuorum >= PATIENCE_BEATS;
+  }
+
   /** A ban with proof ends the link too, unless the log would stop for lack of trustees. */
   refresh(store: LogStore): void {
     const { self, gossip, peers } = this.#deps;
     const members = store.tally.committee;
     const fit = members.filter((peerId) => !store.tally.isKnown({ peerId }));
-    const trustees = fit.length >= quorumSizeOf(members.length) ? fit : members;
-    // One that is no member yet may know only trustees that its log has yet to reach.
-    const guides = members.includes(self) ? [] : peers.keys();
+    const needsAll = this.#lacksQuorum || fit.length < quorumSizeOf(members.length);
+    const trustees = needsAll ? members : fit;
+    // A newcomer, or a founder with an empty disk, may reach only trustees of a later charter.
+    const guides = members.includes(self) && !this.#lacksQuorum ? [] : peers.keys();
     this.#linked = [...new Set([...trustees, ...guides, ...this.#guests])].filter(
       (peer) => peer !== self,
     );

@@ -39,6 +39,12 @@ export class Roster {
     return this.#online.has(peer);
   }
 
+  /** Release 0.1.0 announces no formats. */
+  runsFirstRelease(peer: PeerId): boolean {
+    const presence = this.#online.get(peer)?.presence;
+    return presence !== undefined && presence.formats === undefined;
+  }
+
   /** Tells who this is, and what it has proposed. */
   greet(to: PeerId | null): void {
     const { presence } = this.#online.get(this.#deps.self) ?? {};

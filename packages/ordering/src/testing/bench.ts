@@ -51,7 +51,20 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     const tally = new ReplicatedTally(cluster.set, state, shared);
     const hooks = { onConflict: () => {}, onRefused: () => {}, onWork: () => {} };
     const metrics = recorderMetrics();
-    const mempool = new Mempool({ ...shared, ...hooks, metrics, store: { tally, state } });
+    const mempool = new Mempool({
+      ...shared,
+      ...hooks,
+      metrics,
+      store: { tally, state, blocks: { note: () => {}, notes: () => [] } },
+    });
+    // No peer is polled here, so a clock is cleared as soon as it runs out.
+    const start = mempool.timers.start.bind(mempool.timers);
+    mempool.timers.start = (name, height, ms) => {
+      start(name, height, ms);
+      clock.schedule(ms, () => mempool.clear(name, height));
+    };
+    for (const name of ["settle", "deadline"] as const)
+      mempool.timers.start(name, tally.head.height, tally.charter.rules[`${name}Ms`]);
     const ledger = await LogLedger.load({
       ...shared,
       store: { state, tally },

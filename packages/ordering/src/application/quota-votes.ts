@@ -1,0 +1,40 @@
+import { LIMITS, type PeerId, type TxId, type VerifiedVote } from "@quorate/core";
+
+/**
+ * Votes that may not open their id, because their trustee has too many lone ids in the log. They
+ * count once another trustee opens it. Otherwise a liar could silence a trustee's dissent, by
+ * filling its quota with its expired votes.
+ */
+export class QuotaVotes {
+  /** Each trustee's votes, oldest first. */
+  readonly #held = new Map<PeerId, Map<TxId, VerifiedVote>>();
+
+  /** A trustee's oldest vote gives way. */
+  hold(vote: VerifiedVote): void {
+    const held = this.#held.get(vote.peerId) ?? new Map<TxId, VerifiedVote>();
+    this.#held.set(vote.peerId, held.set(vote.vote.txId, vote));
+    const [oldest] = held.keys();
+    if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
+  }
+
+  get(peer: PeerId, txId: TxId): VerifiedVote | undefined {
+    return this.#held.get(peer)?.get(txId);
+  }
+
+  releaseAll(): VerifiedVote[] {
+    const votes = [...this.#held.values().flatMap((held) => held.values())];
+    this.#held.clear();
+    return votes;
+  }
+
+  /** Removes and returns the votes on this id. */
+  release(txId: TxId): VerifiedVote[] {
+    const votes: VerifiedVote[] = [];
+    for (const held of this.#held.values()) {
+      const vote = held.get(txId);
+      if (vote !== undefined) votes.push(vote);
+      held.delete(txId);
+    }
+    return votes;
+  }
+}

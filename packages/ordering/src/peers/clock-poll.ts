@@ -1,0 +1,173 @@
+import { quorumSizeOf } from "@quorate/consensus";
+import {
+  type FramePart,
+  framePartsOf,
+  type PeerId,
+  type TxId,
+  type VerifiedVote,
+  type Verify,
+  verifyVote,
+  votesOfPart,
+} from "@quorate/core";
+import { fieldsOfPart } from "@quorate/ledger";
+import type { Clock } from "@quorate/ports";
+import { News } from "@quorate/runtime";
+import type { Mempool } from "../application/mempool.ts";
+import type { LogStore } from "../log-store.ts";
+import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "./notes.ts";
+
+export interface ClockPollDependencies {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly verify: Verify;
+  readonly tell: Tell;
+  readonly store: LogStore;
+  readonly mempool: Mempool;
+  /** During an installation the state lacks ids, so it can't tell which clocks run. */
+  readonly snapshots: { readonly isInstalling: boolean };
+}
+
+/** The end of a day decides nothing, so it needs no poll. */
+const POLLED = ["settle", "deadline"] as const;
+type Polled = (typeof POLLED)[number];
+type PolledMarks = Record<Polled, number>;
+
+/** Between two polls, in ms: the least time between two blocks. */
+const POLL_MS = 100;
+/** Ids of one clock that one answer covers. It must exceed the ids of one block. */
+const IDS_MAX = 2_500;
+
+/**
+ * A node that was down, paused or cut off has missed votes, and its timers can't tell. So before it
+ * reports that a clock has run out, it asks c − 1 peers for their waiting votes on those ids.
+ * A vote that N − c + 1 honest trustees hold is then in its block. @see tla/Clocks.tla
+ *
+ * An answer repeats the poll's marks. It needs no nonce: any poll for them was sent after they ran out.
+ */
+export class ClockPoll {
+  readonly #deps: ClockPollDependencies;
+  /** Up to which heights each peer has handed over its votes. */
+  readonly #answered = new Map<PeerId, PolledMarks>();
+  readonly #cleared: PolledMarks = { settle: 0, deadline: 0 };
+  readonly #news = new News();
+  #pollDueMs = 0;
+
+  constructor(dependencies: ClockPollDependencies) {
+    this.#deps = dependencies;
+  }
+
+  async run(options: { readonly signal: AbortSignal }): Promise<void> {
+    const { clock } = this.#deps;
+    while (!options.signal.aborted) {
+      const nowMs = clock.monotonicMs();
+      const waitMs = Math.ceil(this.#review(nowMs) - nowMs);
+      const cancel = waitMs < Infinity ? clock.schedule(waitMs, () => this.wake()) : null;
+      await this.#news.next(options);
+      cancel?.();
+    }
+  }
+
+  /** Call it after each block, which may have started or ended clocks. */
+  wake(): void {
+    this.#news.tell();
+  }
+
+  /** The answer names lower marks than the poll if this node lacks blocks, or its votes do not fit. */
+  onPoll(from: PeerId, poll: NoteOf<"poll">): void {
+    const { store, tell, verify, snapshots } = this.#deps;
+    if (snapshots.isInstalling) return;
+    const marks = { ...poll.marks };
+    const votes: VerifiedVote[] = [];
+    for (const clock of POLLED)
+      marks[clock] = this.#collect(clock, Math.min(marks[clock], store.tally.head.height), votes);
+    tell(from, { kind: "waiting", marks, parts: framePartsOf(votes, verify).map(fieldsOfPart) });
+  }
+
+  onWaiting(from: PeerId, { marks, parts }: NoteOf<"waiting">): void {
+    if (this.#deps.snapshots.isInstalling) return;
+    const count = parts.reduce((sum, { part }) => sum + part.votes.length, 0);
+    if (count > WAITING_VOTES_MAX || !this.#deps.store.tally.charter.byPeerId.has(from)) return;
+    if (!parts.every(({ part }) => this.#take(part))) return;
+    this.#answered.set(from, marks);
+    this.wake();
+  }
+
+  /** Clears the marks that it can, and polls for the rest. @returns when to look again */
+  #review(nowMs: number): number {
+    const { self, store, mempool, tell, snapshots } = this.#deps;
+    const { committee } = store.tally;
+    if (!committee.includes(self) || snapshots.isInstalling) return Infinity;
+    const ended = mempool.timers.endedAt(nowMs);
+    for (const clock of POLLED) this.#clear(clock, ended[clock]);
+    const open = POLLED.filter((clock) => this.#cleared[clock] < ended[clock]);
+    if (open.length === 0) return mempool.dueAfter(nowMs);
+    if (nowMs >= this.#pollDueMs) {
+      this.#pollDueMs = nowMs + POLL_MS;
+      const marks = { settle: ended.settle, deadline: ended.deadline };
+      for (const peer of committee)
+        if (open.some((clock) => this.#answerOf(peer, clock) < marks[clock]))
+          tell(peer, { kind: "poll", marks });
+    }
+    return this.#pollDueMs;
+  }
+
+  #clear(clock: Polled, ended: number): void {
+    const { store, mempool } = this.#deps;
+    const { committee } = store.tally;
+    if (ended <= this.#cleared[clock]) return;
+    const answers = committee.map((peer) => Math.min(ended, this.#answerOf(peer, clock)));
+    const byQuorum = answers.sort((a, b) => b - a)[quorumSizeOf(committee.length) - 1] ?? 0;
+    const covered = Math.max(byQuorum, this.#cleared[clock]);
+    const isAnyLeft = store.state.running(clock, covered, ended, 1).length > 0;
+    const height = isAnyLeft ? covered : ended;
+    if (height === this.#cleared[clock]) return;
+    this.#cleared[clock] = height;
+    mempool.clear(clock, height);
+  }
+
+  /** Release 0.1.0 answers no poll. To wait for it would stop the clocks during an upgrade. */
+  #answerOf(peer: PeerId, clock: Polled): number {
+    const { self, store } = this.#deps;
+    if (peer === self || store.roster.runsFirstRelease(peer)) return Infinity;
+    return this.#answered.get(peer)?.[clock] ?? 0;
+  }
+
+  /** Adds the votes that these clocks must wait for. @returns the height up to which all are added */
+  #collect(clock: Polled, through: number, votes: VerifiedVote[]): number {
+    const { store, mempool } = this.#deps;
+    if (mempool.pendingVotes === 0) return through;
+    const txIds = store.state.running(clock, 0, through, IDS_MAX + 1);
+    for (const [index, txId] of txIds.entries()) {
+      const more = mempool.proposableOn(txId).filter((vote) => this.#matters(clock, vote));
+      if (index === IDS_MAX || votes.length + more.length > WAITING_VOTES_MAX)
+        return this.#startOf(clock, txId) - 1;
+      votes.push(...more);
+    }
+    return through;
+  }
+
+  #startOf(clock: Polled, txId: TxId): number {
+    return this.#deps.store.tally.tx(txId).clocks[clock] ?? 1;
+  }
+
+  /** Whether the vote could prevent the claim or the abort at this clock's end. */
+  #matters(clock: Polled, { vote }: VerifiedVote): boolean {
+    const { status, record } = this.#deps.store.tally.tx(vote.txId).snapshot;
+    if (clock === "deadline") return status === "COLLECTING";
+    return status === "THRESHOLD_REACHED" && vote.value !== record?.value;
+  }
+
+  /** These votes bypass admission, so they may open no id. @returns false if one is forged, or finds no room */
+  #take(part: FramePart): boolean {
+    const { store, mempool, verify } = this.#deps;
+    const signed = store.tally.head.charters[part.votes[0].epoch - 1];
+    if (signed === undefined) return false;
+    return votesOfPart(part).every((one) => {
+      const vote = verifyVote(one, signed.charter, verify);
+      if (!vote.ok) return false;
+      const isOpen = store.tally.tx(one.vote.txId).snapshot.status !== null;
+      const isWanted = isOpen && store.tally.standingOf(vote.value) === "NEW";
+      return !isWanted || mempool.offer(vote.value);
+    });
+  }
+}
