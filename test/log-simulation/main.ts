@@ -1,5 +1,6 @@
 import { Command, Option } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { playBlocks } from "./lib/any-blocks.ts";
 import { MISTAKES } from "./lib/mistakes.ts";
 import { runSeed } from "./lib/storm.ts";
 
@@ -9,12 +10,13 @@ const REPEAT_EVERY = 100;
 async function simulate(options) {
   const { seeds, firstSeed, trace } = options;
   const mistake = MISTAKES[options.mistake]?.plant;
+  const play = options.blocks ? playBlocks : runSeed;
   const counts = {};
   const failed = [];
   for (let done = 0; done < seeds; done++) {
     const seed = firstSeed + done;
-    const run = await runSeed(seed, { mistake, say: trace && say });
-    if (done % REPEAT_EVERY === 0 && (await runSeed(seed, { mistake })).digest !== run.digest)
+    const run = await play(seed, { mistake, say: trace && say });
+    if (done % REPEAT_EVERY === 0 && (await play(seed, { mistake })).digest !== run.digest)
       run.broken.push("a second run of this seed differs");
     for (const [what, n] of Object.entries(run.counts)) counts[what] = (counts[what] ?? 0) + n;
     if (run.broken.length > 0) {
@@ -42,6 +44,9 @@ const program = new Command("npm run sim:log --")
   .option("--first-seed <n>", "the first one's seed", wholeNumberFrom(0), 1)
   .addOption(
     new Option("--mistake <name>", "plant one: runs must then fail").choices(Object.keys(MISTAKES)),
+  )
+  .addOption(
+    new Option("--blocks", "only execute random valid blocks, without nodes").conflicts("mistake"),
   )
   .option("--trace", "say all that happens")
   .option("--json", "print one JSON document")

@@ -106,13 +106,55 @@ export class MemoryBlockLog implements BlockLog {
   }
 }
 
-export function memoryStorage(clock: Clock, options = { isNew: true }): LogStorage {
-  return { blocks: new MemoryBlockLog(clock, options), state: new StateStore(null) };
+/** The real state in SQLite, which can lose commits. Each one since the last sync is a savepoint. */
+export class MemoryState extends StateStore {
+  unsyncedWrites = 0;
+  #isOpen = false;
+
+  constructor() {
+    super(null);
+    const { db } = this;
+    const commit = db.commit.bind(db);
+    db.begin = () => {
+      if (!this.#isOpen) db.run("SAVEPOINT unsynced");
+      this.#isOpen = true;
+    };
+    db.commit = () => {
+      if (this.#isOpen) this.unsyncedWrites++;
+      this.#isOpen = false;
+    };
+    db.rollback = () => this.crash(this.unsyncedWrites);
+    db.durably = (write) => {
+      write();
+      db.commit();
+      commit();
+      this.unsyncedWrites = 0;
+    };
+  }
+
+  /** Keeps only the oldest `kept` unsynced commits. */
+  crash(kept = 0) {
+    for (this.db.commit(); this.unsyncedWrites > kept; this.unsyncedWrites--) {
+      this.db.run("ROLLBACK TO unsynced");
+      this.db.run("RELEASE unsynced");
+    }
+  }
 }
 
-/** Leaves what a power cut leaves. @param kept how many of the unsynced writes have reached the disk */
-export function crashStorage({ blocks, state }, kept = 0) {
-  blocks.crash(kept);
-  state.db.begin();
-  state.db.run("ROLLBACK");
+export function memoryStorage(clock: Clock, options = { isNew: true }): LogStorage {
+  return { blocks: new MemoryBlockLog(clock, options), state: new MemoryState() };
+}
+
+/**
+ * Leaves what a power cut leaves. @returns how many writes are lost
+ * @param keep says for each file how many of its unsynced writes have reached the disk
+ */
+export function crashStorage({ blocks, state }, keep = (_unsynced: number) => 0) {
+  let lost = 0;
+  for (const file of [blocks, state]) {
+    const kept = keep(file.unsyncedWrites);
+    lost += file.unsyncedWrites - kept;
+    file.crash(kept);
+  }
+  return lost;
 }

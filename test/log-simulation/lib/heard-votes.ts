@@ -55,6 +55,8 @@ export class HeardVotes {
     this.#world.count("ended clocks");
     if (time.monotonicMs() < endMs)
       return laws.accuse("dissent", `the ${clock} clock of ${txId} ends early`);
+    // A tiny day may have ended in the same block, and archived the votes.
+    if (votes.size === 0) return;
     const missed = (this.#taken.get(txId) ?? []).filter(
       ({ now, vote, peerId, atMs }) =>
         now.process.isAlive &&

@@ -64,6 +64,11 @@ export class Laws {
     if (isHonest) this.accuse("bug", `${name}: ${error?.stack ?? error}`);
   }
 
+  /** A restarted log signs in another domain, so it may use a round again. */
+  forgetStatements() {
+    this.#signed.clear();
+  }
+
   watch(seat, now) {
     const { tally, state } = now.log.store;
     after(tally, "execute", (executed) => this.#executed(seat, now, executed));
@@ -84,6 +89,7 @@ export class Laws {
   openWork() {
     const { members, charter } = this.#world;
     for (const { name, now } of members) {
+      if (now?.log.hasDiverged) this.accuse("state", `${name} has diverged`);
       if (!now?.isUp || !now.log.mayVote) return `${name} may not vote`;
       const { tally } = now.log.store;
       if (this.#states.has(tally.head.height + 1)) return `${name} is behind`;

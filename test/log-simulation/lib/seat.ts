@@ -1,5 +1,5 @@
 import { NodeCourier, overriding, TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { StateStore, TrusteesLog } from "@quorate/ordering";
+import { TrusteesLog } from "@quorate/ordering";
 import {
   createMemorySubmissionStore,
   MemoryGossip,
@@ -15,7 +15,7 @@ import {
   simVoteJournal,
   simVoteSigner,
 } from "@quorate/testkit";
-import { crashStorage, memoryStorage } from "../../ordering/memory-storage.ts";
+import { crashStorage, MemoryState, memoryStorage } from "../../ordering/memory-storage.ts";
 
 const FINALITY = { kind: "confirmations", blocks: 1 };
 const NODE = {
@@ -84,14 +84,13 @@ export class Seat {
   /** A power cut: some of the unsynced writes are lost. */
   crash() {
     if (this.now === null) return;
-    const { storage } = this.disk;
-    const lost = this.#world.random.below(storage.blocks.unsyncedWrites + 1);
-    this.#world.note(`${this.name} crashes, and loses ${lost} writes`);
-    this.#world.count("crashes");
-    this.#world.count("lost writes", lost);
+    const world = this.#world;
     this.now.process.kill();
     this.now = null;
-    crashStorage(storage, storage.blocks.unsyncedWrites - lost);
+    const lost = crashStorage(this.disk.storage, (unsynced) => world.random.below(unsynced + 1));
+    world.note(`${this.name} crashes, and loses ${lost} writes`);
+    world.count("crashes");
+    world.count("lost writes", lost);
   }
 
   /** Only the keys are left. */
@@ -102,12 +101,20 @@ export class Seat {
     this.disk = this.#emptyDisk({ isNew: false });
   }
 
-  /** The operator moves state.db aside. */
+  /** Keys and journals are left. */
+  loseBlocks() {
+    const kept = this.disk;
+    this.loseDisk();
+    this.disk = { ...kept, storage: this.disk.storage, sender: this.disk.sender };
+  }
+
+  /** The operator moves state.db aside. That is allowed only while all blocks are there. */
   loseState() {
     this.crash();
+    if (this.disk.storage.blocks.oldest() !== 1) return;
     this.#world.count("lost states");
     this.disk.storage.state.db.close();
-    this.disk.storage = { ...this.disk.storage, state: new StateStore(null) };
+    this.disk.storage = { ...this.disk.storage, state: new MemoryState() };
   }
 
   #emptyDisk(options) {
@@ -200,6 +207,7 @@ export class Seat {
   #logger() {
     const write = (message, { error } = {}) => {
       this.#world.note(`${this.name} logs: ${message}${error ? `: ${error}` : ""}`);
+      if (message === "a snapshot is installed") this.#world.count("installed snapshots");
       if (/^(Assertion|Type|Range|Reference)Error/.test(error?.name))
         this.#world.laws.threw(this, error);
     };

@@ -1,4 +1,5 @@
 import { RULES_VERSION } from "@quorate/core";
+import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
 import { prng } from "@quorate/testkit";
 import { after } from "./laws.ts";
 import { addTwin, LIES, makeLiar } from "./liar.ts";
@@ -12,6 +13,7 @@ const TINY = {
   TALLY_MAX: { ended: 1, lone: 1, cached: 2 },
   LIMITS: { loneTransactionMs: 2_500 },
 };
+const TINY_SNAPSHOTS = { intervalChars: 4_000, chunkBytes: 4_000, layerBytes: 6_000, kept: 1 };
 
 const pick = (random, items) => items[random.below(items.length)];
 
@@ -34,8 +36,9 @@ const FAULTS = {
     };
   },
   "lost state": (_, seat) => restart([seat], "loseState"),
-  // More than N − c lost disks stop the log.
-  "lost disk": ({ counts }, seat) => restart([seat], counts["lost disks"] ? "crash" : "loseDisk"),
+  // More than N − c lost journals stop the log, and a twin leaves one.
+  "lost disk": ({ counts }, seat) =>
+    restart([seat], counts["lost disks"] || counts.twins ? "crash" : "loseDisk"),
   "slow disk": (_, { disk: { storage } }) => {
     storage.blocks.syncMs = 200;
     return () => (storage.blocks.syncMs = 3);
@@ -86,7 +89,10 @@ function drawOptions(seed: number): WorldOptions {
       policy: pick(random, ["strict-abort", "quarantine-and-continue"]),
       deadlineMs: 2_000,
     },
-    limits: random.next() < 0.35 ? TINY : {},
+    limits: {
+      ...(random.next() < 0.35 && TINY),
+      ...(random.next() < 0.5 && { SNAPSHOT_LIMITS: TINY_SNAPSHOTS }),
+    },
     // The ledger begins a shard each year.
     startMs: random.next() < 0.1 ? Date.UTC(2030, 0) - STORM_MS / 2 : undefined,
   };
@@ -141,6 +147,31 @@ async function changeCharter(world) {
   clock.schedule(random.below(1_500), () => world.putInForce(signed));
 }
 
+/** Two trustees lose their blocks in the middle of work. The operators restart the log by charter. */
+async function restartLog(world) {
+  const { random, clock, members, charter, laws } = world;
+  for (const seat of members.slice(0, charter.threshold)) world.cast(seat, "interrupted", 7);
+  await clock.advance(random.below(150));
+  restart(random.shuffled(members).slice(0, 2), "loseBlocks")();
+  for (const { disk } of members) writeHalt(disk.storage.blocks, charter.epoch);
+  for (let beats = 0; beats < 20; beats++) {
+    await clock.advance(2_000);
+    const plan = planRestart(readSurvey(members[0].disk.storage.blocks), charter);
+    if (plan.missing.length > 0) continue;
+    world.count("restarts by charter");
+    laws.forgetStatements();
+    world.putInForce(await world.approve({ restart: plan.restart }));
+    return world.settle();
+  }
+  laws.accuse("ends", "the halted nodes do not reach one height");
+}
+
+/** A node comes back with an empty disk, perhaps after its peers have pruned their blocks. */
+async function rejoin(world) {
+  restart([pick(world.random, world.members)], "loseDisk")();
+  await world.settle();
+}
+
 export async function runSeed(seed: number, options: WorldOptions = {}) {
   const drawn = drawOptions(seed);
   const { laws, counts, trace } = await inWorld({ ...drawn, ...options }, async (world) => {
@@ -154,6 +185,9 @@ export async function runSeed(seed: number, options: WorldOptions = {}) {
     world.note("the storm is over");
     for (const end of ends) end();
     await world.settle();
+    if (ends.length > 0 || world.laws.broken.length > 0) return;
+    const draw = world.random.next();
+    if (draw < 0.3) await (draw < 0.15 ? restartLog(world) : rejoin(world));
   });
   return { seed, broken: laws.broken, counts, digest: trace.digest("hex") };
 }

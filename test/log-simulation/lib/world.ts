@@ -12,17 +12,23 @@ import {
 } from "@quorate/testkit";
 import { PAYLOAD_MAX } from "../../../packages/ordering/src/application/payload.ts";
 import { TALLY_MAX } from "../../../packages/ordering/src/application/tally.ts";
+import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/snapshots/format.ts";
 import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
 import { Laws } from "./laws.ts";
 import { Network } from "./network.ts";
 import { Seat } from "./seat.ts";
 
-const KEYS = {
+export const KEYS = {
   ...testCluster({ trustees: 9, threshold: 5, signerOf: simVoteSigner }),
   verify: simVerify,
 };
 /** The product's tables of limits, which a world may shrink while it runs. */
-const TABLES = { LIMITS, PAYLOAD_MAX, TALLY_MAX };
+const TABLES = { LIMITS, PAYLOAD_MAX, TALLY_MAX, SNAPSHOT_LIMITS };
+/** Allocating the caches at their full size would take a tenth of a run. */
+const SMALL_CACHES = {
+  LIMITS: { authorAllowancesMax: 10, validSignaturesMax: 50 },
+  TALLY_MAX: { cached: 50 },
+};
 const BLOCK_MS = 500;
 const STEP_MS = 250;
 
@@ -49,6 +55,7 @@ export async function inWorld(options: WorldOptions, play: (world: World) => Pro
   const stray = (error) => world.laws.threw({ name: "a task", isHonest: true }, error);
   const restoreSignals = usePlainSignals();
   process.on("unhandledRejection", stray);
+  setLimits(SMALL_CACHES);
   setLimits(options.limits ?? {});
   try {
     await play(world);
@@ -134,7 +141,12 @@ export class World {
   /** All trustees approve the next charter, and leave it with each running node. @returns it, signed */
   async approve(change) {
     const { epoch, fingerprint: previous, trustees } = this.charter;
-    const terms = { epoch: epoch + 1, previous, validUntilSeconds: 2_000_000_000 };
+    const terms = {
+      epoch: epoch + 1,
+      previous,
+      restart: undefined,
+      validUntilSeconds: 2_000_000_000,
+    };
     const next = unwrap(makeCharter({ ...this.charter, ...terms, ...change }));
     const by = trustees.map(({ peerId }) => KEYS.nodes.findIndex((one) => one.peerId === peerId));
     for (const { store } of this.seats.flatMap(({ now }) => now?.log ?? [])) {
