@@ -31,6 +31,7 @@ import {
 } from "./ledger/ledger-writer.ts";
 import { AbortReplay, type AbortReplayDependencies } from "./certificates/abort-replay.ts";
 import { Projector } from "./history/projector.ts";
+import { SharedWatch } from "./history/shared-watch.ts";
 import { type Check, checkOf } from "./health/readiness.ts";
 import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
 import type { Retirer } from "./retirement/retirer.ts";
@@ -39,6 +40,7 @@ import { StoreProbe } from "./health/store-probe.ts";
 import { SubmissionSpans, withSpans } from "./telemetry/submission-spans.ts";
 import { VoteEvictor } from "./contract/vote-evictor.ts";
 import { TallyView } from "./tally/tally-view.ts";
+import { withVerifiedVotes } from "./tally/verified-changes.ts";
 import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
 import { type SubmitterParts, type WiringOptions, wireSubmitter } from "./wire-submitter.ts";
@@ -95,6 +97,7 @@ export class SubmitterService {
   readonly #untilStopped = { signal: this.#running.signal };
   readonly #tasks: Promise<unknown>[] = [];
   readonly #projector: Projector;
+  readonly #sharedWatch: SharedWatch;
   readonly #writer: LedgerWriter | undefined;
   readonly #probe: StoreProbe;
   readonly #reputationKeeper: ReputationKeeper;
@@ -137,7 +140,9 @@ export class SubmitterService {
     this.#writer =
       ledger &&
       new LedgerWriter({ ...options, ...ledger }, { ...this.#deps, ...own, ...ledger, store });
-    this.#projector = new Projector({ ...shared, verify, ledger: this.#writer });
+    this.#sharedWatch = new SharedWatch(store);
+    const followed = overriding(store, { watch: this.#sharedWatch.watch });
+    this.#projector = new Projector({ ...shared, store: followed, verify, ledger: this.#writer });
     this.#reputationKeeper = new ReputationKeeper(shared);
   }
 
@@ -222,11 +227,19 @@ export class SubmitterService {
     this.#muted.load(bans, unpaid);
   }
 
-  async #onChanges(set: ChangeSet): Promise<void> {
+  async #onChanges(stored: ChangeSet): Promise<void> {
+    // A standby never needs most of the votes that it sees.
+    const set = this.#leading
+      ? withVerifiedVotes(stored, this.#started().sets, this.#deps.verify)
+      : stored;
+    this.#sharedWatch.onChanges(set);
     const touched = this.view.apply(set);
     for (const change of set.changes)
-      if (change.kind === "config")
+      if (change.kind === "config") {
+        // The read may wait for the chain, and history must not.
+        this.#sharedWatch.detach();
         this.#config = await readChangedConfig(this.#deps, this.#untilStopped);
+      }
     this.#muted.onChanges(set);
     this.#seen.onView(touched);
     this.#parts?.claims.onView(touched);

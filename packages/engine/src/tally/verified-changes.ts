@@ -1,0 +1,16 @@
+import { type Charters, type Verify, verifyByFrame } from "@quorate/core";
+import type { ChangeSet } from "@quorate/ports";
+
+/**
+ * The same revision, with its genuine votes marked as verified. Later checks of them cost nothing.
+ * Every other vote stays as it is, and is judged where it is used.
+ */
+export function withVerifiedVotes(set: ChangeSet, charters: Charters, verify: Verify): ChangeSet {
+  const votes = set.changes.filter((change) => change.kind === "vote").map(({ vote }) => vote);
+  if (votes.length === 0) return set;
+  const verified = verifyByFrame(votes, charters, verify);
+  const changes = set.changes.map((change) =>
+    change.kind === "vote" ? { ...change, vote: verified.get(change.vote) ?? change.vote } : change,
+  );
+  return { ...set, changes };
+}
