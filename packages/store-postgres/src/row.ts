@@ -1,6 +1,7 @@
 import {
   bytesToHex,
   hexToBytes,
+  isoTime,
   parseBytes32,
   parseEpoch,
   parseNodeId,
@@ -84,7 +85,12 @@ const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
 
 /** A time as a timestamptz parameter. pg would write a Date in the process's own time zone. Years before 1 and after 9999 have no such text. */
 export function timeParameter(ms: number): string {
-  return new Date(Math.max(TIME_MS_MIN, Math.min(ms, TIME_MS_MAX))).toISOString();
+  return isoTime(Math.max(TIME_MS_MIN, Math.min(ms, TIME_MS_MAX)));
+}
+
+/** JSON texts as one parameter, for `jsonb_array_elements`. An SQL array would escape each quote. */
+export function jsonListParameter(texts: readonly string[]): string {
+  return jsonParameter(`[${texts.join()}]`);
 }
 
 /** Text without NUL, which PostgreSQL's text can't hold. */
@@ -94,6 +100,7 @@ export function textParameter(text: string): string {
 
 /** What JSON.stringify made, without NUL and unpaired surrogates, which jsonb can't hold. */
 export function jsonParameter(json: string): string {
+  if (!json.includes("\\")) return json;
   return json.replace(/\\(?:u([0-9a-f]{4})|.)/g, (escape, code: string | undefined) =>
     code !== undefined && /^(?:0000|d[89a-f]..)$/.test(code) ? "\\ufffd" : escape,
   );

@@ -52,10 +52,15 @@ export interface SubmissionRow extends Progress {
   readonly finalized_at_ms: bigint | null;
 }
 
+/** Full ones take 5 MB. */
+const BATCHES_KEPT_MAX = 256;
+
 /** The queued results and their certificates. Every method runs inside the caller's transaction. */
 export class SubmissionTable {
   readonly #file: SenderFile;
   readonly #nowMs: () => number;
+  /** Each look at the live nonces reads their certificates. An id is the hash of the text, so none goes stale. */
+  readonly #batches = new Map<Bytes32, CertifiedBatch>();
 
   constructor(file: SenderFile, nowMs: () => number) {
     this.#file = file;
@@ -146,10 +151,16 @@ export class SubmissionTable {
   }
 
   batch(id: Bytes32): CertifiedBatch | UnreadableBatch {
+    const known = this.#batches.get(id);
+    if (known !== undefined) return known;
     const [row] = this.#file.all<{ json: string }>("SELECT json FROM certificate WHERE id = ?", id);
     const read = parseJson(row?.json ?? "", "certificate", readCertificate);
     if (!read.ok || read.value.batch.kind !== "results") return { id, certificate: null };
-    return { id, certificate: { batch: read.value.batch, signatures: read.value.signatures } };
+    const { batch, signatures } = read.value;
+    const certified = { id, certificate: { batch, signatures } };
+    if (this.#batches.size >= BATCHES_KEPT_MAX) this.#batches.clear();
+    this.#batches.set(id, certified);
+    return certified;
   }
 
   peekCertified({ chainId }: Sender, limit: number): (CertifiedBatch | UnreadableBatch)[] {

@@ -10,9 +10,9 @@ const INSERT_VOTES = `
   WITH added AS (
     INSERT INTO vote_history
       (tx_id, node_id, peer_id, epoch, value, signature, proof, issued_at, revision)
-    SELECT * FROM unnest(
-      $1::text[], $2::text[], $3::text[], $4::bigint[], $5::numeric[],
-      $6::bytea[], $7::jsonb[], $8::timestamptz[], $9::bigint[])
+    SELECT * FROM ROWS FROM (
+      unnest($1::text[], $2::text[], $3::text[], $4::bigint[], $5::numeric[], $6::bytea[]),
+      jsonb_array_elements($7::jsonb), unnest($8::timestamptz[], $9::bigint[]))
     ON CONFLICT (tx_id, node_id) DO NOTHING
     RETURNING peer_id, node_id, issued_at, revision
   ), per_peer AS (
@@ -40,7 +40,7 @@ export async function insertVotes(
   if (rows.length === 0) return [];
   const recorded = await tx.query("recording votes", INSERT_VOTES, [
     ...col.columnsOf(rows, "txId", "nodeId", "peerId", "epoch", "value", "signature"),
-    rows.map(({ proofJson }) => col.jsonParameter(proofJson)),
+    col.jsonListParameter(rows.map(({ proofJson }) => proofJson)),
     rows.map(({ issuedAtMs }) => col.timeParameter(issuedAtMs)),
     rows.map(({ revision }) => revision),
   ]);

@@ -113,6 +113,7 @@ async function enqueueIn(
   const isNew = new Set(inserted.map((row) => txIdOf(row, "tx_id")));
   const fresh = candidates.filter(({ txId }) => isNew.has(txId));
   await insertSubmissions(tx, fresh, sender);
+  if (fresh.length === submissions.length) return fresh.map(() => ({ kind: "queued" }));
 
   const rows = await tx.query("reading tombstones", READ_TOMBSTONES, [[...firsts.keys()]]);
   const stored = new Map(rows.map((row) => [txIdOf(row, "tx_id"), row]));

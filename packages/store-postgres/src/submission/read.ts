@@ -4,6 +4,7 @@ import type { SubmissionStore } from "@quorate/ports";
 import { bigintOf } from "../row.ts";
 import { refused } from "../store-error.ts";
 import { accountOf, type Calls } from "./calls.ts";
+import { liveSlotReader } from "./live-slots.ts";
 import {
   JOIN_SLOT,
   SLOT_WITH_ATTEMPTS,
@@ -58,10 +59,6 @@ const HISTORY = `
     ON held.chain_id = h.chain_id AND held.sender = h.sender AND held.nonce = h.nonce
   ORDER BY h.id`;
 
-const LIVE_SLOTS = `${SLOT_WITH_ATTEMPTS}
-  WHERE l.chain_id = $1 AND l.sender = $2 AND l.state IN ('RESERVED', 'SIGNED', 'INCLUDED')
-  ORDER BY l.nonce, a.seq`;
-
 // Ranges without a slot, each from `first` to before `taken`: a floor can jump over any number of nonces.
 const GAPS = `
   WITH taken AS (
@@ -107,8 +104,7 @@ export function readCalls(db: Calls) {
       return { submission, slots, history: history.map(transitionOf) };
     },
 
-    liveSlots: async (sender, options) =>
-      slotsOf(await db.rows(options, "reading live slots", LIVE_SLOTS, accountOf(sender))),
+    liveSlots: liveSlotReader(db),
 
     gaps: async (sender, from, limit, options) => {
       const parameters = [...accountOf(sender), from, limit];
