@@ -73,3 +73,19 @@ test("a provider that refuses old logs does not slow the reading of new ones", a
   await step(1);
   expect([indexed("new"), indexer.covers(0n)]).toEqual([8n, false]);
 });
+
+test("a busy chain's events are read about once", async () => {
+  let events = 0;
+  const { chain, step, indexed } = setUp((read) => {
+    const keys = read.keys.flatMap((key) => Array(500).fill(key));
+    events += keys.length;
+    return { ...read, keys };
+  });
+  await step(5);
+  for (let block = 1; block <= 40; block++) {
+    chain.plant(`id-${block}`, 7n);
+    if (block % 5 === 0) await step(15);
+  }
+  expect(indexed("id-40")).toBe(7n);
+  expect(events).toBeLessThanOrEqual(45 * 500);
+});

@@ -29,6 +29,8 @@ const SPAN = { first: 1_000n, max: 100_000n } as const;
  * storing a large one blocks the event loop.
  */
 const KEYS_PER_READ = 900;
+/** The next span is chosen for so many, so that a busy chain's events are seldom read twice. */
+const KEYS_AIMED_AT = 450n;
 
 type Direction = "newer" | "older";
 
@@ -179,12 +181,12 @@ export class SpentIndexer {
       // up notices that when the result leaves etcd. One that catches up may have missed the moment.
       const isEmpty = read.keys.length === 0 && !read.hasDeployment;
       if (isEmpty && !this.isFresh) read = await ask();
-      if (read.keys.length > KEYS_PER_READ) {
-        spans[direction] = half;
-        return blocks > 1n ? null : read;
-      }
       if (blocks === spans[direction]) spans[direction] = min(SPAN.max, blocks + blocks / 4n + 1n);
-      return read;
+      if (read.keys.length > 0) {
+        const fitting = (blocks * KEYS_AIMED_AT) / BigInt(read.keys.length);
+        spans[direction] = min(spans[direction], fitting > 0n ? fitting : 1n);
+      }
+      return read.keys.length > KEYS_PER_READ && blocks > 1n ? null : read;
     } catch (error) {
       spans[direction] = half;
       throw error;
