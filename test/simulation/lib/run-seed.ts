@@ -61,7 +61,9 @@ export async function stormAndCalm(world: World): Promise<void> {
     await clock.advance(CALM_STEP_MS);
     witness.lookAtTrustees();
     if (witness.findings.length > 0 || calmMs < CALM_MS_MIN) continue;
-    // What a lying store has stopped need not go on.
+    // What a lying store has stopped need not go on. But a refused batch gets time to be halved.
+    const hasResult = witness.tally.transactions.values().some((tx) => tx.status === "CONFIRMED");
+    if (plan.storeLies && !hasResult && calmMs < 2 * CALM_MS_MIN) continue;
     const open = plan.storeLies ? [] : unsettled(world);
     if (open.length === 0) return;
     if (calmMs >= CALM_MS_MAX) for (const text of open) witness.accuse("settles", text);

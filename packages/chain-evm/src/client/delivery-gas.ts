@@ -41,11 +41,14 @@ export class DeliveryGas {
     const data = encodeDelivery(delivery);
     const results = BigInt(delivery.certificate.batch.items.length);
     const ask: Work<bigint> = async (call) => {
+      // In this order: the reserve must cover every result that the estimate found recorded.
       const gas = await estimateGas(call, { from, to: this.#contract, data });
       return gas + (await this.#reorgReserve(call, from, delivery));
     };
-    const estimates = await gatherEstimates(this.#pool, ask, options);
-    const block = await blockGas(this.#pool, options);
+    const [estimates, block] = await Promise.all([
+      gatherEstimates(this.#pool, ask, options),
+      blockGas(this.#pool, options),
+    ]);
     const room = block === null ? null : (block * BLOCK_SHARE_PERCENT) / 100n;
     const estimate = chooseEstimate(estimates, room, this.#ceilingFor(results));
     this.#estimateByCall.set(keccak256(data), estimate);

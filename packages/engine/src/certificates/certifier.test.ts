@@ -113,6 +113,22 @@ describe("queued results", () => {
     expect(batches.map(({ batch }) => txIdsOf(batch))).toEqual([["a"], ["b", "c"], ["d"]]);
   });
 
+  test("are asked for at once after a pause", async () => {
+    await stage.pass(1_000);
+    const ask = vi.spyOn(stage.store, "ask");
+    await queue(["a"], 1);
+    expect(ask).toHaveBeenCalledOnce();
+  });
+
+  test("wait for company only until the batch before them has its nonce", async () => {
+    await queue(["a"]);
+    await queue(["b"], 1_500);
+    await expectState("QUEUED", "b");
+    vi.spyOn(stage.submissions, "peekCertified").mockResolvedValue([]);
+    await stage.pass(600);
+    await expectState("CERTIFIED", "b");
+  });
+
   test("do not wait for an endpoint that does not answer", async () => {
     await stage.pass(MINUTE_MS);
     vi.spyOn(stage.chain, "recordsOf").mockReturnValue(new Promise(() => {}));

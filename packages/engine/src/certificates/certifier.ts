@@ -69,6 +69,8 @@ interface Asked {
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;
 const SOON_MS = 50;
+/** So much of the time since the last round counts towards the window. By default an idle certifier thus asks at once. */
+const PAUSE_COUNTS_MS = 100;
 /** Trustees that run sign within so long, in ms. */
 const PATIENCE_MS = 10_000;
 /** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
@@ -102,6 +104,7 @@ export class Certifier implements Running {
   /** Since when results wait for company. */
   #gatherSinceMs: number | null = null;
   #gatherMs = 0;
+  #roundAtMs = Number.NEGATIVE_INFINITY;
   #certifiedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(lease: SenderLease, options: CertifierOptions, dependencies: CertifierDependencies) {
@@ -145,7 +148,9 @@ export class Certifier implements Running {
   #untilDueMs(): number {
     const nowMs = this.#deps.clock.monotonicMs();
     const dueMs = [...this.#asked.values()].map((asked) => asked.dueMs);
-    if (this.#gatherSinceMs !== null) dueMs.push(this.#gatherSinceMs + this.#gatherMs);
+    // The long wait ends early when the sender has caught up, so it is reviewed.
+    if (this.#gatherSinceMs !== null)
+      dueMs.push(this.#gatherSinceMs + this.#gatherMs, nowMs + GATHER_MS.signing);
     return Math.max(SOON_MS, Math.min(EVERY_MS, ...dueMs.map((ms) => ms - nowMs)));
   }
 
@@ -215,8 +220,11 @@ export class Certifier implements Running {
 
   async #ask(options: Options): Promise<void> {
     const { clock, charters } = this.#deps;
-    await clock.sleep(this.#options.batchWindowMs, options);
+    const pausedMs = Math.min(clock.monotonicMs() - this.#roundAtMs, PAUSE_COUNTS_MS);
+    const windowMs = this.#options.batchWindowMs - pausedMs;
+    if (windowMs > 0) await clock.sleep(windowMs, options);
     const nowMs = clock.monotonicMs();
+    this.#roundAtMs = nowMs;
     // The stream may have brought a signature before its batch was known here.
     if ([...this.#asked.values()].some(({ dueMs }) => dueMs <= nowMs)) this.#isInStep = false;
     if (!this.#isInStep) await this.#readAsked(options);

@@ -73,6 +73,16 @@ test("a busy node reads what is only submitted every 15 s, and at once for a cli
   expect(await after(30_000, second)).toEqual(CONFIRMED);
 });
 
+test("a stream of false confirmations causes four reads a second", async () => {
+  const { tally, chain } = await start(2);
+  const read = vi.spyOn(chain, "recordsOf");
+  for (const id of names(50)) {
+    await tally.confirm(id);
+    await tally.pass(20);
+  }
+  expect(read.mock.calls.length).toBeLessThanOrEqual(6);
+});
+
 test("a false confirmation is reported though the view has dropped its id", async () => {
   const { tally, view, confirmations } = await start(2);
   await tally.confirm("a");
@@ -130,13 +140,23 @@ describe("a transaction", () => {
     expect(calls.count).toBe(0);
   });
 
-  test("that etcd calls confirmed is looked for within a second or so", async () => {
+  test("that etcd calls confirmed is looked for at once", async () => {
     const { tally, plant, after } = await start();
     await tally.decide("z");
     await tally.pass(60_000);
     plant("a", 2);
     await tally.confirm("a");
-    expect(await after(1_500)).toEqual(CONFIRMED);
+    expect(await after(10)).toEqual(CONFIRMED);
+  });
+
+  test.for([1, 120])("among %i that are submitted is looked for at a new head", async (count) => {
+    const { tally, plant, after, confirmations } = await start();
+    const ids = names(count);
+    for (const id of ids) await tally.decide(id);
+    await tally.pass(5_000);
+    plant(ids[0], 2);
+    confirmations.onHead();
+    expect(await after(10, ids[0])).toEqual(CONFIRMED);
   });
 
   test("that somebody asks for is looked for, and the asker hears when that is done", async () => {

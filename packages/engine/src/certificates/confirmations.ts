@@ -46,6 +46,8 @@ export interface Standing {
   readonly value: Value | null;
 }
 
+/** News of a confirmation is checked at once, but no more often than this: etcd's may be forged. */
+const NEWS_MS = 250;
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 15_000;
 /** With more ids awaited than this, and no client waiting, the contract is read less often. */
@@ -85,6 +87,10 @@ export class Confirmations {
   #waitMs = WAIT_MS_MIN;
   #readAgainMs = 0;
   #readAllMs = 0;
+  /** When news may next bring a read forward. */
+  #newsDueMs = Number.NEGATIVE_INFINITY;
+  #hasNews = false;
+  #hasNewHead = false;
 
   constructor(options: ConfirmationOptions, dependencies: ConfirmationDependencies) {
     this.#options = options;
@@ -120,7 +126,22 @@ export class Confirmations {
     for (const txId of touched) {
       const status = view.status(txId);
       if (status === "SUBMITTED" || status === "CONFIRMED") this.#await(txId);
+      if (status === "CONFIRMED" && this.#awaited.has(txId)) this.#noteNews();
     }
+  }
+
+  /** Tells of a new block. It is the only news where no submitter writes CONFIRMED. */
+  onHead(): void {
+    if (this.#awaited.size === 0) return;
+    this.#hasNewHead = true;
+    this.#noteNews();
+  }
+
+  #noteNews(): void {
+    this.#hasNews = true;
+    if (this.#newsDueMs >= this.#dueMs) return;
+    this.#dueMs = this.#newsDueMs;
+    this.#job.wake();
   }
 
   /** Looks at the contract soon, and resolves when that is done, or when the signal aborts. */
@@ -172,6 +193,9 @@ export class Confirmations {
     if (this.#isIdle() || clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = clock.monotonicMs() + Math.max(this.#waitMs, this.#isBusy() ? BUSY_WAIT_MS : 0);
     this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
+    if (this.#hasNews)
+      this.#newsDueMs = clock.monotonicMs() + (this.#isBusy() ? BUSY_WAIT_MS : NEWS_MS);
+    this.#hasNews = false;
     this.#isReading = true;
     try {
       await this.#read(signal);
@@ -182,7 +206,7 @@ export class Confirmations {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const { chain, view, clock, metrics, onConfirmed, isAborted } = this.#deps;
+    const { chain, clock, metrics, isAborted } = this.#deps;
     const options = { signal, agreed: true };
     // A claim that nobody can pay any more is taken back.
     for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
@@ -195,29 +219,39 @@ export class Confirmations {
     if (final === null) return;
     const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;
     if (this.#options.endpoints < 2 && isDue) await this.#readAgain(final, signal);
-    const all = this.#dueIds();
-    for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {
-      const txIds = all.slice(at, at + LIMITS.chainBatchMax);
-      const records = await this.#records.recordsOf(txIds, final, options);
-      const unsure = txIds.filter((_, i) => (records[i]?.blockNumber ?? 0n) > final.number);
-      const missed = await this.#missed.finalAmong(unsure, final, options);
-      const shown = new Map<TxId, Value>();
-      for (const [i, txId] of txIds.entries()) {
-        const record = records[i] ?? null;
-        // A full view drops confirmed ids first. That must not end the alarm.
-        if (record === null && this.#missing.has(txId) && view.status(txId) === null)
-          await currentSnapshot(txId, this.#deps, { signal });
-        this.#noteMissing(txId, record === null);
-        if (record === null) continue;
-        const { value } = record;
-        if (record.blockNumber > final.number && missed.get(txId) !== value) continue;
-        shown.set(txId, value);
-      }
-      const found = await this.#confirm(shown, signal);
-      if (found.size > 0) onConfirmed(found, final.number);
-    }
+    const due = this.#dueIds();
+    const others = this.#hasNewHead ? [...this.#awaited.difference(new Set(due))] : [];
+    this.#hasNewHead = false;
+    for (const page of pagesOf(due)) await this.#readPage(page, final, signal);
+    // Results are delivered oldest first, so the newer ones are hardly final either.
+    for (const page of pagesOf(others))
+      if ((await this.#readPage(page, final, signal)) === 0) break;
     metrics.confirmationsWait.set({}, this.#awaited.size);
     this.#reportMissing(clock.monotonicMs());
+  }
+
+  /** @returns how many of these it has confirmed */
+  async #readPage(txIds: readonly TxId[], final: BlockRef, signal: AbortSignal): Promise<number> {
+    const { view, onConfirmed } = this.#deps;
+    const options = { signal, agreed: true };
+    const records = await this.#records.recordsOf(txIds, final, options);
+    const unsure = txIds.filter((_, i) => (records[i]?.blockNumber ?? 0n) > final.number);
+    const missed = await this.#missed.finalAmong(unsure, final, options);
+    const shown = new Map<TxId, Value>();
+    for (const [i, txId] of txIds.entries()) {
+      const record = records[i] ?? null;
+      // A full view drops confirmed ids first. That must not end the alarm.
+      if (record === null && this.#missing.has(txId) && view.status(txId) === null)
+        await currentSnapshot(txId, this.#deps, { signal });
+      this.#noteMissing(txId, record === null);
+      if (record === null) continue;
+      const { value } = record;
+      if (record.blockNumber > final.number && missed.get(txId) !== value) continue;
+      shown.set(txId, value);
+    }
+    const found = await this.#confirm(shown, signal);
+    if (found.size > 0) onConfirmed(found, final.number);
+    return found.size;
   }
 
   /** What a single endpoint once showed counts for as long as it shows it. Some at a time, the longest unread first. */
@@ -284,4 +318,9 @@ export class Confirmations {
     }
     return found;
   }
+}
+
+function* pagesOf(txIds: readonly TxId[]): Generator<readonly TxId[]> {
+  for (let at = 0; at < txIds.length; at += LIMITS.chainBatchMax)
+    yield txIds.slice(at, at + LIMITS.chainBatchMax);
 }

@@ -36,7 +36,7 @@ import { isTaken, TallyRepair } from "./tally-repair.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface ClaimsOptions {
-  /** How long decided transactions gather into one claim, in ms. */
+  /** The least time between two rounds of claims, in ms. */
   readonly windowMs: number;
   readonly batchMax: number;
 }
@@ -108,6 +108,7 @@ export class SubmissionClaims {
   readonly #unread = new Set<TxId>();
   readonly #job: Job;
   readonly #rest: Rest;
+  #nextRoundMs = Number.NEGATIVE_INFINITY;
   /** Of the repairs in this round. They are thrown at its end, so that they hold up no claim. */
   #failures: unknown[] = [];
 
@@ -176,8 +177,11 @@ export class SubmissionClaims {
   }
 
   async #claimAll(options: Options): Promise<void> {
-    // A moment for more of them to meet in one commit.
-    await this.#deps.clock.sleep(Math.max(this.#options.windowMs, this.#rest.leftMs()), options);
+    const { clock } = this.#deps;
+    // Rounds keep their distance, so that claims meet in one commit. The first after a pause begins at once.
+    const waitMs = Math.max(this.#nextRoundMs - clock.monotonicMs(), this.#rest.leftMs());
+    if (waitMs > 0) await clock.sleep(waitMs, options);
+    this.#nextRoundMs = clock.monotonicMs() + this.#options.windowMs;
     this.#rest.begin();
     this.#failures = [];
     await this.#readNews(options);

@@ -1,4 +1,4 @@
-import { type Bytes32, capFees, LIMITS, ordinaryCap, type TxId } from "@quorate/core";
+import { type Bytes32, capFees, type Fees, LIMITS, ordinaryCap, type TxId } from "@quorate/core";
 import {
   type CertifiedBatch,
   type Chain,
@@ -62,6 +62,7 @@ interface Sendable {
   readonly id: Bytes32;
   readonly delivery: Delivery;
   readonly gasLimit: bigint;
+  readonly market: Fees;
 }
 
 /** Gives certified batches their nonce. The signed bytes are committed together with it, read back, and only then sent. */
@@ -115,8 +116,8 @@ export class BatchSender {
     const windowMax = this.#options.windowMax + unmined.length - waiting.length;
     const next = await this.#nextSendable(options);
     if (next === null || (await this.#isOutOfReach(state.nextNonce, options))) return null;
-    const { id: batch, delivery, gasLimit } = next;
-    const fees = capFees(await chain.suggestFees(options), ordinaryCap(this.#options.feeCapWei));
+    const { id: batch, delivery, gasLimit, market } = next;
+    const fees = capFees(market, ordinaryCap(this.#options.feeCapWei));
     const inFlightWei = waiting.reduce(
       (sum, slot) => sum + slot.gasLimit * (slot.attempts.at(-1)?.maxFeePerGasWei ?? 0n),
       0n,
@@ -163,7 +164,7 @@ export class BatchSender {
 
   /** The batch that waits longest, of those that the contract takes and does not hold. */
   async #nextSendable(options: Options): Promise<Sendable | null> {
-    const { submissions, batchSize, charters, clock } = this.#deps;
+    const { submissions, batchSize, charters, clock, chain } = this.#deps;
     if (clock.monotonicMs() >= this.#recordedUntilMs) {
       this.#recorded = new Set();
       this.#recordedUntilMs = clock.monotonicMs() + RECORDED_MS;
@@ -186,8 +187,11 @@ export class BatchSender {
         continue;
       }
       if (await this.#isRecorded(next, options)) continue;
-      const gasLimit = await this.#estimate(delivery, options);
-      if (gasLimit !== null) return { id: next.id, delivery, gasLimit };
+      const [gasLimit, market] = await Promise.all([
+        this.#estimate(delivery, options),
+        chain.suggestFees(options),
+      ]);
+      if (gasLimit !== null) return { id: next.id, delivery, gasLimit, market };
       await this.#signAnew(next, options);
     }
   }

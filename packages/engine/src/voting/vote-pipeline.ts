@@ -437,7 +437,7 @@ export class VotePipeline implements VoteRecorder {
     // What came in while the commit was under way has its own turn.
     if (hasWork(tx)) this.#wait(tx, this.#pace.waitMs(0));
     else this.#end(tx);
-    this.#hurry(tx);
+    this.#hurry(tx, tx.rank === 0 && tx.votes.length > 0 && this.#hasAllVotes(tx));
   }
 
   #retryLater(tx: PendingTx, why: string): void {
