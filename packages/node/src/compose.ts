@@ -135,9 +135,9 @@ export function composeNode(
     {
       ...self,
       chain: { finality, endpoints: rpcUrls.length },
-      pipeline: PIPELINE,
+      pipeline: { ...PIPELINE, ...settings.pipeline },
       publisher: { ...PUBLISHER, ...settings.publisher },
-      presenceTtlSeconds: PRESENCE_TTL_SECONDS,
+      presenceTtlSeconds: settings.presenceTtlSeconds ?? PRESENCE_TTL_SECONDS,
       apiUrl: api.port === 0 ? null : httpOrigin(api.host, api.port),
     },
     {

@@ -1,7 +1,8 @@
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { z } from "zod";
 import { envNameOf } from "./environment.ts";
 import { describeProblems, loadSettings } from "./load-settings.ts";
+import type { Problem } from "./problem.ts";
 import { settingsOf } from "./settings-of.ts";
 import { tidyEnvironment, withoutValues } from "./shell.ts";
 
@@ -49,6 +50,9 @@ export function readCommandLine<Schema extends z.ZodType>(
       flags[flag] = text;
     });
   }
+  // A pre-charter node's flag, which is ignored with a warning.
+  if (settings.some(({ path }) => path === "network.listen"))
+    command.addOption(new Option("--bootstrap <list>").hideHelp());
   command.addHelpText(
     "after",
     `\nA flag wins over the environment, and the environment over the file.\nFurther settings, by --set or environment:\n${settings
@@ -63,9 +67,12 @@ export function readCommandLine<Schema extends z.ZodType>(
     const code = error instanceof Error && "exitCode" in error ? Number(error.exitCode) : 2;
     return { kind: "exit", code: code === 0 ? 0 : 2 };
   }
-  const { config } = command.opts<{ config?: string }>();
+  const { config, bootstrap } = command.opts<{ config?: string; bootstrap?: string }>();
   const file = config || (env["QUORATE_CONFIG"] ?? null);
-  const loaded = loadSettings({ schema, file, env, flags, set });
+  const warn = ({ path, message, source }: Problem): void => {
+    process.stderr.write(`${name}: warning: ${path} ${message} (from ${source})\n`);
+  };
+  const loaded = loadSettings({ schema, file, env, flags: { ...flags, bootstrap }, set, warn });
   if (loaded.ok) return { kind: "run", settings: loaded.value };
   process.stderr.write(`${name}: ${describeProblems(loaded.error)}\n`);
   return { kind: "exit", code: 2 };

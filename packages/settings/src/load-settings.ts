@@ -5,6 +5,7 @@ import type { z } from "zod";
 import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
+import { withoutPrecharterSettings } from "./precharter.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
@@ -17,6 +18,8 @@ export interface LoadRequest<Schema extends z.ZodType> {
   readonly flags?: Readonly<Record<string, string | undefined>>;
   /** `path=value` texts of `--set`. */
   readonly set?: readonly string[];
+  /** Called for each setting that is accepted but has no effect. */
+  readonly warn?: (warning: Problem) => void;
 }
 
 type Tree = { [key: string]: unknown };
@@ -32,15 +35,19 @@ export function loadSettings<Schema extends z.ZodType>({
   env,
   flags = {},
   set = [],
+  warn,
 }: LoadRequest<Schema>): Result<z.output<Schema>, readonly Problem[]> {
   const settings = settingsOf(schema);
   const fileName = file ?? "configuration";
-  const problems: Problem[] = [...unknownVariables(env, allPaths)];
+  const problems: Problem[] = [];
   const tree = file === null ? {} : readTree(file, problems);
   // Else everything that belongs into it would be missing too.
   const unread = problems.find(({ path }) => path === "(file)");
   if (unread !== undefined) return err([unread]);
-  const pairs = readPairs(set, settings, problems);
+  const current = withoutPrecharterSettings(tree, fileName, { env, flags, set });
+  for (const warning of current.warnings) warn?.(warning);
+  problems.push(...unknownVariables(current.env, allPaths));
+  const pairs = readPairs(current.set, settings, problems);
   const sources = new Map<string, string>();
   for (const setting of settings) {
     const { path, flag = "" } = setting;

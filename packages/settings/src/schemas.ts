@@ -17,6 +17,13 @@ import {
   withoutBrackets,
 } from "@quorate/ports";
 import { z } from "zod";
+import {
+  areMarksInOrder,
+  NODE_TUNING,
+  PUBLISHER_TUNING,
+  RETENTION_TUNING,
+  SUBMITTER_TUNING,
+} from "./tuning.ts";
 
 // All that can be set, and the only place that says so. `help` is what a person reads of a setting in --help and in
 // docs/SETTINGS.md, `flag` its own flag; variables, texts' meanings and the page follow from the schema (settings-of.ts).
@@ -320,8 +327,10 @@ const node = z.strictObject({
       frameVotesMax: whole(1, LIMITS.votesPerFrameMax)
         .default(LIMITS.votesPerFrameMax)
         .meta({ help: "votes under one signature; 1 turns batching off" }),
+      ...PUBLISHER_TUNING,
     })
     .prefault({}),
+  ...NODE_TUNING,
   ledger: z
     .strictObject({
       sources: z.array(urlWithoutPassword).default([]).meta({
@@ -388,9 +397,11 @@ const periods = z.strictObject({
   receiptsMs: ageMs.optional().meta({
     help: "life of receipts in PostgreSQL; without it they stay for ever",
   }),
+  ...RETENTION_TUNING,
 });
 
 const retention = periods
+  .refine(areMarksInOrder, { path: ["lowMark"], message: "must be below retention.highMark" })
   .refine(({ votesMs, earlyAfterMs }) => votesMs >= earlyAfterMs, {
     path: ["votesMs"],
     message: `must be at least retention.earlyAfterMs, by default ${DEFAULT_RETENTION.earlyAfterMs} ms`,
@@ -478,6 +489,7 @@ export const submitterSchema = z
       })
       .prefault({}),
     leaseTtlSeconds: whole(2, 3_600).default(10).meta({ help: "life of the leader's lease" }),
+    ...SUBMITTER_TUNING,
   })
   .refine(({ signer, keyFile }) => signer.kind !== "keyFile" || keyFile !== undefined, {
     path: ["keyFile"],

@@ -108,7 +108,7 @@ describe("what is wrong", () => {
     [{ colour: "red" }, /^colour \| FILE \| is not a setting/],
     [{ api: { prot: 80 } }, /^api\.prot \| FILE \| is not a setting/],
     // Rules stand in the charter.
-    [{ protocol: { deadlineMs: 1_000 } }, /^protocol \| FILE \| is not a setting/],
+    [{ protocol: { deadline: 1_000 } }, /^protocol \| FILE \| is not a setting/],
     [{ clusterId: undefined }, /^clusterId .* is missing \(also settable by QUORATE_CLUSTER_ID\)$/],
     [{ etcd: undefined }, /^etcd\.hosts .* is missing \(also settable by QUORATE_ETCD_HOSTS\)$/],
     [

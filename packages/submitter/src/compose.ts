@@ -189,7 +189,7 @@ export async function composeSubmitter(
       clusterId,
       candidate,
       leaseTtlSeconds,
-      claims: CLAIMS,
+      claims: { ...CLAIMS, ...settings.claims },
       certifier: { batchWindowMs },
       batchMax,
       sender: { ...sender, feeCapWei: weiOfGwei(feeCapGwei) },

@@ -20,7 +20,7 @@ import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
 import { peekConfig } from "../find-tokens.ts";
-import type { Env } from "../options.ts";
+import type { ApiKind, Env } from "../options.ts";
 import { checkCertificates } from "./certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
@@ -33,6 +33,8 @@ export interface Given {
   readonly file: string | null;
   readonly set: readonly string[];
   readonly env: Env;
+  /** By default the file tells whose settings they are. */
+  readonly kind?: ApiKind | undefined;
 }
 
 type Schema = Parameters<typeof settingsOf>[0];
@@ -43,9 +45,16 @@ const UNREADABLE = "its settings are missing or wrong";
 
 /** Looks at all that a process needs, from its configuration alone. Changes nothing. */
 export async function diagnose(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
-  if (isObserverConfig(given.file)) return await diagnoseObserver(given, clock);
-  const schema = kindOf(given.file) === "node" ? nodeSchema : submitterSchema;
-  const loaded = loadSettings({ schema, ...given });
+  if (given.kind === undefined && isObserverConfig(given.file))
+    return await diagnoseObserver(given, clock);
+  const schema = (given.kind ?? kindOf(given.file)) === "node" ? nodeSchema : submitterSchema;
+  const ignored: DoctorCheck[] = [];
+  const loaded = loadSettings({
+    schema,
+    ...given,
+    warn: ({ path, message, source }) =>
+      ignored.push(check("config", "warn", `${path} ${message}`, `remove it from ${source}`)),
+  });
   // With wrong settings the servers are looked at all the same: one run is to tell all that is wrong.
   const servers = () => lookAtServers(given, clock, schema === submitterSchema);
   if (!loaded.ok) {
@@ -63,6 +72,7 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
   try {
     return [
       check("config", "ok", `${who} (${originOf(schema, given)})`),
+      ...ignored,
       ...(await lookAtProcess(settings, clock)),
       ...(await checkCertificates(settings.etcd, clock.nowMs())),
     ];

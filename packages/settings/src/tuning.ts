@@ -1,0 +1,71 @@
+import { DEFAULT_RETENTION } from "@quorate/core";
+import { z } from "zod";
+
+// Settings that few clusters need. Their usual values stand where the processes are composed.
+
+const tuning = (min: number, max: number, help: string) =>
+  z
+    .number()
+    .int()
+    .min(min)
+    .max(max)
+    .exactOptional()
+    .meta({ help: `tuning: ${help}` });
+
+export const NODE_TUNING = {
+  pipeline: z
+    .strictObject({
+      windowMs: tuning(0, 1_000, "how long the votes on an id gather for one commit to etcd"),
+      staggerMs: tuning(
+        0,
+        10_000,
+        "how long each further node waits before it commits in the owner's place",
+      ),
+      batchMax: tuning(1, 1_000, "ids in one commit to etcd"),
+      batchesInFlightMax: tuning(1, 64, "concurrent commits to etcd"),
+    })
+    .optional(),
+  presenceTtlSeconds: tuning(2, 3_600, "how long etcd still lists a crashed node as online"),
+};
+
+export const PUBLISHER_TUNING = {
+  windowMs: tuning(0, 1_000, "how long an idle node's votes gather under one signature"),
+  intervalMs: tuning(
+    0,
+    10_000,
+    "the least time between a busy node's frames; the same on all nodes",
+  ),
+};
+
+export const SUBMITTER_TUNING = {
+  claims: z
+    .strictObject({
+      windowMs: tuning(0, 10_000, "how long decided results gather for one claim"),
+      batchMax: tuning(1, 1_000, "results in one claim"),
+    })
+    .optional(),
+};
+
+const share = (help: string) =>
+  z
+    .number()
+    .gt(0)
+    .lt(1)
+    .exactOptional()
+    .meta({ help: `tuning: ${help}` });
+
+export const RETENTION_TUNING = {
+  highMark: share(
+    `the share of etcd's quota at which early purging begins; without it ${DEFAULT_RETENTION.highMark}`,
+  ),
+  lowMark: share(`the share at which it ends; without it ${DEFAULT_RETENTION.lowMark}`),
+  compactionMarginRevisions: tuning(0, 10_000_000, "the newest revisions that a compaction keeps"),
+};
+
+export function areMarksInOrder(given: {
+  readonly highMark?: number;
+  readonly lowMark?: number;
+}): boolean {
+  const { highMark, lowMark } = { ...DEFAULT_RETENTION, ...given };
+  return lowMark < highMark;
+}
