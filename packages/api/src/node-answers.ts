@@ -14,6 +14,7 @@ import {
   violationType,
   whole,
 } from "./fields.ts";
+import { BAN_LIST_FIELDS, STATUS_FIELDS, TRANSACTION_FIELDS } from "./precharter.ts";
 import { errorBody, verifiedReceipt } from "./refusals.ts";
 import { reputation, sender, submission, submitterStatus } from "./submitter-answers.ts";
 
@@ -55,6 +56,7 @@ export const transaction = z.object({
   votes: z.array(z.object({ nodeId: text, value, issuedAt: time })),
   violations: z.array(z.object({ nodeId: text, type: violationType, grade })),
   chain: z.object({ txHash: text, blockNumber: decimal }).nullable(),
+  ...TRANSACTION_FIELDS,
 });
 export type TransactionView = Json<typeof transaction>;
 
@@ -128,6 +130,7 @@ export const nodeStatus = z.object({
   trustees: z.array(trustee),
   openTransactions: whole,
   pendingVotes: whole,
+  ...STATUS_FIELDS,
 });
 export type NodeStatus = Json<typeof nodeStatus>;
 
@@ -153,7 +156,7 @@ const ban = z.object({
 });
 export type BanView = Json<typeof ban>;
 
-export const banList = z.object({ bans: z.array(ban) });
+export const banList = z.object({ bans: z.array(ban), ...BAN_LIST_FIELDS });
 
 export type EvidenceSummary = Json<typeof evidenceSummary>;
 

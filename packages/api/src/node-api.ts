@@ -16,6 +16,7 @@ import {
   WAIT_MS_MAX,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
+import { BAN_QUERY, LIFT_ROUTE } from "./precharter.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
@@ -152,8 +153,11 @@ export const NODE_API = {
       ...READ,
       path: "/v1/bans",
       summary: "Who is banned, and by what evidence",
+      query: BAN_QUERY,
       answer: answers.banList,
+      refusals: ["STORE_UNAVAILABLE"],
     },
+    liftBan: LIFT_ROUTE,
     evidence: {
       ...READ,
       path: "/v1/evidence",

@@ -28,6 +28,11 @@ interface RetryOptions extends CallOptions {
   readonly onRetry?: (refusal: ApiError) => void;
 }
 
+interface BanOptions extends CallOptions {
+  /** Also list the bans that a charter has lifted. */
+  readonly withLifts?: boolean | undefined;
+}
+
 interface EventOptions extends RetryOptions {
   /** The `position` of the last message that was handled. */
   readonly after?: string | undefined;
@@ -89,7 +94,8 @@ export function createNodeClient(access: ApiAccess) {
     problems: (options?: CallOptions) => ask(routes.problems, options),
     /** The submitter, as this node sees it. */
     submitter: (options?: CallOptions) => ask(routes.submitter, options),
-    bans: (options?: CallOptions) => ask(routes.bans, options),
+    bans: ({ withLifts, ...options }: BanOptions = {}) =>
+      ask(routes.bans, { ...options, query: { lifts: withLifts ? "1" : undefined } }),
     /** A page of recorded violations. */
     evidence: (query: Query<typeof routes.evidence> = {}, options?: CallOptions) =>
       ask(routes.evidence, { ...options, query }),

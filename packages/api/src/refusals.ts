@@ -23,7 +23,11 @@ const ANY_ROUTE = {
   PATH_INVALID: detailed(400, "an id in the path is malformed"),
   QUERY_INVALID: detailed(400, "a query parameter is wrong, or given twice"),
   BODY_INVALID: detailed(400, "a field of the body is missing or wrong"),
-  TOKEN_MISSING: { status: 401, message: "this needs a token (authorization: Bearer …)" },
+  TOKEN_MISSING: {
+    status: 401,
+    message:
+      "this needs a token (authorization: Bearer …), also on loopback; `quorate token create` makes one",
+  },
   TOKEN_UNKNOWN: { status: 401, message: "this token is not known here (any more)" },
   ROLE_MISSING: {
     status: 403,
@@ -128,6 +132,11 @@ const NODE = {
   },
   EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
   TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
+  CHARTER_NEEDED: {
+    status: 410,
+    message:
+      "one operator can't lift a ban: a trustee proposes it with `quorate ban lift TRUSTEE`, and the others sign with `quorate approve`",
+  },
   STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },
   TOO_MANY_LISTENERS: { status: 503, message: "too many listen to events; close one of them" },
   SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),

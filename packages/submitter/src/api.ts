@@ -174,9 +174,10 @@ function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
   add(routes.freeze, async ({ body: { operator, reason } }) =>
     shown(await submissions.freeze(sender, `by ${operator}: ${reason}`, within())),
   );
-  add(routes.unfreeze, async ({ body: { operator, reason } }) =>
-    shown(await submissions.unfreeze(sender, `${operator}: ${reason}`, within())),
-  );
+  for (const route of [routes.unfreeze, routes.thaw])
+    add(route, async ({ body: { operator, reason } }) =>
+      shown(await submissions.unfreeze(sender, `${operator}: ${reason}`, within())),
+    );
   // Only when endpoints agree that what lies between was never used.
   add(routes.lowerNonce, async ({ body: { operator, reason } }) => {
     const before = await submissions.senderState(sender, within());
@@ -212,7 +213,16 @@ async function senderJson(context: SubmitterApiContext) {
   const { leaderEpoch = null, nextNonce = null, frozen = null } = state ?? {};
   const nonces = { nextNonce, liveNonces: live.map(({ nonce }) => nonce), gaps };
   const known = state !== null;
-  return jsonOf({ ...accountOf(context), known, leaderEpoch, frozen, ...nonces, counts, chain });
+  const view = jsonOf({
+    ...accountOf(context),
+    known,
+    leaderEpoch,
+    frozen,
+    ...nonces,
+    counts,
+    chain,
+  });
+  return { ...view, importedThroughBlock: null, history: null };
 }
 
 async function chainSide({ chain, address, finality }: SubmitterApiContext) {

@@ -3,9 +3,10 @@ import { isoTime, type PeerId, type TxId } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { EventFeed } from "@quorate/http";
 import type { BanEntry, ChangeSet } from "@quorate/ports";
+import { withPolicy } from "./precharter.ts";
 import { knownIn, type StatusContext, transactionJson } from "./views.ts";
 
-type EventNode = Pick<TrusteeNode, "view" | "set" | "standingOf">;
+type EventNode = Pick<TrusteeNode, "view" | "set" | "config" | "standingOf">;
 type EventContext = StatusContext & { readonly node: EventNode & Pick<TrusteeNode, "committed"> };
 
 /** What a listener is told first: everything up to this revision is in what `GET` answers. */
@@ -35,7 +36,9 @@ export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: Event
     // In part only: who wants the rest asks for it.
     const standing = node.standingOf(snapshot ?? { txId, status: view.status(txId), claim: null });
     const transaction =
-      snapshot === null ? partOf(txId, standing) : transactionJson(snapshot, standing);
+      snapshot === null
+        ? partOf(txId, standing)
+        : withPolicy(node, transactionJson(snapshot, standing));
     events.push({ type: "transaction", transaction, newVotes: votes.get(txId)?.length ?? 0 });
   }
   for (const change of set.changes) {

@@ -31,6 +31,7 @@ import {
   type TallyStore,
   type VoteSigner,
 } from "@quorate/ports";
+import { liftsOf } from "./precharter.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
 
@@ -45,7 +46,7 @@ const SCANNED_MAX = 10_000;
 const FILTERED_PAGE = 500;
 
 export interface EvidenceContext {
-  readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read">;
+  readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read" | "readBans">;
   /** Not the store's word: whoever writes there could make genuine evidence look forged. */
   readonly node: {
     readonly config: Pick<ClusterConfig, "set" | "signed">;
@@ -62,9 +63,13 @@ export interface EvidenceContext {
 
 /** `GET /v1/bans`, `/v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
 export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContext): void {
-  serve(app, routes.bans, () => ({
-    bans: [...context.node.view.banRecords.values()].map(banJson),
-  }));
+  serve(
+    app,
+    routes.bans,
+    ({ query }) => listBans(context, query.lifts !== undefined),
+    storeRefusal,
+  );
+  serve(app, routes.liftBan, () => refuse("CHARTER_NEEDED"));
   const list = ({ source, ...query }: Query) =>
     source === undefined && query.group === undefined
       ? listed(context, query)
@@ -72,6 +77,13 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.evidence, ({ query }) => list(query), listRefusal);
   serve(app, routes.evidenceOf, ({ params }) => withOne(context, params, told), storeRefusal);
   serve(app, routes.evidenceFile, ({ params }) => withOne(context, params, fileOf), storeRefusal);
+}
+
+async function listBans({ node, store, verify }: EvidenceContext, withLifts: boolean) {
+  const bans = [...node.view.banRecords.values()].map(banJson);
+  if (!withLifts) return { bans };
+  const stored = await store.readBans(inTime());
+  return { bans, lifts: liftsOf(stored.bans, node.config, verify) };
 }
 
 function banJson({ peerId, nodeId, reason, grade, bannedAtMs, evidence }: BanEntry): BanView {

@@ -27,6 +27,7 @@ import type { TallyReader } from "@quorate/ports";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, withReceipt } from "./local-refusal.ts";
+import { nonTrusteesOf, withPolicy } from "./precharter.ts";
 import { addReceiptRoutes, type ReceiptContext } from "./receipt-routes.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { type StatusContext, statusJson, transactionJson, transactionPage } from "./views.ts";
@@ -89,11 +90,18 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
     const standing = await standingOf(context, snapshot);
     if (status === null && decision !== null)
       return refuse("TX_ARCHIVED", { ...params, outcome: archivedOutcome(decision, standing) });
-    return withChainTransaction(context, txId, transactionJson(snapshot, standing));
+    return withChainTransaction(
+      context,
+      txId,
+      withPolicy(node, transactionJson(snapshot, standing)),
+    );
   });
 
-  add(routes.transactions, ({ query }) => transactionPage(node, query));
-  add(routes.status, () => statusJson(context));
+  add(routes.transactions, ({ query }) => {
+    const { transactions, next } = transactionPage(node, query);
+    return { transactions: transactions.map((one) => withPolicy(node, one)), next };
+  });
+  add(routes.status, () => ({ ...statusJson(context), observers: nonTrusteesOf(node) }));
   addEvidenceRoutes(app, context);
   addReceiptRoutes(app, context);
 }

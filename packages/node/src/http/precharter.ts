@@ -1,0 +1,77 @@
+import type { Answer, NODE_API, NodeStatus, TransactionView } from "@quorate/api";
+import {
+  type Charter,
+  epochOfBan,
+  isoTime,
+  type PeerId,
+  type Verify,
+  verifyEvidence,
+} from "@quorate/core";
+import { everyCharter, type TrusteeNode } from "@quorate/engine";
+import type { BanEntry, ClusterConfig } from "@quorate/ports";
+
+// The fields that programs of the pre-charter release read, computed from today's charters.
+
+type NodeWithCharters = Pick<TrusteeNode, "set" | "config">;
+type Lifts = NonNullable<Answer<typeof NODE_API.routes.bans>["lifts"]>;
+
+function charterOf(node: NodeWithCharters, epoch: number | null): Charter | undefined {
+  if (epoch === node.set.epoch) return node.set;
+  return node.config.signed.findLast(({ charter }) => charter.epoch === epoch)?.charter;
+}
+
+/** Adds the policy under which a transaction is judged. */
+export function withPolicy(node: NodeWithCharters, view: TransactionView): TransactionView {
+  return { ...view, policy: charterOf(node, view.epoch)?.rules.policy ?? null, profile: null };
+}
+
+/** Running nodes that have not been admitted yet, or have been removed. */
+export function nonTrusteesOf(
+  node: NodeWithCharters & Pick<TrusteeNode, "view">,
+): NodeStatus["observers"] {
+  const { view, set } = node;
+  const others = [...view.presence.values()].filter(({ peerId }) => !set.byPeerId.has(peerId));
+  if (others.length === 0) return [];
+  const open = [...view.withStatus("COLLECTING"), ...view.withStatus("THRESHOLD_REACHED")];
+  const openEpochs = [...new Set(open.flatMap((txId) => view.record(txId)?.epoch ?? []))];
+  return others
+    .toSorted((a, b) => a.nodeId.localeCompare(b.nodeId))
+    .map(({ nodeId, peerId, addresses, version, startedAtMs }) => ({
+      nodeId,
+      peerId,
+      addresses,
+      version,
+      since: isoTime(startedAtMs),
+      draining: openEpochs.some((epoch) => charterOf(node, epoch)?.byPeerId.has(peerId)),
+    }));
+}
+
+/** The stored bans for a minority vote that verify, and whose trustee a later charter has kept. */
+export function liftsOf(
+  stored: ReadonlyMap<PeerId, BanEntry>,
+  config: Pick<ClusterConfig, "set" | "signed">,
+  verify: Verify,
+): Lifts {
+  const charters = everyCharter(config);
+  return [...stored].flatMap(([peerId, ban]): Lifts => {
+    const finding = verifyEvidence(ban.evidence, charters, verify);
+    if (!finding.ok || finding.value.peerId !== peerId) return [];
+    const epoch = epochOfBan(ban);
+    if (epoch === null) return [];
+    const lifting = config.signed.find(
+      ({ charter }) => charter.epoch > epoch && charter.byPeerId.has(peerId),
+    );
+    if (lifting === undefined) return [];
+    return [
+      {
+        peerId,
+        nodeId: finding.value.nodeId,
+        banReason: ban.evidence.type,
+        kind: "OPERATOR",
+        by: `charter ${lifting.charter.epoch}`,
+        reason: `the trustees approved ${lifting.charter.fingerprint}`,
+        liftedAt: "",
+      },
+    ];
+  });
+}
