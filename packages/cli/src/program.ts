@@ -5,6 +5,7 @@ import type { CommandContext, Commands } from "./command.ts";
 import { appInvocation } from "./commands/app.ts";
 import { CliError, describeError, EXIT } from "./failure.ts";
 import { nameTokenFile } from "./find-tokens.ts";
+import { addPrecharterFlags } from "./precharter.ts";
 import type { Terminal } from "./terminal.ts";
 
 type Load = () => Promise<{ readonly COMMANDS: Commands }>;
@@ -31,6 +32,9 @@ const MODULES = [
     status: "show a node and its cluster: trustees, bans, and what is wrong",
     receipts: "show what was refused in the last hour: by which node, why, how often",
     bans: "list banned trustees, with time, reason and evidence",
+  }),
+  words(() => import("./watch/watch.ts"), {
+    watch: "show trustees, transactions and submitter, kept up to date",
   }),
   words(() => import("./commands/result.ts"), {
     result: "read the value of an id from the chain alone",
@@ -70,6 +74,9 @@ const MODULES = [
   words(() => import("./commands/token.ts"), {
     token: "tokens for the HTTP API of nodes and submitters",
   }),
+  words(() => import("./completion/completion.ts"), {
+    completion: "print a script that completes this command in a shell",
+  }),
 ];
 
 /** The whole command. @param argv the words whose commands are defined; without it, all are */
@@ -107,19 +114,25 @@ Examples:
 
 Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2: wrong usage.`,
     );
+  const isWanted = (name: string): boolean =>
+    argv === undefined || argv.includes(name) || argv.includes("completion");
   for (const { load, about } of MODULES)
     for (const [name, description] of Object.entries(about)) {
       const self = program.command(name).description(description);
-      if (argv?.includes(name) ?? true) (await load()).COMMANDS[name]?.(self, context);
+      if (isWanted(name)) (await load()).COMMANDS[name]?.(self, context);
     }
-  // For the list of commands only: these two never come to commander.
+  // For the list of commands only: of these two, only `submitter doctor` comes to commander.
   for (const [name, what] of Object.entries({
     node: "a trustee's node",
     submitter: "the submitter",
-  }))
-    program
+  })) {
+    const app = program
       .command(`${name} [flags...]`)
       .description(`run ${what} (quorate ${name} --config FILE; --help shows its flags)`);
+    if (name === "submitter" && isWanted("doctor"))
+      (await import("./commands/doctor.ts")).submitterDoctor(app.command("doctor"), context);
+  }
+  addPrecharterFlags(program, terminal);
   return program;
 }
 

@@ -10,6 +10,7 @@ const APPS: Readonly<Record<string, AppName>> = {
 
 /** What runs the app, if the command line belongs to one. It reads its own flags and prints its own help. */
 export function appInvocation([name = "", ...args]: readonly string[]) {
+  if (name === "submitter" && args[0] === "doctor") return null;
   const app = Object.hasOwn(APPS, name) ? APPS[name] : undefined;
   return app === undefined ? null : () => runAttached([...appCommand(app), ...args]);
 }

@@ -1,18 +1,22 @@
 import { systemClock } from "@quorate/telemetry";
-import { command, flag, repeated } from "../command.ts";
+import { command, flag, repeated, type ValuesOf } from "../command.ts";
 import type { DoctorCheck } from "../doctor/check.ts";
 import { diagnose } from "../doctor/diagnose.ts";
 import { exitCodeIf, usageError } from "../failure.ts";
+import type { ApiKind } from "../options.ts";
 import { table } from "../render/table.ts";
+import type { Output } from "../terminal.ts";
+
+const INPUTS = {
+  config: flag(
+    "-c, --config <file>",
+    "the configuration of a node, submitter or observer [QUORATE_CONFIG]",
+  ),
+  set: repeated("--set <path=value>", "any setting by its path; repeatable"),
+};
 
 const doctor = command({
-  inputs: {
-    config: flag(
-      "-c, --config <file>",
-      "the configuration of a node, submitter or observer [QUORATE_CONFIG]",
-    ),
-    set: repeated("--set <path=value>", "any setting by its path; repeatable"),
-  },
+  inputs: INPUTS,
   examples: [
     "quorate doctor --config my-cluster/trustee-1/node.json",
     "quorate doctor --config my-cluster/submitter/submitter.json",
@@ -22,23 +26,36 @@ const doctor = command({
   notes: `Run it as the user, and on the machine, that the process runs as and on. It changes nothing and
 sends nothing. Exit code 1 when a check failed; a warning alone is 0. It ends with the problems
 that the running process reports. A node reports those of its submitter too.`,
-  run: async ({ config, set }, out) => {
-    const file = config || (process.env["QUORATE_CONFIG"] ?? null);
-    if (file === null && set.length === 0 && process.env["QUORATE_CLUSTER_ID"] === undefined)
-      throw usageError("give the configuration to check: --config FILE");
-    const checks = await diagnose({ file, set, env: process.env }, systemClock());
-    const count = (level: DoctorCheck["level"]) => checks.filter((c) => c.level === level).length;
-    const ok = count("fail") === 0;
-    const { good, warn, bad, dim } = out.dataStyle;
-    const rows = checks.flatMap(({ name, level, detail, advice }) => [
-      [name, { ok: good, warn, fail: bad }[level](level), detail],
-      ...(advice === null ? [] : [["", "", dim(`→ ${advice}`)]]),
-    ]);
-    const sum = `${count("ok")} ok, ${count("warn")} to look at, ${count("fail")} failed`;
-    const text = `${table(["CHECK", "", "DETAIL"], rows, dim)}\n\n${(ok ? good : bad)(sum)}`;
-    out.answer({ ok, checks }, text);
-    return exitCodeIf(ok);
-  },
+  run,
 });
+
+export const submitterDoctor = command({
+  about: "the same as `quorate doctor`, for a submitter only",
+  inputs: INPUTS,
+  examples: ["quorate submitter doctor --config submitter.json"],
+  run: (given, out) => run(given, out, "submitter"),
+});
+
+async function run(
+  { config, set }: ValuesOf<typeof INPUTS>,
+  out: Output,
+  kind?: ApiKind,
+): Promise<number> {
+  const file = config || (process.env["QUORATE_CONFIG"] ?? null);
+  if (file === null && set.length === 0 && process.env["QUORATE_CLUSTER_ID"] === undefined)
+    throw usageError("give the configuration to check: --config FILE");
+  const checks = await diagnose({ file, set, env: process.env, kind }, systemClock());
+  const count = (level: DoctorCheck["level"]) => checks.filter((c) => c.level === level).length;
+  const ok = count("fail") === 0;
+  const { good, warn, bad, dim } = out.dataStyle;
+  const rows = checks.flatMap(({ name, level, detail, advice }) => [
+    [name, { ok: good, warn, fail: bad }[level](level), detail],
+    ...(advice === null ? [] : [["", "", dim(`→ ${advice}`)]]),
+  ]);
+  const sum = `${count("ok")} ok, ${count("warn")} to look at, ${count("fail")} failed`;
+  const text = `${table(["CHECK", "", "DETAIL"], rows, dim)}\n\n${(ok ? good : bad)(sum)}`;
+  out.answer({ ok, checks }, text);
+  return exitCodeIf(ok);
+}
 
 export const COMMANDS = { doctor };

@@ -1,7 +1,7 @@
 import { type NodeClient, oneLine, unknownProblems } from "@quorate/api";
 import { parseTxId, REFUSAL_REASONS } from "@quorate/core";
 import { nodeClientFrom } from "../clients.ts";
-import { choice, command, flag, flagOr } from "../command.ts";
+import { choice, command, flag, flagOr, toggle } from "../command.ts";
 import { CliError } from "../failure.ts";
 import { NODE, parsedBy, TX, wholeNumber } from "../options.ts";
 import { renderReceipts } from "../render/receipts.ts";
@@ -85,14 +85,18 @@ messages of a flood: COUNT says for how many, and only what all of them have in 
 });
 
 const bans = command({
-  inputs: { node: NODE },
+  inputs: { node: NODE, lifted: toggle("--lifted", "also the bans that a charter has lifted") },
   examples: [
     "quorate bans",
     `quorate bans --json | jq -r '.bans[] | select(.grade == "OPINION") | .nodeId'`,
   ],
-  run: async ({ node }, out) => {
+  run: async ({ node, lifted }, out) => {
     const client = nodeClientFrom(node);
-    const list = await client.bans();
+    const list = await client.bans({ withLifts: lifted });
+    if (lifted && list.lifts === undefined)
+      throw new CliError(
+        `${client.url} runs a release that lists no lifted bans: ask another node`,
+      );
     if (list.bans.length === 0 && isBlind(await client.status()))
       throw new CliError(`${client.url} does not reach etcd, and may lack a ban: ask another node`);
     const rows = list.bans.map((ban) => [
@@ -108,6 +112,16 @@ const bans = command({
       list,
       rows.length === 0 ? "nobody is banned" : table(headings, rows, out.dataStyle.dim),
     );
+    if (!out.json && list.lifts !== undefined) {
+      const lifts = list.lifts.map(({ nodeId, banReason, by, peerId }) => [
+        nodeId ?? "-",
+        banReason,
+        by,
+        peerId,
+      ]);
+      const text = table(["TRUSTEE", "WAS FOR", "LIFTED BY", "PEER"], lifts, out.dataStyle.dim);
+      out.data(`\n${lifts.length === 0 ? "no ban was lifted" : text}`);
+    }
     if (!out.json && list.bans.some(({ grade }) => grade === "OPINION"))
       out.note("The trustees can end a ban for a minority vote: quorate ban lift TRUSTEE");
   },

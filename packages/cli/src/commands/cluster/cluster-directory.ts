@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { isRecord, whyNewer } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import {
@@ -14,7 +14,11 @@ import { CliError } from "../../failure.ts";
 import { peekConfig } from "../../find-tokens.ts";
 import { readCharterFile } from "../../signed-files.ts";
 
-export const DIRECTORY = argument("<dir>", "as made by `cluster create`");
+/** The pre-charter release named a cluster by the `cluster.json` in its directory. */
+export const directoryOf = (path: string): string =>
+  ["cluster.json", "charter.json"].includes(basename(path)) ? dirname(path) : path;
+
+export const DIRECTORY = argument("<dir>", "as made by `cluster create`", directoryOf);
 
 export type ClusterDirectory = Awaited<ReturnType<typeof openClusterDirectory>>;
 

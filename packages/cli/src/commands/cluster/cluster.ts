@@ -1,3 +1,4 @@
+import { dirname, join, resolve } from "node:path";
 import {
   deployRecorder,
   loadKeyFile,
@@ -8,21 +9,29 @@ import { hostOf } from "@quorate/core";
 import { initCluster } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
 import { createLogger, systemClock } from "@quorate/telemetry";
-import { command, group, required } from "../../command.ts";
-import { CliError } from "../../failure.ts";
+import { argument, command, flag, group, required } from "../../command.ts";
+import { CliError, usageError } from "../../failure.ts";
+import { httpUrls, wholeNumber } from "../../options.ts";
 import { charterSummary } from "../../render/charter.ts";
-import { DIRECTORY, openClusterDirectory, updateConfig } from "./cluster-directory.ts";
+import { DIRECTORY, directoryOf, openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 import { createCluster } from "./create-cluster.ts";
 import { secure } from "./secure-etcd.ts";
 import { upgradeCluster } from "./upgrade.ts";
 
 const init = command({
   about: "write a cluster's first charter into etcd; an existing one is never replaced",
-  inputs: { directory: DIRECTORY },
+  inputs: {
+    directory: DIRECTORY,
+    hosts: flag(
+      "--etcd <urls>",
+      "etcd endpoints, separated by commas; else the submitter's",
+      httpUrls,
+    ),
+  },
   examples: ["quorate cluster init my-cluster"],
-  run: async ({ directory }, out) => {
+  run: async ({ directory, hosts }, out) => {
     const { charter, settings } = await openClusterDirectory(directory);
-    const { etcd } = settings;
+    const etcd = { ...settings.etcd, hosts: hosts ?? settings.etcd.hosts };
     const outcome = await initCluster(charter, etcd.hosts, { security: securityOf(etcd) });
     const { clusterId, fingerprint } = charter;
     if (outcome === "another")
@@ -42,14 +51,34 @@ const init = command({
 const deployContract = command({
   about: "deploy the cluster's contract, at the address derived from the first charter",
   inputs: {
-    directory: DIRECTORY,
+    named: argument<string | undefined>("[dir]", "as made by `cluster create`", directoryOf),
     payWith: required("--pay-with <file>", "private key that pays; it gets no rights"),
+    rpc: flag(
+      "--rpc <urls>",
+      "EVM endpoints, separated by commas; else the configured ones",
+      httpUrls,
+    ),
+    expectedChain: flag(
+      "--chain-id <number>",
+      "refuse a cluster of another chain",
+      wholeNumber(1, 2 ** 48),
+    ),
+    update: flag(
+      "--update <file>",
+      "the cluster's submitter/submitter.json, in place of its directory",
+    ),
   },
   examples: ["quorate cluster deploy-contract my-cluster --pay-with funded.key"],
-  run: async ({ directory, payWith }, out) => {
+  run: async ({ named, payWith, rpc, expectedChain, update }, out) => {
+    const directory = directoryToDeploy(named, update);
     const privateKey = await loadKeyFile(payWith);
     const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
-    const { rpcUrls, chainId, contractAddress, factoryAddress } = settings.chain;
+    const { chainId, contractAddress, factoryAddress } = settings.chain;
+    const rpcUrls = rpc ?? settings.chain.rpcUrls;
+    if (expectedChain !== undefined && expectedChain !== chainId)
+      throw new CliError(
+        `the cluster in ${directory} is for chain ${chainId}, not ${expectedChain}`,
+      );
     const expected = recorderAddressOf(charter, factoryAddress);
     if (expected !== contractAddress)
       throw new CliError(
@@ -73,6 +102,17 @@ const deployContract = command({
     out.answer({ chainId, address, factory, ...made }, address);
   },
 });
+
+function directoryToDeploy(named: string | undefined, update: string | undefined): string {
+  const directory = named ?? (update && join(dirname(update), ".."));
+  if (!directory)
+    throw usageError("name the cluster's directory: the contract is made for its first charter");
+  if (update !== undefined && resolve(update) !== resolve(directory, "submitter", "submitter.json"))
+    throw usageError(
+      "--update must be the file submitter/submitter.json of the cluster's directory",
+    );
+  return directory;
+}
 
 export const COMMANDS = {
   cluster: group({

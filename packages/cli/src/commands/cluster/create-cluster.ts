@@ -68,6 +68,12 @@ const INPUTS = {
     "for cards without addresses: submitter API; node i at base+i, its API at base+100+i",
     basePortFrom,
   ),
+  trustees: flag(
+    "--trustees <n>",
+    "in place of cards, a rehearsal: this machine makes the keys of so many",
+    anyNumber,
+  ),
+  containers: toggle("--containers", "each node runs in a container whose DNS name is its node id"),
   compose: toggle(
     "--compose",
     "for docker-compose.yml, a rehearsal: this machine makes all keys itself",
@@ -91,10 +97,14 @@ export const createCluster = command({
 async function run(given: CreateOptions, terminal: Output): Promise<void> {
   const { files } = given;
   const isCompose = given.compose === true;
-  if (isCompose === files.length > 0)
+  const keysToMake = given.trustees ?? (isCompose ? COMPOSE_TRUSTEES : undefined);
+  const isRehearsal = keysToMake !== undefined;
+  if (isCompose && keysToMake !== COMPOSE_TRUSTEES)
+    throw usageError(`docker-compose.yml has ${COMPOSE_TRUSTEES} trustees: leave --trustees out`);
+  if (isRehearsal === files.length > 0)
     throw usageError(
-      isCompose
-        ? "--compose takes no cards: it is a rehearsal, and makes the keys of all trustees here"
+      isRehearsal
+        ? `${isCompose ? "--compose" : "--trustees"} takes no cards: it is a rehearsal, and makes the keys of all trustees here`
         : `name the trustees' cards; each makes its own with: ${COMMAND} trustee create NAME --out DIR`,
     );
   const usual = isCompose ? COMPOSE_ADDRESSES : SERVER_DEFAULTS;
@@ -103,7 +113,8 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
   if (isCompose && existsSync(join(options.out, "charter.json")))
     return await completeCompose(options, terminal);
   const cards = await Promise.all(files.map(readCard));
-  const clusterId = checkCreate(given, postgres, isCompose ? null : cards);
+  const size = keysToMake ?? cards.length;
+  const clusterId = checkCreate(given, postgres, cards, size);
   // Where neither chain nor endpoint is named it is Anvil on this machine, which need not run yet.
   const { chainId = 31_337 } = given;
   const isLocal = given.rpc === undefined && DEVELOPMENT_CHAINS.includes(chainId);
@@ -111,7 +122,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
   const { why, feeCapGwei, ...chain } = await chooseChain({ ...options, ...asked });
   const request: ClusterRequest = {
     clusterId,
-    trustees: isCompose ? COMPOSE_TRUSTEES : cards.map(({ trustee }) => trustee),
+    trustees: keysToMake ?? cards.map(({ trustee }) => trustee),
     threshold: options.threshold,
     valueBits: options.valueBits,
     rules: { ...DEFAULT_RULES, ...rulesFrom(options) },
@@ -121,13 +132,19 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     logLevel: "info",
   };
   const planned = planCluster(request, (nodeIds) =>
-    isCompose ? containerAddresses(nodeIds) : addressesOf(cards, options.basePort),
+    isCompose || given.containers
+      ? containerAddresses(nodeIds)
+      : addressesOf(cards, size, options.basePort),
   );
   if (!planned.ok) throw usageErrors(planned.error);
   const { charter, place, submitterAddress } = planned.value;
   await writeCluster(planned.value, options.out);
   const composeFiles = isCompose ? await writeComposeFiles(options.out) : [];
   for (const { text } of warningsOf(charter)) terminal.warn(text);
+  if (isRehearsal && !isCompose)
+    terminal.warn(
+      `${options.out} holds the keys of all trustees, so this machine alone can decide anything. For a real cluster, each trustee runs: ${COMMAND} trustee create`,
+    );
   const { contractAddress } = place.chain;
   const chosen = [
     `chain.finality ${chain.finality}`,
@@ -158,8 +175,8 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
 }
 
 /** Each where its card says; all on this machine when none says anything. */
-function addressesOf(cards: readonly Card[], basePort: number): AddressPlan {
-  const here = loopbackAddresses(portsFrom(basePort, cards.length));
+function addressesOf(cards: readonly Card[], size: number, basePort: number): AddressPlan {
+  const here = loopbackAddresses(portsFrom(basePort, size));
   const without = cards.filter(({ address }) => address === null);
   if (without.length === cards.length) return here;
   if (without.length > 0)
@@ -204,16 +221,24 @@ function composeSteps({ out }: CreateOptions): string {
 }
 
 /** All that is wrong with the arguments, at once. */
-function checkCreate(options: CreateOptions, postgres: string, cards: readonly Card[] | null) {
+function checkCreate(
+  options: CreateOptions,
+  postgres: string,
+  cards: readonly Card[],
+  size: number,
+) {
   const { threshold, name } = options;
-  const problems = [...thresholdProblems(cards?.length ?? COMPOSE_TRUSTEES, threshold)];
-  if (cards?.some(({ address }) => address !== null) === true)
+  const problems = [...thresholdProblems(size, threshold)];
+  const hasAddresses = cards.some(({ address }) => address !== null);
+  if (hasAddresses && options.containers)
+    problems.push("--containers goes without cards that have an address");
+  if (hasAddresses)
     for (const server of ["etcd", "rpc"] as const)
       if (options[server] === undefined && (server === "rpc" || options.order === "etcd"))
         problems.push(`--${server} is missing: on a trustee's machine 127.0.0.1 is that machine`);
-  if (options.order === "trustees" && (cards === null || options.etcd || options.postgres))
+  if (options.order === "trustees" && (options.compose || options.etcd || options.postgres))
     problems.push("--order trustees goes without --compose, --etcd and --postgres");
-  if (options.order === "trustees" && (cards?.length ?? 4) < 4)
+  if (options.order === "trustees" && size < 4)
     problems.push("--order trustees needs four trustees: among fewer, one liar can split the log");
   const clusterId = parseClusterId(name);
   if (!clusterId.ok) problems.push(clusterId.error.message);

@@ -4,6 +4,7 @@ import {
   type Charter,
   type CharterChange,
   checkProposal,
+  isoTime,
   LIMITS,
   type NodeId,
   progressOf,
@@ -42,7 +43,7 @@ const VALID_DAYS_MAX = LIMITS.proposalSecondsMax / DAY_SECONDS;
 export async function listTrustees(
   { epochs }: { readonly epochs?: true | undefined },
   out: Output,
-  { store, config: { set, signed }, bans }: ClusterAccess,
+  { store, config: { set, signed }, bans }: Pick<ClusterAccess, "store" | "config" | "bans">,
 ): Promise<void> {
   const online = new Map((await store.readPresence()).map((p) => [p.peerId, p]));
   const trustees = set.trustees.map(({ nodeId, peerId, evmAddress }) => ({
@@ -54,6 +55,15 @@ export async function listTrustees(
     banReason: bans.get(peerId)?.reason ?? null,
     version: online.get(peerId)?.version ?? null,
   }));
+  const observers = [...online.values()]
+    .filter(({ peerId }) => !set.byPeerId.has(peerId))
+    .map(({ nodeId, peerId, addresses, version, startedAtMs }) => ({
+      nodeId,
+      peerId,
+      addresses,
+      version,
+      since: isoTime(startedAtMs),
+    }));
   const history = signed.map(({ charter }, i) => ({
     epoch: charter.epoch,
     fingerprint: charter.fingerprint,
@@ -78,7 +88,10 @@ export async function listTrustees(
     table(["TRUSTEE", "STATE", "EVM ADDRESS", "PEER"], states, style.dim),
     ...(epochs ? [table(["EPOCH", "THRESHOLD", "CHANGES"], changes, style.dim)] : []),
   ];
-  out.answer({ ...charterSummary(set), trustees, epochs: epochs && history }, parts.join("\n\n"));
+  out.answer(
+    { ...charterSummary(set), trustees, observers, epochs: epochs && history },
+    parts.join("\n\n"),
+  );
   warn(set, out);
 }
 

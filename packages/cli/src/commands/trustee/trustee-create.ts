@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
@@ -8,7 +9,9 @@ import { argument, command, flag, flagOr, required, type ValuesOf } from "../../
 import { COMMAND } from "../../command-name.ts";
 import { CliError, usageError } from "../../failure.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../options.ts";
+import { readCharterFile } from "../../signed-files.ts";
 import type { Output } from "../../terminal.ts";
+import { directoryOf } from "../cluster/cluster-directory.ts";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../cluster/etcd-credentials.ts";
 
 const INPUTS = {
@@ -21,6 +24,13 @@ const INPUTS = {
     "its own EVM endpoints, separated by commas; else those of --like",
     httpUrls,
   ),
+  cluster: flag(
+    "-c, --cluster <dir>",
+    "in place of --like: the directory that `cluster create` made",
+    directoryOf,
+  ),
+  etcd: flag("--etcd <urls>", "with --like: other etcd endpoints, separated by commas", httpUrls),
+  listen: flag("--listen <addr>", "with --like: the multiaddr to listen on; else all interfaces"),
   apiPort: flagOr(7_701, "--api-port <port>", "with --like: of its API", wholeNumber(1, 65_535)),
 };
 
@@ -37,13 +47,18 @@ export const createTrustee = command({
 
 /** Also makes its configuration when a cluster is named. Asks nobody: no key leaves the directory. */
 async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
-  const { nodeId, out, address, like, rpc, apiPort } = given;
+  const { nodeId, out, listen, address = listen, rpc, apiPort } = given;
+  const like = given.like ?? (await configInCluster(given));
+  if (listen !== undefined && !/^\/(?:ip4|ip6|dns[46]?)\/[^/]+\/tcp\/\d+$/.test(listen))
+    throw usageError("--listen must be like /ip4/0.0.0.0/tcp/4001");
   if (address !== undefined) checkAddress(address);
   if (like !== undefined && address === undefined)
     throw usageError("--address is missing: the others could not reach this node");
   if (rpc !== undefined && like === undefined)
     throw usageError("--rpc goes with --like: a new cluster's endpoints are named by its maker");
   const joined = like === undefined ? null : settingsLike(like);
+  if (joined?.order === "trustees" && given.etcd !== undefined)
+    throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
   const { trustee, files } =
     joined === null || address === undefined
       ? makeMember(nodeId, address)
@@ -52,11 +67,11 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
           place: {
             ...placeOf(joined, rpc),
             ...(joined.order === "etcd"
-              ? { etcd: etcdLike(joined, nodeId) }
+              ? { etcd: { ...etcdLike(joined, nodeId), hosts: given.etcd ?? joined.etcd.hosts } }
               : { order: joined.order, consensus: { peers: joined.consensus.peers } }),
           },
           addresses: {
-            listen: listenAddressFor(address),
+            listen: listen ?? listenAddressFor(address),
             reachable: address,
             api: { host: "127.0.0.1", port: apiPort },
           },
@@ -94,6 +109,23 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     steps.unshift(`put the cluster's first charter.json into ${out}, and fund ${evmAddress}`);
   steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
+}
+
+/** A node's configuration from `--cluster`. Undefined where no flag asks to join a cluster. */
+async function configInCluster({
+  cluster,
+  etcd,
+  listen,
+}: ValuesOf<typeof INPUTS>): Promise<string | undefined> {
+  if ((cluster ?? etcd ?? listen) === undefined) return undefined;
+  if (cluster !== undefined && existsSync(join(cluster, "charter.json"))) {
+    const { trustees } = await readCharterFile(join(cluster, "charter.json"));
+    const file = trustees.map(({ nodeId }) => join(cluster, nodeId, "node.json")).find(existsSync);
+    if (file !== undefined) return file;
+  }
+  throw usageError(
+    "a new node must be told its cluster's charter and chain: give another trustee's node.json with --like",
+  );
 }
 
 function checkAddress(address: string): void {

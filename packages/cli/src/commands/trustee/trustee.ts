@@ -6,10 +6,11 @@ import {
   removeTrustee,
   type Rules,
 } from "@quorate/core";
-import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
+import { CONFIG, onCluster, PAY_WITH, withCluster } from "../../cluster-access.ts";
 import { argument, command, flag, flagOr, group, repeated, toggle } from "../../command.ts";
 import { durationIn } from "../../duration-flags.ts";
-import { anyNumber, parsedBy, RULES, rulesFrom } from "../../options.ts";
+import { usageError } from "../../failure.ts";
+import { anyNumber, httpUrls, parsedBy, RULES, rulesFrom } from "../../options.ts";
 import { readCard } from "../card-file.ts";
 import { approveAction } from "./approval.ts";
 import {
@@ -19,6 +20,7 @@ import {
   proposalsAction,
   proposeAction,
 } from "./charter-actions.ts";
+import { listFromEtcd } from "./list-from-etcd.ts";
 import { createTrustee } from "./trustee-create.ts";
 
 const NAME = argument("<name>", "the trustee's name", parsedBy(parseNodeId));
@@ -49,12 +51,30 @@ const PROPOSING = {
 
 const list = command({
   about: "the trustees in force, what they tolerate, and who is online",
-  inputs: { config: CONFIG, epochs: toggle("--epochs", "also what each charter has changed") },
+  inputs: {
+    config: CONFIG,
+    epochs: toggle("--epochs", "also what each charter has changed"),
+    etcd: flag(
+      "--etcd <urls>",
+      "ask these etcd endpoints, without a configuration and unverified",
+      httpUrls,
+    ),
+    cluster: flag(
+      "--cluster <id>",
+      "with --etcd: the cluster's id or its charter.json; else quorate",
+    ),
+  },
   examples: [
     "quorate trustee list",
     "quorate trustee list --config trustee-1/node.json --json | jq -r '.trustees[].peerId'",
   ],
-  run: onCluster((given, ...rest) => listTrustees(given, ...rest)),
+  run: async ({ etcd, cluster, config, epochs }, out) => {
+    // In the pre-charter release, -c was short for --cluster.
+    if (etcd !== undefined)
+      return await listFromEtcd(etcd, cluster ?? config ?? "quorate", { epochs }, out);
+    if (cluster !== undefined) throw usageError("--cluster goes with --etcd");
+    await withCluster(config, out, (access) => listTrustees({ epochs }, out, access));
+  },
 });
 
 const add = command({
