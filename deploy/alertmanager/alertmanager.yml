@@ -6,6 +6,9 @@ route:
   group_interval: 5m
   repeat_interval: 12h
   routes:
+    # An older name of a fault that another alert reports. See rules/precharter.yml.
+    - matchers: [severity = none]
+      receiver: discard
     - matchers: [severity = critical]
       receiver: page
       group_wait: 5s
@@ -15,9 +18,15 @@ route:
 # What follows from something worse is not told as well.
 inhibit_rules:
   - source_matchers: [alertname = QuorumLost]
-    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent|LogStalled"]
+    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|OutageJudged|TrusteeAbsent|LogStalled"]
   - source_matchers: [alertname = EtcdClusterUnhealthy, cause = alarm]
     target_matchers: [alertname =~ "EtcdQuotaNearlyFull|ProjectorStuck"]
+  - source_matchers: [alertname = EtcdClusterUnhealthy]
+    target_matchers: [alertname =~ "EtcdSlow|ReceiptsLost|OutageJudged"]
+  - source_matchers: [alertname =~ "PostgreSQLDown|GarbageCollectionFailed"]
+    target_matchers: [alertname = GarbageCollectionOverdue]
+  - source_matchers: [alertname = SubmissionsStuck]
+    target_matchers: [alertname =~ "FeeCapReached|ChainHeadOld"]
   - source_matchers: [alertname = PostgreSQLDown]
     target_matchers: [alertname =~ "ProjectorStuck|GarbageCollectionFailed"]
   - source_matchers: [alertname = PostgreSQLDown]
@@ -34,3 +43,5 @@ receivers:
     # webhook_configs:
     #   - url: https://pager.example.org/alerts
   - name: watch
+  # This one must stay without an address.
+  - name: discard

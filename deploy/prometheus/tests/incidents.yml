@@ -1,5 +1,5 @@
 # The incidents of a bad night, against all rules at once. Each begins at 2m and ends at 10m.
-# Each test shows all alerts that fire: none before the `for` is over, these after it, none after the end.
+# Each test shows all alerts that notify: none before the `for` is over, these after it, none after the end.
 rule_files: [../rules/*.yml]
 evaluation_interval: 15s
 tests:
@@ -15,7 +15,7 @@ tests:
       - { series: 'trustee_votes_total{instance="a"}', values: '0+60x64' }
       - { series: 'trustee_votes_total{instance="b"}', values: '0+60x7 stale _x31 0+60x24' }
     promql_expr_test:
-      - expr: &firing count by (alertname, severity, cause, instance, node) (ALERTS{alertstate="firing"})
+      - expr: &firing count by (alertname, severity, cause, instance, node) (ALERTS{alertstate="firing", severity!="none"})
         eval_time: 2m45s
         exp_samples: []
       - expr: *firing

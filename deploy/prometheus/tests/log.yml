@@ -38,7 +38,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertname=~"Quorum.*", alertstate="firing"})
         eval_time: 4m
         exp_samples: [{ labels: '{alertname="QuorumAtRisk"}', value: 1 }]
-      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname) (ALERTS{alertstate="firing", severity!="none"})
         eval_time: 12m
         exp_samples:
           - { labels: '{alertname="ChainEndpointDown"}', value: 1 }

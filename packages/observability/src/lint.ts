@@ -7,6 +7,7 @@ import { catalogue, processMetricNames, seriesNames } from "./catalogue.ts";
 import type { Dashboard } from "./dashboards.ts";
 import { lintLinks } from "./lint-links.ts";
 import { lintPanels } from "./lint-panels.ts";
+import { PRECHARTER_METRICS } from "./precharter.ts";
 import { namesIn } from "./promql-names.ts";
 
 /** What etcd and Prometheus themselves provide and is asked for here; a live check holds them against real ones. */
@@ -50,7 +51,7 @@ export async function lintObservability(
   for (const { uid, queries } of dashboards)
     for (const { panel, expr } of queries) use(`panel "${panel}" of ${uid}`, expr);
   for (const rule of alerts) use(`alert ${rule.alert}`, rule.expr);
-  for (const entry of entries)
+  for (const entry of entries.filter(({ name }) => !PRECHARTER_METRICS.includes(name)))
     if (!seriesNames(entry).some((name) => used.has(name)))
       faults.push(`${entry.name} is on no panel and in no alert`);
   for (const name of FOREIGN_METRICS)

@@ -2,7 +2,20 @@ import type { MetricsFactory } from "@quorate/ports";
 import type { Pool } from "pg";
 
 /** What the pool says of itself at each scrape. */
-export function postgresMetrics(factory: MetricsFactory, pool: Pick<Pool, "waitingCount">): void {
+export function postgresMetrics(
+  factory: MetricsFactory,
+  pool: Pick<Pool, "waitingCount"> & Partial<Pick<Pool, "totalCount" | "idleCount">>,
+): void {
+  factory.gauge({
+    name: "postgres_pool_connections",
+    help: "Open connections of this process to PostgreSQL.",
+    collect: () => pool.totalCount ?? Number.NaN,
+  });
+  factory.gauge({
+    name: "postgres_pool_idle_connections",
+    help: "Of those, the idle ones.",
+    collect: () => pool.idleCount ?? Number.NaN,
+  });
   factory.gauge({
     name: "postgres_pool_waiting",
     help: "Callers in this process that wait for a connection.",

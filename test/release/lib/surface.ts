@@ -144,5 +144,7 @@ export function* metricsOf({ catalogue }): Iterable<string> {
     }
 }
 
-export const alertsOf = ({ readAlerts }, root: string): string[] =>
-  readAlerts(root).map(({ alert }) => `alert ${alert}`);
+export const alertsOf = ({ readAlerts, readPrecharterAlerts }, root: string): string[] =>
+  [...readAlerts(root), ...(readPrecharterAlerts?.(root) ?? [])].map(
+    ({ alert }) => `alert ${alert}`,
+  );

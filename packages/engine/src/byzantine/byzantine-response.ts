@@ -115,6 +115,7 @@ export class ByzantineResponse {
     if (change.ban === null) return null;
     if (!this.#take(change.ban)) {
       metrics.banTampering.inc({});
+      metrics.forgedBans.inc({});
       logger.error("the evidence of a ban in etcd does not verify; the ban is ignored", {
         peer: change.peerId,
       });

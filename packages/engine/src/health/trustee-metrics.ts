@@ -21,6 +21,11 @@ export function trusteeMetrics(factory: MetricsFactory) {
       help: "Of those, votes that were recorded after their transaction was claimed or aborted.",
       labels,
     }),
+    missedVotes: factory.counter({
+      name: "trustee_missed_votes_total",
+      help: "Deadlines that the trustee missed, by the recorded silences.",
+      labels,
+    }),
     absentSince: factory.gauge({
       name: "trustee_absent_since_timestamp_seconds",
       help: "Since when the trustee is absent: it missed a deadline and has not voted since. 0 while it is not.",
@@ -53,6 +58,10 @@ export function trusteeMetrics(factory: MetricsFactory) {
     trustees: factory.gauge({
       name: "quorum_trustees",
       help: "Trustees in the set in force.",
+    }),
+    reachable: factory.gauge({
+      name: "quorum_trustees_reachable",
+      help: "Trustees that are online and not banned, this node and absent ones included.",
     }),
     voting: factory.gauge({
       name: "quorum_trustees_voting",
@@ -90,6 +99,10 @@ export class TrusteeBoard {
         if (view.votes(change.txId).has(nodeId) || !this.#known.has(nodeId)) continue;
         counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
         if (isSettled(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
+      } else if (change.kind === "violation" && change.violation.type === "SILENT_FAILURE") {
+        const { nodeId } = change.violation;
+        if (nodeId !== null && this.#known.has(nodeId))
+          this.#metrics.missedVotes.inc({ node: nodeId });
       }
     for (const [node, count] of counts) this.#metrics.votes.inc({ node }, count);
   }
@@ -115,12 +128,15 @@ export class TrusteeBoard {
   ): void {
     const metrics = this.#metrics;
     const open = new Map(status.connections.map((c) => [c.peerId, c]));
+    let reachable = 0;
     let voting = 0;
     for (const { nodeId, peerId } of set.trustees) {
       this.#welcome(nodeId);
       // An absent trustee's node may be online, and still it gives no vote.
       const isAbsent = this.#absentSinceMs(nodeId) !== null;
-      if (view.presence.has(peerId) && !view.bans.has(peerId) && !isAbsent) voting += 1;
+      const isReachable = view.presence.has(peerId) && !view.bans.has(peerId);
+      if (isReachable) reachable += 1;
+      if (isReachable && !isAbsent) voting += 1;
       if (peerId === status.self) continue;
       const connection = open.get(peerId);
       metrics.connected.set({ node: nodeId }, connection === undefined ? 0 : 1);
@@ -139,6 +155,7 @@ export class TrusteeBoard {
     metrics.trustees.set({}, set.trustees.length);
     // Without etcd the view of who is online is old.
     const isBlind = checks.some(({ name, ok }) => name === "etcd" && !ok);
+    metrics.reachable.set({}, isBlind ? Number.NaN : reachable);
     metrics.voting.set({}, isBlind ? Number.NaN : voting);
     // Left at 0, the checks of the other order would raise alerts for ever.
     for (const check of NODE_CHECKS) metrics.check.set({ check }, Number.NaN);
@@ -150,7 +167,7 @@ export class TrusteeBoard {
     // Sets come and go over the years of a process; labels stay.
     if (this.#known.has(nodeId) || this.#known.size >= LIMITS.trusteesMax * 2) return;
     this.#known.add(nodeId);
-    const { votes, lateVotes } = this.#metrics;
-    for (const counter of [votes, lateVotes]) counter.inc({ node: nodeId }, 0);
+    const { votes, lateVotes, missedVotes } = this.#metrics;
+    for (const counter of [votes, lateVotes, missedVotes]) counter.inc({ node: nodeId }, 0);
   }
 }

@@ -206,6 +206,7 @@ export class GarbageCollector {
 
   #gauge(storage: TallyStorage): void {
     this.#metrics.dbSize.set({}, storage.dbSizeBytes);
+    this.#metrics.dbSizeInUse.set({}, storage.dbSizeInUseBytes);
     this.#metrics.alarms.set({}, storage.alarms.length);
   }
 
@@ -228,6 +229,8 @@ export class GarbageCollector {
     purged.inc({ kind: "results" }, report.retiredResults);
     purged.inc({ kind: "submissions" }, report.archivedSubmissions);
     purged.inc({ kind: "vote_history" }, report.retiredVotes);
+    this.#metrics.kept.set({}, report.kept);
+    this.#metrics.duration.observe({}, report.durationMs / 1_000);
     this.#metrics.runs.inc({ outcome: report.skipped === null ? "done" : "skipped" });
     if (report.skipped === null) this.#metrics.lastSuccess.set({}, clock.nowMs() / 1_000);
     const fields = {

@@ -24,6 +24,15 @@ export function garbageMetrics(factory: MetricsFactory) {
       help: "Collections, by how they ended.",
       ...oneLabel("outcome", ["done", "failed", "skipped"]),
     }),
+    duration: factory.histogram({
+      name: "gc_duration_seconds",
+      help: "How long collections took.",
+      buckets: [0.1, 0.5, 1, 5, 10, 30, 60, 300, 1_800],
+    }),
+    kept: factory.gauge({
+      name: "gc_kept",
+      help: "Transactions that the last collection left for the next, because history lacked their latest change.",
+    }),
     purged: factory.counter({
       name: "gc_purged_total",
       help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), ids that too few voted on, results that left etcd altogether, submissions moved to the archive, votes in history.",
@@ -36,6 +45,10 @@ export function garbageMetrics(factory: MetricsFactory) {
     dbSize: factory.gauge({
       name: "etcd_db_size_bytes",
       help: "Size of etcd's database file, of the largest member. Writes are refused when it reaches the quota.",
+    }),
+    dbSizeInUse: factory.gauge({
+      name: "etcd_db_size_in_use_bytes",
+      help: "The part of etcd's database file that is in use, of the largest member.",
     }),
     quota: factory.gauge({
       name: "etcd_quota_bytes",

@@ -63,6 +63,10 @@ export function nodeMetrics(factory: MetricsFactory) {
       name: "bans_tampered_total",
       help: "Bans in etcd whose evidence did not verify, and verified bans that this node had to write back.",
     }),
+    forgedBans: factory.counter({
+      name: "bans_struck_total",
+      help: "Bans in etcd that this node ignored, because their evidence did not verify.",
+    }),
     commitConflicts: factory.counter({
       name: "commit_conflicts_total",
       help: "Commits that lost the race for a transaction and were decided again.",
