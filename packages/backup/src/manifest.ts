@@ -10,6 +10,7 @@ import {
   parseClusterId,
   parseJson,
   type Result,
+  precharterMessage,
 } from "@quorate/core";
 import type { DumpFacts } from "@quorate/store-postgres";
 
@@ -68,6 +69,8 @@ export function parseManifest(text: string): Result<Manifest, string> {
   const clusterId = parseClusterId(rest["clusterId"]);
   if (!clusterId.ok) return err(`its cluster id: ${clusterId.error.message}`);
   const { etcd, postgres } = rest;
+  // That release used the same mark for another layout.
+  if (isRecord(postgres) && "migrations" in postgres) return err(precharterMessage("this backup"));
   if (!isEntry(etcd, ETCD_FILE) || !isEntry(postgres, POSTGRES_FILE))
     return err("a part of it is missing");
   if (!isList(postgres["tables"], isTable) || !isList(postgres["senders"], isRecord))

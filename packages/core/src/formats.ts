@@ -19,6 +19,7 @@ export const FORMATS = {
   ledger: 1,
   ledgerHead: 1,
   ledgerPledge: 1,
+  oldIds: 1,
   outcomeJournal: 2,
   tokens: 1,
 } as const;
@@ -42,6 +43,11 @@ export function readFormatVersion(input: unknown, at: string): Result<number, st
 /** Says why data of a newer release is refused. @param subject names the file or the store */
 export function newerFormatMessage(subject: string, found: number, supported: number): string {
   return `${subject} has format version ${found}, and this release reads up to version ${supported}. It was left unchanged: run the newer release that wrote it`;
+}
+
+/** Says why data of the release before charters is refused. @param subject names the file or the store */
+export function precharterMessage(subject: string): string {
+  return `${subject} is from the pre-charter release. It was left unchanged: take it into a new cluster with \`quorate migrate\``;
 }
 
 /** Data of a newer release. It is not damaged, so a caller must never repair or replace it. */

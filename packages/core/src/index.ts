@@ -294,5 +294,6 @@ export {
   FORMATS,
   NewerFormatError,
   newerFormatMessage,
+  precharterMessage,
   readFormatVersion,
 } from "./formats.ts";

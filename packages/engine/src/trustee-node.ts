@@ -23,6 +23,7 @@ import { Authors } from "./voting/authors.ts";
 import { ByzantineResponse } from "./byzantine/byzantine-response.ts";
 import { type NodeMetrics, nodeMetrics } from "./telemetry/metrics.ts";
 import { readChangedConfig } from "./contract/changed-config.ts";
+import { NO_OLD_IDS, type OpenOldIds, oldIdsOf } from "./contract/old-ids.ts";
 import { CommittedFeed } from "./tally/committed-feed.ts";
 import { Confirmations, type Standing } from "./certificates/confirmations.ts";
 import { Cosigner } from "./certificates/cosigner.ts";
@@ -76,6 +77,8 @@ interface CommonDependencies
   readonly diskProblem?: () => string | null;
   /** Absent: this node does not ask for abort certificates that it has missed. */
   readonly requestAborts?: RequestAborts | undefined;
+  /** Needed only where the charter names a list of old ids. */
+  readonly openOldIds?: OpenOldIds | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -105,6 +108,7 @@ export class TrusteeNode {
   /** Each revision, once it is in the view. */
   readonly committed = new CommittedFeed();
   #config: ClusterConfig | null = null;
+  #oldIds = NO_OLD_IDS;
   /** Null until `start` has loaded what they need. */
   #parts: NodeParts | null = null;
   readonly #announcer: Announcer;
@@ -177,6 +181,7 @@ export class TrusteeNode {
       signer: certifier,
       journal: outcomes,
       isOwnTally: wired.isOwnTally,
+      isOld: (txId) => this.#oldIds.has(txId),
       spentValue: (txId) => retired?.spentValue(txId),
       onSigned: (txIds, settleMs) => this.#parts?.intake.noteSigned(txIds, settleMs),
       recover,
@@ -256,6 +261,7 @@ export class TrusteeNode {
     const { revision, bans } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
     this.#config = await charters.follow(options);
+    this.#oldIds = await oldIdsOf(this.set, this.#deps.openOldIds);
     await this.retired?.open(options);
     await this.#response.load(bans);
     this.view.load(await store.readPresence(options));
@@ -303,6 +309,7 @@ export class TrusteeNode {
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome> {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
+    if (this.#oldIds.has(txId)) return Promise.resolve({ kind: "ARCHIVED" });
     if (!this.#ordering.mayVote) return Promise.resolve({ kind: "REJOINING" });
     return this.#parts.intake.cast(txId, value, hasRoom);
   }
@@ -389,6 +396,7 @@ export class TrusteeNode {
       absences: this.absences,
       spans: this.#spans,
       isJournalComplete: () => this.#earlier.isJournalComplete,
+      isOld: (txId) => this.#oldIds.has(txId),
       isAuthor: (peer) => this.#authors.has(peer),
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
       onHeard: ({ vote }) => this.#board.heard(vote.nodeId, vote.issuedAtMs, clock.nowMs()),

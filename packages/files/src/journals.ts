@@ -8,6 +8,7 @@ export {
 } from "./journals/outcome-check.ts";
 export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
+export { refusePrecharterJournal } from "./journals/precharter.ts";
 export { OutcomeReader } from "./journals/outcome-reader.ts";
 export {
   SPENT_INDEX,

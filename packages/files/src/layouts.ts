@@ -8,6 +8,7 @@ import {
   VIOLATION_TYPES,
   type ViolationType,
   whyNewer,
+  precharterMessage,
 } from "@quorate/core";
 import { asIs, each, hex, marked, type Normaliser, ordered, time } from "./normalise.ts";
 
@@ -46,12 +47,17 @@ const DOCUMENT_FIELDS = {
   rules: ordered({ version: asIs, policy: asIs, settleMs: asIs, deadlineMs: asIs }),
 };
 
-/** Only the charters of a 256-bit cluster name their width, and only a restart names a block. */
+const OPTIONAL_FIELDS = {
+  valueBits: asIs,
+  precharter: ordered({ oldIdsSha256: hex, banned: asIs }),
+  restart: ordered({ segment: asIs, height: asIs, hash: asIs }),
+};
+
 const charterDocument: Normaliser = (input, at) => {
-  const width = isRecord(input) && "valueBits" in input ? { valueBits: asIs } : {};
-  const block = ordered({ segment: asIs, height: asIs, hash: asIs });
-  const restart = isRecord(input) && "restart" in input ? { restart: block } : {};
-  return ordered({ ...DOCUMENT_FIELDS, ...width, ...restart })(input, at);
+  const present = Object.entries(OPTIONAL_FIELDS).filter(
+    ([name]) => isRecord(input) && name in input,
+  );
+  return ordered({ ...DOCUMENT_FIELDS, ...Object.fromEntries(present) })(input, at);
 };
 
 const charterFields = marked("charter", {
@@ -65,6 +71,9 @@ const charterFields = marked("charter", {
 
 /** A proposal has this layout too. */
 export const CHARTER: Normaliser = (input, at) => {
+  // The forerunner of a charter, cluster.json.
+  if (isRecord(input) && "protocol" in input && "trustees" in input)
+    return err(precharterMessage(at));
   const newer = whyCharterIsNewer(input, at);
   return newer === null ? charterFields(input, at) : err(newer);
 };

@@ -1,5 +1,11 @@
 import { NewerFormatError } from "@quorate/core";
-import { bansPathOf, hasRunBefore, OutcomeReader, readAccusations } from "@quorate/files/journals";
+import {
+  bansPathOf,
+  hasRunBefore,
+  OutcomeReader,
+  readAccusations,
+  refusePrecharterJournal,
+} from "@quorate/files/journals";
 import { findLedgerDamage } from "@quorate/ledger-io";
 import type { Logger } from "@quorate/ports";
 import { createCharterFile, type NodeSettings } from "@quorate/settings";
@@ -11,6 +17,7 @@ import { beginJournal } from "./journals/outcome-journal.ts";
  */
 export async function prepareKeptFiles(settings: NodeSettings, logger: Logger): Promise<void> {
   const { outcomesFile, accusationsFile, charter: cluster } = settings;
+  refusePrecharterJournal(settings.journalFile);
   if (!hasRunBefore(settings)) await beginJournal(outcomesFile, { cluster });
   // The journal first: if it is lost, the remedies of the other files are of no use.
   await using _journal = await OutcomeReader.open(outcomesFile, cluster);

@@ -44,6 +44,7 @@ export interface ClusterRequest {
   readonly rules: Rules;
   /** Default 64. */
   readonly valueBits?: ValueBits | undefined;
+  readonly precharter?: Charter["precharter"];
   /** Null: the trustees order the votes themselves, and there is no submitter. */
   readonly servers: { readonly etcdHosts: readonly string[]; readonly postgresUrl: string } | null;
   readonly chain: ChainPlace;
@@ -102,6 +103,7 @@ export function planCluster(
     trustees,
     rules,
     valueBits: request.valueBits,
+    precharter: request.precharter,
     validUntilSeconds: 0,
   });
   if (!made.ok) return made;

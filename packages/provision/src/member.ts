@@ -20,9 +20,13 @@ export interface Member {
 /**
  * Makes a trustee's keys, in memory: other ones at each call.
  * @param address where others reach its node, for its card
+ * @param seed of a node key that it keeps
  */
-export function makeMember(nodeId: NodeId, address: string | null = null): Member {
-  const seed = generateSeed();
+export function makeMember(
+  nodeId: NodeId,
+  address: string | null = null,
+  seed: Uint8Array = generateSeed(),
+): Member {
   const node = createVoteSigner(seed);
   const { key, address: evmAddress } = makeEvmKey();
   const evm = createCertificateSigner({ privateKey: key });

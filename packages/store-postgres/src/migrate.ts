@@ -1,3 +1,4 @@
+import { precharterMessage } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { Pool } from "pg";
 import { withConnection } from "./connect/one-connection.ts";
@@ -31,6 +32,7 @@ export type SchemaState =
 // The search path is the schema's name.
 const FACTS = `
   SELECT name, to_regclass('schema_version') IS NOT NULL AS has_version,
+    to_regclass('schema_migration') IS NOT NULL AND to_regtype('u64') IS NOT NULL AS is_precharter,
     to_regnamespace(name) IS NOT NULL AS there,
     CASE WHEN to_regnamespace(name) IS NULL
       THEN has_database_privilege(current_database(), 'CREATE')
@@ -50,6 +52,8 @@ export function schemaState(pool: Pool, options: AbortOptions = {}): Promise<Sch
 export async function readSchemaState(queries: Queries): Promise<SchemaState> {
   const doing = "reading the schema's version";
   const [facts = {}] = await queries.query(doing, FACTS);
+  if (booleanOf(facts, "is_precharter") && !booleanOf(facts, "has_version"))
+    return { kind: "other", problem: precharterMessage(`schema ${textOf(facts, "name")}`) };
   if (!booleanOf(facts, "has_version"))
     return {
       kind: "missing",

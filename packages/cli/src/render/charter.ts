@@ -20,6 +20,7 @@ export function charterSummary(charter: Charter): object {
     faultBounds: faultBounds(trustees.length, threshold),
     rules,
     valueBits: valueBitsOf(charter),
+    ...(charter.precharter && { precharter: charter.precharter }),
     trustees: trustees.map(({ nodeId, peerId, evmAddress }) => ({ nodeId, peerId, evmAddress })),
   };
 }

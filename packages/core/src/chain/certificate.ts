@@ -148,6 +148,8 @@ export function checkFollows(current: Charter, next: Charter): Result<unknown, s
     return err(`${named} has valueBits ${valueBitsOf(next)}, but a cluster's width never changes`);
   if (next.rules.version < current.rules.version)
     return err(`${named} has rules version ${next.rules.version}, but a version is never lowered`);
+  if (JSON.stringify(next.precharter) !== JSON.stringify(current.precharter))
+    return err(`${named} changes the old ids or bans of a migration, which stay for ever`);
   return next.clusterId === current.clusterId && next.chainId === current.chainId
     ? ok(undefined)
     : err(`${named} is of another cluster or chain, which never change`);

@@ -1,9 +1,9 @@
 import { hexToBytes } from "../bytes.ts";
 import { type Charter, documentOf, makeCharter, peerIdOf } from "./charter.ts";
-import { parseBytes32, parseClusterId, parseEvmAddress, parseNodeId } from "../ids.ts";
+import { parseBytes32, parseClusterId, parseEvmAddress, parseNodeId, parsePeerId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
-import { type LogRestart, restartJson } from "./restart.ts";
+import { restartJson } from "./restart.ts";
 import type { Rules } from "./rules.ts";
 import { parseSignature, type Signature } from "../signature.ts";
 import {
@@ -68,20 +68,25 @@ const DOCUMENT_FIELDS = {
 };
 const wideBits: Reader<256> = (input, at) =>
   input === 256 ? ok(input) : err(`${at} must be 256, or be left out for 64`);
-const narrowDocument = objectOf(DOCUMENT_FIELDS);
-const wideDocument = objectOf({ ...DOCUMENT_FIELDS, valueBits: wideBits });
-const narrowRestart = objectOf({ ...DOCUMENT_FIELDS, restart: restartJson });
-const wideRestart = objectOf({ ...DOCUMENT_FIELDS, valueBits: wideBits, restart: restartJson });
+const precharterJson = objectOf({
+  oldIdsSha256: parsedBy(parseBytes32),
+  banned: listOf(parsedBy(parsePeerId), LIMITS.trusteesMax),
+});
 
-type DocumentJson = ReadBy<typeof narrowDocument> & {
-  readonly valueBits?: 256;
-  readonly restart?: LogRestart;
+/** In the order in which they follow the others. */
+const OPTIONAL_FIELDS = { valueBits: wideBits, precharter: precharterJson, restart: restartJson };
+
+type ReadFields<Fields> = {
+  readonly [Name in keyof Fields]: Fields[Name] extends Reader<infer T> ? T : never;
 };
+type DocumentJson = ReadFields<typeof DOCUMENT_FIELDS> &
+  Partial<ReadFields<typeof OPTIONAL_FIELDS>>;
 
 const documentJson: Reader<DocumentJson> = (input, at) => {
-  const has = (key: string): boolean => isRecord(input) && key in input;
-  if (has("restart")) return has("valueBits") ? wideRestart(input, at) : narrowRestart(input, at);
-  return has("valueBits") ? wideDocument(input, at) : narrowDocument(input, at);
+  const present = Object.entries(OPTIONAL_FIELDS).filter(
+    ([name]) => isRecord(input) && name in input,
+  );
+  return objectOf({ ...DOCUMENT_FIELDS, ...Object.fromEntries(present) })(input, at);
 };
 
 /** The exact shape; whether it can be a charter is `charterFromJson`'s matter. */

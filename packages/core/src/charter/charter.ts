@@ -27,6 +27,14 @@ export interface Trustee {
   readonly evmAddress: EvmAddress;
 }
 
+/** What a cluster inherits from the pre-charter cluster that it replaces. */
+export interface Precharter {
+  /** Of the list of ids that must never be used again. */
+  readonly oldIdsSha256: Bytes32;
+  /** The keys that were banned with proof. None of them can be a trustee. */
+  readonly banned: readonly PeerId[];
+}
+
 /** What a charter says; all else in it follows. */
 export interface CharterTerms {
   readonly clusterId: ClusterId;
@@ -39,6 +47,8 @@ export interface CharterTerms {
   readonly rules: Rules;
   /** The same in all charters of a cluster. Absent means 64: read it with `valueBitsOf`. */
   readonly valueBits?: ValueBits | undefined;
+  /** Only after `quorate migrate`, and then the same in all charters of the cluster. */
+  readonly precharter?: Precharter | undefined;
   /** Only in a charter that restarts the trustees' log. Its successors don't repeat it. */
   readonly restart?: LogRestart | undefined;
   /** Until when the contract takes it, in seconds since the Unix epoch by block time; 0 in the first one. */
@@ -115,6 +125,8 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
   if (byPeerId.size !== trustees.length) problems.push("two trustees have the same peer id");
   problems.push(...addressProblems(trustees));
   for (const t of trustees) {
+    if (terms.precharter?.banned.includes(t.peerId))
+      problems.push(`trustee ${t.nodeId}: its key was banned with proof before the migration`);
     if (t.publicKey.length !== 32)
       problems.push(`trustee ${t.nodeId}: public key must be 32 bytes`);
     else if (peerIdOf(t.publicKey) !== t.peerId)
@@ -135,6 +147,7 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
   return ok({
     ...said,
     ...widthField(terms),
+    ...precharterField(terms),
     ...restartField(terms.restart),
     validUntilSeconds,
     byNodeId,
@@ -148,6 +161,11 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
 /** It is absent at 64 bits, so the charters of release 0.1.0 keep their fingerprints. */
 function widthField({ valueBits }: CharterTerms): { readonly valueBits?: 256 } {
   return valueBits === 256 ? { valueBits } : {};
+}
+
+function precharterField({ precharter }: CharterTerms): { readonly precharter?: Precharter } {
+  if (precharter === undefined) return {};
+  return { precharter: { oldIdsSha256: precharter.oldIdsSha256, banned: precharter.banned } };
 }
 
 /** What the contract holds only the hash of, in the one order and spelling in which it is hashed. */
@@ -164,6 +182,7 @@ export function documentOf(terms: CharterTerms) {
     })),
     rules: { version, policy, settleMs, deadlineMs },
     ...widthField(terms),
+    ...precharterField(terms),
     ...restartField(terms.restart),
   };
 }

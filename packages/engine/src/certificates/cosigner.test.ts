@@ -95,6 +95,7 @@ async function start(
     endpoints = 2,
     reads = chain,
     lag = { ms: 0 },
+    isOld = (_txId: string) => false,
     signer = nodeAt(CLUSTER, index).certifier,
   } = {},
 ) {
@@ -106,7 +107,7 @@ async function start(
   let config = await charters.follow();
   void charters.run((changed) => void (config = changed), scope);
   await journal.open();
-  const parts = { store, view, charters, signer, journal, clock, chain: reads };
+  const parts = { store, view, charters, signer, journal, clock, chain: reads, isOld };
   const cosigner = new Cosigner(
     { finality: FINALIZED, endpoints },
     { ...CLUSTER, ...parts, ...unobserved(), config: () => config },
@@ -126,6 +127,16 @@ type Signer = Awaited<ReturnType<typeof start>>;
 const startFour = async () => [await start(0), await start(1), await start(2), await start(3)];
 const finals = (running: readonly Signer[], id: string) =>
   running.map(({ cosigner }) => cosigner.isAborted(tx(id)));
+
+test("neither a result nor an abort is signed for an id from before a migration", async () => {
+  await start(0, { isOld: (txId) => txId.startsWith("old") });
+  await start(1);
+  for (const id of ["new", "old-1"]) await tally.decide(id);
+  await tally.vote("old-2", DISSENT);
+  expect(await tally.ask(results("new old-1"))).toEqual([1]);
+  expect(await tally.ask(aborts("old-2"))).toEqual([1]);
+  expect(await tally.ask(results("new"))).toEqual([0, 1]);
+});
 
 /** The first trustee has signed "a" as a result. The other etcd shows it as aborted. */
 async function signedResult(): Promise<Signer> {

@@ -63,6 +63,8 @@ export interface CosignerDependencies
   readonly isOwnTally?: boolean;
   /** What the contract holds for an id, where this node knows it. The journal has forgotten such ids. */
   readonly spentValue?: (txId: TxId) => Value | undefined;
+  /** Whether the cluster used an id before its migration. */
+  readonly isOld?: (txId: TxId) => boolean;
   /** Told of the results of a batch that are new to the journal. */
   readonly onSigned?: (txIds: readonly TxId[], settleMs: number) => void;
 }
@@ -261,6 +263,8 @@ export class Cosigner {
   /** @returns why it can't be signed now; null when it is */
   async #sign({ id, batch }: Asked, options: Call): Promise<string | null> {
     const { charters, chain, signer, journal, store } = this.#deps;
+    const old = txIdsOf(batch).find((txId) => this.#deps.isOld?.(txId));
+    if (old !== undefined) return `${old} was used before the migration`;
     const counting = charters.counting();
     const charter = counting.find(({ fingerprint }) => fingerprint === batch.charter);
     if (charter === undefined) return `charter ${batch.charter} does not count`;

@@ -67,6 +67,7 @@ class Door {
   readonly #admission = new Admission({
     ...this.#parts,
     lone: this.#lone,
+    isOld: (txId) => txId === "migrated",
     isAuthor: (peer) => CLUSTER.set.byPeerId.has(peer),
     receipts: { refuse: (refusal) => this.receipts.push(refusal) },
     onRefusedVote: (vote) => void this.held.push(vote),
@@ -122,6 +123,13 @@ beforeEach(() => {
 
 const verifications = () => door.verify.mock.calls.length;
 const offered = () => door.offered.map((v) => v.vote.txId);
+
+test("a vote on an id from before a migration is refused with a receipt", () => {
+  const own = new Door();
+  expect(own.hear(1, own.frame(1, "migrated"))).toBe("IGNORE");
+  expect(own.offered).toEqual([]);
+  expect(own.receipts).toMatchObject([{ reason: "archived", txId: "migrated" }]);
+});
 
 describe("what is let in", () => {
   test("a trustee's votes are verified once for the frame, and count as its own whoever publishes them", () => {

@@ -45,6 +45,8 @@ export interface AdmissionDependencies
   extends NodeUses<"clock" | "verify" | "view" | "metrics" | "spans"> {
   /** Who may publish: the trustees in force, and those of transactions that are still open. */
   readonly isAuthor: (peer: PeerId) => boolean;
+  /** Whether the cluster used an id before its migration. */
+  readonly isOld?: (txId: TxId) => boolean;
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
   readonly receipts: RefusalSink;
   /** Takes verified votes; false when its queue is full. */
@@ -140,6 +142,8 @@ export class Admission {
       return this.#refuse("REJECT", "malformed", message);
     const refuse: Refuse = (verdict, reason) => this.#refuse(verdict, reason, message, votes);
     if (votes.every((vote) => this.#isRepeated(vote))) return refuse("IGNORE", "duplicate");
+    // No honest node signs a vote on an old id, so no honest vote is lost with this frame.
+    if (votes.some(({ txId }) => this.#deps.isOld?.(txId))) return refuse("IGNORE", "archived");
     // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
     const timeMs = clock.nowMs();
     const stale = votes.some((v) => Math.abs(timeMs - v.issuedAtMs) > LIMITS.clockSkewRejectedMs);

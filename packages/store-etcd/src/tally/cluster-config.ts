@@ -14,6 +14,7 @@ import {
   type SignedCharter,
   toBase64,
   type Trustee,
+  precharterMessage,
 } from "@quorate/core";
 import {
   type ClusterConfig,
@@ -153,7 +154,12 @@ async function readClusterConfig(
     .sort((a, b) => a.charter.epoch - b.charter.epoch);
   const version = dataVersionOf(etcd, versionKv);
   const loss = signed.length > 0 ? null : lossOf(clusterId, named);
-  const problem = version.ok ? loss : version.error;
+  const isPrecharter =
+    loss !== null && versionKv === undefined && ranges[2]?.kvs.some(isTrusteeSet);
+  const unusable = isPrecharter
+    ? lasting("SCHEMA", precharterMessage(`cluster ${clusterId} in etcd`))
+    : loss;
+  const problem = version.ok ? unusable : version.error;
   const set = (signed.at(-1) ?? known.at(-1))?.charter;
   if (set === undefined || (problem !== null && known.length === 0))
     throw problem ?? lossOf(clusterId, named);
@@ -172,6 +178,10 @@ async function readClusterConfig(
     ...(problem === null ? {} : { problem }),
   };
 }
+
+/** The pre-charter release kept unsigned trustee sets where the charters are now. */
+const isTrusteeSet = ({ value }: IKeyValue): boolean =>
+  /^\{"threshold":\d+,"trustees":\[\{"node_id":/.test(op.textOf(value));
 
 function readCharters(etcd: Etcd, kvs: readonly IKeyValue[] = []): SignedCharter[] {
   return kvs.flatMap((kv) => {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { isRecord, whyNewer } from "@quorate/core";
+import { isRecord, whyNewer, precharterMessage } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import {
   describeProblems,
@@ -24,6 +24,8 @@ export type ClusterDirectory = Awaited<ReturnType<typeof openClusterDirectory>>;
 
 /** What `cluster create` has made: the first charter, the submitter's settings, and each process's configuration by its name. */
 export async function openClusterDirectory(directory: string, needs: "etcd" | "chain" = "etcd") {
+  const has = (name: string): boolean => existsSync(join(directory, name));
+  if (has("cluster.json") && !has("charter.json")) throw new CliError(precharterMessage(directory));
   const charter = await readCharterFile(join(directory, "charter.json"));
   const nodes = charter.trustees.map(
     ({ nodeId }) => [nodeId, join(directory, nodeId, "node.json")] as const,

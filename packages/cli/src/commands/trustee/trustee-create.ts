@@ -128,7 +128,7 @@ async function configInCluster({
   );
 }
 
-function checkAddress(address: string): void {
+export function checkAddress(address: string): void {
   if (/^\/\w+\/[0.:]+\//.test(address))
     throw usageError("--address is what the others dial: give this machine's name or IP address");
   if (!/^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/.test(address))

@@ -1,0 +1,96 @@
+import {
+  type Bytes32,
+  fieldsOf,
+  formatMark,
+  LIMITS,
+  listOf,
+  parseBytes32,
+  parseClusterId,
+  parsedBy,
+  parseEvmAddress,
+  parseNodeId,
+  parsePeerId,
+  parseTxId,
+  type ReadBy,
+  type TxId,
+  timeMs,
+  unwrap,
+  wholeNumber,
+  wordOf,
+} from "@quorate/core";
+
+// The list of old ids is ASCII text: one line of JSON, then a line for each id, sorted by key.
+// The charter holds the SHA-256 of the whole file.
+
+export const LIST_FILE = "old-ids.txt";
+
+/** Where the sources differ about an id, the later state in this list counts. */
+export const STATES = ["OPEN", "ABORTED", "DECIDED", "DISPUTED", "RECORDED"] as const;
+export type State = (typeof STATES)[number];
+
+export const isUnfinished = (state: State): boolean => state !== "RECORDED" && state !== "ABORTED";
+
+export interface OldId {
+  /** Its key in the old contract. */
+  readonly key: Bytes32;
+  readonly state: State;
+  /** Decimal, like the block number. */
+  readonly value: string | null;
+  readonly blockNumber: string | null;
+  readonly txHash: string | null;
+  /** Null if only the contract knew it, which stores keys. */
+  readonly txId: TxId | null;
+}
+
+const banJson = fieldsOf({
+  peerId: parsedBy(parsePeerId),
+  nodeId: parsedBy(parseNodeId),
+  reason: wordOf(["DOUBLE_VOTING", "INVALID_SIGNATURE"]),
+  txId: parsedBy(parseTxId),
+  bannedAtMs: timeMs,
+});
+export type OldBan = ReadBy<typeof banJson>;
+
+export const headerJson = fieldsOf({
+  format: wordOf([formatMark("oldIds")]),
+  clusterId: parsedBy(parseClusterId),
+  chainId: wholeNumber,
+  contractAddress: parsedBy(parseEvmAddress),
+  ids: wholeNumber,
+  bans: listOf(banJson, LIMITS.trusteesMax),
+});
+export type ListHeader = ReadBy<typeof headerJson>;
+
+/** A line with the longest id and value takes 314 bytes. */
+export const LINE_BYTES_MAX = 512;
+const LINE =
+  /^(0x[\da-f]{64}) ([A-Z]+) (?:-|(\d{1,20})) (?:- -|(\d{1,20}) (0x[\da-f]{64}))(?: (.+))?$/;
+
+export function formatLine({ key, state, value, blockNumber, txHash, txId }: OldId): string {
+  const line = `${key} ${state} ${value ?? "-"} ${blockNumber ?? "-"} ${txHash ?? "-"}`;
+  return txId === null ? `${line}\n` : `${line} ${txId}\n`;
+}
+
+/** Null if the line is malformed. */
+export function parseLine(line: string): OldId | null {
+  const [, key, word, value = null, blockNumber = null, txHash = null, id] = LINE.exec(line) ?? [];
+  const state = STATES.find((one) => one === word);
+  const txId = id === undefined ? null : parseTxId(id);
+  if (state === undefined || txId?.ok === false) return null;
+  const parsed = { key: unwrap(parseBytes32(key)), txId: txId?.value ?? null };
+  return { ...parsed, state, value, blockNumber, txHash };
+}
+
+/** What became of an old id, and where, as part of a sentence. */
+export function describeOldId(id: OldId, header: ListHeader): string {
+  const contract = `the old contract ${header.contractAddress} on chain ${header.chainId}`;
+  const absent = `${contract} had no record of it at the migration`;
+  const outcomes: Readonly<Record<State, string>> = {
+    RECORDED: `${contract} holds ${id.value} for it since block ${id.blockNumber}`,
+    DISPUTED: `it counted as confirmed, but ${absent}`,
+    DECIDED: `the value ${id.value} was decided, but ${absent}`,
+    ABORTED: `it was aborted, and ${absent}`,
+    OPEN: `it was never decided, and ${absent}`,
+  };
+  return `the pre-charter cluster ${header.clusterId} used it: ${outcomes[id.state]}`;
+}
