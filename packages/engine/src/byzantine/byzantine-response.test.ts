@@ -96,6 +96,7 @@ test("a forged ban and its violation count for nothing, by watch or by read", as
   expect((await node.store.read(txId)).snapshot.violations.size).toBe(0);
   expect((await node.store.listViolations({ after: null, limit: 9 })).violations).toEqual([]);
   expect(node.metrics.value("bans_tampered_total")).toBe(1);
+  expect(node.metrics.value("bans_struck_total")).toBe(1);
 });
 
 test("a ban that is overwritten or deleted is written back, also after a restart", async () => {

@@ -64,6 +64,16 @@ test("votes are counted from 0, each once, and late only after the change that c
   expect(counts()).toEqual([1, 1, 1, 1, 0, 0]);
 });
 
+test("a silence is a missed vote, and an absent trustee is still reachable", () => {
+  const { violation } = minorityOffence(CLUSTER, 1);
+  apply(present(0), present(1), present(2), { kind: "violation", violation });
+  apply({ kind: "violation", violation: { ...violation, type: "SILENT_FAILURE" } });
+  expect(series("trustee_missed_votes_total")).toEqual([0, 1, 0]);
+  absent = [nodeId(1)];
+  banThird();
+  expect([refresh(), metrics.value("quorum_trustees_reachable")]).toEqual([1, 2]);
+});
+
 test("a stranger makes no series", () => {
   apply(voted(5, "a", testCluster({ trustees: 6, threshold: 4 })));
   expect(metrics.value("trustee_votes_total", { node: "node-006" })).toBeNull();
