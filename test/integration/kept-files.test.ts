@@ -150,7 +150,7 @@ test.each([
 ])("%s of a newer release is refused untouched: %s", async (name, content) => {
   await using _folder = await savedFolder(node);
   writeFileSync(pathOf(node, name), content);
-  const newest = name === "outcomes.journal" ? 2 : 1;
+  const newest = name === "outcomes.journal" || content.includes("rules") ? 2 : 1;
   await expectRefusal(node, new RegExp(`${name}.* version 7, .* version ${newest}\\b`));
   expect(readFileSync(pathOf(node, name), "utf8")).toBe(content);
 });

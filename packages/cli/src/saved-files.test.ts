@@ -101,9 +101,9 @@ describe.each(KINDS)("%s", (name, reader, format) => {
 
 test("newer rules are named as such, though they have unknown keys", async () => {
   const text = readFileSync(at("c/charter.json"), "utf8");
-  writeFileSync(at("rules.json"), text.replace('"version": 1', '"version": 7, "more": 1'));
+  writeFileSync(at("rules.json"), text.replace(/"version": \d+/, '"version": 7, "more": 1'));
   await expect(readCharterFile(at("rules.json"))).rejects.toThrow(
-    /rules\.json.*"rules".* 7, .* 1\b/,
+    /rules\.json.*"rules".* 7, .* 2\b/,
   );
 });
 
