@@ -1,5 +1,7 @@
-import { changeRules, unwrap, utf8 } from "@quorate/core";
+import { emptyJournal } from "@quorate/consensus";
+import { changeRules, restartLog, unwrap, utf8 } from "@quorate/core";
 import { audit } from "@quorate/ledger";
+import { planRestart, StateStore, writeHalt } from "@quorate/ordering";
 import { txIdOf } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/snapshots/format.ts";
@@ -72,6 +74,74 @@ test("a running node that falls behind the pruned blocks updates its view, and s
   await start(3);
   await working(1, [3]);
   expect(logged(3, "rejoins")).toEqual([]);
+});
+
+test("an installation that is stopped leaves the old state, and needs no second download", async () => {
+  const { prune, loseDisk, order, start, stop, until, seats, working, agreed, peerOf } =
+    await begin();
+  await loseDisk();
+  await prune();
+  const { state } = order.disks[3];
+  const fetched = [];
+  order.links.onSend = (_, { kind, name }) => kind === "getChunk" && fetched.push(name);
+  order.links.isLost = (to) => to === peerOf(3);
+  await start(3);
+  order.links.isLost = () => false;
+  let isStopping = false;
+  state.replaceTx = (tx) => {
+    isStopping = true;
+    void seats[3].node.stop({ signal: AbortSignal.abort() });
+    delete state.replaceTx;
+    return state.replaceTx(tx);
+  };
+  await until("it installs", () => isStopping);
+  await stop(3);
+  expect([state.head().height, state.oldestDay()]).toEqual([0, null]);
+  await start(3);
+  await working(1, [3]);
+  expect([(await agreed("id-0")).claim, new Set(fetched).size]).toEqual([7n, fetched.length]);
+});
+
+test("an old journal is found out by the node's own blocks within a snapshot", async () => {
+  const { prune, loseDisk, order, start, working, logged } = await begin();
+  await prune();
+  await loseDisk();
+  await prune();
+  order.disks[3].blocks.note("journal", "", emptyJournal(0));
+  // As if the peers had restarted, and forgotten its statements.
+  order.links.isLost = (_, { kind }) => kind === "recall";
+  await start(3);
+  await working(1, [3]);
+  expect(logged(3, "rejoins before it signs")).toHaveLength(1);
+});
+
+test("pruned blocks can't rebuild a lost state, and the node says what to do", async () => {
+  const { prune, stop, order, start } = await begin();
+  await prune();
+  await stop(0);
+  order.disks[0] = { ...order.disks[0], state: new StateStore(null) };
+  await expect(start(0)).rejects.toThrow(/state.db is lost .* remove memory/);
+});
+
+test("a pruned log that has lost three disks of five restarts from stored signatures", async () => {
+  const { prune, order, clock, start, stop, statusAt, cluster, enact, working, agreed, logged } =
+    await begin({ founders: 5 });
+  await prune();
+  for (const index of [0, 1, 2]) await stop(index);
+  for (const index of [0, 1, 2]) {
+    order.disks[index] = memoryStorage(clock, { isNew: false });
+    await start(index);
+  }
+  for (const { blocks } of order.disks) writeHalt(blocks, 1);
+  await clock.advance(10_000);
+  await enact(
+    unwrap(restartLog(cluster.set, planRestart(statusAt(0), cluster.set).restart, TERMS)),
+  );
+  await working(2, [0, 1, 2, 3, 4]);
+  expect([logged(0, "snapshot is installed").length, (await agreed("id-0")).claim]).toEqual([
+    1,
+    7n,
+  ]);
 });
 
 test("false and cut chunks are refused, their senders are named, and a third peer serves", async () => {

@@ -1,13 +1,11 @@
 import type { PeerId } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import type { NoteOf, Tell } from "../peers/notes.ts";
-import type { SnapshotStore } from "../storage/snapshot-store.ts";
 import { type ChunkName, openChunk } from "./format.ts";
 
 export interface ChunkRequestDependencies {
   readonly clock: Clock;
   readonly tell: Tell;
-  readonly chunks: SnapshotStore;
   readonly onFailure: (peer: PeerId, failure: ChunkFailure, name: ChunkName) => void;
 }
 
@@ -18,6 +16,11 @@ export type ChunkFailure = keyof typeof PASSED_OVER_MS;
 /** The largest chunk comes within this time at half a Mbit/s. */
 const ANSWER_MS = 10_000;
 
+interface Chunk {
+  readonly name: ChunkName;
+  readonly compressed: Uint8Array;
+}
+
 interface Source {
   asked: { readonly name: ChunkName; readonly atMs: number } | null;
   /** How long its last request took. */
@@ -25,14 +28,20 @@ interface Source {
   passedOverUntilMs: number;
 }
 
-/** Asks each peer for one chunk at a time, and stores those that match their names. */
+/** Asks each peer for one chunk at a time, and keeps those that match their names. */
 export class ChunkRequests {
   receivedBytes = 0;
   readonly #deps: ChunkRequestDependencies;
   readonly #sources = new Map<PeerId, Source>();
+  readonly #verified: Chunk[] = [];
 
   constructor(dependencies: ChunkRequestDependencies) {
     this.#deps = dependencies;
+  }
+
+  /** The chunks that have come since the last call. */
+  takeVerified(): readonly Chunk[] {
+    return this.#verified.splice(0);
   }
 
   /** Call it after each answer, and every few seconds. The first name goes to the fastest peer. */
@@ -63,7 +72,7 @@ export class ChunkRequests {
     if (compressed === null) this.#end(from, "lacking");
     else if (openChunk(name, compressed) === null) this.#end(from, "false");
     else {
-      this.#deps.chunks.putCompressed(name, compressed);
+      this.#verified.push({ name, compressed });
       this.receivedBytes += compressed.length;
       this.#end(from, null);
     }

@@ -137,14 +137,13 @@ export class SnapshotSync {
   }
 
   onPruned(): void {
-    const { tally, state } = this.#deps;
-    const { height } = tally.head;
+    const { height } = this.#deps.tally.head;
     if (this.#behind?.height === height) return;
     const onFailure = (peer: PeerId, failure: ChunkFailure, chunk: string): void => {
       if (failure === "lacking") behind.mayBeOutdated = true;
       else this.#blame(peer, failure, chunk);
     };
-    const requests = new ChunkRequests({ ...this.#deps, chunks: state.snapshots, onFailure });
+    const requests = new ChunkRequests({ ...this.#deps, onFailure });
     const behind: Behind = { height, requests, download: null, mayBeOutdated: false };
     this.#behind = behind;
     this.#wake();
@@ -157,7 +156,7 @@ export class SnapshotSync {
    * @throws DivergedError before it changes the state
    */
   async work(signal: AbortSignal): Promise<boolean> {
-    const { tally, network } = this.#deps;
+    const { tally, state, network } = this.#deps;
     this.#hasWork = false;
     if (this.#behind?.height !== tally.head.height) this.#behind = null;
     const behind = this.#behind;
@@ -165,6 +164,8 @@ export class SnapshotSync {
     if (behind.download === null || behind.mayBeOutdated) this.#chooseTarget(behind);
     const { download, requests } = behind;
     if (download === null) return false;
+    for (const { name, compressed } of requests.takeVerified())
+      state.snapshots.putCompressed(name, compressed);
     const lacking = download.advance();
     if (lacking.length === 0 && download.manifest !== null) {
       await this.#install(download, download.manifest, signal);
