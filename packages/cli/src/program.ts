@@ -68,6 +68,9 @@ const MODULES = [
     backup: "back up etcd and PostgreSQL of a cluster while it runs",
     restore: "restore PostgreSQL, etcd or both from a backup",
   }),
+  words(() => import("./commands/migrate/migrate.ts"), {
+    migrate: "take a stopped pre-charter cluster, or its backup, into a new cluster",
+  }),
   words(() => import("./commands/submissions/submissions.ts"), {
     submissions: "inspect and control the results on their way to the chain",
   }),

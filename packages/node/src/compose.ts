@@ -15,6 +15,7 @@ import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner, type NodeTally } from "@quorate/ports";
+import { OldIdList } from "@quorate/precharter/archive";
 import {
   type App,
   createCharterFile,
@@ -131,6 +132,7 @@ export function composeNode(
   const mayHaveVoted = existsSync(settings.chartersFile) || existsSync(bansFile);
   const startUp = new StartUp(shared);
   let diskProblem = (): string | null => null;
+  let oldIds: OldIdList | undefined;
   const node = new TrusteeNode(
     {
       ...self,
@@ -152,6 +154,7 @@ export function composeNode(
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(bansFile, "the journal of bans"),
+      openOldIds: async (sha256) => (oldIds ??= await OldIdList.open(settings.oldIdsFile, sha256)),
       onFatal: fatal.resolve,
       diskProblem: () => diskProblem(),
       tracer: tracing.tracer,
@@ -188,7 +191,7 @@ export function composeNode(
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
-    addRoutes(app, { ...routes, submitter, findRecord: order.findRecord });
+    addRoutes(app, { ...routes, submitter, findRecord: order.findRecord, oldIds: () => oldIds });
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);

@@ -1,2 +1,5 @@
-/** The release before charters, which had no version number of its own. */
-export const PRECHARTER_COMMIT = "6650e65";
+export { type ClusterReport, migrateCluster } from "./migration/cluster.ts";
+export { type JoinReport, joinCluster } from "./migration/join.ts";
+export { type LookUp, lookUpOldId } from "./migration/look-up.ts";
+export { prepareTrustee } from "./migration/prepare.ts";
+export { readOldNode, readOldSubmitter } from "./source/configuration.ts";

@@ -1,5 +1,13 @@
 import { dirname, resolve } from "node:path";
-import { err, formatMark, isRecord, ok, type Result, whyNewer } from "@quorate/core";
+import {
+  err,
+  formatMark,
+  isRecord,
+  ok,
+  type Result,
+  whyNewer,
+  precharterMessage,
+} from "@quorate/core";
 import { readJson } from "@quorate/files";
 import type { z } from "zod";
 import { DURATION_FORM, unitOfSetting } from "./duration.ts";
@@ -24,6 +32,14 @@ export interface LoadRequest<Schema extends z.ZodType> {
 
 type Tree = { [key: string]: unknown };
 
+/** Each configuration that the pre-charter release wrote has one of these, and no charter. */
+const PRECHARTER_MARKS = [
+  "protocol",
+  "network.bootstrap",
+  "chain.finality.kind",
+  "chain.deployedAtBlock",
+];
+
 /**
  * Reads a configuration: flag over environment over file. Gives all that is wrong
  * at once, each with the place it came from; nothing is opened or started.
@@ -44,6 +60,7 @@ export function loadSettings<Schema extends z.ZodType>({
   // Else everything that belongs into it would be missing too.
   const unread = problems.find(({ path }) => path === "(file)");
   if (unread !== undefined) return err([unread]);
+  const looksOld = PRECHARTER_MARKS.some((path) => at(tree, path) !== undefined);
   const current = withoutPrecharterSettings(tree, fileName, { env, flags, set });
   for (const warning of current.warnings) warn?.(warning);
   problems.push(...unknownVariables(current.env, allPaths));
@@ -62,6 +79,9 @@ export function loadSettings<Schema extends z.ZodType>({
     if (found !== undefined) sources.set(path, found[0]);
     put(tree, path, meaningOf(setting, found?.[1]));
   }
+  const lacksCharter = !sources.has("charter") && settings.some(({ path }) => path === "charter");
+  if (looksOld && lacksCharter)
+    return err([{ path: "(file)", source: fileName, message: precharterMessage("it") }]);
   const parsed = schema.safeParse(tree, { jitless: true });
   if (!parsed.success)
     for (const issue of parsed.error.issues)

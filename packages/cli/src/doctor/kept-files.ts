@@ -10,6 +10,7 @@ import {
   VOTE_JOURNAL,
   verifyDatabase,
   verifyOutcomeJournal,
+  refusePrecharterJournal,
 } from "@quorate/files/journals";
 import { findLedgerDamage } from "@quorate/ledger-io";
 import { LogReader } from "@quorate/ordering";
@@ -17,6 +18,7 @@ import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate
 import { messageOf } from "../failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
 import { checkJournal, checkVoteJournal } from "./key-file.ts";
+import { checkOldIds } from "./old-ids.ts";
 
 /** Reads each file that a node keeps with the node's own reader. @param isRunning then the node has locked its vote journal */
 export async function checkKeptFiles(
@@ -27,6 +29,7 @@ export async function checkKeptFiles(
   return [
     await withContent(await checkVoteJournal(journalFile), () => {
       if (isRunning) return;
+      refusePrecharterJournal(journalFile);
       verifyDatabase(journalFile, VOTE_JOURNAL);
       verifyDatabase(spentIndexPathOf(journalFile), SPENT_INDEX);
     }),
@@ -36,6 +39,7 @@ export async function checkKeptFiles(
     await checkAccusations("accusation journal", accusationsFile),
     await checkAccusations("journal of bans", bansPathOf(accusationsFile)),
     await checkCharters(settings.chartersFile),
+    ...(await checkOldIds(settings)),
     ...(settings.order === "trustees" ? await checkLog(settings) : await checkLedger(settings)),
   ];
 }

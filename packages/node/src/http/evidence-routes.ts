@@ -31,6 +31,7 @@ import {
   type TallyStore,
   type VoteSigner,
 } from "@quorate/ports";
+import type { OldIdList } from "@quorate/precharter/archive";
 import { liftsOf } from "./precharter.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
@@ -46,6 +47,8 @@ const SCANNED_MAX = 10_000;
 const FILTERED_PAGE = 500;
 
 export interface EvidenceContext {
+  /** Gives a list only in a migrated cluster. */
+  readonly oldIds?: () => OldIdList | undefined;
   readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read" | "readBans">;
   /** Not the store's word: whoever writes there could make genuine evidence look forged. */
   readonly node: {
@@ -79,11 +82,23 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.evidenceFile, ({ params }) => withOne(context, params, fileOf), storeRefusal);
 }
 
-async function listBans({ node, store, verify }: EvidenceContext, withLifts: boolean) {
-  const bans = [...node.view.banRecords.values()].map(banJson);
+async function listBans({ node, store, verify, oldIds }: EvidenceContext, withLifts: boolean) {
+  const bans = [...node.view.banRecords.values()].map(banJson).concat(oldBans(oldIds?.()));
   if (!withLifts) return { bans };
   const stored = await store.readBans(inTime());
   return { bans, lifts: liftsOf(stored.bans, node.config, verify) };
+}
+
+/** Their evidence is in the migration's history file. */
+function oldBans(list: OldIdList | undefined): readonly BanView[] {
+  return (list?.header.bans ?? []).map(({ peerId, nodeId, reason, bannedAtMs }) => ({
+    peerId,
+    nodeId,
+    reason,
+    grade: "PROOF",
+    bannedAt: isoTime(bannedAtMs),
+    evidenceId: null,
+  }));
 }
 
 function banJson({ peerId, nodeId, reason, grade, bannedAtMs, evidence }: BanEntry): BanView {

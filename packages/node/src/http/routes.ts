@@ -24,6 +24,7 @@ import {
 } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { TallyReader } from "@quorate/ports";
+import { describeOldId } from "@quorate/precharter/archive";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, withReceipt } from "./local-refusal.ts";
@@ -77,6 +78,10 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 
   add(routes.transaction, async ({ params, query: { wait, timeoutMs } }) => {
     const txId = unwrap(parseTxId(params.txId));
+    const oldIds = context.oldIds?.();
+    const old = await oldIds?.find(txId);
+    if (oldIds && old)
+      return refuse("TX_ARCHIVED", { ...params, outcome: describeOldId(old, oldIds.header) });
     const retired = await node.retired?.lookUp(txId, inTime());
     if (typeof retired === "bigint") {
       const outcome = formatArchivedOutcome({ kind: "RECORDED", value: retired });

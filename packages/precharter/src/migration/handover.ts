@@ -1,0 +1,58 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { recoverSigner } from "@quorate/chain-evm";
+import type { Card } from "@quorate/core";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { loadCard } from "@quorate/files";
+import type { PlannedFile } from "@quorate/provision";
+import { MigrationError, must } from "../errors.ts";
+import type { OldNode } from "../source/configuration.ts";
+import { type JournalFiles, type Journals, readJournals } from "../source/journals.ts";
+
+// A handover is the folder that a trustee sends to the operator: its card and its journals, and no key.
+
+export const HANDOVER = "handover";
+export const CARD = "card.json";
+const VOTES = "votes.txt";
+const ACCUSATIONS = "accusations.txt";
+
+export interface Handover extends JournalFiles, Card {
+  readonly cardFile: string;
+}
+
+export const readCard = (path: string): Card =>
+  must(loadCard(path, { verify: verifyEd25519, recover: recoverSigner }));
+
+export function openHandover(folder: string): Handover {
+  const missing = [CARD, VOTES, ACCUSATIONS].find((name) => !existsSync(join(folder, name)));
+  if (missing !== undefined)
+    throw new MigrationError(
+      `${folder} has no ${missing}: name the folder "${HANDOVER}" that a trustee's \`quorate migrate prepare\` made`,
+    );
+  const cardFile = join(folder, CARD);
+  const journals = { journalFile: join(folder, VOTES), accusationsFile: join(folder, ACCUSATIONS) };
+  return { ...readCard(cardFile), cardFile, ...journals };
+}
+
+export function journalsOf({ settings, pathOf }: OldNode): Journals {
+  return readJournals({
+    journalFile: pathOf(settings.journalFile),
+    accusationsFile: pathOf(settings.accusationsFile),
+  });
+}
+
+export function handoverFiles(
+  card: string,
+  { votes, accusations }: Journals,
+): readonly PlannedFile[] {
+  const contents = {
+    [CARD]: card,
+    [VOTES]: votes.map(({ txId, value }) => `${txId} ${value}\n`).join(""),
+    [ACCUSATIONS]: accusations.map((line) => `${line}\n`).join(""),
+  };
+  return Object.entries(contents).map(([name, content]) => ({
+    path: `${HANDOVER}/${name}`,
+    content,
+    secret: false,
+  }));
+}

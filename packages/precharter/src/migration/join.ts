@@ -1,0 +1,139 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { Charter } from "@quorate/core";
+import { loadCharter } from "@quorate/files";
+import { MigrationError, must } from "../errors.ts";
+import { LIST_FILE, type ListHeader } from "../list/format.ts";
+import { OldIdList } from "../list/old-id-list.ts";
+import { copyBackup } from "../source/backup.ts";
+import type { OldNode } from "../source/configuration.ts";
+import { HISTORY_FILE, History } from "../source/history.ts";
+import { collectIds } from "../source/ids.ts";
+import { copyJournals, type Journals } from "../source/journals.ts";
+import { copyContract, copyEtcd, hasRunningProcess, type Progress } from "../source/servers.ts";
+import { readTrustees } from "../source/trustees.ts";
+import { scratchFor } from "./directories.ts";
+import { journalsOf } from "./handover.ts";
+import { NODE_FILE, planNodeFiles, writeNodeFiles } from "./node-files.ts";
+import { readOwnCard } from "./prepare.ts";
+import { type Review, reviewIds, reviewMembers } from "./review.ts";
+import { changedTerms } from "./terms.ts";
+
+export interface JoinRequest {
+  readonly old: OldNode;
+  /** This trustee's folder of the operator's directory. */
+  readonly folder: string;
+  /** The directory that `prepareTrustee` made. */
+  readonly out: string;
+  /** This trustee's own endpoints. */
+  readonly rpc: readonly string[];
+  /** Read this backup, and not the old etcd. */
+  readonly backup?: string | undefined;
+  readonly fromBlock: number;
+  readonly toBlock?: number | undefined;
+  readonly acceptChanges: boolean;
+  readonly dryRun: boolean;
+}
+
+export interface JoinReport extends Review {
+  /** "refused" for a fault, "unaccepted" for changes without `acceptChanges`. */
+  readonly outcome: "written" | "unchanged" | "dry-run" | "refused" | "unaccepted";
+  readonly charter: Charter;
+  readonly list: ListHeader;
+  readonly finality: string;
+  readonly votes: number;
+  readonly droppedSettings: readonly string[];
+}
+
+/**
+ * Step 3, by each trustee: verifies list and charter, and then writes its node's files. The charter's
+ * fingerprint in the configuration is this trustee's approval. A repetition only verifies.
+ */
+export async function joinCluster(request: JoinRequest, say: Progress): Promise<JoinReport> {
+  const { old, folder, out } = request;
+  const { charter, list } = await openMigrated(folder);
+  const joinedFile = join(out, "charter.json");
+  const joined = existsSync(joinedFile) ? must(loadCharter(joinedFile)).charter : charter;
+  if (joined.fingerprint !== charter.fingerprint)
+    throw new MigrationError(
+      `${out} has joined charter ${joined.fingerprint} already. Two clusters could each pay the same new id. If that one is given up, prepare a new directory`,
+    );
+  const files = planNodeFiles(old, folder, charter, request.rpc);
+  const journals = journalsOf(old);
+  const review = await reviewAll(request, { charter, list, journals }, say);
+  const outcome = outcomeOf(review, request);
+  if (outcome === "written")
+    await writeNodeFiles(out, { ...files, charter, journals, listFile: join(folder, LIST_FILE) });
+  return {
+    outcome,
+    charter,
+    list: list.header,
+    ...review,
+    finality: files.finality,
+    votes: journals.votes.length,
+    droppedSettings: files.configuration.dropped,
+  };
+}
+
+export interface Migrated {
+  readonly charter: Charter;
+  readonly list: OldIdList;
+}
+
+/** Opens the first charter in a directory, and the list that it names. */
+export async function openMigrated(directory: string): Promise<Migrated> {
+  const { charter } = must(loadCharter(join(directory, "charter.json")));
+  if (charter.precharter === undefined)
+    throw new MigrationError(
+      `the charter in ${directory} names no old ids: \`quorate migrate cluster\` did not make it`,
+    );
+  return {
+    charter,
+    list: await OldIdList.open(join(directory, LIST_FILE), charter.precharter.oldIdsSha256),
+  };
+}
+
+function outcomeOf({ faults, changes }: Review, request: JoinRequest): JoinReport["outcome"] {
+  if (faults.length > 0) return "refused";
+  // A node that has run keeps this file, even if its configuration was moved.
+  const hasJoined = [NODE_FILE, "charters.json"].some((name) =>
+    existsSync(join(request.out, name)),
+  );
+  if (hasJoined) return "unchanged";
+  if (request.dryRun) return "dry-run";
+  return changes.length > 0 && !request.acceptChanges ? "unaccepted" : "written";
+}
+
+async function reviewAll(
+  { old, out, folder, backup, rpc, fromBlock, toBlock }: JoinRequest,
+  { charter, list, journals }: Migrated & { readonly journals: Journals },
+  say: Progress,
+): Promise<Review> {
+  const { clusterId, nodeId, etcd, protocol } = old.settings;
+  const { header } = list;
+  const self = readOwnCard(old, out).trustee;
+  await using scratch = await scratchFor(join(out, HISTORY_FILE));
+  using history = History.create(join(scratch.path, HISTORY_FILE));
+  if (backup === undefined) await copyEtcd(history, { hosts: etcd.hosts, clusterId }, say);
+  else await copyBackup(history, { directory: backup, clusterId }, say);
+  copyJournals(history, nodeId, journals);
+  const trustees = readTrustees(history, clusterId);
+  await copyContract(history, { ...header, rpcUrls: rpc, fromBlock, toBlock }, say);
+
+  say("comparing the old ids");
+  const ids = await reviewIds(list, collectIds(history, clusterId));
+  const faults = [...reviewMembers(charter, trustees, self, folder), ...ids.faults];
+  // Under another name, every key in the list would belong to another id.
+  if (header.clusterId !== clusterId)
+    faults.push(`the list is of cluster ${header.clusterId}, not of ${clusterId}`);
+  if (header.chainId !== charter.chainId)
+    faults.push("the list and the charter name different chains");
+  if (String(header.bans.map(({ peerId }) => peerId)) !== String(charter.precharter?.banned))
+    faults.push("the list and the charter name different bans");
+  const changes = [...changedTerms(charter, trustees, protocol), ...ids.changes];
+  if (backup === undefined && hasRunningProcess(history))
+    changes.push(
+      "a node or submitter of the old cluster runs, and could use ids that the list lacks",
+    );
+  return { faults, changes };
+}

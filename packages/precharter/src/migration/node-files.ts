@@ -1,0 +1,123 @@
+import { existsSync } from "node:fs";
+import { appendFile, copyFile, rename } from "node:fs/promises";
+import { join } from "node:path";
+import type { Charter } from "@quorate/core";
+import { VOTE_JOURNAL } from "@quorate/files/journals";
+import { type PlannedFile, secretFile } from "@quorate/provision";
+import { nodeSchema } from "@quorate/settings";
+import { atomically, openSqlite } from "@quorate/sqlite";
+import { MigrationError } from "../errors.ts";
+import { LIST_FILE } from "../list/format.ts";
+import { type OldNode, readSettings } from "../source/configuration.ts";
+import type { Journals } from "../source/journals.ts";
+import { putFiles, syncFile } from "./directories.ts";
+import { textOf } from "./plan.ts";
+import { type Rewritten, rewrite } from "./rewrite.ts";
+
+export const NODE_FILE = "node.json";
+const OUTCOMES_FILE = "outcomes.journal";
+
+/** The operator chooses these settings, and no others. */
+const FROM_OPERATOR = [
+  "clusterId",
+  "charter",
+  "order",
+  "consensus.peers",
+  "etcd.hosts",
+  "etcd.userName",
+  "chain.chainId",
+  "chain.contractAddress",
+  "chain.factoryAddress",
+  "chain.finality",
+  "chain.pollMs",
+];
+/** The names are fixed here, so that the operator can't make a node send its key as a password. */
+const CREDENTIALS = {
+  "etcd.caFile": "etcd-ca.pem",
+  "etcd.certFile": "etcd.pem",
+  "etcd.keyFile": "etcd.key",
+  "etcd.passwordFile": "etcd.password",
+  "submitter.tokenFile": "submitter.token",
+};
+
+/** A node casts a journal's vote again only under its own epoch, and no charter has this one. */
+const IMPORTED_EPOCH = Number.MAX_SAFE_INTEGER;
+
+export interface NodeFiles {
+  readonly configuration: Rewritten;
+  readonly copies: readonly PlannedFile[];
+  /** The operator's choice, which the old node's configuration did not have. */
+  readonly finality: string;
+}
+
+/** Merges a node's old settings with those in the operator's folder. */
+export function planNodeFiles(
+  old: OldNode,
+  folder: string,
+  charter: Charter,
+  rpcUrls: readonly string[],
+): NodeFiles {
+  const offered = readSettings(join(folder, NODE_FILE));
+  if (
+    offered.get("nodeId") !== old.settings.nodeId ||
+    offered.get("charter") !== charter.fingerprint
+  )
+    throw new MigrationError(
+      `${folder} is not the folder of ${old.settings.nodeId} under this charter: ask for yours`,
+    );
+  const settings = new Map([...offered].filter(([path]) => FROM_OPERATOR.includes(path)));
+  settings.set("chain.rpcUrls", rpcUrls).set("keyFile", "node.key").set("evmKeyFile", "evm.key");
+  const names = ["charter.json"];
+  for (const [setting, name] of Object.entries(CREDENTIALS)) {
+    if (!offered.has(setting)) continue;
+    settings.set(setting, name);
+    names.push(name);
+  }
+  let { given } = old;
+  if (settings.get("order") === "trustees") {
+    names.push("blocks/new");
+    given = new Map(
+      [...given].filter(([path]) => path !== "submitter.url" && !path.startsWith("etcd.")),
+    );
+  }
+  return {
+    configuration: rewrite({ ...old, given }, { path: NODE_FILE, schema: nodeSchema, settings }),
+    copies: names.map((path) => ({ path, content: textOf(join(folder, path)), secret: true })),
+    finality: JSON.stringify(settings.get("chain.finality") ?? "finalized"),
+  };
+}
+
+/** The configuration comes last, so no node starts on half of the files, and a repetition finishes them. */
+export async function writeNodeFiles(
+  out: string,
+  parts: NodeFiles & {
+    readonly charter: Charter;
+    readonly listFile: string;
+    readonly journals: Journals;
+  },
+): Promise<void> {
+  const list = join(out, LIST_FILE);
+  await copyFile(parts.listFile, `${list}.new`);
+  await syncFile(`${list}.new`);
+  await rename(`${list}.new`, list);
+  // Once it exists a node may have run here. It must never get fresh journals, or "blocks/new".
+  if (!existsSync(join(out, OUTCOMES_FILE))) {
+    await putFiles(out, parts.copies);
+    await importVotes(join(out, "votes.journal"), parts.charter, parts.journals);
+    await putFiles(out, [secretFile(OUTCOMES_FILE, parts.charter.fingerprint)]);
+  }
+  await putFiles(out, [parts.configuration.file]);
+}
+
+async function importVotes(path: string, charter: Charter, { votes }: Journals): Promise<void> {
+  await appendFile(path, "", { mode: 0o600 });
+  using database = openSqlite(path, VOTE_JOURNAL, "exclusive");
+  const insert = database.prepare(
+    "INSERT OR IGNORE INTO vote (tx_id, value, epoch) VALUES (?, ?, ?)",
+  );
+  atomically(database, () => {
+    // No gaps, even if the old journal was cut: the list bars every id that it dropped.
+    database.prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, 0)").run(charter.fingerprint);
+    for (const { txId, value } of votes) insert.run(txId, String(value), IMPORTED_EPOCH);
+  });
+}

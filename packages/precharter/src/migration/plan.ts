@@ -1,0 +1,181 @@
+import { type Charter, type ClusterId, DEFAULT_RULES, type ValueBits } from "@quorate/core";
+import { FILE_BYTES_MAX, readText } from "@quorate/files";
+import { listenAddressFor } from "@quorate/ports";
+import { type ClusterPlace, type PlannedFile, planCluster } from "@quorate/provision";
+import { submitterSchema } from "@quorate/settings";
+import { schemaOf } from "@quorate/store-postgres";
+import { MigrationError } from "../errors.ts";
+import { flatten, type OldSubmitter } from "../source/configuration.ts";
+import type { OldTrustees } from "../source/trustees.ts";
+import type { Handover } from "./handover.ts";
+import { rewrite, withOldTokens } from "./rewrite.ts";
+
+/** What the operator chooses for the new cluster. Anything that is left out stays as it was. */
+export interface Choices {
+  readonly order: "etcd" | "trustees";
+  readonly name?: ClusterId | undefined;
+  readonly threshold?: number | undefined;
+  readonly valueBits?: ValueBits | undefined;
+  readonly etcd?: readonly string[] | undefined;
+  readonly postgres?: string | undefined;
+  readonly rpc?: readonly string[] | undefined;
+  /** Old trustees that do not come along. */
+  readonly without: readonly string[];
+}
+
+export interface Plan {
+  readonly charter: Charter;
+  readonly files: readonly PlannedFile[];
+  readonly droppedSettings: readonly string[];
+}
+
+/** The old trustees that come along. @throws MigrationError with all that is missing or wrong */
+export function chooseMembers(
+  handovers: readonly Handover[],
+  { set, proven }: OldTrustees,
+  { without, order }: Choices,
+): readonly Handover[] {
+  const problems: string[] = [];
+  for (const name of without)
+    if (!set.trustees.some(({ nodeId }) => nodeId === name))
+      problems.push(`--without ${name} names no old trustee`);
+  for (const { trustee, cardFile } of handovers)
+    if (set.byNodeId.get(trustee.nodeId)?.peerId !== trustee.peerId)
+      problems.push(
+        `${cardFile} is not signed by the key of an old trustee: add newcomers after the migration`,
+      );
+  const members: Handover[] = [];
+  for (const { nodeId, peerId } of set.trustees) {
+    if (without.includes(nodeId) || proven.some((ban) => ban.peerId === peerId)) continue;
+    const own = handovers.filter(({ trustee }) => trustee.peerId === peerId);
+    if (own.length === 0)
+      problems.push(`the handover of ${nodeId} is missing: name it, or go on --without ${nodeId}`);
+    if (own.length > 1) problems.push(`${nodeId} has ${own.length} handovers: name one`);
+    if (order === "trustees" && own[0]?.address === null)
+      problems.push(
+        `the card of ${nodeId} has no address: it must run \`quorate migrate prepare\` with --address`,
+      );
+    members.push(...own);
+  }
+  if (order === "trustees" && members.length < 4)
+    problems.push("--order trustees needs four trustees: among fewer, one liar can split the log");
+  if (problems.length > 0) throw new MigrationError(problems.join("\n"));
+  return members;
+}
+
+/** `join` replaces these with the node's old settings. */
+const ANY_ADDRESS = "/ip4/0.0.0.0/tcp/4001";
+const ANY_API = { host: "127.0.0.1", port: 7_701 };
+
+/** The files of a directory like that of `cluster create`, so that the `cluster` commands work on it. */
+export function planNewCluster(
+  old: OldSubmitter,
+  members: readonly Handover[],
+  choices: Choices & Pick<Charter, "threshold" | "precharter">,
+): Plan {
+  const { clusterId, chain, etcd, postgres, protocol } = old.settings;
+  const { chainId, pollMs, finality } = chain;
+  const servers = {
+    etcdHosts: choices.etcd ?? etcd.hosts,
+    postgresUrl: choices.postgres ?? postgres.url,
+  };
+  const nodes = members.map(({ address }) => {
+    const reachable = address ?? ANY_ADDRESS;
+    return { listen: listenAddressFor(reachable), reachable, api: ANY_API };
+  });
+  const planned = planCluster(
+    {
+      clusterId: choices.name ?? clusterId,
+      trustees: members.map(({ trustee }) => trustee),
+      threshold: choices.threshold,
+      valueBits: choices.valueBits,
+      precharter: choices.precharter,
+      rules: { ...DEFAULT_RULES, ...protocol },
+      servers: choices.order === "etcd" ? servers : null,
+      chain: {
+        rpcUrls: choices.rpc ?? chain.rpcUrls,
+        chainId,
+        pollMs,
+        finality: finality.kind === "confirmations" ? finality.blocks : finality.kind,
+      },
+      logLevel: "info",
+    },
+    () => ({ nodes, submitterApi: ANY_API }),
+  );
+  if (!planned.ok)
+    throw new MigrationError(`there can be no such charter: ${planned.error.join("; ")}`);
+  const { charter, place } = planned.value;
+  const files = new Map(planned.value.files.map((file) => [file.path, file]));
+  const shared = [
+    ...planned.value.files.filter(({ path }) => path === "charter.json"),
+    ...members.map(cardOf),
+  ];
+  for (const { nodeId } of charter.trustees)
+    for (const file of shared) {
+      const path = `${nodeId}/${file.path}`;
+      files.set(path, { ...file, path });
+    }
+  const droppedSettings =
+    choices.order === "etcd" ? keepSubmitter(files, old, place, servers.postgresUrl) : [];
+  return { charter, files: [...files.values()], droppedSettings };
+}
+
+export const cardPathOf = (nodeId: string): string => `cards/${nodeId}.json`;
+
+function cardOf({ trustee, cardFile }: Handover): PlannedFile {
+  return { path: cardPathOf(trustee.nodeId), content: textOf(cardFile), secret: false };
+}
+
+/** @throws MigrationError */
+export function textOf(path: string): string {
+  const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
+  if (text.ok) return text.value;
+  throw new MigrationError(`${path} ${text.error.why}`);
+}
+
+export const oldSchemaOf = ({ settings }: OldSubmitter): string =>
+  settings.postgres.schema ?? schemaOf(settings.clusterId);
+
+/** The new names of the submitter's secrets, by their settings. */
+const SECRETS = {
+  keyFile: "submitter.key",
+  "signer.file": "keystore.json",
+  "signer.passwordFile": "keystore.password",
+  "signer.authorizationFile": "signer.authorization",
+};
+
+/** Gives the planned submitter the old one's account, tokens and settings. @returns the dropped settings */
+function keepSubmitter(
+  files: Map<string, PlannedFile>,
+  old: OldSubmitter,
+  place: ClusterPlace,
+  url: string,
+): readonly string[] {
+  const put = (file: PlannedFile) => files.set(file.path, file);
+  const settings = flatten({
+    ...place,
+    postgres: { url, schema: newSchemaOf(old, place.clusterId) },
+  });
+  files.delete(`submitter/${SECRETS.keyFile}`);
+  for (const [setting, name] of Object.entries(SECRETS)) {
+    const source = old.given.get(setting);
+    if (typeof source !== "string") continue;
+    put({ path: `submitter/${name}`, content: textOf(old.pathOf(source)), secret: true });
+    settings.set(setting, name);
+  }
+  const tokens = files.get("submitter/tokens.json");
+  if (tokens !== undefined) put(withOldTokens(tokens, old));
+  const { file, dropped } = rewrite(old, {
+    path: "submitter/submitter.json",
+    schema: submitterSchema,
+    settings,
+  });
+  put(file);
+  return dropped;
+}
+
+/** Never the old schema, which may be in the same database. Both prefixes have the same length. */
+function newSchemaOf(old: OldSubmitter, clusterId: ClusterId): string {
+  const usual = schemaOf(clusterId);
+  return usual === oldSchemaOf(old) ? usual.replace(/^quorate_/, "charter_") : usual;
+}

@@ -1,0 +1,84 @@
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Card, peerIdOf } from "@quorate/core";
+import { createVoteSigner } from "@quorate/crypto-sodium";
+import { makeMember, writeCluster } from "@quorate/provision";
+import { readSeed } from "@quorate/settings";
+import { MigrationError } from "../errors.ts";
+import type { OldNode } from "../source/configuration.ts";
+import { putFiles, requireEmpty } from "./directories.ts";
+import { CARD, HANDOVER, handoverFiles, journalsOf, readCard } from "./handover.ts";
+import { withOldTokens } from "./rewrite.ts";
+
+export interface PrepareRequest {
+  readonly old: OldNode;
+  readonly out: string;
+  /** Where the others dial this node. Default: as the old configuration says. */
+  readonly address?: string | undefined;
+  readonly dryRun: boolean;
+}
+
+export interface PrepareReport {
+  readonly nodeId: string;
+  readonly address: string | null;
+  readonly votes: number;
+  readonly accusations: number;
+  readonly handover: string;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Step 1, by each trustee: makes its new directory and its handover. The node key stays, because it
+ * proves who the trustee was. The EVM key is new, because the old cluster's maker saw the old one.
+ * A repetition keeps the keys, and copies the journals again.
+ */
+export async function prepareTrustee(request: PrepareRequest): Promise<PrepareReport> {
+  const { old, out, dryRun } = request;
+  const { nodeId, keyFile, journalFile } = old.settings;
+  const journals = journalsOf(old);
+  const prepared = existsSync(join(out, CARD)) ? readOwnCard(old, out) : null;
+  const address = prepared === null ? (request.address ?? addressOf(old)) : prepared.address;
+  if ((request.address ?? address) !== address)
+    throw new MigrationError(
+      `the card in ${out} has another address: name a new directory with --out`,
+    );
+  if (prepared === null) {
+    requireEmpty(out);
+    const member = makeMember(nodeId, address, readSeed(old.pathOf(keyFile)));
+    const files = member.files.map((file) =>
+      file.path === "tokens.json" ? withOldTokens(file, old) : file,
+    );
+    if (!dryRun) await writeCluster({ files }, out);
+  }
+  if (!dryRun) await putFiles(out, handoverFiles(readFileSync(join(out, CARD), "utf8"), journals));
+  const warnings: string[] = [];
+  if (!existsSync(old.pathOf(journalFile)))
+    warnings.push(
+      `there is no vote journal at ${old.pathOf(journalFile)}: check journalFile if this node ever ran`,
+    );
+  const counts = { votes: journals.votes.length, accusations: journals.accusations.length };
+  return { nodeId, address, ...counts, handover: join(out, HANDOVER), warnings };
+}
+
+/** The card in a prepared directory. @throws MigrationError unless it is this old node's */
+export function readOwnCard({ settings, pathOf }: OldNode, directory: string): Card {
+  if (!existsSync(join(directory, CARD)))
+    throw new MigrationError(
+      `${directory} has no ${CARD}: name the directory that \`quorate migrate prepare\` made`,
+    );
+  const card = readCard(join(directory, CARD));
+  const { publicKey } = createVoteSigner(readSeed(pathOf(settings.keyFile)));
+  if (card.trustee.nodeId === settings.nodeId && card.trustee.peerId === peerIdOf(publicKey))
+    return card;
+  throw new MigrationError(
+    `${directory} holds the keys of another trustee: name another directory with --out`,
+  );
+}
+
+/** Null if the node listened on all interfaces or any port, and announced nothing. */
+function addressOf({ settings: { network } }: OldNode): string | null {
+  const addresses = [...network.announce, ...network.listen].map((one) =>
+    one.replace(/\/p2p\/.*/, ""),
+  );
+  return addresses.find((one) => !/^\/\w+\/[0.:]+\/|\/tcp\/0$/.test(one)) ?? null;
+}

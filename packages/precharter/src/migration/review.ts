@@ -1,0 +1,98 @@
+import { join } from "node:path";
+import type { Charter, Trustee } from "@quorate/core";
+import type { OldId } from "../list/format.ts";
+import type { OldIdList } from "../list/old-id-list.ts";
+import type { CollectedIds } from "../source/ids.ts";
+import type { OldTrustees } from "../source/trustees.ts";
+import { readCard } from "./handover.ts";
+import { cardPathOf } from "./plan.ts";
+
+// A trustee compares the operator's work with sources of its own.
+
+export interface Review {
+  /** Reasons never to join. */
+  readonly faults: readonly string[];
+  /** Differences that a trustee may accept. */
+  readonly changes: readonly string[];
+}
+
+const EXAMPLES_MAX = 10;
+
+/** Counts ids, and keeps the first few. */
+class Sample {
+  #count = 0;
+  readonly #names: string[] = [];
+
+  add({ txId, key }: OldId): void {
+    if (++this.#count <= EXAMPLES_MAX) this.#names.push(txId ?? key);
+  }
+
+  /** One sentence, or none if no id was added. */
+  describe(what: string): readonly string[] {
+    const more = this.#count > EXAMPLES_MAX ? ` and ${this.#count - EXAMPLES_MAX} more` : "";
+    return this.#count === 0 ? [] : [`${what}: ${this.#names.join(", ")}${more}`];
+  }
+}
+
+const recordOf = (id: OldId | undefined): string | null =>
+  id?.state === "RECORDED" ? `${id.value} ${id.blockNumber} ${id.txHash}` : null;
+
+/** Walks both sorted lists side by side. */
+export async function reviewIds(list: OldIdList, collected: CollectedIds): Promise<Review> {
+  const missing = new Sample();
+  const misreported = new Sample();
+  const unknown = new Sample();
+  const unrecorded = new Sample();
+  const understated = new Sample();
+  const own = collected.all();
+  let next = own.next();
+  for await (const listed of list.entries()) {
+    for (; !next.done && next.value.key < listed.key; next = own.next()) missing.add(next.value);
+    const known = !next.done && next.value.key === listed.key ? next.value : undefined;
+    if (known !== undefined) next = own.next();
+    if (recordOf(listed) !== recordOf(known)) misreported.add(listed);
+    else if (known === undefined) unknown.add(listed);
+    else if (known.state === "DISPUTED") unrecorded.add(listed);
+    else if (known.state === "DECIDED" && known.value !== listed.value) understated.add(listed);
+  }
+  for (; !next.done; next = own.next()) missing.add(next.value);
+  return {
+    faults: [
+      ...missing.describe("the list lacks old ids, which could be paid again"),
+      ...misreported.describe("the list differs from the old contract's records"),
+    ],
+    changes: [
+      ...unknown.describe("the list bars ids that your sources do not know"),
+      ...unrecorded.describe(
+        "the named contract lacks confirmed results, so it may be the wrong one",
+      ),
+      ...understated.describe("the list lacks the decided value of ids that may still be paid"),
+    ],
+  };
+}
+
+const hasSameKeys = (a: Trustee | undefined, b: Trustee): boolean =>
+  a?.peerId === b.peerId && a.evmAddress === b.evmAddress;
+
+/** The faults of a charter's members. @param folder holds their cards */
+export function reviewMembers(
+  charter: Charter,
+  old: OldTrustees,
+  self: Trustee,
+  folder: string,
+): readonly string[] {
+  const faults: string[] = [];
+  if (!hasSameKeys(charter.byNodeId.get(self.nodeId), self))
+    faults.push(`the charter does not have the keys of your card as ${self.nodeId}`);
+  for (const trustee of charter.trustees) {
+    const { nodeId, peerId } = trustee;
+    if (old.set.byNodeId.get(nodeId)?.peerId !== peerId)
+      faults.push(`the key of ${nodeId} was no trustee of the old cluster`);
+    else if (!hasSameKeys(readCard(join(folder, cardPathOf(nodeId))).trustee, trustee))
+      faults.push(`the EVM account of ${nodeId} is not the one that its card names`);
+  }
+  for (const { nodeId, peerId } of old.proven)
+    if (!charter.precharter?.banned.includes(peerId))
+      faults.push(`the charter lacks the proven ban of ${nodeId}`);
+  return faults;
+}

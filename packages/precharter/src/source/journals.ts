@@ -1,0 +1,53 @@
+import { type NodeId, parseTxId, parseValue, type TxId, type Value } from "@quorate/core";
+import { readText } from "@quorate/files";
+import { MigrationError } from "../errors.ts";
+import type { History } from "./history.ts";
+
+/** The old node cut its vote journal at each start, but not while it ran. */
+const JOURNAL_BYTES_MAX = 500 * 1_048_576;
+const DROPPED_MARK = "# older entries were dropped";
+
+export interface JournalFiles {
+  readonly journalFile: string;
+  readonly accusationsFile: string;
+}
+
+export interface Journals {
+  readonly votes: readonly { readonly txId: TxId; readonly value: Value }[];
+  /** Lines of JSON, not verified. */
+  readonly accusations: readonly string[];
+}
+
+/** Reads the text journals of a pre-charter node. @throws MigrationError */
+export function readJournals({ journalFile, accusationsFile }: JournalFiles): Journals {
+  const votes = linesIn(journalFile).flatMap((line, index) => {
+    if (line === DROPPED_MARK || line === "") return [];
+    const [id, number, ...rest] = line.split(" ");
+    const txId = parseTxId(id);
+    const value = parseValue(number);
+    if (txId.ok && value.ok && rest.length === 0) return [{ txId: txId.value, value: value.value }];
+    throw new MigrationError(
+      `the vote journal ${journalFile} is damaged at line ${index + 1}: each line must be "ID VALUE"`,
+    );
+  });
+  return { votes, accusations: linesIn(accusationsFile).filter((line) => line !== "") };
+}
+
+/** A node that never ran has no journals. A line without its end was torn by a crash, and never published. */
+function linesIn(path: string): readonly string[] {
+  const text = readText(path, { bytesMax: JOURNAL_BYTES_MAX });
+  if (text.ok) return text.value.split(/\r\n|\r|\n/).slice(0, -1);
+  if (text.error.kind === "missing") return [];
+  throw new MigrationError(`the journal ${path} ${text.error.why}`);
+}
+
+export function copyJournals(history: History, nodeId: NodeId, journals: Journals): void {
+  history.insert(
+    "journal_vote",
+    journals.votes.map(({ txId, value }) => [nodeId, txId, String(value)]),
+  );
+  history.insert(
+    "journal_accusation",
+    journals.accusations.map((line) => [nodeId, line]),
+  );
+}

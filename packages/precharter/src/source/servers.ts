@@ -1,0 +1,135 @@
+import { createHash } from "node:crypto";
+import { contractEventsAt } from "@quorate/chain-evm";
+import { type ClusterId, hostOf } from "@quorate/core";
+import { toolDependencies } from "@quorate/provision";
+import { readEtcdKeys } from "@quorate/store-etcd";
+import { withConnection } from "@quorate/store-postgres";
+import { MigrationError } from "../errors.ts";
+import { type Cells, type History, quoted } from "./history.ts";
+
+// Copies from the servers of a pre-charter cluster. Nothing here writes to one.
+
+export type Progress = (message: string) => void;
+
+const BATCH_ROWS = 5_000;
+
+export const etcdRootOf = (clusterId: ClusterId): string => `/quorate/${clusterId}/`;
+
+export async function copyEtcd(
+  history: History,
+  { hosts, clusterId }: { readonly hosts: readonly string[]; readonly clusterId: ClusterId },
+  say: Progress,
+): Promise<void> {
+  say(`reading etcd at ${hosts.map(hostOf).join(", ")}`);
+  const prefix = etcdRootOf(clusterId);
+  for await (const page of readEtcdKeys({ hosts, prefix }, toolDependencies()))
+    history.insert(
+      "etcd",
+      page.map(({ key, value }) => [key.slice(prefix.length), value]),
+    );
+}
+
+/** Whether the copied keys hold the lease of a node or a submitter. */
+export function hasRunningProcess(history: History): boolean {
+  return [...history.etcdKeys("nodes/"), ...history.etcdKeys("locks/election/")].length > 0;
+}
+
+// A partition's rows come with its parent.
+const TABLES = `
+  SELECT relname FROM pg_class
+  WHERE relnamespace = to_regnamespace($1) AND relkind IN ('r', 'p') AND NOT relispartition`;
+/** It lists SQL files, and is in no backup either. */
+const MIGRATIONS_TABLE = "schema_migration";
+const AS_TEXT = { getTypeParser: () => String };
+
+export async function copyPostgres(
+  history: History,
+  server: { readonly url: string; readonly schema: string },
+  say: Progress,
+): Promise<void> {
+  const doing = `reading schema ${server.schema} of PostgreSQL`;
+  say(doing);
+  await withConnection(server, async (session) => {
+    await session.query(doing, "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+    const found = await session.query(doing, TABLES, [server.schema]);
+    const tables = found.map((row) => String(row["relname"]));
+    if (!tables.includes(MIGRATIONS_TABLE))
+      throw new MigrationError(
+        `schema ${server.schema} holds no pre-charter data: check postgres.url and postgres.schema, or use --backup`,
+      );
+    const text = `FETCH ${BATCH_ROWS} FROM copied`;
+    const fetch = () => session.client.query({ text, rowMode: "array", types: AS_TEXT });
+    for (const table of tables.filter((name) => name !== MIGRATIONS_TABLE)) {
+      await session.query(doing, `DECLARE copied NO SCROLL CURSOR FOR TABLE ${quoted(table)}`);
+      let batch = await fetch();
+      history.addTable(
+        table,
+        batch.fields.map(({ name }) => name),
+      );
+      for (; batch.rows.length > 0; batch = await fetch()) history.insert(table, batch.rows);
+      await session.query(doing, "CLOSE copied");
+    }
+  });
+}
+
+export interface OldContract {
+  readonly rpcUrls: readonly string[];
+  readonly chainId: number;
+  readonly contractAddress: string;
+  readonly fromBlock: number;
+  /** Default: each endpoint's newest block. */
+  readonly toBlock?: number | undefined;
+}
+
+/** Copies the contract's records. Every endpoint must report the same ones, since one may omit logs. */
+export async function copyContract(
+  history: History,
+  contract: OldContract,
+  say: Progress,
+): Promise<void> {
+  let agreed: string | null = null;
+  for (const rpcUrl of contract.rpcUrls) {
+    say(`reading the old contract ${contract.contractAddress} at ${hostOf(rpcUrl)}`);
+    const digest = createHash("sha256");
+    try {
+      for await (const rows of recordsAt(rpcUrl, contract, say)) {
+        digest.update(JSON.stringify(rows));
+        if (agreed === null) history.insert("contract_record", rows);
+      }
+    } catch (cause) {
+      const why = cause instanceof Error ? cause.message : String(cause);
+      const message = `the old contract can't be read at ${hostOf(rpcUrl)}: ${why}. Name other endpoints with --rpc`;
+      throw new MigrationError(message, { cause });
+    }
+    const found = digest.digest("hex");
+    if (agreed !== null && agreed !== found)
+      throw new MigrationError(
+        `${hostOf(rpcUrl)} reports other records of the old contract than the first endpoint: wait until its last transaction is final, or name endpoints that keep all logs with --rpc`,
+      );
+    agreed = found;
+  }
+}
+
+async function* recordsAt(
+  rpcUrl: string,
+  contract: OldContract,
+  say: Progress,
+): AsyncGenerator<readonly Cells[]> {
+  const events = contractEventsAt(
+    { rpcUrl, fromBlock: BigInt(contract.fromBlock) },
+    toolDependencies(),
+  );
+  const head = await events.look();
+  if (head.chainId !== contract.chainId)
+    throw new Error(`it serves chain ${head.chainId}, not ${contract.chainId}`);
+  const toBlock = BigInt(contract.toBlock ?? head.block);
+  const rows: Cells[] = [];
+  for await (const event of events.read(contract.contractAddress, toBlock)) {
+    if (event.kind !== "recorded") continue;
+    rows.push([event.key, String(event.value), String(event.block), event.txHash]);
+    if (rows.length < BATCH_ROWS) continue;
+    say(`  block ${event.block} of ${toBlock}`);
+    yield rows.splice(0);
+  }
+  yield rows;
+}
