@@ -60,7 +60,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.instance }}{{ . }} has quarantined results{{ else }}{{ $value }} submissions are quarantined{{ end }}"
-          description: "They are not sent until a person decides. In the trustees' order, quorate status gives the reason. With etcd: See why: quorate submissions list --state QUARANTINED"
+          description: "They are not sent until a person decides. In the trustees' order, the node's status gives the reason. With etcd: See why: quorate submissions list --state QUARANTINED"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsQuarantined"
       - alert: ChainEndpointDown
         expr: min(chain_endpoints_up) < max(chain_endpoints) or node_check{check="chain endpoint"} == 0

@@ -48,3 +48,12 @@ tests:
           - { labels: '{alertname="SubmissionsQuarantined"}', value: 1 }
           - { labels: '{alertname="SubmissionsStuck"}', value: 3 }
           - { labels: '{alertname="SubmitterLowBalance"}', value: 1 }
+  - name: 'a divergence fires at once'
+    interval: 15s
+    input_series:
+      - { series: 'log_diverged{instance="a"}', values: '0x4 1x4' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="LogDiverged"}', eval_time: 1m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="LogDiverged", alertstate="firing"})
+        eval_time: 75s
+        exp_samples: [{ labels: '{}', value: 1 }]

@@ -93,6 +93,8 @@ const logStatus = z.object({
   needed: whole.describe("Trustees that must sign each block."),
   behind: whole.describe("Blocks that this node lacks."),
   waitMs: whole.describe("How long work has waited for the next block."),
+  snapshotHeight: whole.describe("Of this node's newest snapshot; 0 without one."),
+  hasDiverged: flag.describe("Its state differs from that of a quorum, so it signs nothing."),
 });
 
 export const nodeStatus = z.object({

@@ -22,6 +22,7 @@ export const REMEDIES = {
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
   LedgerDegraded:
     "Ask each trustee that it names: quorate status --node URL. Votes and results go on.",
+  LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
@@ -48,7 +49,7 @@ export const LOG_REMEDIES = {
 } as const;
 
 const LOG_REMEDY =
-  "Wait if it catches up or rejoins. Otherwise start or reconnect the other trustees' nodes.";
+  "Wait if it catches up or rejoins. Start or reconnect missing trustees. See: quorate log status";
 const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
 

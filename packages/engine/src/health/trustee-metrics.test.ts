@@ -33,7 +33,10 @@ function refresh(...open: readonly number[]): number | null {
   const connections = open.map((index) => ({ ...link, peerId: nodeAt(CLUSTER, index).peerId }));
   const peers = { connections, self: nodeAt(CLUSTER, 0).peerId };
   const status = { listening: [], mesh: [], subscribers: [], ...peers };
-  board.refresh(CLUSTER.set, view, status, [{ name: "etcd", ok: true }]);
+  board.refresh(CLUSTER.set, view, status, [
+    { name: "etcd", ok: true },
+    { name: "peers", ok: false },
+  ]);
   return metrics.value("quorum_trustees_voting");
 }
 

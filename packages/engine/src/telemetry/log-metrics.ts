@@ -16,6 +16,14 @@ export function logMetrics(factory: MetricsFactory, read: () => LogReadings | nu
   };
   gauge("log_height", "The last block that this node has executed.", (log) => log.height);
   gauge(
+    "log_snapshot_height",
+    "The block of this node's newest snapshot; 0 without one.",
+    (log) => log.snapshotHeight,
+  );
+  gauge("log_diverged", "1 once this node's state differs from that of a quorum.", (log) =>
+    Number(log.hasDiverged),
+  );
+  gauge(
     "log_round",
     "The round of the next block; it rises with each leader that fails.",
     (log) => log.round,

@@ -11,6 +11,7 @@ function said(
     checks = [] as NodeStatus["checks"],
     decidedAtMs = [] as number[],
     missing = 0,
+    log = null,
     order = "etcd",
     state = "THRESHOLD_REACHED",
   } = {},
@@ -23,6 +24,7 @@ function said(
     checks,
     trustees,
     order,
+    log,
   };
   const waitsMs = (one: string) => (one === state ? decidedAtMs.map((ms) => NOW_MS - ms) : []);
   return problemsOf(status as unknown as NodeStatus, { waitsMs, nowMs: NOW_MS, missing });
@@ -93,3 +95,10 @@ test.each(["THRESHOLD_REACHED", "SUBMITTED"])(
       expect(`${cause} ${remedy}`).not.toMatch(/etcd|submitter|results wait/);
   },
 );
+
+test("a diverged node does not claim that the quorum is lost", () => {
+  const checks = [{ name: "log", ok: false, detail: "diverged" }];
+  expect(said([], { checks, log: { hasDiverged: true } })).toMatchObject([
+    { alert: "LogDiverged" },
+  ]);
+});

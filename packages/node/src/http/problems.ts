@@ -92,12 +92,21 @@ export function problemsOf(
   const falsely = `${words.tally} calls results confirmed that the contract lacks: ${others.missing}`;
   const tampered = problemOf("critical", "StoreTampered", falsely);
   return worstFirst([
-    ...problemsOfChecks(status.nodeId, status.checks),
+    ...ofChecks(status),
     ...stuckResults,
     ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
   ]);
+}
+
+/** The check `log` also fails at a diverged node, while the others keep their quorum. */
+function ofChecks({ nodeId, checks, log }: NodeStatus): Problem[] {
+  return problemsOfChecks(nodeId, checks).map((one) =>
+    log?.hasDiverged && one.alert === "QuorumLost"
+      ? problemOf("critical", "LogDiverged", one.cause)
+      : one,
+  );
 }
 
 /** A node sees this without a link to the submitter. */
