@@ -1,0 +1,146 @@
+import { signReceipt } from "@quorate/core";
+import { headIn, readText, receiptsDigest, Shard } from "@quorate/ledger";
+import { txIdOf, valueOf } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { openCharterWorld } from "./charter-world.ts";
+
+const hex = (byte: string) => `0x${byte.repeat(32)}`;
+const PLACE = { txHash: hex("aa"), blockNumber: 5n };
+const NO_ANCHOR = { size: 0, root: hex("00") };
+
+/** Four nodes. `sourcesOf(index, shared)` gives each its own view of the chain. */
+async function open(sourcesOf = () => ({}), version = 2) {
+  const world = await openCharterWorld({ version, sourcesOf });
+  const entries = async (type: string) => {
+    const files = world.seats[3].store.state.ledger;
+    const head = headIn((await readText(files, "checkpoint", {})) ?? "");
+    const claims = [];
+    for (let seq = 0; seq < (head?.size ?? 0); seq++)
+      claims.push((await new Shard(files, head, {}).entry(seq)).entry.claim);
+    return claims.filter((claim) => claim.type === type);
+  };
+  const confirm = async (id: string) => {
+    await world.cast(id, 7);
+    world.chain.plant(txIdOf(id), valueOf(7));
+    world.chain.mine(2);
+    await world.clock.advance(15_000);
+    return world.agreed(id);
+  };
+  const refuse = (index: number) =>
+    world.seats[index].node.receipts.refuse({
+      reason: "stale",
+      bytes: Uint8Array.of(1),
+      txId: "a",
+      voter: null,
+      author: null,
+      forwarder: null,
+    });
+  return { ...world, entries, confirm, refuse };
+}
+
+const finding = (place) => ({ findRecords: async (ids) => new Map(ids.map((id) => [id, place])) });
+
+test("the hash that the confirming trustees name stands in the tally and the ledger", async () => {
+  const { confirm, entries } = await open(() => finding(PLACE));
+  expect((await confirm("a")).record.chain).toEqual({ txHash: PLACE.txHash, blockNumber: "5" });
+  expect(await entries("final")).toMatchObject([{ submission: PLACE.txHash }]);
+});
+
+test.each([
+  ["each trustee names another", (i) => finding({ ...PLACE, txHash: hex(`0${i}`) }), 2],
+  ["the endpoints fail", () => ({ findRecords: () => Promise.reject(new Error("down")) }), 2],
+  ["the rules are version 1", () => finding(PLACE), 1],
+])("a result is confirmed without a hash if %s", async (_, sourcesOf, version) => {
+  const { confirm, entries } = await open(sourcesOf, version);
+  expect(await confirm("a")).toMatchObject({ status: "CONFIRMED", record: { chain: null } });
+  expect(await entries("final")).toMatchObject([{ submission: null }]);
+});
+
+test("receipts reach all nodes and the ledger once, also over a restart", async () => {
+  const { refuse, entries, seats, clock, stop, start, heightAt } = await open();
+  await stop(1);
+  await stop(2);
+  const receipts = [refuse(0), refuse(0)];
+  await clock.advance(2_000);
+  await stop(0);
+  for (const index of [0, 1, 2]) await start(index);
+  await clock.advance(15_000);
+  expect(await seats[3].store.readReceipts(9)).toEqual(receipts.toReversed());
+  expect(await entries("receipts")).toMatchObject([{ count: 2, digest: receiptsDigest(receipts) }]);
+  const height = heightAt(0);
+  await clock.advance(5_000);
+  expect(heightAt(0)).toBe(height);
+});
+
+test("under rules version 1 receipts stay with their node", async () => {
+  const { refuse, seats, clock } = await open(undefined, 1);
+  const receipt = refuse(0);
+  await clock.advance(5_000);
+  expect(await Promise.all([0, 1].map((i) => seats[i].store.readReceipts(9)))).toEqual([
+    [receipt],
+    [],
+  ]);
+});
+
+test("a block with forged, foreign or unordered receipts, or a hash for no id, is invalid", async () => {
+  const { refuse, seats, cluster, clock, cast, heightAt } = await open();
+  await cast("a", 7);
+  const { peerId: proposer, signer } = cluster.nodes[0];
+  const base = JSON.parse(seats[0].recorder.payload());
+  const isValid = (more) => {
+    const block = {
+      height: heightAt(0) + 1,
+      proposer,
+      rejoins: [],
+      payload: JSON.stringify({ ...base, ...more }),
+    };
+    return seats[0].store.tally.isValid(block, clock.nowMs());
+  };
+  const own = refuse(0);
+  const later = signReceipt({ ...own, sequence: own.sequence + 2 }, (bytes) => signer.sign(bytes));
+  const deliveries = [{ txHash: PLACE.txHash, blockNumber: "5", count: 1 }];
+  expect(isValid({ receipts: [own], deliveries, confirmed: ["a"] })).toBe(true);
+  for (const receipts of [[{ ...own, count: 2 }], [refuse(1)], [own, later], [own, own]])
+    expect(isValid({ receipts })).toBe(false);
+  expect(isValid({ deliveries })).toBe(false);
+});
+
+/** The first two trustees pay. @param shownTo what a trustee's endpoints make of the contract's anchor */
+async function openAnchoring(shownTo = (_index, anchor) => anchor) {
+  const sent = [];
+  const world = await open((index, { chain, certifier }) => ({
+    turnMs: 10_000,
+    anchoring: {
+      chain,
+      certifier,
+      finality: { kind: "finalized" },
+      anchorMs: 5_000,
+      send: index < 2 ? async (anchor) => void sent.push(anchor) : null,
+      readAnchorAt: async () => {
+        const { size, root } = sent.at(-1) ?? NO_ANCHOR;
+        return size === 0 ? NO_ANCHOR : shownTo(index, { size, root });
+      },
+    },
+  }));
+  await world.cast("a", 7, [0]);
+  await world.clock.advance(20_000);
+  expect(await world.entries("anchor"), "before its block is final").toEqual([]);
+  world.chain.mine(2);
+  await world.clock.advance(25_000);
+  return { ...world, sent };
+}
+
+test("one trustee anchors a checkpoint with q signatures, and an idle ledger gets no second anchor", async () => {
+  const { sent, entries } = await openAnchoring();
+  expect(sent.map(({ signatures }) => signatures.length)).toEqual([3]);
+  expect(await entries("anchor")).toMatchObject([{ size: sent[0].size, root: sent[0].root }]);
+});
+
+test("one trustee's word makes no anchor entry, and an anchor of another history is named", async () => {
+  const { entries, seats } = await openAnchoring((index, anchor) =>
+    index === 0 ? anchor : { ...anchor, root: hex("bb") },
+  );
+  expect(await entries("anchor")).toEqual([]);
+  const check = seats[3].ordering.checks().find(({ name }) => name === "ledger");
+  expect(check.detail).toContain("the contract has anchored another history");
+});
