@@ -412,8 +412,6 @@ services:
       timeout: 10s
       retries: 3
       start_period: 60s
-    depends_on:
-      prometheus: { condition: service_healthy }
   jaeger:
     image: ${JAEGER_IMAGE:-jaegertracing/all-in-one:1.62.0}
     restart: unless-stopped

@@ -12,7 +12,7 @@ const KEY_FILE = "/tmp/anvil.key";
 cpSync("/cluster", CLUSTER, { recursive: true });
 const { document } = JSON.parse(readFileSync(`${CLUSTER}/charter.json`, "utf8"));
 const accounts = document.trustees.map((trustee) => trustee.evmAddress);
-for (const account of [process.env.SUBMITTER_ADDRESS, ...accounts])
+for (const account of [process.env.SUBMITTER_ADDRESS, ...accounts].filter(Boolean))
   await call("anvil_setBalance", [account, FUNDS_WEI]);
 writeFileSync(KEY_FILE, `${ANVIL_KEY}\n`, { mode: 0o600 });
 const { status } = spawnSync(

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { stopAll } from "@quorate/devkit";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { printReport, runCommandLine, say } from "../lib/command-line.ts";
 import { type ComposeOptions, runCompose } from "./run-compose.ts";
 import type { Stack } from "./stack.ts";
@@ -56,6 +56,11 @@ async function run(options: Flags): Promise<number> {
 const program = new Command("test:compose")
   .description(
     "Builds the images, runs docker-compose.yml on a real engine, breaks it, stops it, and looks at it.",
+  )
+  .addOption(
+    new Option("--order <order>", "trustees runs docker-compose.trustees.yml instead")
+      .choices(["etcd", "trustees"])
+      .conflicts("allRecipes"),
   )
   .option("--keep", "leave the stack running after the checks, until Ctrl-C")
   .option("--all-recipes", "type all recipes of docs/TRUSTEE.md, for containers and for systemd")

@@ -12,12 +12,14 @@ import { MORE_RECIPE_STEPS, RECIPE_STEPS, SYSTEMD_STEPS } from "./recipe-steps.t
 import { RESTART_STEPS } from "./restart-steps.ts";
 import { CLUSTER_ID, STEPS, STOP_STEP, type Steps, TRUSTEES } from "./scenario.ts";
 import { openStack, type Stack } from "./stack.ts";
+import { TRUSTEES_STEPS } from "./trustees-steps.ts";
 
 /** The options of `npm run test:compose`. */
 export interface ComposeOptions {
   /** Is called while the stack still runs, also after a failed step. The stack is stopped when it resolves. */
   readonly hold?: ((stack: Stack) => Promise<void>) | undefined;
   readonly allRecipes?: boolean;
+  readonly order?: "etcd" | "trustees";
   readonly pull?: boolean;
   readonly install: boolean;
 }
@@ -45,7 +47,9 @@ const secondsSince = (ms: number): number => Math.round((performance.now() - ms)
 
 /** Builds, starts, breaks and stops the whole of docker-compose.yml, once. Whatever happens, what it started is ended. */
 export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
-  const { hold, pull = false, install } = options;
+  const { hold, pull = false, install, order = "etcd" } = options;
+  const hasEtcd = order === "etcd";
+  const composeFile = hasEtcd ? "docker-compose.yml" : "docker-compose.trustees.yml";
   const directory = await mkdtemp(join(tmpdir(), "quorate-compose-"));
   // Builds write and sync gigabytes of small files. Only root can mount; others use the disk.
   if (process.availableMemory() > TMPFS_NEEDS_BYTES)
@@ -83,12 +87,21 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
       note(`Debian's packages stand in for the official images, without ${leftOut.join(" and ")}`);
     const clusterDirectory = join(directory, "cluster");
     const cli = ["--conditions=@quorate/source", join(ROOT, "packages", "cli", "src", "main.ts")];
-    const create = `cluster create --compose --threshold 4 --name=${CLUSTER_ID} --deadline-ms=${DEADLINE_MS}`;
+    const create = `cluster create --compose --order=${order} --threshold 4 --name=${CLUSTER_ID} --deadline-ms=${DEADLINE_MS}`;
     const words = [...cli, ...create.split(" "), `--out=${clusterDirectory}`];
     await must(process.execPath, words, { cwd: ROOT, signal });
     const variables: Record<string, string> = { ...images, ...TIMES };
     for (const name of PORTS) variables[name] = String(await freePort({ signal }));
-    stack = openStack({ engine, project, clusterDirectory, variables, leftOut, onState, signal });
+    stack = openStack({
+      engine,
+      project,
+      composeFile,
+      clusterDirectory,
+      variables,
+      leftOut,
+      onState,
+      signal,
+    });
     note("compose up");
     await stack.up();
     const urlOf = (service: string): string =>
@@ -110,11 +123,11 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
       return true;
     };
     const more = options.allRecipes === true ? { ...MORE_RECIPE_STEPS, ...SYSTEMD_STEPS } : {};
-    const isSound = await play({ ...STEPS, ...RECIPE_STEPS, ...more });
+    const isSound = await play(hasEtcd ? { ...STEPS, ...RECIPE_STEPS, ...more } : TRUSTEES_STEPS);
     await hold?.(stack);
     // Its connections would delay the stop of etcd.
     await removeNewcomer(engine, project);
-    if (isSound && !signal.aborted) await play({ ...STOP_STEP, ...RESTART_STEPS });
+    if (isSound && !signal.aborted) await play({ ...STOP_STEP, ...(hasEtcd && RESTART_STEPS) });
   } finally {
     // First: a network with a container in it can't be removed.
     const left = [...(await removeNewcomer(engine, project)), ...((await stack?.down()) ?? [])];

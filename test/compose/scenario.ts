@@ -217,7 +217,7 @@ export async function askChain(scene: Scene, method: string, params: readonly un
   const input = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
   const script = `fetch("http://anvil:8545", { method: "POST", headers: { "content-type": "application/json" },
     body: require("node:fs").readFileSync(0) }).then((r) => r.text()).then((t) => process.stdout.write(t))`;
-  const answer = await scene.stack.mustExec("submitter", ["node", "-e", script], input);
+  const answer = await scene.stack.mustExec("trustee-1", ["node", "-e", script], input);
   const result: unknown = JSON.parse(answer).result;
   assert(isHex(result), `${method} gave ${answer}`);
   return result;
@@ -225,7 +225,7 @@ export async function askChain(scene: Scene, method: string, params: readonly un
 
 /** What the contract holds for an id. */
 export async function recordOnChain(scene: Scene, txId: string) {
-  const to = JSON.parse(read(scene, "submitter/submitter.json")).chain.contractAddress;
+  const to = JSON.parse(read(scene, "trustee-1/node.json")).chain.contractAddress;
   const key = recordKeyOf(unwrap(parseClusterId(CLUSTER_ID)), unwrap(parseTxId(txId)));
   const call = { abi: recorderAbi, functionName: "recordsOf" } as const;
   const params = [{ to, data: encodeFunctionData({ ...call, args: [[key]] }) }, "latest"];
@@ -236,7 +236,7 @@ export async function recordOnChain(scene: Scene, txId: string) {
 }
 
 /** Until a trustee that was away is healthy, and ready by its own word and among the others. */
-async function comesBack(scene: Scene, name: string): Promise<void> {
+export async function comesBack(scene: Scene, name: string): Promise<void> {
   await scene.stack.until(name, "health", "healthy");
   await until(scene, `${name} to be ready, online and not banned`, async () => {
     if (!(await isReady(scene, name))) return false;

@@ -9,6 +9,8 @@ import { must, ROOT, run } from "./program.ts";
 interface StackRequest {
   readonly engine: Engine;
   readonly project: string;
+  /** In the top of the checkout. */
+  readonly composeFile: string;
   readonly clusterDirectory: string;
   /** Images, ports and intervals, by the variables of docker-compose.yml. */
   readonly variables: Readonly<Record<string, string>>;
@@ -31,7 +33,7 @@ export function openStack(request: StackRequest) {
   const env = { ...engine.env, ...variables };
   const options = { env, signal, timeoutMs: COMMAND_MS };
   const [program, ...first] = engine.compose;
-  const file = join(ROOT, "docker-compose.yml");
+  const file = join(ROOT, request.composeFile);
   const override = join(clusterDirectory, "compose.override.json");
   const envFile = join(clusterDirectory, "compose.env");
   const files = [`--file=${file}`, `--file=${override}`, `--env-file=${envFile}`];

@@ -96,3 +96,27 @@ describe("cluster create --compose", () => {
     expect(compose.match(/^ {2}trustee-\d+:$/gm)?.length).toBe(COMPOSE_TRUSTEES);
   });
 });
+
+it("with --order trustees it writes what that order's compose file mounts, and nothing for servers", async () => {
+  await done(
+    "cluster",
+    "create",
+    "--compose",
+    "--order",
+    "trustees",
+    "-t",
+    "4",
+    "--out",
+    at("log"),
+  );
+  const text = readFileSync(
+    join(import.meta.dirname, "../../../../../docker-compose.trustees.yml"),
+    "utf8",
+  );
+  const mounted = text.match(/(?<=\.\/cluster\}\/)[\w./-]+/g);
+  const written = readdirSync(at("log"), { recursive: true });
+  expect(written).toEqual(
+    expect.arrayContaining([...mounted, "compose.env", "trustee-5/blocks/new"]),
+  );
+  expect(written.join()).not.toMatch(/etcd|postgres|submitter/);
+});

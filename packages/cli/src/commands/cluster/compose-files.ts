@@ -4,6 +4,7 @@ import { chown, mkdir, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
 import { nodeIdsOf } from "@quorate/provision";
+import { peekConfig } from "../../find-tokens.ts";
 import { openClusterDirectory } from "./cluster-directory.ts";
 import {
   keepFile,
@@ -28,8 +29,12 @@ export const COMPOSE_TRUSTEES = 5;
 /** The user of the containers when root makes the cluster: the image's own. */
 const IMAGE_USER = 1_000;
 
+/** False for a cluster in the trustees' order. */
+export const hasSubmitter = (directory: string): boolean =>
+  Object(peekConfig(join(directory, "trustee-1", "node.json"))).order !== "trustees";
+
 /**
- * Writes what docker-compose.yml needs beside a cluster's own files: passwords, and the variables to start it with.
+ * Writes what a compose file needs beside a cluster's own files: passwords, and the variables to start it with.
  * What is there already stays as it is, so that it may be called again. Made by root, all files are
  * given to the containers' user, who could not read them otherwise.
  * @returns the files that it has written, relative to the directory
@@ -45,25 +50,27 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
   };
   // Some servers read their password as a user of their own: its file is open, and its directory is not.
   await mkdir(join(directory, "secrets"), { recursive: true, mode: 0o700 });
-  const postgres = await keep("secrets/postgres-password", newPassword(), 0o644);
-  await keep("secrets/pgpass", `postgres:5432:*:quorate:${postgres}`);
   const admin = await keep("secrets/monitoring-password", randomBytes(16).toString("hex"), 0o644);
   // nginx hashes at each request. A fast hash is enough for 128 random bits.
   await keep("secrets/monitoring-users", `admin:{SHA}${hash("sha1", admin, "base64")}`);
-  await keep(ROOT_PASSWORD_FILE, newPassword());
-  const privateKey = await loadKeyFile(join(directory, "submitter", "submitter.key"));
   const variables = [
     `QUORATE_CLUSTER_DIR=${resolve(directory)}`,
     `QUORATE_UID=${uid}`,
     `QUORATE_GID=${gid}`,
-    `QUORATE_SUBMITTER_ADDRESS=${createLocalSigner({ privateKey }).address}`,
   ];
+  if (hasSubmitter(directory)) {
+    const postgres = await keep("secrets/postgres-password", newPassword(), 0o644);
+    await keep("secrets/pgpass", `postgres:5432:*:quorate:${postgres}`);
+    await keep(ROOT_PASSWORD_FILE, newPassword());
+    const privateKey = await loadKeyFile(join(directory, "submitter", "submitter.key"));
+    variables.push(`QUORATE_SUBMITTER_ADDRESS=${createLocalSigner({ privateKey }).address}`);
+    for (const name of [...nodeIdsOf(COMPOSE_TRUSTEES), "submitter"])
+      await keep(`${name}/${PASSWORD_FILE}`, newPassword());
+    const cluster = await openClusterDirectory(directory);
+    written.push(...(await writeCertificates(directory, cluster)));
+    await nameUsers(cluster);
+  }
   await keep("compose.env", variables.join("\n"), 0o644);
-  for (const name of [...nodeIdsOf(COMPOSE_TRUSTEES), "submitter"])
-    await keep(`${name}/${PASSWORD_FILE}`, newPassword());
-  const cluster = await openClusterDirectory(directory);
-  written.push(...(await writeCertificates(directory, cluster)));
-  await nameUsers(cluster);
   if (own === 0)
     for (const entry of [".", ...(await readdir(directory, { recursive: true }))])
       await chown(join(directory, entry), uid, gid);

@@ -22,7 +22,12 @@ import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts"
 import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
 import { chooseChain, finalityFrom } from "./chain-choice.ts";
-import { COMPOSE_ADDRESSES, COMPOSE_TRUSTEES, writeComposeFiles } from "./compose-files.ts";
+import {
+  COMPOSE_ADDRESSES,
+  COMPOSE_TRUSTEES,
+  hasSubmitter,
+  writeComposeFiles,
+} from "./compose-files.ts";
 import { VALUE_BITS } from "./value-bits.ts";
 
 /** Servers on this machine, where a new cluster is told of no others. */
@@ -208,7 +213,8 @@ async function completeCompose(options: CreateOptions, terminal: Output): Promis
 }
 
 function composeSteps({ out }: CreateOptions): string {
-  const compose = `docker compose --env-file ${join(out, "compose.env")}`;
+  const file = hasSubmitter(out) ? "" : "-f docker-compose.trustees.yml ";
+  const compose = `docker compose ${file}--env-file ${join(out, "compose.env")}`;
   return [
     "",
     "Next, from the top of the checkout:",
@@ -236,8 +242,8 @@ function checkCreate(
     for (const server of ["etcd", "rpc"] as const)
       if (options[server] === undefined && (server === "rpc" || options.order === "etcd"))
         problems.push(`--${server} is missing: on a trustee's machine 127.0.0.1 is that machine`);
-  if (options.order === "trustees" && (options.compose || options.etcd || options.postgres))
-    problems.push("--order trustees goes without --compose, --etcd and --postgres");
+  if (options.order === "trustees" && (options.etcd || options.postgres))
+    problems.push("--order trustees goes without --etcd and --postgres");
   if (options.order === "trustees" && size < 4)
     problems.push("--order trustees needs four trustees: among fewer, one liar can split the log");
   const clusterId = parseClusterId(name);
