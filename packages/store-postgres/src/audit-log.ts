@@ -93,15 +93,18 @@ async function appendIn(
   const receipts = rows.filter((row) => row.kind === "receipt");
   // Only an etcd that follows another can contradict it.
   if (offset > 0n) await noteContradictions(tx, offset, transactions, votes);
-  const voted = await insertVotes(tx, votes);
-  const added = await insertViolations(tx, violations);
-  await upsertBans(tx, bans);
-  const decided = await upsertTransactions(tx, transactions, offset);
+  const [voted, added, decided] = await Promise.all([
+    insertVotes(tx, votes),
+    insertViolations(tx, violations),
+    upsertTransactions(tx, transactions, offset),
+    upsertBans(tx, bans),
+    insertReceipts(tx, receipts),
+    batch.partial === true
+      ? null
+      : tx.query("moving the position", MOVE, [batch.revision + offset]),
+  ]);
   // After all of them: it is a fold of what was new in them.
   const prolonging = await foldAbsences(tx, voted, added);
   await foldReputations(tx, added, prolonging, decided);
-  await insertReceipts(tx, receipts);
-  if (batch.partial !== true)
-    await tx.query("moving the position", MOVE, [batch.revision + offset]);
   return "appended";
 }

@@ -73,6 +73,8 @@ export function createPool(options: PoolOptions): Pool {
     ...common,
     ...hooks,
     ...hosts[0],
+    // A statement is sent without waiting for the answer to the one before. See `Transaction`.
+    pipeline: true,
     max: options.connectionsMax ?? 10,
     idleTimeoutMillis: 30_000,
     ...(statementTimeoutMs === 0

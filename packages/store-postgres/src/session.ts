@@ -5,11 +5,9 @@ import type { Pool, PoolClient } from "pg";
 import { connect } from "./pool.ts";
 import type { Row } from "./row.ts";
 import { refused, toStoreError } from "./store-error.ts";
+import { type Queries, Transaction } from "./transaction.ts";
 
-/** Runs one statement. `doing` is what it is for, in the words of an error message. */
-export interface Queries {
-  query(doing: string, text: string, values?: readonly unknown[]): Promise<readonly Row[]>;
-}
+export type { Queries };
 
 /** One connection, held for the time of a call. */
 export interface Session extends Queries {
@@ -40,12 +38,6 @@ export class Database {
   }
 }
 
-// Under READ COMMITTED each statement sees what others committed before it; all
-// decisions are taken under row locks, which is what makes that enough. Both
-// settings are the servers' usual defaults and are not left to them.
-const BEGIN =
-  "BEGIN TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE; SET LOCAL synchronous_commit TO on";
-
 /**
  * Holds a connection while `work` runs. An aborted signal closes the connection, and
  * the server rolls back what was not committed; the call rejects at once, with the
@@ -65,7 +57,11 @@ export async function withSession<T>(
     client.release(broken);
   };
   // Between statements nobody else listens, and an unheard "error" ends the process.
-  const close = (): void => release(true);
+  const close = (): void => {
+    release(true);
+    // With pipelining, pg would first wait for the answers that are due.
+    client.connection.stream.destroy();
+  };
   client.on("error", close);
   signal?.addEventListener("abort", close, { once: true });
   try {
@@ -117,14 +113,9 @@ function sessionOn(client: PoolClient, signal: AbortSignal | undefined): Session
     client,
     query,
     transaction: async (body) => {
-      await query("beginning a transaction", BEGIN).catch((error: unknown) => {
-        // A server that has become a standby begins nothing that writes: this connection is of no use any more.
-        if (!(error instanceof StoreError)) throw error;
-        const how = { retryable: true, server: "postgres", cause: error } as const;
-        throw new StoreError("UNAVAILABLE", error.message, how);
-      });
       try {
-        const result = await body({ query });
+        const result = await new Transaction({ query }).run(body);
+        // COMMIT has its own round trip. Sent behind a statement that waits, it would outlive an abort.
         signal?.throwIfAborted();
         await commit(client);
         return result;

@@ -91,11 +91,16 @@ export function certificateCalls(db: Calls) {
         const { batch } = certificate;
         const id = bytesOfHex(certificateIdOf(certificate));
         const txIds = txIdsOf(batch);
-        await tx.query("storing a certificate", INSERT, [id, certificateText(certificate)]);
-        if (batch.kind === "aborts")
-          return tx.query("noting certified aborts", CERTIFY_ABORTS, [id, txIds]);
-        const parameters = [lease.chainId, id, txIds, batch.items.map(({ value }) => value)];
-        return tx.query("certifying submissions", CERTIFY_RESULTS, parameters);
+        const certifyItems = (): Promise<unknown> => {
+          if (batch.kind === "aborts")
+            return tx.query("noting certified aborts", CERTIFY_ABORTS, [id, txIds]);
+          const parameters = [lease.chainId, id, txIds, batch.items.map(({ value }) => value)];
+          return tx.query("certifying submissions", CERTIFY_RESULTS, parameters);
+        };
+        await Promise.all([
+          tx.query("storing a certificate", INSERT, [id, certificateText(certificate)]),
+          certifyItems(),
+        ]);
       }),
 
     peekCertified: async ({ chainId }, limit, options) => {
@@ -118,11 +123,14 @@ export function certificateCalls(db: Calls) {
 
     abort: (lease, txIds, reason, options) =>
       db.underLease(lease, options, async (tx) => {
-        // First: an id that is being enqueued at this moment is waited for here.
-        await tx.query("writing tombstones", INSERT_TOMBSTONES, [txIds]);
-        await tx.query("aborting submissions", ABORT_QUEUED, [txIds, reason]);
-        await tx.query("keeping aborts", INSERT_ABORTED, [txIds, reason]);
-        const kept = idsIn(await tx.query("reading aborts", ABORTED_AMONG, [txIds]));
+        const [, , , rows] = await Promise.all([
+          // First: an id that is being enqueued at this moment is waited for here.
+          tx.query("writing tombstones", INSERT_TOMBSTONES, [txIds]),
+          tx.query("aborting submissions", ABORT_QUEUED, [txIds, reason]),
+          tx.query("keeping aborts", INSERT_ABORTED, [txIds, reason]),
+          tx.query("reading aborts", ABORTED_AMONG, [txIds]),
+        ]);
+        const kept = idsIn(rows);
         const aborted = [...new Set(txIds)].filter((txId) => kept.has(txId));
         return { kind: "done", aborted } as const;
       }),

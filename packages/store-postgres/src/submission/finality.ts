@@ -87,25 +87,29 @@ export function finalityCalls(db: Calls) {
   return {
     markIncluded: (lease, nonce, { hash, blockNumber, blockHash, status }, options) =>
       db.fenced(lease, options, async (tx) => {
-        const slot = await lockSlot(tx, lease, nonce);
+        const key = slotKey(lease, nonce);
+        const [slot, attempts] = await Promise.all([
+          lockSlot(tx, lease, nonce),
+          tx.query("reading attempts", SLOT_ATTEMPTS, key),
+        ]);
         const state = slotStateOf(slot, "state");
         if (!isLiveSlot(state)) {
           // Repeated after finality: the same transaction is no news, another one cannot be.
           if (hexOrNull(slot, "receipt_hash") === hash) return;
           throw refused(`slot ${nonce} is ${state} and cannot be included by ${hash}`);
         }
-        const key = slotKey(lease, nonce);
-        const attempts = await tx.query("reading attempts", SLOT_ATTEMPTS, key);
         const mined = attempts.find((row) => hexOf(row, "hash") === hash);
         if (mined === undefined)
           throw refused(`transaction ${hash} is no attempt of nonce ${nonce}`);
         const receipt = [bytesOfHex(hash), blockNumber, bytesOfHex(blockHash), status];
-        await tx.query("including the slot", INCLUDE_SLOT, [...key, ...receipt, lease.leaderEpoch]);
         // A reverted or cancelling transaction takes the nonce but records nothing; its
         // items wait, ASSIGNED, until that is final.
         const records = carriesBatch(attemptKindOf(mined, "kind")) && status === "success";
         const [from, to] = records ? ["ASSIGNED", "INCLUDED"] : ["INCLUDED", "ASSIGNED"];
-        await tx.query("moving submissions", MOVE_SUBMISSIONS, [...key, from, to]);
+        await Promise.all([
+          tx.query("including the slot", INCLUDE_SLOT, [...key, ...receipt, lease.leaderEpoch]),
+          tx.query("moving submissions", MOVE_SUBMISSIONS, [...key, from, to]),
+        ]);
       }),
 
     markReorged: (lease, nonce, reason, options) =>
@@ -129,8 +133,10 @@ export function finalityCalls(db: Calls) {
           throw refused(`slot ${nonce} was never signed and cannot become ${to}`);
         const moving = await itemsToMove(tx, lease, nonce, items, slot["certificate"]);
         const final = [...slotKey(lease, nonce), to, blockNumber, lease.leaderEpoch];
-        await tx.query("finalizing the slot", FINALIZE_SLOT, final);
-        await finalizeItems(tx, moving, blockNumber);
+        await Promise.all([
+          tx.query("finalizing the slot", FINALIZE_SLOT, final),
+          finalizeItems(tx, moving, blockNumber),
+        ]);
         const became = `nonce ${nonce} became ${to}`;
         const again = idsOf(moving, "again");
         if (again.length > 0) {
@@ -178,10 +184,12 @@ async function itemsToMove(
 ): Promise<readonly FinalizedItem[]> {
   const outcomes = new Map(items.map((item) => [item.txId, item]));
   const ids = [...outcomes.keys()];
-  const strangers = await tx.query("reading the batch", STRANGERS, [ids, certificate]);
+  const [strangers, rows] = await Promise.all([
+    tx.query("reading the batch", STRANGERS, [ids, certificate]),
+    tx.query("locking submissions", LOCK_SLOT_SUBMISSIONS, slotKey(lease, nonce)),
+  ]);
   for (const row of strangers)
     throw refused(`submission ${txIdOf(row, "tx_id")} is not in the batch of nonce ${nonce}`);
-  const rows = await tx.query("locking submissions", LOCK_SLOT_SUBMISSIONS, slotKey(lease, nonce));
   return rows
     .filter((row) => isOpenSubmission(submissionStateOf(row, "state")))
     .map((row) => {

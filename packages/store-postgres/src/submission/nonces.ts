@@ -112,23 +112,24 @@ async function take(
   const done = await db.underLease(lease, options, async (tx, { frozen, nextNonce: nonce }) => {
     if (frozen) return { kind: "frozen" } as const;
     if ((wanted ?? nonce) !== nonce) return { kind: "nonce-moved" } as const;
-    const [window = {}] = await tx.query("counting unmined slots", COUNT_UNMINED, accountOf(lease));
+    const [[window = {}], claimed] = await Promise.all([
+      tx.query("counting unmined slots", COUNT_UNMINED, accountOf(lease)),
+      tx.query("claiming a batch", CLAIM, [lease.chainId, certificate]),
+    ]);
     if (numberOf(window, "unmined") >= windowMax) return { kind: "window-full" } as const;
-    const claimed = await tx.query("claiming a batch", CLAIM, [lease.chainId, certificate]);
     if (claimed.length === 0) return { kind: "nothing-certified" } as const;
     const signed = sign === null ? null : await sign(nonce);
     const key = slotKey(lease, nonce);
     const [state, reason] = signed === null ? ["RESERVED", "reserved"] : ["SIGNED", "assigned"];
     const slot = [...key, certificate, state, gasLimit, lease.leaderEpoch, reason];
-    await tx.query("inserting the slot", INSERT_SLOT, slot);
-    const moved = await tx.query("assigning submissions", ASSIGN_SUBMISSIONS, [
-      ...key,
-      certificate,
+    const [, moved, taken] = await Promise.all([
+      tx.query("inserting the slot", INSERT_SLOT, slot),
+      tx.query("assigning submissions", ASSIGN_SUBMISSIONS, [...key, certificate]),
+      tx.query("taking the nonce", TAKE_NONCE, [...key, lease.leaderEpoch]),
+      signed && insertAttempt(tx, lease, nonce, { ...signed, kind: "ORIGINAL" }),
     ]);
     assert(moved.length === claimed.length, "every claimed row is locked and so still CERTIFIED");
-    const taken = await tx.query("taking the nonce", TAKE_NONCE, [...key, lease.leaderEpoch]);
     assert(taken.length === 1, "the sender row is locked and so still ours");
-    if (signed !== null) await insertAttempt(tx, lease, nonce, { ...signed, kind: "ORIGINAL" });
     return { kind: "committed", nonce, raw: signed?.raw } as const;
   });
   if (done.kind !== "committed") return done;

@@ -157,13 +157,15 @@ async function insertSubmissions(
 ): Promise<void> {
   if (fresh.length === 0) return;
   const keys = fresh.map(({ key }) => bytesOfHex(key));
-  await tx.query("enqueueing", INSERT_SUBMISSIONS, [
-    fresh.map(({ txId }) => txId),
-    keys,
-    ...columnsOf(fresh, "value", "epoch", "decisionRevision"),
-    sender.chainId,
+  const [, [other]] = await Promise.all([
+    tx.query("enqueueing", INSERT_SUBMISSIONS, [
+      fresh.map(({ txId }) => txId),
+      keys,
+      ...columnsOf(fresh, "value", "epoch", "decisionRevision"),
+      sender.chainId,
+    ]),
+    tx.query("looking into the archive", ARCHIVED_KEYS, [keys]),
   ]);
-  const [other] = await tx.query("looking into the archive", ARCHIVED_KEYS, [keys]);
   if (other !== undefined) {
     throw refused(`a key belongs to another transaction id, ${txIdOf(other, "tx_id")}`);
   }

@@ -1,0 +1,68 @@
+import { assert } from "@quorate/core";
+import { StoreError } from "@quorate/ports";
+import type { Row } from "./row.ts";
+
+/** Runs one statement. `doing` is what it is for, in the words of an error message. */
+export interface Queries {
+  query(doing: string, text: string, values?: readonly unknown[]): Promise<readonly Row[]>;
+}
+
+// Under READ COMMITTED each statement sees what others committed before it; all
+// decisions are taken under row locks, which is what makes that enough. Both
+// settings are the servers' usual defaults and are not left to them.
+const BEGIN =
+  "BEGIN TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE; SET LOCAL synchronous_commit TO on";
+
+/** Only such a statement is sent before BEGIN is answered. After a failed BEGIN, a write would commit by itself. */
+const ONLY_LOCKS = /^\s*SELECT\b[^;]*\bFOR UPDATE$/;
+
+/**
+ * The statements of one transaction, which begins with its construction. Statements that are issued
+ * together, as by `Promise.all`, run in that order and share one round trip. Once one has failed,
+ * all later ones reject with its error.
+ */
+export class Transaction implements Queries {
+  readonly #session: Queries;
+  readonly #begun: Promise<unknown>;
+  /** Settles after all statements so far, with the first failure among them. */
+  #answered: Promise<unknown>;
+  #isOpen = true;
+
+  constructor(session: Queries) {
+    this.#session = session;
+    this.#begun = session.query("beginning a transaction", BEGIN).catch((error: unknown) => {
+      // A server that has become a standby begins nothing that writes: this connection is of no use any more.
+      if (!(error instanceof StoreError)) throw error;
+      const how = { retryable: true, server: "postgres", cause: error } as const;
+      throw new StoreError("UNAVAILABLE", error.message, how);
+    });
+    this.#begun.catch(reportedLater);
+    this.#answered = this.#begun;
+  }
+
+  query(doing: string, text: string, values?: readonly unknown[]): Promise<readonly Row[]> {
+    const send = async (): Promise<readonly Row[]> => {
+      assert(this.#isOpen, "a statement is sent before its transaction ends");
+      return await this.#session.query(doing, text, values);
+    };
+    const isFirst = this.#answered === this.#begun;
+    const sent = isFirst && ONLY_LOCKS.test(text) ? send() : this.#begun.then(send);
+    sent.catch(reportedLater);
+    const rows = this.#answered.then(() => sent);
+    this.#answered = rows;
+    return rows;
+  }
+
+  /** Runs `body`, and then takes no more statements. Resolves when all of them have succeeded. */
+  async run<T>(body: (tx: Queries) => Promise<T>): Promise<T> {
+    try {
+      const result = await body(this);
+      await this.#answered;
+      return result;
+    } finally {
+      this.#isOpen = false;
+    }
+  }
+}
+
+function reportedLater(): void {}
