@@ -222,12 +222,20 @@ export class LedgerCopy {
   async #fetchRecent(source: LedgerFiles, target: ShardHead, options: AbortOptions) {
     const [before, { size }] = [this.#tail, this.#tail.frontier];
     if (target.year !== this.#stored?.year || target.size > size + RECENT_MAX) return null;
+    const starts: number[] = [];
+    for (let from = size; from < target.size; from += TILE_WIDTH - (from % TILE_WIDTH))
+      starts.push(from);
+    const bundles = await Promise.all(
+      starts.map(async (from) => {
+        const tile = tileAt("entries", from, target.size);
+        const bytes = tile && (await source.read(`${target.year}/${tilePath(tile)}`, options));
+        return { from, tile, bytes };
+      }),
+    );
     const entries: Uint8Array[] = [];
-    for (let room = 4 * WRITE_BYTES; size + entries.length < target.size; ) {
-      const from = size + entries.length;
-      const tile = tileAt("entries", from, target.size);
-      const bytes = tile && (await source.read(`${target.year}/${tilePath(tile)}`, options));
-      const items = bytes ? decodeTile(tile, bytes).items : [];
+    let room = 4 * WRITE_BYTES;
+    for (const { from, tile, bytes } of bundles) {
+      const items = tile && bytes ? decodeTile(tile, bytes).items : [];
       room -= bytes?.length ?? 0;
       if (items.length !== tile?.width || room < 0) return null;
       // Copies, or each would keep its whole bundle in memory.

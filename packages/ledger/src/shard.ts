@@ -56,8 +56,12 @@ export async function readText(files: LedgerFiles, path: string, options: AbortO
   return bytes === null ? null : textOf(bytes);
 }
 
-/** Entries whose files are fetched at once. */
-const AHEAD = 3 * TILE_WIDTH;
+/**
+ * Bundles that are fetched at once, which is all that one round trip brings. A reader that goes on
+ * gets more, while they fit into so many bytes. Each takes two of the 40 requests that a node's
+ * server allows an address.
+ */
+const AHEAD = { bundlesMin: 3, bundlesMax: 8, bytesMax: 8_000_000 };
 
 /** Reads one shard. Whatever it returns follows from the head's root. @throws LedgerError for a wrong file */
 export class Shard {
@@ -85,11 +89,15 @@ export class Shard {
 
   /** The entries in runs, each with the index of its first. */
   async *runs(from: number, to = this.head.size) {
+    let bundles = AHEAD.bundlesMin;
     for (let index = from; index < to; ) {
-      this.#readAhead(index, Math.min(to, index + AHEAD));
+      this.#readAhead(index, Math.min(to, index + bundles * TILE_WIDTH));
       const run = (await this.bundleFrom(index)).slice(0, to - index);
       yield [index, run] as const;
       index += run.length;
+      const runBytes = run.reduce((sum, entry) => sum + entry.length, 0);
+      if (bundles * runBytes < AHEAD.bytesMax) bundles = Math.min(bundles + 1, AHEAD.bundlesMax);
+      else bundles = Math.max(bundles - 1, AHEAD.bundlesMin);
     }
     [this.#fetched, this.#ahead] = [new Map(), new Map()];
   }
