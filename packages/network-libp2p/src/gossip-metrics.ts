@@ -13,7 +13,7 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
  */
 export function createGossipMetrics(
   factory: MetricsFactory,
-  gauges: { readonly meshPeers: () => number },
+  gauges: { readonly meshPeers: () => number; readonly isDialable?: () => boolean | null },
 ) {
   const messages = factory.counter({
     name: "gossipsub_messages_total",
@@ -41,6 +41,11 @@ export function createGossipMetrics(
     name: "gossip_mesh_peers",
     help: "Peers in the mesh of the vote topic.",
     collect: gauges.meshPeers,
+  });
+  factory.gauge({
+    name: "gossip_dialable",
+    help: "1 while another trustee has dialled this node, 0 when those that tried have failed, NaN until one has tried.",
+    collect: () => Number(gauges.isDialable?.() ?? Number.NaN),
   });
   const paused = factory.counter({
     name: "gossip_paused_seconds_total",

@@ -11,9 +11,9 @@ gossipContract("libp2p over TCP", async () => {
   return {
     node: () => node(),
     line: async () => {
-      const b = node();
+      const b = node({ relay: false });
       await b.start();
-      // The ends listen nowhere, so neither can dial the other.
+      // The ends listen nowhere and have no relay, so neither can reach the other.
       const [a, c] = [node({ listen: [] }), node({ listen: [] })];
       await Promise.all([a.start(), c.start()]);
       await b.waitForPeers(2, { signal: deadline() });

@@ -17,7 +17,7 @@ it("twelve nodes on one host that all dial at once get a mesh", async () => {
 });
 
 it("trustees without each other's address find it in the DHT", async () => {
-  const dials = [await started(1)];
+  const dials = [await started(1, { relay: false })];
   const [b, c] = await Promise.all([started(2, { dials }), started(3, { dials })]);
   await b.waitForPeers(2, { signal: deadline(30_000) });
   expect(b.status().subscribers).toContain(c.localPeerId);

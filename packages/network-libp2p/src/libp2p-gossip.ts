@@ -21,6 +21,7 @@ import { DirectLink } from "./direct-link.ts";
 import { createGossipMetrics } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
 import { createNode, type Node, pingAll } from "./libp2p-node.ts";
+import { DialBack } from "./nat/dial-back.ts";
 import {
   checkAddresses,
   COST_MS,
@@ -31,9 +32,9 @@ import {
   SHARES,
   voteTopic,
 } from "./options.ts";
-import { dialPeer, findAddresses, parseAddresses } from "./peers/dial.ts";
+import { Connector } from "./peers/connector.ts";
+import { parseAddresses } from "./peers/dial.ts";
 import { FrontDoor } from "./peers/front-door.ts";
-import { Redialer } from "./peers/redialer.ts";
 import { messageOf } from "./router/envelope.ts";
 import { BY_FORM, type GuardRules } from "./router/router-guard.ts";
 import { RpcReader } from "./router/rpc-reader.ts";
@@ -55,7 +56,7 @@ interface GossipDeps {
 }
 
 /**
- * The cluster's gossip over libp2p: TCP, Noise, yamux, GossipSub and a DHT of its own.
+ * The cluster's gossip over libp2p: TCP, Noise, yamux, GossipSub, circuit relay and a DHT of its own.
  * Opens no port and dials nobody before `start`.
  * @throws GossipError CONFIG_INVALID for a malformed address.
  * @see spec §5
@@ -74,13 +75,15 @@ export class Libp2pGossip implements Gossip {
   readonly #cipher: Cipher | undefined;
   readonly #logger: Logger;
   readonly #metrics: ReturnType<typeof createGossipMetrics> | undefined;
-  readonly #redialer: Redialer;
+  readonly #connector: Connector;
   readonly #door: FrontDoor;
   readonly #reader: RpcReader;
   readonly #forwarded: WorkBudget;
   readonly #changes = new EventEmitter().setMaxListeners(0);
   readonly #banned = new Set<PeerId>();
   readonly #addresses = new Map<PeerId, readonly string[]>();
+  readonly #addressesOf = (peer: PeerId): readonly string[] => this.#addresses.get(peer) ?? [];
+  #dialBack: DialBack | null = null;
   #authors: ReadonlySet<PeerId> = new Set();
   #validator: GossipValidator = () => "IGNORE";
   #refusedListener: GossipRefusalListener = () => {};
@@ -107,14 +110,9 @@ export class Libp2pGossip implements Gossip {
       deps.metrics &&
       createGossipMetrics(deps.metrics, {
         meshPeers: () => this.#node?.services.router.mesh.get(this.#topic)?.size ?? 0,
+        isDialable: () => this.#dialBack?.isDialable ?? null,
       });
-    this.#redialer = new Redialer({
-      ...GOSSIP_LIMITS.redial,
-      ...deps,
-      random: Math.random,
-      isConnected: (peer) => this.#connectionsOf(peer).some(({ status }) => status === "open"),
-      dial: (peer, failures) => this.#dial(peer, failures),
-    });
+    this.#connector = new Connector({ ...deps, door: this.#door, addressesOf: this.#addressesOf });
   }
 
   /** @see Gossip.start @throws when a listen address cannot be had. */
@@ -146,7 +144,7 @@ export class Libp2pGossip implements Gossip {
     if (!isKnown || addresses.join() === this.#addresses.get(peer)?.join()) return;
     this.#addresses.set(peer, addresses);
     // Two nodes that start together learn of each other together. One connection is enough.
-    this.#redialer.nudge(peer, peer < this.localPeerId ? 0 : GOSSIP_LIMITS.yieldMs);
+    this.#connector.nudge(peer, peer < this.localPeerId ? 0 : GOSSIP_LIMITS.yieldMs);
   }
 
   /** The refusal's data is the network's own memory: a listener that keeps it copies it. @see Gossip.onRefused */
@@ -228,6 +226,8 @@ export class Libp2pGossip implements Gossip {
       announce: this.#options.announce ?? [],
       dhtProtocol: dhtProtocol(this.#options.clusterId),
       gater: this.#door.gater(),
+      relay: this.#options.relay ?? true,
+      clock: this.#clock,
       budget: new WorkBudget(SHARES.services, this.#clock),
       rules: this.#rules(),
       cipher: this.#cipher,
@@ -237,7 +237,13 @@ export class Libp2pGossip implements Gossip {
     await this.link.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);
-    this.#redialer.start();
+    this.#connector.start(node);
+    this.#dialBack = new DialBack(node, `/quorate/${this.#options.clusterId}/dial-back/1`, {
+      clock: this.#clock,
+      logger: this.#logger,
+      addressesOf: this.#addressesOf,
+    });
+    await this.#dialBack.start();
     const listening = node.getMultiaddrs().map(String);
     this.#logger.info("gossip started", { peerId: this.localPeerId, listening });
     const unserved = findUnservedAddress(this.#options);
@@ -266,7 +272,8 @@ export class Libp2pGossip implements Gossip {
   async #stop(): Promise<void> {
     // A start under way must finish first, or it would open a port after the stop.
     await this.#starting?.catch(() => {});
-    this.#redialer.stop();
+    this.#connector.stop();
+    this.#dialBack?.stop();
     this.#changes.emit("change");
     const node = this.#node;
     if (node === null) return;
@@ -293,23 +300,26 @@ export class Libp2pGossip implements Gossip {
       queueMicrotask(() => this.#onConnection(node, detail)),
     );
     router.addEventListener("subscription-change", () => this.#changes.emit("change"));
+    // GossipSub opens its stream once. A peer would hear no more after it has let that overflow,
+    // or after a direct connection has replaced its circuit.
+    const reopenStreams = (): void => {
+      for (const connection of node.getConnections().toReversed())
+        if (!router.streamsOutbound.has(connection.remotePeer.toString()))
+          router.onPeerConnected(connection.remotePeer, connection);
+    };
     let heartbeats = 0;
     router.addEventListener("gossipsub:heartbeat", () => {
       if (heartbeats++ % GOSSIP_LIMITS.ping.everyHeartbeats === 0) pingAll(node);
       this.#changes.emit("change");
-      // GossipSub opens its stream once. When a slow reader overflows it, that peer would hear no more.
-      for (const connection of node.getConnections().toReversed())
-        if (!router.streamsOutbound.has(connection.remotePeer.toString()))
-          router.onPeerConnected(connection.remotePeer, connection);
+      reopenStreams();
     });
+    node.addEventListener("connection:close", () => queueMicrotask(reopenStreams));
     router.addEventListener("gossipsub:message", ({ detail }) => this.#onMessage(node, detail));
   }
 
   #onPeer(id: Libp2pPeerId, event: "connect" | "disconnect"): void {
     const peer = toPeerId(id);
     if (peer === null) return;
-    if (event === "connect") this.#redialer.onConnect(peer);
-    else this.#redialer.onDisconnect(peer);
     this.#logger.debug(`peer ${event}ed`, { peerId: peer });
   }
 
@@ -371,7 +381,9 @@ export class Libp2pGossip implements Gossip {
     const self = this.localPeerId;
     const others = [...this.#authors].filter((peer) => peer !== self && this.#admits(peer));
     // A newcomer would be refused. It begins to dial when its charter counts.
-    this.#redialer.setTargets(new Set([...(this.#admits(self) ? others : []), ...this.link.peers]));
+    this.#connector.setTargets(
+      new Set([...(this.#admits(self) ? others : []), ...this.link.peers]),
+    );
     const node = this.#node;
     if (node === null) return;
     for (const peer of node.getPeers().map(toPeerId)) {
@@ -383,17 +395,6 @@ export class Libp2pGossip implements Gossip {
       for (const one of this.#connectionsOf(peer)) one.abort(new Error("the peer is not admitted"));
     }
     this.#changes.emit("change");
-  }
-
-  async #dial(peer: PeerId, failures: number): Promise<void> {
-    const node = this.#node;
-    if (node === null) return;
-    try {
-      await dialPeer(node, peer, this.#addresses.get(peer) ?? [], this.#door);
-    } catch (error) {
-      if (failures < GOSSIP_LIMITS.failuresBeforeDht || node.getPeers().length === 0) throw error;
-      await dialPeer(node, peer, await findAddresses(node, peer));
-    }
   }
 
   #connectionsOf(peer: PeerId): readonly Connection[] {

@@ -17,10 +17,17 @@ import {
 import { type KadDHT, kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { type Ping, ping } from "@libp2p/ping";
 import { tcp } from "@libp2p/tcp";
-import type { AbortOptions, Cipher } from "@quorate/ports";
+import type { AbortOptions, Cipher, Clock } from "@quorate/ports";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { forgetfulDatastore } from "./forgetful-datastore.ts";
 import { toPeerId } from "./identity.ts";
+import { boundCircuitStreams, CIRCUIT_PROTOCOLS } from "./nat/circuit-streams.ts";
+import {
+  type CircuitDialer,
+  circuitDialer,
+  circuitServer,
+  circuitTransport,
+} from "./nat/circuits.ts";
 import { COST_MS, GOSSIP_LIMITS } from "./options.ts";
 import { trustFirstHand } from "./router/first-hand.ts";
 import { type GuardRules, hardenRouter, type Router } from "./router/router-guard.ts";
@@ -33,6 +40,7 @@ export interface NodeServices extends ServiceMap {
   readonly ping: Ping;
   readonly dht: KadDHT;
   readonly router: Router;
+  readonly circuits: CircuitDialer;
 }
 
 export type Node = Libp2p<NodeServices>;
@@ -44,14 +52,16 @@ export interface NodeInit {
   readonly dhtProtocol: string;
   readonly rules: GuardRules;
   readonly gater: ConnectionGater;
-  /** For all protocols but gossip. */
+  /** Whether it carries circuits for others. */
+  readonly relay: boolean;
+  readonly clock: Clock;
+  /** For all protocols but gossip and circuits. */
   readonly budget: WorkBudget;
   readonly cipher: Cipher | undefined;
 }
 
 const SECOND_MS = 1_000;
-/** What a stream may send ahead of its reader: 10 MB a second at a round trip of 100 ms. */
-const WINDOW_BYTES = 1_024 * 1_024;
+const WINDOW_BYTES = GOSSIP_LIMITS.windowBytes;
 /** Addresses of one trustee that libp2p may collect. */
 const STORED_ADDRESSES_MAX = 64;
 const PROTOCOL_PREFIX = "ipfs";
@@ -130,6 +140,7 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
         dialOpts: { noDelay: true, keepAlive: true },
         listenOpts: { noDelay: true, keepAlive: true },
       }),
+      circuitTransport,
     ],
     connectionEncrypters: [(components) => withCipher(noise()(components), init.cipher)],
     streamMuxers: [
@@ -197,10 +208,16 @@ function services(init: NodeInit): ServiceFactories {
         );
         next(stream, connection);
       };
+      const bounded = boundCircuitStreams(init.clock);
       // Not by `use`: libp2p appends each inbound stream's handler to the list that it keeps.
-      registrar.getMiddleware = (protocol) => (PACED.test(protocol) ? [] : [metered]);
+      registrar.getMiddleware = (protocol) => {
+        if (CIRCUIT_PROTOCOLS.has(protocol)) return [bounded];
+        return PACED.test(protocol) ? [] : [metered];
+      };
       return {};
     },
+    circuits: circuitDialer,
+    ...(init.relay ? { relay: circuitServer } : {}),
     identify: identify({
       protocolPrefix: PROTOCOL_PREFIX,
       timeout: 5 * SECOND_MS,

@@ -10,6 +10,8 @@ export interface GossipOptions {
   readonly listen: readonly string[];
   /** Multiaddrs told to others instead of the ones listened on (behind NAT or a container port). */
   readonly announce?: readonly string[];
+  /** Whether to carry connections between trustees that can't dial each other. Default true. */
+  readonly relay?: boolean | undefined;
 }
 
 export const GOSSIP_LIMITS = {
@@ -31,6 +33,22 @@ export const GOSSIP_LIMITS = {
   redial: { firstMs: 250, maxMs: 10_000 },
   /** Failed dials before the DHT is asked too. At a cluster's start addresses come from etcd sooner. */
   failuresBeforeDht: 3,
+  /** Failed redials before relays are tried too. By then a peer that can dial this node has mostly done so. */
+  failuresBeforeRelay: 2,
+  relay: {
+    /** Bounds what each attempt to reach a stopped trustee costs the others. */
+    relaysPerAttemptMax: 3,
+    /** In each direction. It leaves room for the other protocols among yamux's 32 streams. */
+    circuitsPerConnectionMax: 20,
+    /** About eight round trips, each through the relay. */
+    dialMs: 8_000,
+    /** What a relay holds for one connection. An honest circuit has at most two windows under way. */
+    backlogBytesMax: 8 * 1_024 * 1_024,
+  },
+  /** The answer may take a time-out of 3 s for each address. */
+  dialBack: { firstMs: 3_000, everyMs: 15_000, answerMs: 30_000, restMs: 1_000, peersAskedMax: 3 },
+  /** What a stream may send ahead of its reader: 10 MB a second at a round trip of 100 ms. */
+  windowBytes: 1_024 * 1_024,
   /** How long `stop` waits for an orderly close. Callers are promised 5 s. */
   stopTimeoutMs: 4_000,
 } as const;
@@ -44,6 +62,8 @@ export const COST_MS = {
   /** Forty bytes are a query of the DHT. */
   serviceByte: 0.002,
   chunk: 0.01,
+  /** It is also encrypted again, and written. */
+  relayedChunk: 0.05,
   rpc: 0.02,
   /** Any byte may be part of a tiny field, also of one that the decoder throws away. */
   byte: 0.000_1,
@@ -67,6 +87,10 @@ export const SHARES = {
   forwarded: { msPerSecond: 50, burstMs: 200 },
   /** A trustee's pings, identification and DHT queries. */
   services: { msPerSecond: 50, burstMs: 500 },
+  /** What a trustee sends through this node to others: 16 MB a second. */
+  relayed: { msPerSecond: 250, burstMs: 1_000 },
+  /** New circuits from one trustee to another: one a second, so their handshakes can't fill the target's places. */
+  circuits: { msPerSecond: COST_MS.handshake, burstMs: 2 * COST_MS.handshake },
   /** A host's handshakes: ten a second, and a whole cluster at once. */
   handshakes: { msPerSecond: 100, burstMs: 1_000 },
 } as const;

@@ -1,11 +1,12 @@
 import { type MessageStream, type Stream, StreamMessageEvent } from "@libp2p/interface";
+import { GOSSIP_LIMITS } from "./options.ts";
 
 /**
  * Reads a stream with backpressure: it is paused while a chunk waits, so the sender gets no new
  * window. libp2p's own iterator never pauses, and queues without a bound.
  */
 export async function* chunksOf(stream: Stream): AsyncIterable<Uint8Array> {
-  renewWindowLate(stream);
+  widenWindow(stream);
   const queue: Uint8Array[] = [];
   let wake = (): void => {};
   let isResuming = false;
@@ -32,15 +33,24 @@ export async function* chunksOf(stream: Stream): AsyncIterable<Uint8Array> {
   }
 }
 
-/** yamux answers each chunk with a window update, which doubles the packets. Half a window is soon enough. */
-function renewWindowLate(stream: Stream): void {
+/**
+ * Grants the sender the whole window at once. yamux begins with 256 KiB, and grows that only after
+ * a ping and under steady load. Its option for a larger start would break a peer that lacks it.
+ *
+ * yamux also answers each chunk with a window update, which doubles the packets. One for each
+ * eighth of the window leaves room for the largest message.
+ */
+export function widenWindow(stream: Stream): void {
   const renew: unknown = Reflect.get(stream, "sendWindowUpdate");
   if (typeof renew !== "function") return;
-  Reflect.set(stream, "sendWindowUpdate", () => {
-    const isAmple =
-      Reflect.get(stream, "recvWindowCapacity") > Reflect.get(stream, "recvWindow") / 2;
-    if (!isAmple) Reflect.apply(renew, stream, []);
-  });
+  const { windowBytes } = GOSSIP_LIMITS;
+  const renewWhenDue = (): void => {
+    const usedBytes = windowBytes - Reflect.get(stream, "recvWindowCapacity");
+    if (usedBytes >= windowBytes / 8) Reflect.apply(renew, stream, []);
+  };
+  Reflect.set(stream, "recvWindow", windowBytes);
+  Reflect.set(stream, "sendWindowUpdate", renewWhenDue);
+  if (stream.status === "open") renewWhenDue();
 }
 
 /**

@@ -15,6 +15,7 @@ import { type NodeSettings, readSeed } from "@quorate/settings";
 import { checkChainLogs } from "./chain-logs.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
+import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
@@ -43,6 +44,7 @@ export async function lookAtNode(
     ...(await checkSubmitterToken(settings.submitter)),
     ports,
     ...checkAnnounced(network),
+    ...(runsHere ? await askDialable(settings) : []),
     await checkProcess(runsHere, look?.own, settings.journalFile),
   ];
   if (tally === null || look === null)

@@ -77,6 +77,15 @@ test("a silence is a missed vote, and an absent trustee is still reachable", () 
   expect([refresh(), metrics.value("quorum_trustees_reachable")]).toEqual([1, 2]);
 });
 
+test("a trustee counts as relayed while it has a circuit and no direct connection", () => {
+  const to = (index, address) => ({ peerId: nodeAt(CLUSTER, index).peerId, address });
+  const connections = [to(1, "/ip4/p2p-circuit"), to(2, "/ip4"), to(2, "/ip4/p2p-circuit")];
+  board.refresh(CLUSTER.set, view, { connections, self: nodeAt(CLUSTER, 0).peerId }, []);
+  expect(series("trustee_relayed")).toEqual([0, 1, 0]);
+  refresh();
+  expect(series("trustee_relayed")).toEqual([0, 0, 0]);
+});
+
 test("a stranger makes no series", () => {
   apply(voted(5, "a", testCluster({ trustees: 6, threshold: 4 })));
   expect(metrics.value("trustee_votes_total", { node: "node-006" })).toBeNull();

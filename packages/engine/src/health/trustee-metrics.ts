@@ -41,6 +41,11 @@ export function trusteeMetrics(factory: MetricsFactory) {
       help: "1 while this node has an open connection to the trustee; there is no series for the node itself.",
       labels,
     }),
+    relayed: factory.gauge({
+      name: "trustee_relayed",
+      help: "1 while this node is connected to the trustee only through another trustee.",
+      labels,
+    }),
     roundTrip: factory.gauge({
       name: "trustee_round_trip_seconds",
       help: "Last ping to the trustee and back; absent until one was measured.",
@@ -129,6 +134,8 @@ export class TrusteeBoard {
     const metrics = this.#metrics;
     const open = new Map(status.connections.map((c) => [c.peerId, c]));
     let reachable = 0;
+    const direct = status.connections.filter(({ address }) => !address.includes("/p2p-circuit"));
+    const directPeers = new Set(direct.map(({ peerId }) => peerId));
     let voting = 0;
     for (const { nodeId, peerId } of set.trustees) {
       this.#welcome(nodeId);
@@ -149,6 +156,8 @@ export class TrusteeBoard {
       const peerId = set.byNodeId.get(node)?.peerId;
       const sinceMs = peerId && !view.bans.has(peerId) ? this.#absentSinceMs(node) : null;
       metrics.banned.set({ node }, peerId && view.bans.has(peerId) ? 1 : 0);
+      const isRelayed = peerId !== undefined && open.has(peerId) && !directPeers.has(peerId);
+      metrics.relayed.set({ node }, isRelayed ? 1 : 0);
       metrics.absentSince.set({ node }, (sinceMs ?? 0) / MS_PER_SECOND);
     }
     metrics.threshold.set({}, set.threshold);

@@ -14,23 +14,29 @@ export function parseAddresses(claimed: readonly string[]): readonly string[] {
   return [...addresses].slice(0, GOSSIP_LIMITS.addressesMax);
 }
 
+interface DialOptions {
+  /** Is told the hosts, for the peer may dial from there too. */
+  readonly door?: FrontDoor;
+  /** Dials even if the peer has a direct connection. */
+  readonly force?: boolean;
+}
+
 /**
  * Dials one address after the other, each with its own time-out. Noise verifies who answers.
- * @param door is told the hosts, for the peer may dial from there too
  * @throws AggregateError when no address leads to the peer
  */
 export async function dialPeer(
   node: Node,
   peer: PeerId,
   addresses: readonly string[],
-  door?: FrontDoor,
+  { door, force = false }: DialOptions = {},
 ): Promise<void> {
   const errors: unknown[] = [];
   for (const address of addresses) {
     try {
       const hosts = await lookup(address.split("/")[2] ?? "", { all: true });
       for (const host of hosts) door?.expect(peer, host.address);
-      await node.dial(multiaddr(`${address}/p2p/${peer}`));
+      await node.dial(multiaddr(`${address}/p2p/${peer}`), { force });
       return;
     } catch (error) {
       errors.push(error);

@@ -3,6 +3,7 @@ import type {
   PeerId as Libp2pPeerId,
   MultiaddrConnection,
 } from "@libp2p/interface";
+import type { Multiaddr } from "@multiformats/multiaddr";
 import type { PeerId } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import { toPeerId } from "../identity.ts";
@@ -14,17 +15,20 @@ import { WorkBudget } from "../work-budget.ts";
  * Lets only trustees connect. A peer is unknown until Noise names it, so handshakes are bounded by
  * where they come from: each host of a trustee has a share, and all other hosts have one together.
  * An outsider on a trustee's own host uses up that host's share. Outbound dials need no share.
+ * A circuit needs trustees as its ends and as its relay. Its handshake counts for the relay's host.
  * @see spec §3.3
  */
 export class FrontDoor {
   readonly #admits: (peer: PeerId) => boolean;
   readonly #budget: WorkBudget;
+  readonly #circuits: WorkBudget;
   readonly #hosts = new Map<PeerId, readonly string[]>();
   readonly #named = new WeakSet<MultiaddrConnection>();
 
   constructor(admits: (peer: PeerId) => boolean, clock: Pick<Clock, "monotonicMs">) {
     this.#admits = admits;
     this.#budget = new WorkBudget(SHARES.handshakes, clock);
+    this.#circuits = new WorkBudget(SHARES.circuits, clock);
   }
 
   /** Notes an IP address that a trustee has announced or come from. */
@@ -67,13 +71,26 @@ export class FrontDoor {
         const peer = toPeerId(id);
         if (peer === null || !this.#admits(peer)) return true;
         this.#named.add(connection);
-        this.expect(peer, hostOf(connection));
+        if (!isCircuit(connection.remoteAddr)) this.expect(peer, hostOf(connection));
         return false;
       },
       denyDialPeer: denies,
       denyOutboundEncryptedConnection: denies,
+      denyOutboundRelayedConnection: (source, target) => {
+        if (denies(source) || denies(target) || source.equals(target)) return true;
+        return !this.#circuits.take(`${source.toString()} ${target.toString()}`, COST_MS.handshake);
+      },
+      denyInboundRelayedConnection: (relay, source) => denies(relay) || denies(source),
+      // Members need none.
+      denyInboundRelayReservation: () => true,
+      // The DHT must not open circuits to addresses that it was told. `Connector` alone opens them.
+      denyDialMultiaddr: isCircuit,
     };
   }
+}
+
+function isCircuit(address: Multiaddr): boolean {
+  return address.getComponents().some(({ name }) => name === "p2p-circuit");
 }
 
 function hostOf({ remoteAddr }: MultiaddrConnection): string {

@@ -26,6 +26,8 @@ export type TestNode = ReturnType<typeof testNode>;
 
 interface TestNodeOptions {
   readonly listen?: readonly string[];
+  readonly announce?: readonly string[];
+  readonly relay?: boolean;
   readonly dials?: readonly Libp2pGossip[];
   readonly clock?: Clock;
   readonly metrics?: MetricsFactory;
@@ -35,7 +37,8 @@ interface TestNodeOptions {
 export function testNode(number: number, options: TestNodeOptions = {}) {
   const { dials = [], clock = realClock, metrics, listen = ["/ip4/127.0.0.1/tcp/0"] } = options;
   const logger = memoryLogger();
-  const own = { clusterId: CLUSTER, privateKeySeed: seedOf(number), listen };
+  const { announce = [], relay = true } = options;
+  const own = { clusterId: CLUSTER, privateKeySeed: seedOf(number), listen, announce, relay };
   const gossip = createGossip(own, { logger, clock, metrics });
   gossip.setAuthors(TRUSTEES);
   for (const other of dials) gossip.setAddresses(other.localPeerId, other.status().listening);

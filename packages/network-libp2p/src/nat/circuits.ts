@@ -1,0 +1,107 @@
+import { randomInt } from "node:crypto";
+import { setMaxListeners } from "node:events";
+import {
+  type CircuitRelayServerComponents,
+  type CircuitRelayService,
+  type CircuitRelayTransportComponents,
+  circuitRelayServer,
+  circuitRelayTransport,
+} from "@libp2p/circuit-relay-v2";
+import type { Connection, PeerId as Libp2pPeerId, Transport } from "@libp2p/interface";
+import type { PeerId } from "@quorate/core";
+import { GOSSIP_LIMITS } from "../options.ts";
+
+// libp2p's circuit relay v2, between members of the charter. A circuit is a connection that a third
+// trustee carries. Noise runs from end to end, so that trustee can neither read nor forge it.
+// `FrontDoor` decides who may use one.
+//
+// Every member that is directly connected counts as having a reservation. None is requested or
+// renewed, and no circuit's address is announced: a node simply tries the peers that it has.
+
+const { circuitsPerConnectionMax, relaysPerAttemptMax, dialMs } = GOSSIP_LIMITS.relay;
+
+export interface CircuitDialer {
+  /** Connects through one of a few random peers. @throws AggregateError when none of them relays */
+  dial(peer: PeerId): Promise<void>;
+}
+
+/** The open connections that no relay carries, newest first. An older one may be dead. */
+export function directOnes(connections: readonly Connection[]): Connection[] {
+  return connections.filter(({ direct, status }) => direct && status === "open").reverse();
+}
+
+/** A few peers that are directly connected, chosen at random, with one connection of each. */
+export function samplePeers(connections: readonly Connection[], count: number): Connection[] {
+  const byPeer = Map.groupBy(directOnes(connections), ({ remotePeer }) => remotePeer.toString());
+  const left = [...byPeer.values()].flatMap((ofPeer) => ofPeer.slice(0, 1));
+  const sample: Connection[] = [];
+  while (sample.length < count && left.length > 0)
+    sample.push(...left.splice(randomInt(left.length), 1));
+  return sample;
+}
+
+/** The service that opens circuits. */
+export function circuitDialer(components: CircuitRelayTransportComponents): CircuitDialer {
+  return {
+    dial: async (peer) => {
+      const errors: unknown[] = [];
+      const connections = components.connectionManager.getConnections();
+      for (const relay of samplePeers(connections, relaysPerAttemptMax)) {
+        const address = relay.remoteAddr.encapsulate(`/p2p-circuit/p2p/${peer}`);
+        try {
+          // libp2p's dial queue would wait for a direct dial of this peer, which NAT lets time out.
+          await components.transportManager.dial(address, { signal: AbortSignal.timeout(dialMs) });
+          return;
+        } catch (error) {
+          errors.push(error);
+        }
+      }
+      throw new AggregateError(errors, `no peer relays: ${errors.join("; ") || "there is none"}`);
+    },
+  };
+}
+
+/** Both ends of a circuit. */
+export function circuitTransport(components: CircuitRelayTransportComponents): Transport {
+  const transport = circuitRelayTransport({
+    maxInboundStopStreams: circuitsPerConnectionMax,
+    maxOutboundStopStreams: circuitsPerConnectionMax,
+  })(overDirectConnections(components));
+  // Otherwise each incoming circuit would add a listener, and announce the relay's addresses.
+  Reflect.set(Reflect.get(transport, "reservationStore"), "hasReservation", () => true);
+  return transport;
+}
+
+/** The service that carries circuits for others, without libp2p's limits of time and volume. */
+export function circuitServer(
+  components: CircuitRelayServerComponents & CircuitRelayTransportComponents,
+): CircuitRelayService {
+  const server = circuitRelayServer({
+    hopTimeout: dialMs,
+    maxInboundHopStreams: circuitsPerConnectionMax,
+    maxOutboundHopStreams: circuitsPerConnectionMax,
+  })(overDirectConnections(components));
+  // A reservation ends by its signal, and this one never aborts.
+  const signal = Object.assign(new AbortController().signal, { reset() {}, clear() {} });
+  setMaxListeners(0, signal);
+  const expiry = new Date("9999-01-01");
+  components.events.addEventListener("connection:open", ({ detail }) =>
+    server.reservations.set(detail.remotePeer, { addr: detail.remoteAddr, expiry, signal }),
+  );
+  components.events.addEventListener("peer:disconnect", ({ detail }) =>
+    server.reservations.delete(detail),
+  );
+  return server;
+}
+
+/** libp2p builds a circuit on a peer's oldest connection, even if that is a circuit too. */
+function overDirectConnections<Components extends CircuitRelayTransportComponents>(
+  components: Components,
+): Components {
+  const connectionManager = {
+    getConnections: (peer: Libp2pPeerId): Connection[] =>
+      directOnes(components.connectionManager.getConnections(peer)),
+    openConnection: (): Promise<never> => Promise.reject(new Error("the relay has disconnected")),
+  };
+  return Object.create(components, { connectionManager: { value: connectionManager } });
+}
