@@ -13,7 +13,11 @@ export {
 } from "./consumer/ids.ts";
 export { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 export { sendCall } from "./payer.ts";
-export { createAnchorReader, createAnchorSender } from "./recorder/anchors.ts";
+export {
+  createAnchorReader,
+  createAnchorsAtBlocks,
+  createAnchorSender,
+} from "./recorder/anchors.ts";
 export { contractEventsAt, readRecordedEvents } from "./recorder/read-events.ts";
 export { recorderAbi } from "./recorder/recorder.generated.ts";
 export { recorder256Abi } from "./recorder/recorder256.generated.ts";
@@ -22,4 +26,4 @@ export { loadKeyFile, readKeyFile } from "./signer/key-file.ts";
 export { createLocalSigner } from "./signer/local-signer.ts";
 export { openKey, openSigner } from "./signer/open-signer.ts";
 export { openTrusteeKey, type TrusteeKey } from "./signer/trustee-key.ts";
-export { createRecordFinder, type FindRecord } from "./recorder/record-finder.ts";
+export { createRecordFinder } from "./recorder/record-finder.ts";

@@ -184,8 +184,9 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     submitters: apis.map((port) => `http://127.0.0.1:${port}`),
     nodes: addresses.map(({ api }) => `http://${api.host}:${api.port}`),
   };
-  const ledger = hasEtcd && parameters.ledger;
-  const files = ledger ? withLedger(plan.files, urls, { ...ledger, key: anchor.key }) : plan.files;
+  const ledger = parameters.ledger && { ...parameters.ledger, key: anchor.key };
+  let { files } = plan;
+  if (ledger) files = hasEtcd ? withLedger(files, urls, ledger) : withAnchors(files, ledger);
   await writeCluster({ files: filesOf(files, apis, placeOf) }, directory, { signal });
   onProgress?.(
     `contract ${recorder.address} deployed${hasEtcd ? ", first charter written to etcd" : ""}`,
@@ -281,6 +282,20 @@ function withLedger(
     }),
     secretFile("submitter/ledger.key", randomBytes(32).toString("hex")),
     secretFile("submitter/anchor.key", key),
+  ];
+}
+
+/** In the trustees' order the ledger is always on. The first trustee pays for its anchors. */
+function withAnchors(
+  files: readonly PlannedFile[],
+  { anchorMs, key }: { readonly anchorMs: number; readonly key: string },
+): PlannedFile[] {
+  const ledger = { anchorKeyFile: "anchor.key", anchorMs };
+  return [
+    ...files.map((file) =>
+      file.path === "trustee-1/node.json" ? withSettings(file, [{ ledger }]) : file,
+    ),
+    secretFile("trustee-1/anchor.key", key),
   ];
 }
 

@@ -4,6 +4,7 @@ import { createVoteSigner } from "@quorate/crypto-sodium";
 import { logMetrics } from "@quorate/engine";
 import { TrusteesLog } from "@quorate/ordering";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
+import { composeAnchoring } from "./compose-anchors.ts";
 import { attachCourier } from "./compose-courier.ts";
 import type { ComposedOrder, OrderParts } from "./composed-order.ts";
 
@@ -14,7 +15,12 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   const place = { directory, first: readFirstCharter(settings), peers: peersOf(settings) };
   const keys = { self: gossip.localPeerId, recover: recoverSigner, signerOf: createVoteSigner };
   const delivery = { domain: chain.domain, send: null, turnMs };
-  const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery });
+  const findRecords = createRecordFinder(
+    { ...settings.chain, clusterId: settings.clusterId },
+    parts,
+  );
+  const reports = { findRecords, anchoring: composeAnchoring(settings, parts) };
+  const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery, ...reports });
   const { store, deliverer } = log;
   logMetrics(parts.metrics, () => {
     const status = log.status();
@@ -27,7 +33,7 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
     certify: (txId, options) => deliverer.certificateOf(txId, options),
     attach: (node, charters) =>
       attachCourier(log, settings, { ...parts, node, charters, trusteeKey: parts.payer }),
-    findRecord: createRecordFinder({ ...settings.chain, clusterId: settings.clusterId }, parts),
+    findRecords,
     ledgerOf: () => ({
       files: store.state.ledger,
       store,

@@ -25,6 +25,7 @@ import {
   readSeed,
   SettingFileError,
   StartUp,
+  weiOfGwei,
 } from "@quorate/settings";
 import {
   addEventRoute,
@@ -98,7 +99,11 @@ export function composeNode(
       logger.error(`a line of ${what} is not readable`, { file, line, remedy: ACCUSATIONS_REMEDY }),
     );
   const { rpcUrls, factoryAddress, finality, pollMs: headPollIntervalMs } = settings.chain;
-  const chain = createEvmChain({ ...settings.chain, clusterId, headPollIntervalMs }, shared);
+  const feePolicy = { minPriorityFeeWei: weiOfGwei(settings.chain.leastTipGwei ?? 0) };
+  const chain = createEvmChain(
+    { ...settings.chain, clusterId, headPollIntervalMs, feePolicy },
+    shared,
+  );
   const contract = { chain, recover: recoverSigner };
   const gossip = createGossip(
     { clusterId, privateKeySeed: seed, ...settings.network },
@@ -111,6 +116,7 @@ export function composeNode(
     ...keys,
     chain,
     gossip,
+    certifier,
     payer: evmKey.signer,
     portsOf: (store) => wrap({ store, accusations }),
   });
@@ -191,7 +197,7 @@ export function composeNode(
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
-    addRoutes(app, { ...routes, submitter, findRecord: order.findRecord, oldIds: () => oldIds });
+    addRoutes(app, { ...routes, submitter, findRecords: order.findRecords, oldIds: () => oldIds });
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);

@@ -1,4 +1,3 @@
-import type { FindRecord } from "@quorate/chain-evm";
 import type { Certificate, TxId, Verify } from "@quorate/core";
 import type { NodeStore, OrderingPorts, TrustedCharters, TrusteeNode } from "@quorate/engine";
 import type { addLedgerRoutes } from "@quorate/ledger-io";
@@ -9,12 +8,14 @@ import type {
   CharterProposals,
   CharterStore,
   Clock,
+  FindRecords,
   Gossip,
   Logger,
   LogStatus,
   MetricsFactory,
   NodeTally,
   PeerLink,
+  TrusteeSigner,
   VoteSigner,
 } from "@quorate/ports";
 
@@ -34,6 +35,7 @@ export interface OrderParts {
   readonly signer: VoteSigner;
   readonly verify: Verify;
   readonly chain: Chain;
+  readonly certifier: TrusteeSigner;
   readonly payer: ChainSigner;
   readonly gossip: Gossip & { readonly link: PeerLink };
   /** Adds the accusation journal, and the decorators of `composeNode`'s caller. */
@@ -50,7 +52,7 @@ export interface ComposedOrder {
   /** Adds the parts that need the node. It is called before the node starts. */
   readonly attach?: (node: TrusteeNode, charters: TrustedCharters) => void;
   /** Absent where the tally names each result's chain transaction. */
-  readonly findRecord?: FindRecord;
+  readonly findRecords?: FindRecords;
   /** Absent with etcd. It gives null until the log is loaded. */
   readonly logStatus?: () => LogStatus | null;
   /** The ledger that the node serves, if it keeps one. */

@@ -296,7 +296,17 @@ const node = z.strictObject({
     })
     .prefault({}),
   nodeId: parsed(parseNodeId).meta({ flag: "node-id", help: "this trustee's name" }),
-  chain: z.strictObject(chain),
+  chain: z.strictObject({
+    ...chain,
+    leastTipGwei: z
+      .number()
+      .min(0)
+      .max(1_000_000)
+      .optional()
+      .meta({
+        help: "with order trustees: no lower tip is offered, in gwei per gas; without it the chain says what is enough",
+      }),
+  }),
   keyFile: path.meta({ flag: "key-file", help: "file with the trustee's Ed25519 seed in hex" }),
   evmKeyFile: path.default("evm.key").meta({
     help: "file with the trustee's EVM private key in hex: it signs what the contract checks, unless evmSigner names another place",
@@ -340,6 +350,12 @@ const node = z.strictObject({
         help: "HTTP APIs of all submitters, where the ledger is fetched; without one this trustee cosigns nothing",
       }),
       directory: path.default("ledger").meta({ help: "this trustee's copy of the ledger" }),
+      anchorKeyFile: path.optional().meta({
+        help: "with order trustees: file with the private key of an account that pays only for anchors; without it this node sends none",
+      }),
+      anchorMs: whole(1_000, 365 * 86_400_000)
+        .optional()
+        .meta({ help: "with order trustees: between two anchors; an hour by default" }),
     })
     .prefault({}),
   submitter: z

@@ -1,10 +1,13 @@
 import { type EvmAddress, parseBytes32, unwrap } from "@quorate/core";
-import type { AnchorReader, SendAnchor } from "@quorate/ports";
+import type { Anchor, AnchorReader, ReadAnchorAt, SendAnchor } from "@quorate/ports";
 import { decodeFunctionResult, encodeFunctionData } from "viem";
+import { readAgreed } from "../client/agreement.ts";
 import { callContract } from "../client/chain-reads.ts";
 import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
 import { createPayer, type PayerOptions } from "../payer.ts";
 import { addressHex } from "../rpc/hex.ts";
+import type { RpcCall } from "../rpc/json-rpc.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
 import { charterStruct, decoding, signatureStruct } from "./recorder-codec.ts";
 import { recorderAbi as abi } from "./recorder.generated.ts";
 
@@ -19,18 +22,27 @@ export function createAnchorReader(
 ): AnchorReader {
   const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
   const contract = addressHex(options.contractAddress);
-  return {
-    anchored: (how) =>
-      pool.read(async (call) => {
-        const read = async (functionName: "anchoredSize" | "anchoredRoot") => {
-          const asked = encodeFunctionData({ abi, functionName });
-          const data = await callContract(call, contract, asked, "latest");
-          return decoding(functionName, () => decodeFunctionResult({ abi, functionName, data }));
-        };
-        const size = Number(await read("anchoredSize"));
-        return { size, root: unwrap(parseBytes32(await read("anchoredRoot"))) };
-      }, how),
+  return { anchored: (how) => pool.read((call) => anchorAt(call, contract, "latest"), how) };
+}
+
+export function createAnchorsAtBlocks(
+  options: Place & { readonly timeoutMs: number },
+  dependencies: PoolDependencies,
+): ReadAnchorAt {
+  const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
+  const contract = addressHex(options.contractAddress);
+  return (block, how) =>
+    readAgreed(pool, "anchor", (call) => anchorAt(call, contract, quantity(block)), how);
+}
+
+async function anchorAt(call: RpcCall, contract: string, block: string): Promise<Anchor> {
+  const read = async (functionName: "anchoredSize" | "anchoredRoot") => {
+    const asked = encodeFunctionData({ abi, functionName });
+    const data = await callContract(call, contract, asked, block);
+    return decoding(functionName, () => decodeFunctionResult({ abi, functionName, data }));
   };
+  const size = Number(await read("anchoredSize"));
+  return { size, root: unwrap(parseBytes32(await read("anchoredRoot"))) };
 }
 
 /** Pays from an account of its own, so that a stuck anchor holds up no result. */

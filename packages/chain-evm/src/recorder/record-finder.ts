@@ -1,31 +1,36 @@
 import { LIMITS, recordKeyOf, type TxId } from "@quorate/core";
-import type { AbortOptions, Chain, Hex } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type Chain,
+  ChainError,
+  type FinalityMode,
+  type FindRecords,
+  type Hex,
+  type RecordPlace,
+} from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { readAgreed } from "../client/agreement.ts";
 import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
 import type { EvmChainOptions } from "../client/evm-chain.ts";
+import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
 import type { RpcCall } from "../rpc/json-rpc.ts";
 import { quantity, readLogs } from "../rpc/rpc-shapes.ts";
 import { eventOf } from "./read-events.ts";
 
-/** The chain transaction that recorded a result. */
-export interface RecordPlace {
-  readonly txHash: Hex;
-  readonly blockNumber: bigint;
-}
-
-/** Ask only for final results: answers are cached. @throws ChainError, or the signal's reason */
-export type FindRecord = (txId: TxId, options: AbortOptions) => Promise<RecordPlace | null>;
+/** More than Arbitrum's final block advances at once, and within most providers' limit. */
+const RECENT_BLOCKS = 5_000n;
 
 /**
- * Finds a result's transaction, whoever sent it, in the events of the block that its record names.
- * Endpoints must agree. It finds none on a chain whose contracts see another chain's block numbers.
+ * Finds results' transactions, whoever sent them, in the events of the blocks that their records name.
+ * Where contracts see another chain's block numbers, it searches the newest final blocks instead.
+ * Ask only for final results: answers are cached.
  */
 export function createRecordFinder(
-  options: EvmChainOptions,
-  dependencies: PoolDependencies & { readonly chain: Pick<Chain, "recordsOf"> },
-): FindRecord {
+  options: EvmChainOptions & { readonly finality: FinalityMode },
+  dependencies: PoolDependencies & { readonly chain: Pick<Chain, "recordsOf" | "finalizedHead"> },
+): FindRecords {
+  const { chain } = dependencies;
   const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
   const address = addressHex(options.contractAddress);
   const places = new LRUCache<Hex, RecordPlace>({
@@ -34,40 +39,62 @@ export function createRecordFinder(
   });
   let lastSearch: Promise<unknown> = Promise.resolve();
 
-  async function readBlockOf(txId: TxId, how: AbortOptions): Promise<void> {
-    const [record] = await dependencies.chain.recordsOf([txId], "latest", { ...how, agreed: true });
-    if (!record) return;
-    const { blockNumber } = record;
-    const found = await readAgreed(
-      pool,
-      "events",
-      (call) => hashesIn(call, address, blockNumber),
-      how,
-    );
-    for (const { key, txHash } of found) places.set(key, { txHash, blockNumber });
+  async function readEvents(
+    from: bigint,
+    to: bigint,
+    keys: readonly Hex[] | null,
+    how: AbortOptions,
+  ): Promise<void> {
+    const range = { address, fromBlock: quantity(from), toBlock: quantity(to) };
+    const filter = keys === null ? range : { ...range, topics: [null, keys] };
+    const found = await readAgreed(pool, "events", (call) => placesIn(call, filter), how);
+    for (const { key, ...place } of found) places.set(key, place);
   }
 
-  return async (txId, how) => {
-    const key = recordKeyOf(options.clusterId, txId);
-    if (!places.has(key)) {
-      // One at a time: clients ask for a whole batch at once, and the first search finds all of it.
-      const search = lastSearch.then(() => (places.has(key) ? undefined : readBlockOf(txId, how)));
-      lastSearch = search.catch(() => {});
-      await search;
+  async function search(keys: ReadonlyMap<TxId, Hex>, how: AbortOptions): Promise<void> {
+    const agreed = { ...how, agreed: true };
+    for (const [txId, key] of keys) {
+      if (places.has(key)) continue;
+      const [record] = await chain.recordsOf([txId], "latest", agreed);
+      if (!record) continue;
+      // Another chain's number may be above this chain's head, which endpoints refuse.
+      await readEvents(record.blockNumber, record.blockNumber, null, how).catch(
+        (error: unknown) => {
+          if (!(error instanceof ChainError)) throw error;
+        },
+      );
+      if (places.has(key)) continue;
+      const final = (await chain.finalizedHead(options.finality, agreed))?.number ?? 0n;
+      const missing = [...keys.values()].filter((one) => !places.has(one));
+      return await readEvents(max(0n, final - RECENT_BLOCKS + 1n), final, missing, how);
     }
-    return places.get(key) ?? null;
+  }
+
+  return async (txIds, how) => {
+    const keys = new Map(txIds.map((txId) => [txId, recordKeyOf(options.clusterId, txId)]));
+    if (keys.values().some((key) => !places.has(key))) {
+      // One at a time: clients ask for a whole batch at once, and the first search finds all of it.
+      const searching = lastSearch.then(() => search(keys, how));
+      lastSearch = searching.catch(() => {});
+      await searching;
+    }
+    const found = new Map<TxId, RecordPlace>();
+    for (const [txId, key] of keys) {
+      const place = places.get(key);
+      if (place !== undefined) found.set(txId, place);
+    }
+    return found;
   };
 }
 
 /** Sorted, so that endpoints agree whatever order they answer in. */
-async function hashesIn(
-  call: RpcCall,
-  address: Hex,
-  block: bigint,
-): Promise<{ key: Hex; txHash: Hex }[]> {
-  const filter = { address, fromBlock: quantity(block), toBlock: quantity(block) };
+async function placesIn(call: RpcCall, filter: object): Promise<(RecordPlace & { key: Hex })[]> {
   return readLogs(await call("eth_getLogs", [filter]))
     .flatMap(eventOf)
-    .flatMap((event) => (event.kind === "recorded" ? { key: event.key, txHash: event.txHash } : []))
+    .flatMap((event) =>
+      event.kind === "recorded"
+        ? { key: event.key, txHash: event.txHash, blockNumber: event.block }
+        : [],
+    )
     .sort((a, b) => (a.key < b.key ? -1 : 1));
 }

@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { createEvmChain, openKey } from "@quorate/chain-evm";
+import { createEvmChain, openKey, readKeyFile } from "@quorate/chain-evm";
 import { type Charter, type PeerId, valueBitsOf } from "@quorate/core";
 import { LogReader, quorumSizeOf } from "@quorate/ordering";
 import {
@@ -23,6 +23,7 @@ import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
 import { checkContract } from "./contract.ts";
 import { checkVersions, readClocks } from "./etcd-look.ts";
+import { checkSecretFile } from "./key-file.ts";
 import { reach } from "./network.ts";
 import { RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
@@ -77,10 +78,23 @@ export async function lookAtLog(
   ]);
   return [
     verdicts("log").ok(`block ${height}, charter ${set.epoch}, rules version ${set.rules.version}`),
+    ...(await checkAnchorKey(settings, set)),
     ...chain,
     peers,
     checkClock(clocks.flatMap((reading) => (reading.ok ? [reading.value] : []))),
     checkVersions(others),
+  ];
+}
+
+async function checkAnchorKey(
+  { ledger }: NodeSettings,
+  { rules }: Charter,
+): Promise<DoctorCheck[]> {
+  if (ledger.anchorKeyFile === undefined) return [];
+  const file = await checkSecretFile("anchor key file", ledger.anchorKeyFile, readKeyFile);
+  if (file.level !== "ok" || rules.version >= 2) return [file];
+  return [
+    verdicts(file.name).warn("rules version 1 has no anchors", "raise it: see docs/UPGRADE.md"),
   ];
 }
 
@@ -116,7 +130,8 @@ async function checkDelivery(
 ): Promise<readonly DoctorCheck[]> {
   const dependencies = { clock, logger: SILENT };
   const timeoutMs = Math.min(settings.chain.timeoutMs, RPC_TIMEOUT_MS);
-  const place = { ...settings.chain, clusterId: settings.clusterId, timeoutMs };
+  const feePolicy = { minPriorityFeeWei: weiOfGwei(settings.chain.leastTipGwei ?? 0) };
+  const place = { ...settings.chain, clusterId: settings.clusterId, timeoutMs, feePolicy };
   const chain = createEvmChain(place, dependencies);
   const endpoints = place.rpcUrls.map((url) =>
     createEvmChain({ ...place, rpcUrls: [url] }, dependencies),

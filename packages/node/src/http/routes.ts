@@ -8,7 +8,6 @@ import {
   refuse,
   type TransactionView,
 } from "@quorate/api";
-import type { FindRecord } from "@quorate/chain-evm";
 import {
   type FinalDecision,
   isArchived,
@@ -23,7 +22,7 @@ import {
   valueBitsOf,
 } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
-import type { TallyReader } from "@quorate/ports";
+import type { FindRecords, TallyReader } from "@quorate/ports";
 import { describeOldId } from "@quorate/precharter/archive";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
@@ -42,7 +41,7 @@ const LOOK_MS = 3_000;
 
 export interface RouteContext extends EvidenceContext, ReceiptContext, StatusContext {
   readonly node: TrusteeNode;
-  readonly findRecord?: FindRecord | undefined;
+  readonly findRecords?: FindRecords | undefined;
   readonly store: TallyReader;
 }
 
@@ -113,12 +112,15 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 
 /** Asks the chain where the tally names no transaction. Without an answer in time, `chain` stays null. */
 async function withChainTransaction(
-  { findRecord }: RouteContext,
+  { findRecords }: RouteContext,
   txId: TxId,
   view: TransactionView,
 ): Promise<TransactionView> {
-  if (findRecord === undefined || view.status !== "CONFIRMED") return view;
-  const place = await findRecord(txId, { signal: AbortSignal.timeout(LOOK_MS) }).catch(() => null);
+  if (findRecords === undefined || view.status !== "CONFIRMED" || view.chain !== null) return view;
+  const found = await findRecords([txId], { signal: AbortSignal.timeout(LOOK_MS) }).catch(
+    () => null,
+  );
+  const place = found?.get(txId) ?? null;
   return { ...view, chain: place && { ...place, blockNumber: place.blockNumber.toString() } };
 }
 
