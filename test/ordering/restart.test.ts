@@ -1,6 +1,8 @@
 import { restartLog, unwrap } from "@quorate/core";
+import { audit } from "@quorate/ledger";
 import { planRestart, writeHalt } from "@quorate/ordering";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
+import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/snapshots/format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 import { memoryStorage } from "./memory-storage.ts";
 
@@ -176,4 +178,82 @@ test("a lock without genuine PREPAREs does not move the restart", async () => {
   await clock.advance(3_000);
   expect(statusAt(0).nodes.get(liar).hasJournal).toBe(false);
   expect(plan().restart.height).toBe(height);
+});
+
+test.each([1, 2])(
+  "under rules %i, trustees that are gone are replaced on the way to a restart",
+  async (version) => {
+    const {
+      cluster,
+      stop,
+      start,
+      successor,
+      enact,
+      halt,
+      plan,
+      restartCharter,
+      working,
+      until,
+      seats,
+      cast,
+      agreed,
+    } = await openFive(version);
+    const members = [0, 2, 3, 5, 6];
+    for (const index of [1, 4]) await stop(index);
+    await enact(successor(cluster.set, members), [0, 2, 3]);
+    for (const index of [5, 6]) await start(index);
+    await until("the newcomers know their charter", () =>
+      members.every((index) => seats[index].node.set.epoch === 2),
+    );
+    await halt(members);
+    expect(plan()).toMatchObject({ signersLacking: 0, mayLoseBlocks: false });
+    await enact(restartCharter(), [0, 2, 3]);
+    await working(3, members);
+    await cast("after", 7, members);
+    expect((await agreed("after", members)).claim).toBe(7n);
+  },
+);
+
+test("a pruned log restarts from its snapshots, and a later one takes a node across the restart", async () => {
+  const limits = { ...SNAPSHOT_LIMITS };
+  Object.assign(SNAPSHOT_LIMITS, { intervalChars: 6_000, kept: 2 });
+  onTestFinished(() => void Object.assign(SNAPSHOT_LIMITS, limits));
+  const {
+    order,
+    cluster,
+    seats,
+    clock,
+    cast,
+    heightAt,
+    loseDisks,
+    halt,
+    restartCharter,
+    enact,
+    working,
+    agreed,
+    until,
+    stop,
+  } = await openFive();
+  async function prune(prefix: string) {
+    const next = heightAt(0) + 1;
+    for (let i = 0; ALL.some((index) => order.disks[index].blocks.oldest() <= next); i++) {
+      expect(i).toBeLessThan(40);
+      await cast(`${prefix}-${i}`, 7);
+      await clock.advance(700);
+    }
+  }
+  await prune("a");
+  await loseDisks(LOST);
+  await until("all have caught up", () => LOST.every((index) => heightAt(index) === heightAt(3)));
+  await halt();
+  await enact(restartCharter());
+  await working(2, ALL);
+  await prune("b");
+  await loseDisks([3]);
+  await working(2, ALL);
+  await stop(4);
+  expect(await cast("after", 7, [3])).toEqual(["RECORDED"]);
+  expect((await agreed("before", [0, 3])).claim).toBe(7n);
+  await clock.advance(5_000);
+  expect((await audit(seats[3].store.state.ledger, {}, cluster)).report.verdict).toBe("PASS");
 });

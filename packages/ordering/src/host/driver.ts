@@ -114,8 +114,12 @@ export class Driver {
     const aligned = application.align(this.#replica);
     if (aligned !== this.#replica) {
       this.#replica = aligned;
-      // A new replica has its committee already.
-      return this.#step(event.kind === "executed" ? { kind: "tick" } : event, application);
+      // The tally's committee may not be the one that opens the new segment.
+      const { committee } = aligned;
+      return this.#step(
+        "committee" in event && committee ? { ...event, committee } : event,
+        application,
+      );
     }
     const context = this.#context(application);
     const { state, effects, dueMs } = step(this.#replica, event, context);
