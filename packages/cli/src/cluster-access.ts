@@ -45,6 +45,8 @@ export interface ClusterAccess {
     Pick<TallyStore, "readConfig" | "readPresence" | "listOpen" | "listStored" | "read">;
   /** The same store where it is etcd; absent with the trustees' order. */
   readonly etcd?: EtcdTallyStore | undefined;
+  /** The same store where it is the trustees' log. */
+  readonly log?: LogReader | undefined;
   readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
   /** The charters as signatures and the contract support them, never as etcd alone tells them. */
   readonly config: ClusterConfig;
@@ -112,6 +114,7 @@ export async function withCluster<T>(
       return await task({
         store,
         etcd: store instanceof LogReader ? undefined : store,
+        log: store instanceof LogReader ? store : undefined,
         chain,
         config: verified,
         bans: bansInForce((await store.readBans()).bans, verified, verify),

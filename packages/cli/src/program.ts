@@ -60,6 +60,9 @@ const MODULES = [
     approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
     ban: "end a ban",
   }),
+  words(() => import("./commands/log/log.ts"), {
+    log: "show who can sign the trustees' log, and restart it after lost disks",
+  }),
   words(() => import("./commands/submissions/certificate.ts"), {
     certificate: "export the trustees' signatures on a transaction's outcome",
     deliver: "send a certificate to the contract, from any funded account",

@@ -20,6 +20,7 @@ export function charterSummary(charter: Charter): object {
     faultBounds: faultBounds(trustees.length, threshold),
     rules,
     valueBits: valueBitsOf(charter),
+    ...(charter.restart && { restart: charter.restart }),
     ...(charter.precharter && { precharter: charter.precharter }),
     trustees: trustees.map(({ nodeId, peerId, evmAddress }) => ({ nodeId, peerId, evmAddress })),
   };
@@ -44,6 +45,7 @@ export function changesOf(before: Charter, after: Charter): readonly string[] {
     ...after.trustees.filter(isRekeyed).map(({ nodeId }) => `${nodeId} gets other keys`),
     ...(sizes[0] === sizes[1] ? [] : [`threshold ${sizes.join(" → ")}`]),
     ...rules,
+    ...(after.restart ? [`restart the log after block ${after.restart.height}`] : []),
   ];
 }
 

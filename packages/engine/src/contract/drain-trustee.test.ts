@@ -19,10 +19,16 @@ const remove = () =>
   world.advance(nextOf(world.cluster, { trustees: world.cluster.set.trustees.slice(0, 3) }));
 
 /** Drains the last trustee for so long. @returns the open ids that it reported, and whether it is done */
-async function drain(ms: number) {
+async function drain(ms: number, awaitsDelivery = false) {
   const { store, clock, sets } = world;
   const open: number[] = [];
-  const parts = { store, clock, sets, onProgress: (n: number) => void open.push(n) };
+  const parts = {
+    store,
+    clock,
+    sets,
+    awaitsDelivery,
+    onProgress: (n: number) => void open.push(n),
+  };
   const done = peek(drainTrustee(nodeAt(world.cluster, 3), parts).then(() => true));
   await world.pass(ms);
   return () => [open, done.value()];
@@ -51,4 +57,11 @@ test("it is not waited for beyond the deadline, nor longer for a lone id", async
   await cast("tx", [0, 1, 2]);
   await remove();
   expect((await drain(world.cluster.set.rules.deadlineMs + 1_000))()[1]).toBe(true);
+});
+
+test("where the trustees deliver, it is needed until its results are confirmed", async () => {
+  await cast("tx", [0, 1, 2, 3]);
+  await remove();
+  expect((await drain(1_000))()).toEqual([[0], true]);
+  expect((await drain(1_000, true))()).toEqual([[1], null]);
 });

@@ -6,6 +6,8 @@ interface DrainDependencies {
   readonly store: Pick<TallyFeed, "listOpen" | "listStored" | "read">;
   /** Whether the index has all open ids. By default every stored id is read. */
   readonly isIndexFilled?: boolean;
+  /** Also wait until its results are confirmed: they may need its signature. */
+  readonly awaitsDelivery?: boolean;
   /** The charters as they were verified. */
   readonly sets: Charters;
   readonly clock: Clock;
@@ -25,18 +27,31 @@ const READS_AT_ONCE = 32;
  */
 export async function drainTrustee(
   { nodeId, peerId }: Pick<Trustee, "nodeId" | "peerId">,
-  { store, sets, clock, onProgress, isIndexFilled = false }: DrainDependencies,
+  {
+    store,
+    sets,
+    clock,
+    onProgress,
+    isIndexFilled = false,
+    awaitsDelivery = false,
+  }: DrainDependencies,
   options: AbortOptions = {},
 ): Promise<void> {
+  const isUndelivered = (status: TxStatus | null): boolean =>
+    awaitsDelivery && (status === "THRESHOLD_REACHED" || status === "SUBMITTED");
   // First what the list alone does not rule out. It does not show the votes.
   let open: TxId[] = [];
   for await (const page of pagesOf(store, isIndexFilled ? "listOpen" : "listStored", options))
     for (const { txId, status, record } of page)
-      if (sets.get(record.epoch)?.byPeerId.has(peerId) && mayNeed(status, record, clock.nowMs()))
+      if (
+        sets.get(record.epoch)?.byPeerId.has(peerId) &&
+        (isUndelivered(status) || mayNeed(status, record, clock.nowMs()))
+      )
         open.push(txId);
   const own = [...sets.values()].findLast(({ byPeerId }) => byPeerId.has(peerId));
   const loneUntilMs = clock.monotonicMs() + (own?.rules.deadlineMs ?? 0);
   const needsIt = ({ status, record, votes }: TxSnapshot): boolean => {
+    if (isUndelivered(status)) return true;
     if (status === null || record === null || !mayNeed(status, record, clock.nowMs())) return false;
     if (record.deadlineAtMs === null && clock.monotonicMs() >= loneUntilMs) return false;
     return status === "COLLECTING" || !votes.has(nodeId);

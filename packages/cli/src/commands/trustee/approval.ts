@@ -28,6 +28,7 @@ import { CliError, must, usageError } from "../../failure.ts";
 import { charterSummary, warningsOf } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
 import { jsonDocument, type Output } from "../../terminal.ts";
+import { checkRestart, whyHeldBack } from "../log/log-checks.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
 export interface ApproveOptions {
@@ -85,11 +86,12 @@ function checkOpen(charter: Charter, { config, nowSeconds }: ClusterAccess): voi
   must(checkProposal(charter, config.set, nowSeconds));
 }
 
-/** Says what a charter changes and what speaks against it, before anybody signs it. */
+/** Says what a charter changes and what speaks against it, before anybody signs it. @throws CliError */
 export function showProposal(charter: Charter, terminal: Output, cluster: ClusterAccess): void {
   const { config, bans } = cluster;
   (terminal.json ? terminal.note : terminal.data)(describeProposal(config.set, charter, bans));
   warn(charter, terminal, config.set);
+  checkRestart(charter, terminal, cluster);
 }
 
 /** @param before the charter that it would follow */
@@ -153,18 +155,26 @@ export async function signProposal(
   const file = jsonDocument(charterToJson({ charter, signatures: progress.signatures }));
   if (out !== undefined) await writeFile(out, `${file}\n`);
   const payer = payWith ?? key;
+  const heldBack = progress.complete && whyHeldBack(charter, terminal, cluster);
   const block =
-    progress.complete === null || payer === null
+    progress.complete === null || payer === null || heldBack !== null
       ? null
       : await putInForce(progress.complete, payer, cluster);
   const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
   const text = describeProgress(charter, progress);
-  terminal.answer({ proposed: true, inForce: block !== null, ...summary }, text);
+  terminal.answer(
+    { proposed: true, inForce: block !== null, ...(heldBack && { heldBack }), ...summary },
+    text,
+  );
   if (terminal.json) return block !== null;
   const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
   if (block !== null)
     terminal.data(
       `in force since block ${block}: every node goes by it once that block is final, within a minute`,
+    );
+  else if (heldBack !== null)
+    terminal.note(
+      `\nEnough have signed, but ${heldBack}.\nStart those nodes. Once ${COMMAND} log status shows them ready, put it in force:\n  ${approve}`,
     );
   else if (progress.complete === null)
     terminal.note(`\nNext, each of the others from its own directory:\n  ${approve}`);

@@ -180,7 +180,7 @@ export async function proposalsAction(
 export async function drainAction(
   nodeId: NodeId,
   out: Output,
-  { store, config }: ClusterAccess,
+  { store, config, log }: ClusterAccess,
 ): Promise<void> {
   const { set: current, sets, signed } = config;
   if (current.byNodeId.has(nodeId))
@@ -192,6 +192,7 @@ export async function drainAction(
     store,
     sets,
     isIndexFilled: isIndexFilled(config),
+    awaitsDelivery: log !== undefined,
     clock: systemClock(),
     onProgress: (open) => {
       if (open > 0) out.note(`open transactions that need ${nodeId}: ${open}`);

@@ -25,7 +25,8 @@ export async function checkRulesSwitch(
 ): Promise<void> {
   const { rules, trustees } = cluster.config.set;
   const { version } = next.rules;
-  if (version <= rules.version) return;
+  // A restart has its own check: only nodes that understand it can be halted.
+  if (version <= rules.version || next.restart !== undefined) return;
   const found = await readProcesses(cluster, "rules", version);
   refuseUnknownNames(found, without);
   const processes = leaveOut(found, without);

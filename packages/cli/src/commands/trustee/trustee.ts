@@ -38,7 +38,7 @@ const SIGNING = {
   payWith: PAY_WITH,
   out: flag("--out <file>", "also write the proposal with its signatures to a file"),
 };
-const PROPOSING = {
+export const PROPOSING = {
   ...SIGNING,
   validFor: flagOr(
     7,

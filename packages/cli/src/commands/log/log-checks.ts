@@ -1,0 +1,89 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Charter, PeerId } from "@quorate/core";
+import {
+  type LogReader,
+  type Survey,
+  planRestart,
+  readHalt,
+  readSurvey,
+  type RestartPlan,
+  whyUnready,
+} from "@quorate/ordering";
+import type { ClusterAccess } from "../../cluster-access.ts";
+import { COMMAND } from "../../command-name.ts";
+import { CliError } from "../../failure.ts";
+import type { Output } from "../../terminal.ts";
+
+/** A running node stores its status every 2 s. */
+const STATUS_AGE_MS_MAX = 15_000;
+
+export const LOSS =
+  "too many journals of blocks are lost or missing, so the newest final blocks may be lost too";
+
+/** @throws CliError */
+export function logOf({ log }: ClusterAccess): LogReader {
+  if (log !== undefined) return log;
+  throw new CliError("etcd orders this cluster's votes, so it has no log of the trustees");
+}
+
+function freshStatus(log: LogReader): Survey | null {
+  const status = readSurvey(log.blocks);
+  return status !== null && Date.now() - status.atMs <= STATUS_AGE_MS_MAX ? status : null;
+}
+
+/** @throws CliError */
+export function statusOf(cluster: ClusterAccess): Survey {
+  const status = freshStatus(logOf(cluster));
+  if (status !== null) return status;
+  throw new CliError(
+    "this trustee's node reports nothing: start it with this release, and repeat the command",
+  );
+}
+
+export function nameOf(
+  peer: PeerId,
+  { config }: ClusterAccess,
+  proposed: readonly Charter[] = [],
+): string {
+  const charters = [...proposed, ...config.signed.map(({ charter }) => charter)];
+  return charters.flatMap(({ byPeerId }) => byPeerId.get(peer)?.nodeId ?? []).at(-1) ?? peer;
+}
+
+/** The restart that this node would make. @throws CliError unless the node itself is halted */
+export function ownPlan(next: Charter, cluster: ClusterAccess): RestartPlan {
+  const status = statusOf(cluster);
+  if (readHalt(logOf(cluster).blocks) === null || !status.nodes.get(status.self)?.isHalted)
+    throw new CliError(`this node still signs blocks: run ${COMMAND} log halt first`);
+  return planRestart(status, next);
+}
+
+/** A trustee signs a restart only if its own node finds the same last block. @throws CliError */
+export function checkRestart(charter: Charter, out: Output, cluster: ClusterAccess): void {
+  if (charter.restart === undefined) return;
+  const { restart, missing, signersLacking, mayLoseBlocks } = ownPlan(charter, cluster);
+  const names = missing.map((peer) => nameOf(peer, cluster, [charter])).join(", ");
+  if (!isDeepStrictEqual(restart, charter.restart))
+    throw new CliError(
+      `the proposal restarts the log after block ${charter.restart.height} (${charter.restart.hash}), but this node finds block ${restart.height} (${restart.hash}). Wait until ${COMMAND} log status shows all at one block, or propose the restart again`,
+    );
+  if (signersLacking > 0)
+    throw new CliError(
+      `the restarted log could make no block: it needs ${signersLacking} more of ${names}, halted and caught up`,
+    );
+  if (missing.length > 0) out.warn(`the restart goes ahead without ${names}`);
+  if (mayLoseBlocks) out.note(out.style.bad(`WARNING: ${LOSS}`));
+}
+
+/** Why an approved charter should not go to the contract yet. Null if nothing is known against it. */
+export function whyHeldBack(charter: Charter, out: Output, { log }: ClusterAccess): string | null {
+  if (log === undefined || charter.restart !== undefined) return null;
+  const status = freshStatus(log);
+  if (status === null) {
+    out.warn(
+      "this trustee's node reports nothing, so it is unknown whether the next trustees are ready",
+    );
+    return null;
+  }
+  // Before a restart, the trustees may have to replace those that are gone.
+  return status.nodes.get(status.self)?.isHalted ? null : whyUnready(charter, status);
+}
