@@ -8,15 +8,19 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { readCharter, unwrap } from "@quorate/core";
-import { readEtcdPrefix } from "@quorate/localcluster";
+import { startAnvil } from "@quorate/devkit";
+import { readEtcdPrefix, toolDependencies } from "@quorate/localcluster";
 import { SILENT } from "@quorate/ports";
 import { loadSettings, nodeSchema } from "@quorate/settings";
+import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { migrate } from "@quorate/store-postgres";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { prepareKeptFiles } from "../../packages/node/src/kept-files.ts";
+import { writesInSnapshot } from "../../packages/precharter/src/source/etcd-snapshot.ts";
 import {
   attempt,
   editJson,
@@ -153,6 +157,60 @@ describe("the operator's step", () => {
     expect(second.ids).toMatchObject({ RECORDED: 0, DISPUTED: 2, DECIDED: 1 });
     expect(second.warnings).toEqual([expect.stringContaining("lack 2 confirmed results")]);
     await expectRefusal([...other.join(ONE), "--accept-changes"], /the list lacks old ids/);
+  });
+
+  test("proof that only a journal holds bans too, and a forged one does not", async () => {
+    const proofs = sourceBefore.etcd.filter(({ key }) => /\/(banned|violations)\//.test(key));
+    onTestFinished(
+      async () => void (await Promise.all(proofs.map((one) => world.etcd("put", one)))),
+    );
+    for (const { key } of proofs) await world.etcd("deleterange", { key });
+    const journal = world.path("cluster", ONE, "accusations.journal");
+    onTestFinished(() => writeFileSync(journal, ""));
+    const { evidence } = JSON.parse(proofs.find(({ key }) => key.endsWith("DOUBLE_VOTING")).value);
+    const { first, second } = evidence;
+    const isProven = async (accusation: object) => {
+      writeFileSync(journal, `junk\n${JSON.stringify(accusation)}\n`);
+      const { changes } = await quorate(...main.join(ONE), "--dry-run");
+      return !changes.includes("trustee-5 is left out");
+    };
+    expect(await isProven({ kind: "conflict", first, second })).toBe(true);
+    expect(await isProven({ kind: "violation", entry: { violation: { evidence } } })).toBe(true);
+    const forged = { ...second, signature: first.signature };
+    expect(await isProven({ kind: "conflict", first, second: forged })).toBe(false);
+  });
+
+  test("endpoints must agree on the old contract's records", async () => {
+    const empty = await startAnvil();
+    onTestFinished(() => empty.stop());
+    const other = await world.prepared("endpoints");
+    const beside = (url: string) => [
+      ...other.cluster(),
+      ...NAME,
+      "--rpc",
+      `${world.rpcUrl},${url}`,
+    ];
+    await expectRefusal(beside(empty.rpcUrl), /reports other records/);
+    expect((await quorate(...beside(world.rpcUrl))).rows.contract_record).toBe(3);
+  });
+
+  test("a snapshot is read whole, with long values, rewrites and deletions", async () => {
+    // More leaf pages than one branch page can list.
+    const writes = Array.from({ length: 600 }, (_, i) => ({
+      key: `big/${i % 500}`,
+      value: `${i}ü`.repeat(i * 5),
+    }));
+    await Promise.all(writes.map((write) => world.etcd("put", write)));
+    await world.etcd("deleterange", { key: "big/1", range_end: "big/2" });
+    const file = world.path("big.snapshot");
+    const member = { host: world.etcdUrl, timeoutMs: 60_000 };
+    await withEtcdSnapshot(member, toolDependencies(), ({ content }) => writeFile(file, content));
+    const read = [...new Map(writesInSnapshot(file))].filter(
+      ([key, value]) => key.startsWith("big/") && value !== null,
+    );
+    const live = await readEtcdPrefix(world.etcdUrl, "big/");
+    expect(live).toHaveLength(389);
+    expect(new Map(read)).toEqual(new Map(live.map(({ key, value }) => [key, value])));
   });
 
   test("bad input is refused with its remedy, and leaves nothing", async () => {

@@ -81,16 +81,19 @@ export function parseLine(line: string): OldId | null {
   return { ...parsed, state, value, blockNumber, txHash };
 }
 
-/** What became of an old id, and where, as part of a sentence. */
+/**
+ * What became of an old id, and where, as part of a sentence. Clients parse "the contract holds N for
+ * it", and so count a repeated vote as done instead of asking for a new id.
+ */
 export function describeOldId(id: OldId, header: ListHeader): string {
   const contract = `the old contract ${header.contractAddress} on chain ${header.chainId}`;
-  const absent = `${contract} had no record of it at the migration`;
+  const absent = "the contract had no record of it at the migration";
   const outcomes: Readonly<Record<State, string>> = {
-    RECORDED: `${contract} holds ${id.value} for it since block ${id.blockNumber}`,
+    RECORDED: `the contract holds ${id.value} for it since block ${id.blockNumber}`,
     DISPUTED: `it counted as confirmed, but ${absent}`,
     DECIDED: `the value ${id.value} was decided, but ${absent}`,
     ABORTED: `it was aborted, and ${absent}`,
     OPEN: `it was never decided, and ${absent}`,
   };
-  return `the pre-charter cluster ${header.clusterId} used it: ${outcomes[id.state]}`;
+  return `the pre-charter cluster ${header.clusterId} used it with ${contract}: ${outcomes[id.state]}`;
 }
