@@ -13,7 +13,11 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
  */
 export function createGossipMetrics(
   factory: MetricsFactory,
-  gauges: { readonly meshPeers: () => number; readonly isDialable?: () => boolean | null },
+  gauges: {
+    readonly meshPeers: () => number;
+    readonly connections?: () => number;
+    readonly isDialable?: () => boolean | null;
+  },
 ) {
   const messages = factory.counter({
     name: "gossipsub_messages_total",
@@ -46,6 +50,11 @@ export function createGossipMetrics(
     name: "gossip_dialable",
     help: "1 while another trustee has dialled this node, 0 when those that tried have failed, NaN until one has tried.",
     collect: () => Number(gauges.isDialable?.() ?? Number.NaN),
+  });
+  factory.gauge({
+    name: "gossip_connections",
+    help: "Open libp2p connections.",
+    collect: () => gauges.connections?.() ?? Number.NaN,
   });
   const paused = factory.counter({
     name: "gossip_paused_seconds_total",

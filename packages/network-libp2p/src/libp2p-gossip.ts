@@ -109,6 +109,7 @@ export class Libp2pGossip implements Gossip {
     this.#metrics =
       deps.metrics &&
       createGossipMetrics(deps.metrics, {
+        connections: () => this.#node?.getConnections().length ?? 0,
         meshPeers: () => this.#node?.services.router.mesh.get(this.#topic)?.size ?? 0,
         isDialable: () => this.#dialBack?.isDialable ?? null,
       });
