@@ -95,7 +95,7 @@ const bans = command({
     const list = await client.bans({ withLifts: lifted });
     if (lifted && list.lifts === undefined)
       throw new CliError(
-        `${client.url} runs a release that lists no lifted bans: ask another node`,
+        `${client.url} lists no lifted bans: it runs 0.1.0, or has no etcd. See the minority votes in quorate evidence list`,
       );
     if (list.bans.length === 0 && isBlind(await client.status()))
       throw new CliError(`${client.url} does not reach etcd, and may lack a ban: ask another node`);

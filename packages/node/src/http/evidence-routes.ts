@@ -62,6 +62,8 @@ export interface EvidenceContext {
   readonly clock: Clock;
   /** It has the violations of history. */
   readonly submitter?: SubmitterLink;
+  /** Present only in the trustees' order. */
+  readonly logStatus?: unknown;
 }
 
 /** `GET /v1/bans`, `/v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
@@ -82,9 +84,13 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.evidenceFile, ({ params }) => withOne(context, params, fileOf), storeRefusal);
 }
 
-async function listBans({ node, store, verify, oldIds }: EvidenceContext, withLifts: boolean) {
+async function listBans(
+  { logStatus, node, store, verify, oldIds }: EvidenceContext,
+  withLifts: boolean,
+) {
   const bans = [...node.view.banRecords.values()].map(banJson).concat(oldBans(oldIds?.()));
-  if (!withLifts) return { bans };
+  // The trustees' log forgets an ended ban, so an empty list could be false.
+  if (!withLifts || logStatus !== undefined) return { bans };
   const stored = await store.readBans(inTime());
   return { bans, lifts: liftsOf(stored.bans, node.config, verify) };
 }
