@@ -1,13 +1,18 @@
 import { readFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
 import { SURFACE_FILE } from "./lib/fixtures.ts";
+import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
+import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
 import { CURRENT, FIRST } from "./lib/releases.ts";
 import { breakingChanges, surfaceOf } from "./lib/surface.ts";
 
 const released = readFileSync(SURFACE_FILE, "utf8").trimEnd().split("\n");
+const today = await surfaceOf(CURRENT);
+const { PRECHARTER_FLAGS } = await CURRENT.load("cli/src/precharter.ts");
 
-test(`all that ${FIRST.version} offered to programs is still offered, and demands no more`, async () => {
-  expect(breakingChanges(released, await surfaceOf(CURRENT))).toEqual([]);
+test(`all that ${FIRST.version} offered to programs is still offered, and demands no more`, () => {
+  expect(breakingChanges(released, today)).toEqual([]);
 });
 
 test.each([
@@ -42,4 +47,43 @@ test("additions and dropped demands break nothing", () => {
   const current = released.filter((line) => !line.includes(" requires "));
   current.push("command quorate new", "command quorate new requires --out");
   expect(breakingChanges(released, current)).toEqual([]);
+});
+
+describe("the pre-charter release", () => {
+  const old = readFileSync(PRECHARTER_SURFACE_FILE, "utf8").trimEnd().split("\n");
+  const exceptions = exceptionsIn(readFileSync(join(CURRENT.root, "docs", "UPGRADE.md"), "utf8"));
+  // A flag that is only ignored or refused is not offered. One with an old alias is no new demand.
+  const leftOut = Object.entries(PRECHARTER_FLAGS).flatMap(([command, flags]) =>
+    Object.entries(flags).map(([flag, { means }]) =>
+      means
+        ? `command quorate ${command} requires --${means}`
+        : `command quorate ${command} ${/--[\w-]+/.exec(flag)[0]}`,
+    ),
+  );
+  const working = today.filter((line) => !leftOut.some((flag) => covers(flag, line)));
+  const unexplained = (current) =>
+    precharterDifferences(old, current).filter(
+      (name) => !exceptions.some((one) => covers(one, name)),
+    );
+
+  test("each of its names works, or stands with its reason in docs/UPGRADE.md", () => {
+    expect(unexplained(working)).toEqual([]);
+  });
+
+  test("that page lists no exception that is none", () => {
+    const differences = precharterDifferences(old, working);
+    expect(exceptions.filter((one) => !differences.some((name) => covers(one, name)))).toEqual([]);
+  });
+
+  test.each([
+    ["route submitter POST /v1/sender/thaw", "POST /v1/sender/thaw"],
+    ["route node GET /v1/status 200.observers?: array", "GET /v1/status observers"],
+    ["command quorate watch", "watch"],
+    ["command quorate healthcheck --url VALUE", "healthcheck --url"],
+    ["setting submitter claims.batchMax accepts number", "claims.batchMax"],
+    ["metric submitter gc_kept: gauge", "gc_kept"],
+    ["alert NodeDown", "NodeDown"],
+  ])("the removal of this is found: %s", (line, name) => {
+    expect(unexplained(working.filter((other) => other !== line))).toEqual([name]);
+  });
 });
