@@ -334,6 +334,9 @@ const node = z.strictObject({
     announce: z.array(multiaddr).default([]).meta({
       help: "multiaddrs that other trustees dial instead of those: behind NAT, in a container",
     }),
+    relay: z.boolean().optional().meta({
+      help: "false: carry no connections for trustees that can't dial each other; on by default",
+    }),
   }),
   publisher: z
     .strictObject({
