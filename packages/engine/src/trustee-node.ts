@@ -311,6 +311,8 @@ export class TrusteeNode {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
     if (this.#oldIds.has(txId)) return Promise.resolve({ kind: "ARCHIVED" });
     if (!this.#ordering.mayVote) return Promise.resolve({ kind: "REJOINING" });
+    const bound = this.#ordering.expiredVoteOn?.(txId) ?? value;
+    if (bound !== value) return Promise.resolve({ kind: "ALREADY_VOTED", value: bound });
     return this.#parts.intake.cast(txId, value, hasRoom);
   }
 

@@ -17,7 +17,7 @@ import {
   type VersionedSnapshot,
   type VoteRecorder,
 } from "@quorate/ports";
-import { News } from "@quorate/runtime";
+import { News, conflictOf, countWrites } from "@quorate/runtime";
 import { DueQueue } from "./due-queue.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 import { liveTrustees, rendezvousRank } from "./rendezvous.ts";
@@ -121,10 +121,13 @@ export class VotePipeline implements VoteRecorder {
     }
     // Other values of its signer that wait here.
     const others = known?.votes.filter((p) => p.vote.peerId === vote.peerId) ?? [];
-    const rival = recorded ?? others.find((p) => p.vote.vote.value !== value)?.vote;
-    if (rival !== undefined) this.#deps.onConflict(rival, vote);
-    // Two values of one trustee are the proof; any more of them would only fill the queue.
-    if (others.length >= 2) {
+    const conflict = conflictOf(
+      vote,
+      recorded,
+      others.map((p) => p.vote),
+    );
+    if (conflict !== null) this.#deps.onConflict(conflict.rival, vote);
+    if (conflict?.isSurplus) {
       // As a decision would say it: after the message was judged.
       queueMicrotask(() => this.#deps.onRefused(vote, "EQUIVOCATION"));
       waiter?.({ kind: "EQUIVOCATION" });
@@ -395,12 +398,7 @@ export class VotePipeline implements VoteRecorder {
     const { metrics, clock } = this.#deps;
     const committedAtMs = clock.monotonicMs();
     for (const ban of writes.bans) this.#deps.onBan(ban, committedAtMs);
-    for (const v of writes.violations) metrics.votesRejectedByzantine.inc({ type: v.type });
-    const before = base.snapshot.status;
-    if (writes.status === "THRESHOLD_REACHED" && before !== "THRESHOLD_REACHED")
-      metrics.thresholdReached.inc({});
-    if (writes.decision?.kind === "ABORT")
-      metrics.transactionsAborted.inc({ reason: writes.decision.reason });
+    countWrites(metrics, writes, base.snapshot.status);
   }
 
   async #base({ txId, overdueSinceMs }: PendingTx): Promise<VersionedSnapshot> {
