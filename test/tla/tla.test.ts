@@ -13,6 +13,7 @@ const SMALL_INSTANCES = [
   "Certificates-half.cfg",
   "Certificates-trustee.cfg",
   "Charters-rivals.cfg",
+  "Clocks-four.cfg",
   "Consensus-five-lockstep.cfg",
   "Consensus-four-lockstep.cfg",
   "Retirement-etcd.cfg",
@@ -71,6 +72,7 @@ describe("the model", () => {
       "Quorate",
       "Charters",
       "Certificates",
+      "Clocks",
       "Consensus",
       "Retirement",
     ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
