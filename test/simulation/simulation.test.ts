@@ -78,6 +78,11 @@ test.each([
   await hunt(name, PLANS.slice(0, 8));
 });
 
+test("a vote that is published before its journal is synced is found in one seed", async () => {
+  const plan = PLANS.find(({ storeLies }) => !storeLies);
+  await hunt("publishes-before-journal", [plan], "what is sent was stored");
+});
+
 test.each([
   ["signature-unchecked", "the contract holds what trustees voted"],
   ["outcomes-forgotten", "one outcome a transaction"],

@@ -14,6 +14,7 @@ import {
   txIdOf,
 } from "@quorate/testkit";
 import { withNodeFaultPoints } from "../../hooks/faults/faulty-ports.ts";
+import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
 import { FINALITY, Seat } from "./seat.ts";
 import type { World } from "./world.ts";
@@ -67,7 +68,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
       store,
       spent: { index: this.#spent, mark: store },
       chain: this.chain(process),
-      gossip,
+      gossip: this.#watchedGossip(gossip, process),
       journal: simVoteJournal(this.disk, process),
       outcomes: this.#outcomes.restarted(),
       accusations: simAccusationJournal(this.disk, process, "accusations"),
@@ -131,6 +132,21 @@ export class NodeSeat extends Seat<TrusteeNode> {
         return null;
       },
     };
+  }
+
+  /** A crash right after a frame must leave its votes on the disk. */
+  #watchedGossip(gossip: MemoryGossip, process: SimProcess): MemoryGossip {
+    return overriding(gossip, {
+      publish: (frame, options) => {
+        for (const { txId, value } of readFrame(frame).leaves.map(readVote))
+          if (process.isAlive && this.disk.votes.get(txId)?.value !== value)
+            this.world.witness.accuse(
+              "stored",
+              `${process.name} publishes ${txId} before its sync`,
+            );
+        return gossip.publish(frame, options);
+      },
+    });
   }
 
   #watched(store: TallyClient): TallyClient {
