@@ -2,6 +2,7 @@ import { charterToJson, doubleVotingEvidence, framePartsOf, utf8 } from "@quorat
 import { fieldsOfPart } from "@quorate/ledger";
 import { simVerify } from "@quorate/testkit";
 import { after } from "./laws.ts";
+import { kindOf } from "./network.ts";
 
 export const partsOf = (votes) => framePartsOf(votes, simVerify).map(fieldsOfPart);
 
@@ -66,8 +67,8 @@ export function makeLiar(world, seat, lies) {
   seat.onBuild.push(({ link, onWire }) => {
     const { send } = link;
     link.send = (peer, data) => {
+      if (!isLying || kindOf(data) !== "waiting") return send(peer, data);
       const json = Buffer.from(data).toString();
-      if (!isLying || !json.startsWith('{"kind":"waiting"')) return send(peer, data);
       send(peer, utf8(JSON.stringify({ ...JSON.parse(json), parts: [] })));
     };
     onWire.push((mempool) => {

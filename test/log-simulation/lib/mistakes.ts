@@ -28,6 +28,10 @@ export const MISTAKES = {
     law: LAWS.dissent,
     plant: ({ log }) => Object.defineProperty(log.store.tally, "witnesses", { value: 1 }),
   },
+  "peers-not-polled": {
+    law: LAWS.dissent,
+    plant: ({ log }) => (log.store.roster.runsFirstRelease = () => true),
+  },
   "confirmations-not-reported": {
     law: LAWS.ends,
     plant: ({ onWire }) => onWire.push((mempool) => (mempool.attest = () => {})),

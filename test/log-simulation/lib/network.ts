@@ -1,4 +1,4 @@
-import { MemoryNetwork } from "@quorate/testkit";
+import { MemoryNetwork, prng } from "@quorate/testkit";
 
 /** Each message begins with `{"kind":"`. */
 export const kindOf = (data: Uint8Array) =>
@@ -15,10 +15,13 @@ export class Network {
   /** Each returns how much longer a message takes, in ms. Infinity loses it. Frames have the kind "gossip". */
   readonly delays = new Set<(from, to, kind: string) => number>();
   readonly #world;
+  /** Its own, so that one more message does not change which faults a seed has. */
+  readonly #random;
   readonly #ends = new Set();
 
   constructor(world) {
     this.#world = world;
+    this.#random = prng(world.random.below(2 ** 32));
     this.gossip = new MemoryNetwork(world, {
       linked: (one, other) => !this.#isCut(world.seatOf(one), world.seatOf(other)),
       fault: ({ from, to }) => {
@@ -90,7 +93,7 @@ export class Network {
   }
 
   #latencyMs(from, to, kind) {
-    let ms = 1 + this.#world.random.below(20);
+    let ms = 1 + this.#random.below(20);
     for (const delayMs of this.delays) ms += delayMs(from, to, kind);
     return ms;
   }

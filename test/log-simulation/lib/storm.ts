@@ -141,6 +141,19 @@ function scheduleFaults(world) {
   }
 }
 
+/** The worst network for a clock: one honest trustee hears no gossip, and only it and the liars can lead. */
+function deafen(world) {
+  const deaf = pick(world.random, world.members);
+  const { network, laws, clock } = world;
+  const hasClock = () =>
+    deaf.now && laws.txIds.values().some((txId) => deaf.tally.tx(txId).clocks.settle);
+  const heal = network.delay((from, to, kind) => {
+    if (kind === "gossip") return to === deaf ? Infinity : 0;
+    return kind === "proposal" && from.isHonest && from !== deaf && hasClock() ? Infinity : 0;
+  });
+  clock.schedule(2 * STORM_MS, heal);
+}
+
 async function changeCharter(world) {
   const { random, clock } = world;
   const signed = await world.approve(pick(random, Object.values(CHANGES))(world));
@@ -160,7 +173,8 @@ async function restartLog(world) {
     if (plan.missing.length > 0) continue;
     world.count("restarts by charter");
     laws.forgetStatements();
-    world.putInForce(await world.approve({ restart: plan.restart }));
+    const rules = { ...charter.rules, version: RULES_VERSION };
+    world.putInForce(await world.approve({ restart: plan.restart, rules }));
     return world.settle();
   }
   laws.accuse("ends", "the halted nodes do not reach one height");
@@ -180,6 +194,7 @@ export async function runSeed(seed: number, options: WorldOptions = {}) {
     await world.start();
     scheduleVotes(world);
     scheduleFaults(world);
+    if (ends.length > 0 && world.random.next() < 0.25) deafen(world);
     if (world.random.next() < 0.25) await changeCharter(world);
     await world.clock.advance(STORM_MS);
     world.note("the storm is over");

@@ -1,0 +1,170 @@
+import { utf8 } from "@quorate/core";
+import { expect, test } from "vitest";
+import { makeLiar, partsOf } from "./lib/liar.ts";
+import { MISTAKES } from "./lib/mistakes.ts";
+import { inWorld } from "./lib/world.ts";
+
+// Orders of events that a random run seldom finds. The laws watch them too.
+
+const DAY = { LIMITS: { loneTransactionMs: 10_000 } };
+const ABORTED = { kind: "ABORT", reason: "MINORITY_VOTE" };
+const txAt = (seat, txId = "a") => seat.tally.tx(txId).snapshot;
+
+function schedule(name, options, play) {
+  test(name, async () => {
+    const { laws } = await inWorld(options, (world) => play(world, world.seats, world.clock));
+    expect(laws.broken).toEqual([]);
+  });
+}
+
+schedule("a proven offender is linked only while the log needs it", {}, async (world, seats) => {
+  const [first, , forgetful, offender] = seats;
+  const isLinked = () => first.now.link.isConnected(offender.peerId);
+  offender.isHonest = false;
+  await world.start();
+  for (const value of [7, 8]) first.now.mempool.offer(world.voteOf(offender, "a", value));
+  await world.clock.advance(10_000);
+  expect(isLinked()).toBe(false);
+  forgetful.loseDisk();
+  forgetful.start();
+  await world.settle(30_000);
+  await world.clock.advance(3_000);
+  expect([forgetful.now.log.mayVote, isLinked()]).toEqual([true, false]);
+});
+
+schedule("the last founder rejoins through its configured peers", {}, async (world, seats) => {
+  const [founder, ...leavers] = seats;
+  const staying = [founder, world.addSeat(), world.addSeat(), world.addSeat()];
+  await world.start();
+  const trustees = staying.map(({ identity }) => identity.trustee);
+  world.putInForce(await world.approve({ trustees }));
+  await world.settle();
+  for (const seat of leavers) seat.crash();
+  founder.loseDisk();
+  founder.start();
+  await world.settle(30_000);
+  expect([founder.tally.charter.epoch, founder.now.log.mayVote]).toEqual([2, true]);
+});
+
+/** The third seat misses the first one's vote. The two that have it answer polls, and get no block through. */
+async function missVote(world, value, earlierVoters) {
+  const [voter, hearer, deaf, liar] = world.seats;
+  const endLies = makeLiar(world, liar, ["hurry"]);
+  await world.start();
+  for (const index of earlierVoters) world.cast(world.seats[index], "a", 7);
+  for (let ms = 0; ms < 5_000 && txAt(deaf).votes.size < earlierVoters.length; ms += 10)
+    await world.clock.advance(10);
+  const heal = world.network.delay((from, to, kind) => {
+    const isLost = kind === "gossip" ? to === deaf : kind === "proposal";
+    return isLost && (from === voter || from === hearer) ? Infinity : 0;
+  });
+  world.cast(voter, "a", value);
+  await world.clock.advance(15_000);
+  const { decision } = txAt(deaf);
+  heal();
+  endLies();
+  await world.settle(10_000);
+  return decision;
+}
+
+schedule("a proposer that missed dissent does not end the settle window", {}, async (world) => {
+  expect(await missVote(world, 8, [1, 2, 3])).toEqual(ABORTED);
+});
+
+schedule("a proposer that missed a vote does not end the deadline", {}, async (world) => {
+  expect(await missVote(world, 7, [1, 2])).toEqual({ kind: "SUBMIT", value: 7n });
+});
+
+for (const [name, { law, plant }] of Object.entries(MISTAKES))
+  test(`the laws notice the mistake ${name}`, async () => {
+    const { laws } = await inWorld({ mistake: plant }, (world) => missVote(world, 7, [1, 2]));
+    expect(laws.broken[0]?.split(":")[0]).toBe(law);
+  });
+
+schedule(
+  "peers of release 0.1.0, which answer no poll, stop no clock",
+  {},
+  async (world, seats) => {
+    const old = seats.slice(2);
+    for (const seat of old)
+      seat.onBuild.push(({ log: { store } }) => {
+        const announce = store.roster.announce.bind(store.roster);
+        store.roster.announce = (presence) => announce({ ...presence, formats: undefined });
+      });
+    world.network.delay((from, _, kind) =>
+      old.includes(from) && kind === "waiting" ? Infinity : 0,
+    );
+    for (const seat of old) makeLiar(world, seat, ["hold"]);
+    await world.start();
+    for (const seat of seats.slice(1)) world.cast(seat, "a", 7);
+    await world.clock.advance(2_000);
+    expect(txAt(seats[0]).claim).toBe(7n);
+  },
+);
+
+schedule("an answer to a poll brings no forged vote, and opens no id", {}, async (world, seats) => {
+  const [first, , , liar] = seats;
+  await world.start();
+  world.cast(first, "a", 7);
+  await world.settle();
+  const [genuine] = partsOf([world.voteOf(liar, "a", 7)]);
+  const votersAfter = async (parts, txId) => {
+    const note = { kind: "waiting", marks: { settle: 9, deadline: 9 }, parts };
+    liar.now.link.send(first.peerId, utf8(JSON.stringify(note)));
+    await world.clock.advance(2_000);
+    return txAt(first, txId).votes.size;
+  };
+  expect(await votersAfter([{ ...genuine, values: ["8"] }], "a")).toBe(1);
+  expect(await votersAfter([{ ...genuine, epoch: 5 }], "a")).toBe(1);
+  expect(await votersAfter(partsOf([world.voteOf(liar, "b", 7)]), "b")).toBe(0);
+  expect(await votersAfter([genuine], "a")).toBe(2);
+});
+
+schedule(
+  "dissent beyond the quota of lone ids counts once others open the id",
+  { limits: { TALLY_MAX: { lone: 1 } } },
+  async (world, [victim, ...others]) => {
+    await world.start();
+    world.cast(victim, "lone", 7);
+    await world.settle();
+    const outcome = world.cast(victim, "a", 8);
+    await world.settle();
+    expect(outcome.kind).toBe("QUOTA");
+    const votes = others.map((seat) => world.voteOf(seat, "a", 7));
+    for (const { now } of world.seats) for (const vote of votes) now.mempool.offer(vote);
+    await world.settle();
+    expect(txAt(victim).decision).toEqual(ABORTED);
+  },
+);
+
+schedule("restarts do not reset an id's day", { limits: DAY }, async (world, seats, clock) => {
+  await world.start();
+  world.cast(seats[0], "a", 7);
+  const statuses = [];
+  for (let run = 0; run < 3; run++) {
+    await clock.advance(4_500);
+    statuses.push(txAt(seats[0]).status);
+    // An idle log syncs nothing, and the kernel writes its pages within seconds.
+    for (const seat of seats) seat.disk.storage.blocks.sync();
+    for (const seat of seats) seat.crash();
+    for (const seat of seats) seat.start();
+  }
+  expect(statuses).toEqual(["COLLECTING", "COLLECTING", null]);
+});
+
+schedule(
+  "a node with a lost disk signs no second value on an expired lone id",
+  { limits: DAY, rules: { version: 2 } },
+  async (world, [seat], clock) => {
+    await world.start();
+    world.cast(seat, "a", 7);
+    await clock.advance(12_000);
+    expect(txAt(seat).status).toBe(null);
+    seat.loseDisk();
+    seat.start();
+    await world.settle();
+    const outcomes = [world.cast(seat, "a", 8), world.cast(seat, "a", 7)];
+    await world.settle();
+    expect(outcomes).toEqual([{ kind: "ALREADY_VOTED", value: 7n }, { kind: "RECORDED" }]);
+  },
+);
