@@ -1,10 +1,11 @@
-import { type Bytes32, capFees, type Fees, LIMITS, ordinaryCap, type TxId } from "@quorate/core";
+import { type Bytes32, capFees, LIMITS, ordinaryCap, type TxId } from "@quorate/core";
 import {
   type CertifiedBatch,
   type Chain,
   ChainError,
   type ChainSigner,
   type Delivery,
+  type Fees,
   type SenderLease,
   type SenderStore,
   type Slot,
