@@ -58,7 +58,6 @@ export class Deliverer {
   }
 
   onChanges(changes: readonly Change[]): void {
-    const wasEmpty = this.#turns.isEmpty;
     for (const change of changes)
       if (change.kind === "decision" && change.decision !== null)
         this.#turns.add(change.decision.kind === "SUBMIT" ? "results" : "aborts", change.txId);
@@ -68,7 +67,7 @@ export class Deliverer {
         this.#turns.removeResult(change.txId);
       // Without its votes no trustee would sign it.
       else if (change.kind === "archived") this.release([change.txId]);
-    if (wasEmpty && !this.#turns.isEmpty) this.#courier.wake();
+    if (changes.some(({ kind }) => kind === "decision")) this.#courier.wake();
   }
 
   /** The log's word does not end a delivery. This node's own reading of the contract does. */

@@ -50,7 +50,7 @@ export interface CourierCheck {
 export interface Courier {
   /** Resolves when aborted. Failed work is retried, and shows in `checks`. */
   run(options: { readonly signal: AbortSignal }): Promise<void>;
-  /** `OpenOutcomes` is no longer empty. */
+  /** `OpenOutcomes` has a new outcome. */
   wake(): void;
   checks(): readonly CourierCheck[];
 }

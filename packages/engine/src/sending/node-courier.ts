@@ -49,6 +49,8 @@ export interface NodeCourierDependencies
   readonly isPresent: (peerId: PeerId) => boolean;
   /** Makes the node watch the contract for this result. */
   readonly watchResult: (txId: TxId) => void;
+  /** Told of each new block. */
+  readonly onHead?: () => void;
 }
 
 /** Between two looks for due outcomes, while any is open. */
@@ -103,11 +105,15 @@ export class NodeCourier implements Courier {
 
   async run(options: Options): Promise<void> {
     const { chain, outcomes, watchResult } = this.#deps;
+    const onHead = (): void => {
+      this.#onHead();
+      this.#deps.onHead?.();
+    };
     const parts: Running[] = [
       this.#job("delivering", (call) => this.#deliver(call)),
       this.#job("checking the endpoints", (call) => this.#checkEndpoints(call)),
       // This also finds the endpoints that lag, which all reads then avoid.
-      this.#job("watching heads", (call) => chain.watchHeads(() => this.#onHead(), call)),
+      this.#job("watching heads", (call) => chain.watchHeads(onHead, call)),
       // The node's watch is bounded. It drops the oldest results during a long outage of the chain.
       this.#job("watching open results", async () => {
         for (const txId of outcomes.nextUnconfirmed(WATCH_PAGE)) watchResult(txId);
@@ -179,6 +185,8 @@ export class NodeCourier implements Courier {
       // A command of the trustee may just have paid with this key. `account` reports a failure.
       await refreshNonce(call).catch(() => {});
       await queueDueResults(lease, { ...shared, onQueued: wakeCertifier }, call);
+      // Each round asks the chain, so results that follow closely gather for the next.
+      await this.#deps.clock.sleep(TURN_POLL_MS, call);
     };
     const everyMs = (): number | null => (outcomes.isEmpty ? null : TURN_POLL_MS);
     const turn = new Job({ name: "queueing due results", everyMs, work: takeDue }, this.#deps);

@@ -28,8 +28,7 @@ import {
   type VerifiedVote,
   type Verify,
   verifyEvidence,
-  verifyVote,
-  votesOfPart,
+  verifyPart,
 } from "@quorate/core";
 import type { Anchor, BanEntry, Change, StandaloneViolation } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
@@ -272,13 +271,9 @@ export class ReplicatedTally {
     const votes: VerifiedVote[] = [];
     for (const { part } of parts) {
       const set = charters.get(part.votes[0].epoch);
-      const signed = votesOfPart(part);
-      if (set === undefined || signed.length === 0) return null;
-      for (const one of signed) {
-        const vote = verifyVote(one, set, verify);
-        if (!vote.ok) return null;
-        votes.push(vote.value);
-      }
+      const genuine = set && verifyPart(part, set, verify);
+      if (!genuine) return null;
+      votes.push(...genuine);
     }
     const offences = evidence.flatMap((one) => this.offenceOf(one, timeMs) ?? []);
     const follows = areChartersValid(this.charter, read.value, block, this.#deps);
