@@ -215,6 +215,11 @@ export class TrusteeNode {
     return this.#confirmations.look(txId, options);
   }
 
+  /** The chain has a new block, so awaited results may be final. */
+  noteHead(): void {
+    this.#confirmations.onHead();
+  }
+
   /** Requests the certificate of an abort that a client asks about, unless this node has seen it. */
   requestAbortCertificate(txId: TxId): void {
     this.#missedAborts?.note(txId, "client");

@@ -43,6 +43,7 @@ export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: C
         openStore: () => openSenderStore(file, clock),
         isPresent: (peerId) => log.store.isOnline(peerId),
         watchResult: (txId) => void node.lookAtContract(txId, withoutWaiting),
+        onHead: () => node.noteHead(),
       }),
   );
 }
