@@ -225,11 +225,12 @@ export class Mempool implements VoteRecorder {
   }
 
   /** @param isOwn this node has proposed the block. As with etcd, one node counts each event */
-  onExecuted({ height, started, commits }: Executed, isOwn: boolean): void {
+  onExecuted({ height, started, commits, changes }: Executed, isOwn: boolean): void {
     for (const { writes, before } of commits) {
       if (isOwn) countWrites(this.#deps.metrics, writes, before);
       for (const vote of this.#beyondQuota.release(writes.txId)) this.offer(vote);
     }
+    this.reports.onExecuted(changes);
     for (const [clock, ms] of started) this.timers.start(clock, height, ms);
     this.#dropOrdered();
   }
