@@ -110,11 +110,17 @@ export class MemoryBlockLog implements BlockLog {
 export class MemoryState extends StateStore {
   unsyncedWrites = 0;
   #isOpen = false;
+  readonly #running = new Map();
 
   constructor() {
     super(null);
     const { db } = this;
     const commit = db.commit.bind(db);
+    const run = db.run.bind(db);
+    db.run = (...statement) => {
+      this.#running.clear();
+      return run(...statement);
+    };
     db.begin = () => {
       if (!this.#isOpen) db.run("SAVEPOINT unsynced");
       this.#isOpen = true;
@@ -130,6 +136,13 @@ export class MemoryState extends StateStore {
       commit();
       this.unsyncedWrites = 0;
     };
+  }
+
+  /** Each step of consensus asks this, so the answer is kept until the next write. */
+  running(...query) {
+    const key = query.join();
+    if (!this.#running.has(key)) this.#running.set(key, super.running(...query));
+    return this.#running.get(key);
   }
 
   /** Keeps only the oldest `kept` unsynced commits. */

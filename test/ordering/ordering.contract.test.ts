@@ -49,6 +49,15 @@ describe.each([
     for (const { node } of seats) expect([...node.view.bans]).toEqual([[LAST.peerId, "OPINION"]]);
   });
 
+  test("one node counts a threshold, also if the id is aborted before its claim", async () => {
+    const { seats, cast } = await openWorld(makeOrder);
+    await cast("a", 7, HONEST);
+    await cast("a", 8, [3]);
+    const sum = (...series) => seats.reduce((n, { metrics }) => n + metrics.value(...series), 0);
+    expect(sum("threshold_reached_total")).toBe(1);
+    expect(sum("transactions_aborted_byzantine_total", { reason: "MINORITY_VOTE" })).toBe(1);
+  });
+
   test("a double vote that one node has heard bans everywhere, and later votes are refused", async () => {
     const { seats, finish, clock } = await openWorld(makeOrder);
     for (const value of [7, 8]) seats[0].recorder.offer(vote(CLUSTER, 3, "a", value));

@@ -163,6 +163,7 @@ export async function openWorld(
       node,
       changes,
       logger: shared.logger,
+      metrics: shared.metrics,
       store: ports.store,
       ordering: contexts[0],
       recorder: results[0].value,

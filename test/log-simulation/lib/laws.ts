@@ -95,6 +95,7 @@ export class Laws {
       if (this.#states.has(tally.head.height + 1)) return `${name} is behind`;
       if (tally.charter.epoch < charter.epoch) return `${name} lacks charter ${charter.epoch}`;
       if (now.node.pendingVotes > 0) return `${name} has pending votes`;
+      if (now.mempool.hasWork()) return `${name} still asks for blocks`;
       for (const txId of this.txIds) {
         const { status, record } = tally.tx(txId).snapshot;
         const hasDeadline = status === "COLLECTING" && record.deadlineAtMs !== null;
