@@ -1,5 +1,6 @@
 import { utf8 } from "@quorate/core";
 import { expect, test } from "vitest";
+import { after } from "./lib/laws.ts";
 import { makeLiar, partsOf } from "./lib/liar.ts";
 import { MISTAKES } from "./lib/mistakes.ts";
 import { inWorld } from "./lib/world.ts";
@@ -119,6 +120,38 @@ schedule("an answer to a poll brings no forged vote, and opens no id", {}, async
   expect(await votersAfter(partsOf([world.voteOf(liar, "b", 7)]), "b")).toBe(0);
   expect(await votersAfter([genuine], "a")).toBe(2);
 });
+
+schedule(
+  "an answer covers only the blocks whose waiting votes fit it",
+  {},
+  async (world, seats) => {
+    const [asked, second, late, asker] = seats;
+    const groups = [["a"], Array.from({ length: 100 }, (_, i) => `b${i}`)];
+    const offer = (voters, txIds) => {
+      for (const txId of txIds)
+        for (const voter of voters) asked.now.mempool.offer(world.voteOf(voter, txId, 7));
+    };
+    await world.start();
+    for (const txIds of groups) {
+      offer([asked, second], txIds);
+      await world.clock.advance(1_400);
+    }
+    world.network.delay((_from, _to, kind) => (kind === "poll" ? 0 : Infinity));
+    offer([late, asker], groups.flat());
+    const sent = [];
+    after(asked.now.link, "send", (_, _to, data) => sent.push(JSON.parse(Buffer.from(data))));
+    const poll = { kind: "poll", marks: { settle: 99, deadline: 99 } };
+    asker.now.link.send(asked.peerId, utf8(JSON.stringify(poll)));
+    await world.clock.advance(50);
+    const { marks, parts } = sent.find(({ kind }) => kind === "waiting");
+    const { tally } = asked;
+    expect(marks).toEqual({
+      settle: tally.head.height,
+      deadline: tally.tx("b0").clocks.deadline - 1,
+    });
+    expect(parts.length).toBe(200);
+  },
+);
 
 schedule(
   "dissent beyond the quota of lone ids counts once others open the id",

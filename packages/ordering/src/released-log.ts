@@ -1,7 +1,6 @@
 import type { PeerId, SignedCharter, TxId } from "@quorate/core";
 import {
   type ChangeSet,
-  type CharterStore,
   type NodeCharters,
   type OrderingHost,
   StoreError,
@@ -14,7 +13,7 @@ import type { NoteOf } from "./peers/notes.ts";
 
 export class ReleasedReader {
   restoreCharters: TallyStore["restoreCharters"] = async () => {};
-  advanceCharter: NonNullable<CharterStore["advanceCharter"]> = async () => "conflict";
+  advanceCharter: TallyStore["advanceCharter"] = async () => "conflict";
 }
 
 type EtcdMethod = "start" | "stop" | "lineage" | "initCluster" | "commit" | "restoreBan";

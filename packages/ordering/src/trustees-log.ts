@@ -400,7 +400,7 @@ export class TrusteesLog implements Ordering {
     else if (note?.kind === "chunk") return this.#wired.snapshots.onChunk(from, note);
     else if (note?.kind === "ask") this.exchange.onAsk(from, note.certificate);
     else if (note?.kind === "answer") this.exchange.onAnswer(from, note.batchId, note.signature);
-    else if (note?.kind === "poll") this.#wired.poll.onPoll(from, note);
+    else if (note?.kind === "poll") return this.#wired.poll.onPoll(from, note);
     else if (note?.kind === "waiting") this.#wired.poll.onWaiting(from, note);
     else if (note?.kind === "checkpoint") await this.ledger.onCheckpoint(from, note.note);
     else if (note?.kind === "cosignature") await this.ledger.onCosignature(from, note.note);

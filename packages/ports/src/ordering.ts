@@ -145,15 +145,14 @@ export interface CharterStore {
   /** Writes back those that the store has lost. Idempotent. Absent if it can lose none. */
   restoreCharters?(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
   /**
-   * Idempotent. Absent if this process can only read the store.
-   * @returns "conflict" when another process has to do it or was first, and "pending"
-   * when more trustees must report it. The watch tells of the change in both cases
+   * Idempotent. Absent if the store learns of charters in another way.
+   * @returns "conflict" when another process was first. The watch then tells of the change
    */
   advanceCharter?(
     next: SignedCharter,
     epochVersion: bigint,
     options?: AbortOptions,
-  ): Promise<"changed" | "conflict" | "pending">;
+  ): Promise<"changed" | "conflict">;
 }
 
 /** How a vote ended for whoever handed it in. The API's table of refusals has a row for each kind but RECORDED. */

@@ -13,6 +13,7 @@ import { fieldsOfPart } from "@quorate/ledger";
 import type { Clock } from "@quorate/ports";
 import { News } from "@quorate/runtime";
 import type { Mempool } from "../application/mempool.ts";
+import { COST_MS } from "../host/costs.ts";
 import type { LogStore } from "../log-store.ts";
 import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "./notes.ts";
 
@@ -72,15 +73,26 @@ export class ClockPoll {
     this.#news.tell();
   }
 
-  /** The answer names lower marks than the poll if this node lacks blocks, or its votes do not fit. */
-  onPoll(from: PeerId, poll: NoteOf<"poll">): void {
-    const { store, tell, verify, snapshots } = this.#deps;
-    if (snapshots.isInstalling) return;
+  /**
+   * The answer names lower marks than the poll if this node lacks blocks, or its votes do not fit.
+   * @returns the work that it has caused, in ms
+   */
+  onPoll(from: PeerId, poll: NoteOf<"poll">): number {
+    const { store, mempool, tell, verify, snapshots } = this.#deps;
+    let workMs: number = COST_MS.note;
+    if (snapshots.isInstalling) return workMs;
     const marks = { ...poll.marks };
     const votes: VerifiedVote[] = [];
-    for (const clock of POLLED)
-      marks[clock] = this.#collect(clock, Math.min(marks[clock], store.tally.head.height), votes);
+    for (const clock of POLLED) {
+      marks[clock] = Math.min(marks[clock], store.tally.head.height);
+      if (mempool.pendingVotes === 0) continue;
+      const txIds = store.state.running(clock, 0, marks[clock], IDS_MAX + 1);
+      const leftOut = this.#collect(clock, txIds, votes);
+      if (leftOut !== null) marks[clock] = (store.tally.tx(leftOut).clocks[clock] ?? 1) - 1;
+      workMs += txIds.length * COST_MS.polledId;
+    }
     tell(from, { kind: "waiting", marks, parts: framePartsOf(votes, verify).map(fieldsOfPart) });
+    return workMs + votes.length * COST_MS.polledVote;
   }
 
   onWaiting(from: PeerId, { marks, parts }: NoteOf<"waiting">): void {
@@ -132,22 +144,15 @@ export class ClockPoll {
     return this.#answered.get(peer)?.[clock] ?? 0;
   }
 
-  /** Adds the votes that these clocks must wait for. @returns the height up to which all are added */
-  #collect(clock: Polled, through: number, votes: VerifiedVote[]): number {
-    const { store, mempool } = this.#deps;
-    if (mempool.pendingVotes === 0) return through;
-    const txIds = store.state.running(clock, 0, through, IDS_MAX + 1);
+  /** Adds the votes that these ids' clocks must wait for. @returns the first id that does not fit */
+  #collect(clock: Polled, txIds: readonly TxId[], votes: VerifiedVote[]): TxId | null {
+    const { mempool } = this.#deps;
     for (const [index, txId] of txIds.entries()) {
       const more = mempool.proposableOn(txId).filter((vote) => this.#matters(clock, vote));
-      if (index === IDS_MAX || votes.length + more.length > WAITING_VOTES_MAX)
-        return this.#startOf(clock, txId) - 1;
+      if (index === IDS_MAX || votes.length + more.length > WAITING_VOTES_MAX) return txId;
       votes.push(...more);
     }
-    return through;
-  }
-
-  #startOf(clock: Polled, txId: TxId): number {
-    return this.#deps.store.tally.tx(txId).clocks[clock] ?? 1;
+    return null;
   }
 
   /** Whether the vote could prevent the claim or the abort at this clock's end. */
