@@ -35,6 +35,7 @@ import type { OldIdList } from "@quorate/precharter/archive";
 import { liftsOf } from "./precharter.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
+import type { StatusContext } from "./views.ts";
 
 const { routes } = NODE_API;
 
@@ -63,7 +64,7 @@ export interface EvidenceContext {
   /** It has the violations of history. */
   readonly submitter?: SubmitterLink;
   /** Present only in the trustees' order. */
-  readonly logStatus?: unknown;
+  readonly logStatus?: StatusContext["logStatus"];
 }
 
 /** `GET /v1/bans`, `/v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
