@@ -13,7 +13,7 @@ import type { z } from "zod";
 import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
-import { withoutPrecharterSettings } from "./precharter.ts";
+import { withoutPrecharterSettings } from "./precharter/old-settings.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";

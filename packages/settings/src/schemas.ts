@@ -23,7 +23,7 @@ import {
   PUBLISHER_TUNING,
   RETENTION_TUNING,
   SUBMITTER_TUNING,
-} from "./tuning.ts";
+} from "./precharter/tuning.ts";
 
 // All that can be set, and the only place that says so. `help` is what a person reads of a setting in --help and in
 // docs/SETTINGS.md, `flag` its own flag; variables, texts' meanings and the page follow from the schema (settings-of.ts).
@@ -298,14 +298,9 @@ const node = z.strictObject({
   nodeId: parsed(parseNodeId).meta({ flag: "node-id", help: "this trustee's name" }),
   chain: z.strictObject({
     ...chain,
-    leastTipGwei: z
-      .number()
-      .min(0)
-      .max(1_000_000)
-      .optional()
-      .meta({
-        help: "with order trustees: no lower tip is offered, in gwei per gas; without it the chain says what is enough",
-      }),
+    leastTipGwei: z.number().min(0).max(1_000_000).optional().meta({
+      help: "with order trustees: no lower tip is offered, in gwei per gas; without it the chain says what is enough",
+    }),
   }),
   keyFile: path.meta({ flag: "key-file", help: "file with the trustee's Ed25519 seed in hex" }),
   evmKeyFile: path.default("evm.key").meta({

@@ -1,7 +1,7 @@
 import { isRecord } from "@quorate/core";
-import { envNameOf } from "./environment.ts";
-import type { Problem } from "./problem.ts";
-import { meaningOf } from "./settings-of.ts";
+import { envNameOf } from "../environment.ts";
+import type { Problem } from "../problem.ts";
+import { meaningOf } from "../settings-of.ts";
 
 const IN_CHARTER = "the charter sets this rule for all trustees: see quorate trustee rules";
 const NO_SILENCE_BAN = "silence no longer bans a trustee";

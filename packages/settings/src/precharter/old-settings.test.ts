@@ -1,9 +1,9 @@
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { envNameOf } from "./environment.ts";
-import { IGNORED_SETTINGS } from "./precharter.ts";
-import { nodeSchema, submitterSchema } from "./schemas.ts";
-import { fileOf, KEYLESS, NODE, runWith } from "./testing/fixtures.ts";
+import { envNameOf } from "../environment.ts";
+import { IGNORED_SETTINGS } from "./old-settings.ts";
+import { nodeSchema, submitterSchema } from "../schemas.ts";
+import { fileOf, KEYLESS, NODE, runWith } from "../testing/fixtures.ts";
 
 const SUBMITTER = { ...KEYLESS, keyFile: "submitter.key" };
 
