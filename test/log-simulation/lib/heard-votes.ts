@@ -2,6 +2,15 @@
 const blockingOf = ({ trustees: { length } }) =>
   length - Math.ceil((length + Math.floor((length - 1) / 3) + 1) / 2) + 1;
 
+/** Such an id has no settle window (R5). Evidence later in its block may have changed the record. */
+function wasUnanimous(tally, { record, votes, claim }) {
+  const { trustees } = tally.head.charters[record.epoch - 1].charter;
+  const expected = trustees.filter(({ nodeId }) => !record.excluded.includes(nodeId));
+  return (
+    record.unanimous || expected.every(({ nodeId }) => votes.get(nodeId)?.vote.value === claim)
+  );
+}
+
 /**
  * The law that heard dissent precedes a claim, and a heard vote precedes the abort at its deadline.
  * A vote is heard if N − c + 1 honest trustees took it before the clock ran out, and have not crashed since.
@@ -12,6 +21,8 @@ export class HeardVotes {
   readonly #taken = new Map();
   /** By clock and id: when the first node executed the block that started it, and under which charter. */
   readonly #starts = new Map();
+  /** A ban refuses its trustee's waiting votes, and they don't return when it ends. */
+  readonly #banned = new Set();
 
   constructor(world) {
     this.#world = world;
@@ -33,6 +44,7 @@ export class HeardVotes {
 
   /** Call it once for each block. */
   judge(tally, changes) {
+    for (const { kind, peerId } of changes) if (kind === "ban") this.#banned.add(peerId);
     const start = { atMs: this.#world.clock.monotonicMs(), committee: tally.charter };
     for (const { kind, txId, decision } of changes) {
       if (kind === "status")
@@ -40,8 +52,7 @@ export class HeardVotes {
           if (height === tally.head.height) this.#starts.set(`${clock} ${txId}`, start);
       if (kind !== "decision") continue;
       const { snapshot } = tally.tx(txId);
-      // A unanimous id has no settle window (R5).
-      if (decision?.kind === "SUBMIT" && !snapshot.record.unanimous)
+      if (decision?.kind === "SUBMIT" && !wasUnanimous(tally, snapshot))
         this.#judgeEnd(tally, snapshot, "settle");
       else if (decision?.reason === "SILENT_FAILURE") this.#judgeEnd(tally, snapshot, "deadline");
     }
@@ -64,8 +75,7 @@ export class HeardVotes {
         vote.charter === charter.fingerprint &&
         vote.value !== claim &&
         votes.get(vote.nodeId)?.vote.value !== vote.value &&
-        !tally.head.bans.has(peerId) &&
-        !record.excluded.includes(vote.nodeId),
+        !this.#banned.has(peerId),
     );
     for (const [text, same] of Map.groupBy(missed, ({ vote }) => `${vote.nodeId}=${vote.value}`)) {
       const holders = new Set(same.map(({ now }) => now.gossip.localPeerId));

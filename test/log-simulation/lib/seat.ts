@@ -193,7 +193,7 @@ export class Seat {
       ...shared,
       charters,
       signer: memoryChainSigner(certifier.address),
-      openStore: () => ({ ...disk.sender, close: async () => {} }),
+      openStore: () => ({ ...disk.sender, prune: async () => {}, close: async () => {} }),
       isPresent: (peerId) => store.isOnline(peerId),
       watchResult: (txId) => void node.lookAtContract(txId, NO_WAIT),
     };
@@ -205,9 +205,11 @@ export class Seat {
   }
 
   #logger() {
-    const write = (message, { error } = {}) => {
-      this.#world.note(`${this.name} logs: ${message}${error ? `: ${error}` : ""}`);
+    const write = (message, { error, reason = error } = {}) => {
+      this.#world.note(`${this.name} logs: ${message}${reason ? `: ${reason}` : ""}`);
       if (message === "a snapshot is installed") this.#world.count("installed snapshots");
+      // A retried job logs only the text of its error.
+      if (/is not a function|Cannot read prop/.test(reason)) this.#world.laws.threw(this, reason);
       if (/^(Assertion|Type|Range|Reference)Error/.test(error?.name))
         this.#world.laws.threw(this, error);
     };
