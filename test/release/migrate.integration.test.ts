@@ -19,6 +19,7 @@ import { loadSettings, nodeSchema } from "@quorate/settings";
 import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { migrate } from "@quorate/store-postgres";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { findResumable } from "../../packages/cli/src/dev/last-run.ts";
 import { prepareKeptFiles } from "../../packages/node/src/kept-files.ts";
 import { writesInSnapshot } from "../../packages/precharter/src/source/etcd-snapshot.ts";
 import {
@@ -352,6 +353,11 @@ test("whatever meets pre-charter data says so, and names the command", async () 
   ])
     await expectRefusal(words, says);
   await expect(migrate({ url, schema: "quorate_old", logger: SILENT })).rejects.toThrow(says);
+  cpSync(world.path("cluster"), world.path("dev", "run-1"), { recursive: true });
+  const stopped = { version: 1, phase: "stopped", components: [], summary: null };
+  const supervisor = { pid: 0, startedAt: "0" };
+  writeFileSync(world.path("dev", "state.json"), JSON.stringify({ ...stopped, supervisor }));
+  await expect(findResumable(world.path("dev"))).rejects.toThrow(says);
   const set = [`journalFile=${world.path("cluster", ONE, "votes.journal")}`];
   const settings = loadSettings({
     schema: nodeSchema,

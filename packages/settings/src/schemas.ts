@@ -316,7 +316,7 @@ const node = z.strictObject({
     help: "what this trustee has signed, so that a restart can't make it vote twice",
   }),
   oldIdsFile: path.default("old-ids.txt").meta({
-    help: "only after quorate migrate: the ids of the old cluster, whose hash the charter names",
+    help: "only in a migrated cluster: the ids of the old cluster, whose hash the charter names",
   }),
   outcomesFile: path.default("outcomes.journal").meta({
     help: "which result or abort this trustee has signed for each transaction, so that it never signs another",

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { type ValueBits, valueBitsOf } from "@quorate/core";
+import { precharterMessage, type ValueBits, valueBitsOf } from "@quorate/core";
 import { listenProblem } from "@quorate/devkit";
 import type { LocalServers } from "@quorate/localcluster";
 import { CliError, usageError } from "../failure.ts";
@@ -60,6 +60,8 @@ export async function findResumable(directory: string): Promise<DevSummary | nul
   if ((await runsIn(directory)).length === 0) return null;
   const state = await readState(directory);
   if (state === null) throw missing(join(directory, "state.json"));
+  // Later releases mark the file with "format", or not at all.
+  if ("version" in state) throw new CliError(`${precharterMessage(directory)}. ${BEGIN_ANEW}`);
   if (state.summary === undefined) return null;
   // The directory may have been moved since.
   const run = join(directory, basename(state.summary.directory));

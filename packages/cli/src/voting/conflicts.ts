@@ -63,7 +63,8 @@ async function conflictOf(
 
 /** For an archived id that did not end with the wanted value. */
 export function usedBefore(txId: string, value: string | null): string {
-  const end = value === null ? "was aborted" : `has the value ${formatValue(value)}`;
+  const end =
+    value === null ? "has no known value (see quorate tx)" : `has the value ${formatValue(value)}`;
   return `${txId} is archived and ${end}; an id is used once`;
 }
 

@@ -8,7 +8,7 @@ import {
   type TransactionView,
 } from "@quorate/api";
 
-/** All that a node still tells of an archived id. The value is null if the id was aborted. */
+/** All that a node still tells of an archived id. The value is null if it was aborted, or unfinished at a migration. */
 export interface Archived {
   readonly status: "ARCHIVED";
   readonly value: string | null;

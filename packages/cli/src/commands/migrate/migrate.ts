@@ -112,7 +112,8 @@ const cluster = command({
     sayNext(out, [
       `${COMMAND} cluster deploy-contract ${directory} --pay-with YOUR.key`,
       ...withEtcd(
-        `secure a new etcd: ${COMMAND} cluster secure-etcd --help`,
+        `${COMMAND} cluster secure-etcd ${directory} --certificates    then start etcd with them`,
+        `${COMMAND} cluster secure-etcd ${directory}`,
         `${COMMAND} cluster init ${directory}`,
       ),
       `send each trustee its own folder of ${directory}, for: ${COMMAND} migrate join`,
