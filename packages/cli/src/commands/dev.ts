@@ -121,7 +121,9 @@ const approve = command({
       await approval.offerProposal(proposal, {}, out, cluster);
       approval.showProposal(charter, out, cluster);
       if (!(await approval.signProposal(proposal, {}, out, cluster)))
-        throw new CliError(`the keys in ${home} are too few for charter ${hash}, or can't pay`);
+        throw new CliError(
+          `the keys in ${home} are too few for charter ${hash} or can't pay, or its trustees are not ready`,
+        );
     });
   },
 });

@@ -29,7 +29,7 @@ export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState
   if (standing === "asking") return "it asks the others what it has signed before";
   const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
   if (standing === "rejoining")
-    return `${lost}, and ${needed} others must let it rejoin. If fewer can, see "quorate log restart --help"`;
+    return `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`;
   if (!mayVote) return "it waits a moment for votes, or a second process, with its key";
   const waitS = Math.round((nowMs - (activeMs ?? Infinity)) / 1_000);
   return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
