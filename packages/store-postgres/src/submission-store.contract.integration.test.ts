@@ -1,4 +1,5 @@
-import { submissionStoreContract } from "@quorate/testkit";
+import { submissionRows, submissionStoreContract } from "@quorate/testkit";
+import { expect, test } from "vitest";
 import { createSubmissionStore } from "./submission-store.ts";
 import { emptyTables, submissionDatabase, usePostgres } from "./testing/database.ts";
 
@@ -15,4 +16,23 @@ submissionStoreContract("PostgreSQL", async () => {
     loseNextReply: () => server.proxy.cutNext("reply"),
     close: async () => undefined,
   };
+});
+
+test("a live slot is read again only after a write to it, from whichever process", async () => {
+  const { SENDER, GAS_LIMIT, certifiedBatch, sign, submissionSteps } = submissionRows;
+  await emptyTables(pool);
+  const [store, other] = [pool, otherPool].map((one) => createSubmissionStore(one));
+  const lease = await other.becomeLeader(SENDER, 0n);
+  const batch = certifiedBatch(await submissionSteps(other).certify(lease, "a")).id;
+  await other.assign(lease, { batch, windowMax: 8, gasLimit: GAS_LIMIT, sign });
+  const read = async () => (await store.liveSlots(SENDER))[0];
+  const first = await read();
+  expect(await read()).toBe(first);
+
+  await other.noteSent(first.attempts[0].hash, "accepted");
+  expect((await read()).attempts[0].sentCount).toBe(1);
+  await pool.query(
+    "BEGIN; SET LOCAL quorate.pruning = on; UPDATE certificate SET body = NULL; COMMIT",
+  );
+  expect((await read()).certified.certificate).toBeNull();
 });
