@@ -148,6 +148,7 @@ export type {
   NodeCharters,
   NodeFeed,
   NodeObservation,
+  LogStatus,
   NodeTally,
   Ordering,
   OrderingHost,
@@ -201,5 +202,4 @@ export type {
   OpenOutcomes,
   SignatureRequests,
 } from "./courier.ts";
-export type { LogStatus } from "./log-status.ts";
 export type { FindRecords, ReadAnchorAt, RecordPlace } from "./chain-reports.ts";

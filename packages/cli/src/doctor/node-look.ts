@@ -12,9 +12,8 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import { type NodeSettings, readSeed } from "@quorate/settings";
-import { checkChainLogs } from "./chain-logs.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
-import { checkContract } from "./contract.ts";
+import { checkChainLogs, checkContract } from "./contract.ts";
 import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
