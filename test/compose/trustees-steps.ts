@@ -43,7 +43,7 @@ export const TRUSTEES_STEPS: Steps = {
 async function hasAnswer({ clusterDirectory, urlOf }: Scene, query: string): Promise<boolean> {
   const password = readFileSync(join(clusterDirectory, "secrets/monitoring-password"), "utf8");
   const headers = { authorization: `Basic ${btoa(`admin:${password.trim()}`)}` };
-  const url = `${urlOf("prometheus")}/api/v1/query?${new URLSearchParams({ query })}`;
+  const url = `${urlOf("prometheus")}/api/v1/query?${new URLSearchParams({ query }).toString()}`;
   const { data } = await (await fetch(url, { headers })).json();
   return data.result.length > 0;
 }
