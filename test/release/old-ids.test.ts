@@ -18,6 +18,7 @@ import { addressOf, testCluster } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";
 import { checkFollows } from "../../packages/core/src/chain/certificate.ts";
 import { writeList } from "../../packages/precharter/src/list/write-list.ts";
+import { readJournals } from "../../packages/precharter/src/source/journals.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "quorate-old-ids-"));
 afterAll(() => folder.remove());
@@ -59,6 +60,22 @@ test("another list, a missing one and a newer one are refused", async () => {
   );
   writeFileSync(file, '{"format":"quorate-old-ids/2"}\n');
   await expect(OldIdList.open(file, sha256())).rejects.toThrow(/run the newer release/);
+});
+
+test("an old journal keeps every whole vote, however it was saved", () => {
+  const idsIn = (text: string) => {
+    writeFileSync(file, text);
+    return readJournals({ journalFile: file, accusationsFile: `${file}.not` }).votes.map(
+      ({ txId }) => txId,
+    );
+  };
+  for (const text of [
+    "a 1\nb 2",
+    "a 1 \r\n \r\nb 2\r\n",
+    "# older entries were dropped\na 1\nb 2\ntor",
+  ])
+    expect(idsIn(text), text).toEqual(["a", "b"]);
+  expect(() => idsIn("a 1\nb\n")).toThrow(/damaged at line 2/);
 });
 
 const { set } = testCluster({ trustees: 5, threshold: 3 });

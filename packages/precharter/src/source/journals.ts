@@ -20,12 +20,14 @@ export interface Journals {
 
 /** Reads the text journals of a pre-charter node. @throws MigrationError */
 export function readJournals({ journalFile, accusationsFile }: JournalFiles): Journals {
-  const votes = linesIn(journalFile).flatMap((line, index) => {
+  const votes = linesIn(journalFile).flatMap((line, index, lines) => {
     if (line === DROPPED_MARK || line === "") return [];
     const [id, number, ...rest] = line.split(" ");
     const txId = parseTxId(id);
     const value = parseValue(number);
     if (txId.ok && value.ok && rest.length === 0) return [{ txId: txId.value, value: value.value }];
+    // A last line without its line feed was torn by a crash, and never published.
+    if (index === lines.length - 1) return [];
     throw new MigrationError(
       `the vote journal ${journalFile} is damaged at line ${index + 1}: each line must be "ID VALUE"`,
     );
@@ -33,10 +35,10 @@ export function readJournals({ journalFile, accusationsFile }: JournalFiles): Jo
   return { votes, accusations: linesIn(accusationsFile).filter((line) => line !== "") };
 }
 
-/** A node that never ran has no journals. A line without its end was torn by a crash, and never published. */
+/** A node that never ran has no journals. */
 function linesIn(path: string): readonly string[] {
   const text = readText(path, { bytesMax: JOURNAL_BYTES_MAX });
-  if (text.ok) return text.value.split(/\r\n|\r|\n/).slice(0, -1);
+  if (text.ok) return text.value.split(/\r\n|\r|\n/).map((line) => line.trim());
   if (text.error.kind === "missing") return [];
   throw new MigrationError(`the journal ${path} ${text.error.why}`);
 }
