@@ -9,7 +9,7 @@ import {
   type TallyReader,
   type TransactionsPage,
 } from "@quorate/ports";
-import { ReleasedReader } from "./released-log.ts";
+import { RELEASED_READER } from "./released-log.ts";
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
@@ -30,13 +30,14 @@ export interface Offered {
  * The tally as a node's own files have it. A command beside the node reads it too, a second late,
  * and leaves proposals there for the node to pass on.
  */
-export class LogReader extends ReleasedReader implements CharterStore, CharterProposals {
+export class LogReader implements CharterStore, CharterProposals {
   readonly blocks: BlockLog;
   readonly state: StateStore;
+  restoreCharters = RELEASED_READER.restoreCharters;
+  advanceCharter = RELEASED_READER.advanceCharter;
 
   /** @param storage the log's folder, or stores that are open */
   constructor(storage: string | LogStorage, isOwner = false) {
-    super();
     const isFolder = typeof storage === "string";
     this.blocks = isFolder ? new BlockStore(storage, isOwner) : storage.blocks;
     this.state = isFolder ? new StateStore(storage, isOwner) : storage.state;

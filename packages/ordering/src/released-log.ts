@@ -6,26 +6,34 @@ import {
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
-import type { LogStore } from "./log-store.ts";
+import type { ReplicatedTally } from "./application/tally.ts";
 import type { NoteOf } from "./peers/notes.ts";
 
 // What release 0.1.0 offered to callers of `LogReader` and `TrusteesLog`. Quorate needs none of it.
 
-export class ReleasedReader {
-  restoreCharters: TallyStore["restoreCharters"] = async () => {};
-  advanceCharter: TallyStore["advanceCharter"] = async () => "conflict";
-}
+export const RELEASED_READER: Pick<TallyStore, "restoreCharters" | "advanceCharter"> = {
+  restoreCharters: async () => {},
+  advanceCharter: async () => "conflict",
+};
 
 type EtcdMethod = "start" | "stop" | "lineage" | "initCluster" | "commit" | "restoreBan";
 
-export interface ReleasedStore extends Pick<TallyStore, EtcdMethod> {
+export type ReleasedStore = Pick<TallyStore, EtcdMethod> & PresenceMethods;
+
+interface PresenceMethods {
   greet(to: PeerId | null): void;
   beat(): void;
   onHello(from: PeerId, note: NoteOf<"hello">): void;
   onEcho(note: NoteOf<"echo">): void;
 }
 
-export function withReleasedMethods(store: LogStore): LogStore & ReleasedStore {
+/** What these adapters use of `LogStore`. */
+interface Store extends Pick<TallyStore, "revision" | "advanceCharter"> {
+  readonly roster: PresenceMethods;
+  readonly tally: ReplicatedTally;
+}
+
+export function withReleasedMethods<S extends Store>(store: S): S & ReleasedStore {
   const methods: ReleasedStore = {
     start: async () => {},
     stop: async () => {},
@@ -51,7 +59,7 @@ export interface ReleasedHost
   };
 }
 
-export function hostOf(node: OrderingHost | ReleasedHost, store: LogStore): OrderingHost {
+export function hostOf(node: OrderingHost | ReleasedHost, store: Store): OrderingHost {
   if ("observe" in node) return node;
   return {
     charters: chartersReportedTo(store),
@@ -67,7 +75,7 @@ export function hostOf(node: OrderingHost | ReleasedHost, store: LogStore): Orde
 }
 
 /** Such a node reports the contract's next charter through `advanceCharter`. */
-function chartersReportedTo(store: LogStore): NodeCharters {
+function chartersReportedTo(store: Store): NodeCharters {
   let reported: SignedCharter | null = null;
   store.advanceCharter = async (next) => {
     reported = next;
