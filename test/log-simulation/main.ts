@@ -11,7 +11,7 @@ async function simulate(options) {
   const { seeds, firstSeed, trace } = options;
   const mistake = MISTAKES[options.mistake]?.plant;
   const play = options.blocks ? playBlocks : runSeed;
-  const counts = {};
+  const counts: Record<string, number> = {};
   const failed = [];
   for (let done = 0; done < seeds; done++) {
     const seed = firstSeed + done;

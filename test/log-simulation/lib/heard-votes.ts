@@ -81,7 +81,7 @@ export class HeardVotes {
       const holders = new Set(same.map(({ now }) => now.gossip.localPeerId));
       const blocks = (set) => holders.intersection(set.byPeerId).size >= blockingOf(set);
       if (blocks(start.committee) && blocks(tally.charter))
-        laws.accuse("dissent", `the ${clock} clock of ${txId} ends without ${text}`);
+        laws.accuse("dissent", `the ${clock} clock of ${txId} ends without ${String(text)}`);
     }
   }
 }

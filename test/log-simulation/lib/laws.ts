@@ -42,7 +42,7 @@ export class Laws {
   /** Each is "law: what happened". */
   readonly broken: string[] = [];
   /** Every id that a block has touched. */
-  readonly txIds = new Set();
+  readonly txIds = new Set<string>();
   readonly #world;
   readonly #heard: HeardVotes;
   /** By height: the ids so far, and the state at the first node that got there. */

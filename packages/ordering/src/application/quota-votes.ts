@@ -22,7 +22,10 @@ export class QuotaVotes {
   }
 
   releaseAll(): VerifiedVote[] {
-    const votes = [...this.#held.values().flatMap((held) => held.values())];
+    const votes = this.#held
+      .values()
+      .flatMap((held) => held.values())
+      .toArray();
     this.#held.clear();
     return votes;
   }
