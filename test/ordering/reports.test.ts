@@ -123,7 +123,9 @@ async function openAnchoring(shownTo = (_index, anchor) => anchor) {
     },
   }));
   await world.cast("a", 7, [0]);
-  await world.clock.advance(20_000);
+  world.chain.mine(2);
+  await world.until("an anchor is sent", () => sent.length > 0);
+  await world.clock.advance(15_000);
   expect(await world.entries("anchor"), "before its block is final").toEqual([]);
   world.chain.mine(2);
   await world.clock.advance(25_000);
