@@ -5,6 +5,7 @@ import {
   type Charter,
   type ClusterId,
   DEFAULT_RULES,
+  RULES_VERSION,
   type EvmAddress,
   type NodeId,
   type PeerId,
@@ -151,7 +152,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
       trustees,
       threshold: parameters.threshold,
       valueBits: parameters.valueBits,
-      rules: { ...DEFAULT_RULES, ...parameters.rules },
+      rules: { ...DEFAULT_RULES, version: RULES_VERSION, ...parameters.rules },
       servers: hasEtcd
         ? { etcdHosts: servers.etcd.endpoints, postgresUrl: servers.postgres.url }
         : null,

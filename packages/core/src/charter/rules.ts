@@ -22,6 +22,10 @@ export interface Rules {
   readonly deadlineMs: number;
 }
 
+/**
+ * The version stays 1, so that a charter which a program builds from these keeps its fingerprint.
+ * The commands that create a cluster set `RULES_VERSION`.
+ */
 export const DEFAULT_RULES: Rules = {
   version: 1,
   policy: "strict-abort",

@@ -1,6 +1,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Card, DEFAULT_RULES, parseClusterId, thresholdProblems } from "@quorate/core";
+import {
+  type Card,
+  DEFAULT_RULES,
+  RULES_VERSION,
+  parseClusterId,
+  thresholdProblems,
+} from "@quorate/core";
 import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
 import {
   type AddressPlan,
@@ -130,7 +136,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     trustees: keysToMake ?? cards.map(({ trustee }) => trustee),
     threshold: options.threshold,
     valueBits: options.valueBits,
-    rules: { ...DEFAULT_RULES, ...rulesFrom(options) },
+    rules: { ...DEFAULT_RULES, version: RULES_VERSION, ...rulesFrom(options) },
     servers: given.order === "etcd" ? { etcdHosts: etcd, postgresUrl: postgres } : null,
     chain: { rpcUrls: options.rpc, ...chain },
     feeCapGwei,
