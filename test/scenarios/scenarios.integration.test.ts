@@ -1,6 +1,8 @@
+import { spawn } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { json } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CHROMIUM } from "../lib/chromium.ts";
 import { say } from "../lib/command-line.ts";
@@ -10,20 +12,39 @@ import { runScenarios } from "./lib/run-scenarios.ts";
 
 const RUN_MS_MAX = 2_400_000;
 const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
+/**
+ * These run in the trustees' order instead. With etcd, split-equivocation and byzantine-nodes cover
+ * a double vote, the soak covers crashes, and submitter-gauges.test.ts an empty account.
+ */
+const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
+
+/** A process has one order, so these need their own. */
+async function playWithTrustees(signal: AbortSignal): Promise<ScenarioResult[]> {
+  const main = ["--conditions=@quorate/source", join(import.meta.dirname, "main.ts")];
+  const { stdout } = spawn(process.execPath, [...main, ...WITH_TRUSTEES, "--short", "--json"], {
+    env: { ...process.env, SCENARIOS_ORDER: "trustees" },
+    stdio: ["ignore", "pipe", "inherit"],
+    signal,
+  });
+  const { scenarios } = await json(stdout);
+  return scenarios.map((one) => ({ ...one, problems: one.detail.problems ?? [] }));
+}
 
 let directory: string;
 let results: readonly ScenarioResult[];
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-scenarios-test-"));
-  results = await runScenarios({
-    scenarios: short,
+  const signal = AbortSignal.timeout(RUN_MS_MAX - 10_000);
+  const withEtcd = await runScenarios({
+    scenarios: short.filter(({ scenario }) => !WITH_TRUSTEES.includes(scenario.name)),
     directory,
     short: true,
     settings: {},
     say,
-    signal: AbortSignal.timeout(RUN_MS_MAX - 10_000),
+    signal,
   });
+  results = [...withEtcd, ...(await playWithTrustees(signal))];
 }, RUN_MS_MAX);
 
 afterAll(() => rm(directory, { recursive: true, force: true }));

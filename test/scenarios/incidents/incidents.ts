@@ -2,7 +2,13 @@ import { execFile } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual, promisify } from "node:util";
-import { type AlertName, createNodeClient, type Problem, REMEDIES } from "@quorate/api";
+import {
+  type AlertName,
+  createNodeClient,
+  LOG_REMEDIES,
+  type Problem,
+  REMEDIES,
+} from "@quorate/api";
 import { parseNodeId, parseTxId, parseValue, removeTrustee, unwrap } from "@quorate/core";
 import { appCommand, type LocalApp, startMisbehavingPeer } from "@quorate/localcluster";
 import { chromium } from "playwright-core";
@@ -10,7 +16,7 @@ import { CHROMIUM } from "../../lib/chromium.ts";
 import { checkLedger } from "../lib/check/ledger.ts";
 import { forADay } from "../lib/attack/stage.ts";
 import { approveCharter } from "../lib/attack/approve-charter.ts";
-import type { Cluster } from "../lib/cluster/cluster.ts";
+import { type Cluster, ORDER } from "../lib/cluster/cluster.ts";
 import { jsonRpc } from "../lib/json-rpc.ts";
 import { NotRunError, type Scenario, type ScenarioContext } from "../lib/scenario.ts";
 import { within } from "../lib/within.ts";
@@ -23,6 +29,9 @@ interface Incident {
   readonly name: string;
   readonly alert: AlertName;
   readonly cause: RegExp;
+  readonly needs?: Scenario["needs"];
+  /** Its remedy in the trustees' order, if that differs. */
+  readonly logRemedy?: string;
   /** What the page and `bans` must not claim to know meanwhile. */
   readonly unknown?: RegExp;
   /** So long it can't be told from normal life, in ms. */
@@ -45,6 +54,7 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "etcd-frozen",
+    needs: "etcd",
     alert: "EtcdClusterUnhealthy",
     cause: /^trustee-1, etcd: /,
     unknown: /[Nn]obody is banned|Bans\s*0|to spare/,
@@ -56,6 +66,7 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "postgres-stopped",
+    needs: "PostgreSQL",
     alert: "PostgreSQLDown",
     cause: /^the submitter says: postgres: /,
     begin: async ({ servers: { postgres } }) => {
@@ -65,6 +76,7 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "submitter-gone",
+    needs: "the submitter",
     alert: "ProcessUnhealthy",
     cause: /^the submitter does not answer /,
     begin: async ({ submitter }) => {
@@ -74,9 +86,11 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "account-empty",
+    logRemedy: LOG_REMEDIES.SubmitterLowBalance,
     alert: "SubmitterLowBalance",
     cause: /pays for no transaction: fund 0x/,
-    begin: async ({ places: { rpcUrl, senderAddress } }) => {
+    begin: async ({ places: { rpcUrl }, set, submitterAddress }) => {
+      const senderAddress = ORDER === "etcd" ? submitterAddress : set.trustees[0].evmAddress;
       const had = await jsonRpc(rpcUrl, "eth_getBalance", [senderAddress, "latest"]);
       await jsonRpc(rpcUrl, "anvil_setBalance", [senderAddress, "0x0"]);
       return () => jsonRpc(rpcUrl, "anvil_setBalance", [senderAddress, had]);
@@ -84,6 +98,7 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "chain-halted",
+    logRemedy: "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.",
     alert: "SubmissionsStuck",
     cause: /the chain stands still/,
     patienceMs: 45_000,
@@ -136,12 +151,13 @@ const INCIDENTS: readonly Incident[] = [
   },
 ];
 
-/** One that the node sees, and one that it hears of. */
+/** CI plays the second in the trustees' order. */
 const SHORT = ["etcd-frozen", "account-empty"];
 
 export const scenarios: readonly Scenario[] = INCIDENTS.map((incident) => ({
   name: `incident-${incident.name}`,
   summary: `the page and \`status\` report ${incident.alert} in the same words, and are calm after the end`,
+  needs: incident.needs,
   short: SHORT.includes(incident.name),
   play: (context) => play(incident, context),
 }));
@@ -155,6 +171,8 @@ async function play(incident: Incident, context: ScenarioContext) {
     stepsDirectory: null,
     placeOf: (name) => (name === "trustee-1" ? { settings } : {}),
   });
+  // The trustees' ledger begins with their first block.
+  if (ORDER === "trustees") await createNodeClient(cluster.nodes[0]).vote("lone", "7");
   const { look, claims } = await openViews(cluster.nodes[0]!, context);
   const problems: string[] = [];
   const detail: Record<string, unknown> = {};
@@ -177,9 +195,10 @@ async function play(incident: Incident, context: ScenarioContext) {
     detail[what] = { afterMs: Math.round(performance.now() - fromMs), ...views };
     if (!came) problems.push(`not ${what} in time: ${JSON.stringify(views)}`);
   };
+  const expected = (ORDER === "trustees" && incident.logRemedy) || REMEDIES[incident.alert];
   const isCalm = (said: readonly Said[]): boolean => said.length === 0;
   const isNamed = ({ alert, cause, remedy }: Said): boolean =>
-    alert === incident.alert && incident.cause.test(cause) && remedy === REMEDIES[incident.alert];
+    alert === incident.alert && incident.cause.test(cause) && remedy === expected;
   await comes("calm before", isCalm, performance.now());
   const end = await incident.begin(cluster, disk);
   let endedMs: number;
@@ -191,7 +210,14 @@ async function play(incident: Incident, context: ScenarioContext) {
     // It prints what `/ready` says.
     const checks = await doctorOf(cluster.nodes[0]!);
     const isTold = ({ name, advice, detail: text }: DoctorSaid): boolean =>
-      name === incident.alert && advice === REMEDIES[incident.alert] && text.includes(", since ");
+      name === incident.alert && advice === expected && text.includes(", since ");
+    for (const wanted of ORDER === "trustees"
+      ? ["log", "contract", "membership", "balance", "peers"]
+      : [])
+      if (
+        !checks.some(({ name, detail: text }) => name === wanted && !text.startsWith("not checked"))
+      )
+        problems.push(`doctor does not check ${wanted}`);
     if (!checks.some(isTold)) problems.push(`not in doctor: ${JSON.stringify(checks)}`);
   } finally {
     endedMs = performance.now();

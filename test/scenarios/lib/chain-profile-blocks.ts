@@ -46,9 +46,10 @@ export async function startBlocks(
     /** The newest block that is so old. */
     head: (ageMs = 0): bigint =>
       BigInt(madeMs.findLastIndex((ms) => ms <= performance.now() - ageMs)),
-    /** Once the contract is there: its submitter's money and the gas of a block become the profile's. */
-    async settle(submitter: string): Promise<void> {
-      if (fundsWei !== undefined) await rpc("anvil_setBalance", submitter, quantity(fundsWei));
+    /** Once the contract is there: its payers' money and the gas of a block become the profile's. */
+    async settle(...payers: readonly string[]): Promise<void> {
+      if (fundsWei !== undefined)
+        for (const payer of payers) await rpc("anvil_setBalance", payer, quantity(fundsWei));
       await rpc("evm_setBlockGasLimit", quantity(gasLimit));
       await mine(BLOCKS_AFTER_DEPLOYMENT);
     },

@@ -16,7 +16,7 @@ import { metricOf } from "./metrics.ts";
 
 /** What a scenario can ask of its cluster. */
 export interface ClusterOptions {
-  /** Default those of the run; `{ ...servers, anvil }` puts another chain in their place. */
+  /** Default those of the run; `withChain` puts another chain in their place. */
   readonly servers?: LocalServers;
   /** Default 5. */
   readonly trustees?: number;
@@ -82,6 +82,10 @@ export const LAST_TWO =
     ? (["trustee-6", "trustee-7"] as const)
     : (["trustee-4", "trustee-5"] as const);
 
+/** The same servers with another chain. Without etcd, a spread would call getters that throw. */
+export const withChain = (servers: LocalServers, anvil: LocalServers["anvil"]): LocalServers =>
+  Object.create(servers, { anvil: { value: anvil } });
+
 export const LEDGER = process.env["SCENARIOS_LEDGER"] === "1";
 
 /** The ids of so many trustees. */
@@ -114,7 +118,11 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     submitters: Math.max(1, submitters),
     withSubmitter: submitters > 0,
     ledger: ledger ? { anchorMs } : undefined,
-    rules: request.protocol ?? {},
+    // An older release knows only version 1.
+    rules: {
+      ...(ORDER === "trustees" && !request.startCluster && { version: 2 }),
+      ...request.protocol,
+    },
     confirmations: request.confirmations,
     absent: request.absent === "all" ? trusteesUpTo(trustees) : (request.absent ?? []),
     programOf: (app) => {
