@@ -1,11 +1,10 @@
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { recoverSigner } from "@quorate/chain-evm";
 import type { Card } from "@quorate/core";
 import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { loadCard } from "@quorate/files";
 import type { PlannedFile } from "@quorate/provision";
-import { MigrationError, must } from "../errors.ts";
+import { must, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
 import { type JournalFiles, type Journals, readJournals } from "../source/journals.ts";
 
@@ -24,11 +23,8 @@ export const readCard = (path: string): Card =>
   must(loadCard(path, { verify: verifyEd25519, recover: recoverSigner }));
 
 export function openHandover(folder: string): Handover {
-  const missing = [CARD, VOTES, ACCUSATIONS].find((name) => !existsSync(join(folder, name)));
-  if (missing !== undefined)
-    throw new MigrationError(
-      `${folder} has no ${missing}: name the folder "${HANDOVER}" that a trustee's \`quorate migrate prepare\` made`,
-    );
+  const wanted = `the folder "${HANDOVER}" that a trustee's \`quorate migrate prepare\` made`;
+  for (const name of [CARD, VOTES, ACCUSATIONS]) requireFileIn(folder, name, wanted);
   const cardFile = join(folder, CARD);
   const journals = { journalFile: join(folder, VOTES), accusationsFile: join(folder, ACCUSATIONS) };
   return { ...readCard(cardFile), cardFile, ...journals };

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { TxId } from "@quorate/core";
+import { requireFileIn } from "../errors.ts";
 import type { ListHeader, OldId } from "../list/format.ts";
 import { HISTORY_FILE, History, quoted } from "../source/history.ts";
 import { ID_SECTIONS } from "../source/ids.ts";
@@ -17,6 +18,7 @@ export interface LookUp {
 
 /** What the operator's directory, or a trustee's, knows of an old id. */
 export async function lookUpOldId(directory: string, txId: TxId): Promise<LookUp> {
+  requireFileIn(directory, "charter.json", "the new cluster's directory with --dir");
   const { list } = await openMigrated(directory);
   const id = await list.find(txId);
   const file = join(directory, HISTORY_FILE);

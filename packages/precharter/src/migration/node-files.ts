@@ -6,7 +6,7 @@ import { VOTE_JOURNAL } from "@quorate/files/journals";
 import { type PlannedFile, secretFile } from "@quorate/provision";
 import { nodeSchema } from "@quorate/settings";
 import { atomically, openSqlite } from "@quorate/sqlite";
-import { MigrationError } from "../errors.ts";
+import { MigrationError, requireFileIn } from "../errors.ts";
 import { LIST_FILE } from "../list/format.ts";
 import { type OldNode, readSettings } from "../source/configuration.ts";
 import type { Journals } from "../source/journals.ts";
@@ -57,6 +57,7 @@ export function planNodeFiles(
   charter: Charter,
   rpcUrls: readonly string[],
 ): NodeFiles {
+  requireFileIn(folder, NODE_FILE, `the folder "${old.settings.nodeId}" that the operator sent`);
   const offered = readSettings(join(folder, NODE_FILE));
   if (
     offered.get("nodeId") !== old.settings.nodeId ||

@@ -4,7 +4,7 @@ import { type Card, peerIdOf } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { makeMember, writeCluster } from "@quorate/provision";
 import { readSeed } from "@quorate/settings";
-import { MigrationError } from "../errors.ts";
+import { MigrationError, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
 import { putFiles, requireEmpty } from "./directories.ts";
 import { CARD, HANDOVER, handoverFiles, journalsOf, readCard } from "./handover.ts";
@@ -62,10 +62,7 @@ export async function prepareTrustee(request: PrepareRequest): Promise<PrepareRe
 
 /** The card in a prepared directory. @throws MigrationError unless it is this old node's */
 export function readOwnCard({ settings, pathOf }: OldNode, directory: string): Card {
-  if (!existsSync(join(directory, CARD)))
-    throw new MigrationError(
-      `${directory} has no ${CARD}: name the directory that \`quorate migrate prepare\` made`,
-    );
+  requireFileIn(directory, CARD, "the directory that `quorate migrate prepare` made");
   const card = readCard(join(directory, CARD));
   const { publicKey } = createVoteSigner(readSeed(pathOf(settings.keyFile)));
   if (card.trustee.nodeId === settings.nodeId && card.trustee.peerId === peerIdOf(publicKey))

@@ -6,7 +6,7 @@ import { type ClusterId, isRecord } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import { atomically } from "@quorate/sqlite";
 import { z } from "zod";
-import { MigrationError } from "../errors.ts";
+import { MigrationError, requireFileIn } from "../errors.ts";
 import { lineBatches } from "../lines.ts";
 import { sha256OfFile } from "../sha256.ts";
 import { writesInSnapshot } from "./etcd-snapshot.ts";
@@ -32,6 +32,7 @@ export async function copyBackup(
   { directory, clusterId }: { readonly directory: string; readonly clusterId: ClusterId },
   say: Progress,
 ): Promise<void> {
+  requireFileIn(directory, "manifest.json", "the directory that the old `quorate backup` made");
   const { etcd, postgres, ...manifest } = readManifest(join(directory, "manifest.json"));
   if (manifest.clusterId !== clusterId)
     throw new MigrationError(

@@ -100,7 +100,7 @@ function read<T>(
   const settings = checked(
     schema,
     given,
-    `${file} is not the configuration of a pre-charter ${program}`,
+    `${file} is not the configuration of a pre-charter ${program}, such as its ${program}.json`,
   );
   return { file, settings, given, pathOf: (name) => resolve(dirname(file), name) };
 }
@@ -114,7 +114,9 @@ export function readSettings(file: string): FlatSettings {
 
 /** @throws MigrationError with this heading and every problem */
 export function checked<T>(schema: z.ZodType<T>, settings: FlatSettings, heading: string): T {
-  const result = schema.safeParse(nest(settings));
+  const result = schema.safeParse(nest(settings), {
+    error: ({ input }) => (input === undefined ? "is missing" : undefined),
+  });
   if (result.success) return result.data;
   const problems = result.error.issues.map(
     ({ path, message }) => `\n  ${path.join(".")}: ${message}`,

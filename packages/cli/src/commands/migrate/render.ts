@@ -53,7 +53,7 @@ export function renderCluster(report: ClusterReport, directory: string): string 
     ["history", `${rows} rows`],
     ["old contract", report.oldContract],
     ["old ids", counts(report.ids)],
-    ["list", report.oldIdsSha256],
+    ["list's SHA-256", report.oldIdsSha256],
     ...each("unfinished", shown),
     ...each("change", report.changes),
     ["result", results[outcome]],
@@ -64,7 +64,7 @@ export function renderJoin(report: JoinReport, directory: string): string {
   const { charter, list } = report;
   const results = {
     written: `${directory} is ready, with ${report.votes} imported votes`,
-    unchanged: `${directory} has joined already`,
+    unchanged: `${directory} has joined already, so nothing is copied`,
     "dry-run": "no fault. Dry run: nothing is written",
     refused: "REFUSED: check your own sources, then ask the operator to migrate again",
     unaccepted: "not joined: if you agree to each change, run this again with --accept-changes",
