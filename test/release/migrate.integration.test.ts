@@ -5,6 +5,7 @@ import {
   existsSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -299,6 +300,16 @@ describe("a trustee's check", () => {
     const before = filesIn(copy.home("trustee-2"));
     await expectRefusal([...copy.join("trustee-2"), "--accept-changes"], fault);
     expect(filesIn(copy.home("trustee-2"))).toEqual(before);
+  });
+
+  test("a missing journal and a contract without records need acceptance", async () => {
+    const journal = world.path("cluster", ONE, "votes.journal");
+    renameSync(journal, `${journal}.away`);
+    onTestFinished(() => renameSync(`${journal}.away`, journal));
+    await expectRefusal(
+      [...main.join(ONE), "--to-block", "1", "--dry-run", "--json"],
+      /show no record in 0x.*there is no vote journal/s,
+    );
   });
 
   test("no key of a trustee reaches the operator", () => {

@@ -18,6 +18,7 @@ import { addressOf, testCluster } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";
 import { checkFollows } from "../../packages/core/src/chain/certificate.ts";
 import { writeList } from "../../packages/precharter/src/list/write-list.ts";
+import { reviewIds } from "../../packages/precharter/src/migration/review.ts";
 import { readJournals } from "../../packages/precharter/src/source/journals.ts";
 
 const folder = mkdtempDisposableSync(join(tmpdir(), "quorate-old-ids-"));
@@ -25,13 +26,13 @@ afterAll(() => folder.remove());
 const file = join(folder.path, "file");
 const sha256 = () => `0x${hash("sha256", readFileSync(file))}`;
 
-async function listOf(txIds: readonly string[]): Promise<OldIdList> {
+async function listOf(txIds: readonly string[], state = "DECIDED"): Promise<OldIdList> {
   const unknown = { blockNumber: null, txHash: null };
   const ids = txIds
     .map((txId, i) => ({
       key: recordKeyOf("old", txId),
       txId,
-      state: "DECIDED",
+      state,
       value: `${i}`,
       ...unknown,
     }))
@@ -60,6 +61,19 @@ test("another list, a missing one and a newer one are refused", async () => {
   );
   writeFileSync(file, '{"format":"quorate-old-ids/2"}\n');
   await expect(OldIdList.open(file, sha256())).rejects.toThrow(/run the newer release/);
+});
+
+test.each([
+  ["DECIDED", "ABORTED", 1],
+  ["DECIDED", "OPEN", 1],
+  ["DISPUTED", "ABORTED", 1],
+  ["DECIDED", "DISPUTED", 0],
+  ["OPEN", "ABORTED", 0],
+])("an id that is %s and listed as %s gives %i faults", async (state, listed, count) => {
+  const list = await listOf(["a"], listed);
+  const known = [{ ...(await list.find("a")), state }];
+  const { faults } = await reviewIds(list, { count: 1, all: () => known.values() });
+  expect(faults).toHaveLength(count);
 });
 
 test("an old journal keeps every whole vote, however it was saved", () => {

@@ -1,4 +1,4 @@
-import { LIMITS } from "@quorate/core";
+import { batchIdOf, LIMITS, makeCharter, unwrap } from "@quorate/core";
 import { noTracer, type Tracer } from "@quorate/ports";
 import {
   memoryAccusationJournal,
@@ -29,13 +29,13 @@ import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
-function stage(tracer?: Tracer) {
-  const tally = new Tally();
+function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds } = {}) {
+  const tally = new Tally(cluster);
   const { clock } = tally;
   const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
   const etcd = { isAway: false };
   const store = tally.client(() => ({ failBefore: etcd.isAway }));
-  const chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1 }, tally);
+  const chain = new MemoryChain({ cluster, finalizedDepth: 1 }, tally);
   const gossip = new MemoryGossip(nodeAt(CLUSTER, 0), new MemoryNetwork({ clock }));
   const { calls: banned } = vi.spyOn(gossip, "ban").mock;
   const { calls: authors } = vi.spyOn(gossip, "setAuthors").mock;
@@ -64,7 +64,7 @@ function stage(tracer?: Tracer) {
     {
       store,
       chain,
-      charters: chartersOf(CLUSTER, { clock, store, chain }),
+      charters: chartersOf(cluster, { clock, store, chain }),
       recover: CLUSTER.recover,
       outcomes: memoryOutcomeJournal(),
       gossip,
@@ -79,6 +79,7 @@ function stage(tracer?: Tracer) {
       metrics,
       onFatal: () => {},
       tracer,
+      openOldIds,
     },
   );
   onTestFinished(async () => {
@@ -104,6 +105,39 @@ test("a forged ban that is there at the start disconnects nobody, and holds up n
   const cast = peek(node.cast(tx("tx"), SEVEN));
   await tally.pass(100);
   expect(cast.value()).toMatchObject({ kind: "RECORDED" });
+});
+
+describe("after a migration", () => {
+  const precharter = { oldIdsSha256: `0x${"ab".repeat(32)}`, banned: [] };
+  const cluster = { ...CLUSTER, set: unwrap(makeCharter({ ...CLUSTER.set, precharter })) };
+  const openOldIds = async () => new Set(["old"]);
+
+  test("a node does not start without the list of old ids", async () => {
+    await expect(stage(undefined, { cluster }).node.start()).rejects.toThrow(/list of old ids/);
+  });
+
+  test("it casts no vote on an old id, although its store is empty", async () => {
+    const { tally, node } = stage(undefined, { cluster, openOldIds });
+    await node.start();
+    const casts = ["old", "new"].map((id) => peek(node.cast(tx(id), SEVEN)));
+    await tally.pass(100);
+    expect(casts.map((cast) => cast.value().kind)).toEqual(["ARCHIVED", "RECORDED"]);
+  });
+
+  test("it cosigns no old id that the others have decided", async () => {
+    const { tally, node } = stage(undefined, { cluster, openOldIds });
+    await node.start();
+    const signersOf = async (txId: string) => {
+      await tally.decide(txId);
+      const items = [{ txId, value: SEVEN }];
+      const batch = { kind: "results", charter: cluster.set.fingerprint, items };
+      await tally.store.ask(batch);
+      await tally.pass(2_000);
+      const batchId = batchIdOf(batch, cluster.set.clusterId);
+      return (await tally.store.asked()).find(({ id }) => id === batchId).signatures.size;
+    };
+    expect([await signersOf("old"), await signersOf("new")]).toEqual([0, 1]);
+  });
 });
 
 test("a change of trustees while a node starts is not missed", async () => {

@@ -131,6 +131,16 @@ async function reviewAll(
   if (String(header.bans.map(({ peerId }) => peerId)) !== String(charter.precharter?.banned))
     faults.push("the list and the charter name different bans");
   const changes = [...changedTerms(charter, trustees, protocol), ...ids.changes];
+  // A source that is missing looks like an empty one, and would agree with any list.
+  if (history.count("contract_record") === 0)
+    changes.push(
+      `your endpoints show no record in ${header.contractAddress}: check that it is the old contract, and that they keep all logs`,
+    );
+  const journalFile = old.pathOf(old.settings.journalFile);
+  if (!existsSync(journalFile))
+    changes.push(
+      `there is no vote journal at ${journalFile}, so your votes are neither compared nor imported`,
+    );
   if (backup === undefined && hasRunningProcess(history))
     changes.push(
       "a node or submitter of the old cluster runs, and could use ids that the list lacks",

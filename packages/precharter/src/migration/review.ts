@@ -37,10 +37,13 @@ class Sample {
 const recordOf = (id: OldId | undefined): string | null =>
   id?.state === "RECORDED" ? `${id.value} ${id.blockNumber} ${id.txHash}` : null;
 
+const mayBePaid = ({ state }: OldId): boolean => state === "DECIDED" || state === "DISPUTED";
+
 /** Walks both sorted lists side by side. */
 export async function reviewIds(list: OldIdList, collected: CollectedIds): Promise<Review> {
   const missing = new Sample();
   const misreported = new Sample();
+  const denied = new Sample();
   const unknown = new Sample();
   const unrecorded = new Sample();
   const understated = new Sample();
@@ -52,6 +55,7 @@ export async function reviewIds(list: OldIdList, collected: CollectedIds): Promi
     if (known !== undefined) next = own.next();
     if (recordOf(listed) !== recordOf(known)) misreported.add(listed);
     else if (known === undefined) unknown.add(listed);
+    else if (mayBePaid(known) && !mayBePaid(listed)) denied.add(listed);
     else if (known.state === "DISPUTED") unrecorded.add(listed);
     else if (known.state === "DECIDED" && known.value !== listed.value) understated.add(listed);
   }
@@ -60,6 +64,9 @@ export async function reviewIds(list: OldIdList, collected: CollectedIds): Promi
     faults: [
       ...missing.describe("the list lacks old ids, which could be paid again"),
       ...misreported.describe("the list differs from the old contract's records"),
+      ...denied.describe(
+        "the list calls decided ids open or aborted, so they could be paid again under new ids",
+      ),
     ],
     changes: [
       ...unknown.describe("the list bars ids that your sources do not know"),
