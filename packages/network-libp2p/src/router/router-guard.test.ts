@@ -42,6 +42,7 @@ function guarded({ banned = [], authors, gone = [] }: Rules = {}) {
     score: { rejectInvalidMessage: (peer: string) => punished.push(peer) },
     handleReceivedRpc: async (_from: unknown, rpc: RPC) => rpcs.push(rpc),
     reportMessageValidationResult: () => {},
+    addEventListener: () => {},
     onPeerConnected: () => {},
     createInboundStream: () => {},
     createOutboundStream: () => {},
