@@ -122,7 +122,7 @@ describe("messages, help and pages", () => {
   it("name no command or option that there is not", () => {
     expect(named.length).toBeGreaterThan(200);
     expect(problemsIn(named, problemWithin)).toEqual([]);
-    for (const wrong of ["quorate cluster init my.json --etcd URL", "quorate trustee ad CARD"])
+    for (const wrong of ["quorate cluster init my.json --postgres URL", "quorate trustee ad CARD"])
       expect(problemWithin(wrong), wrong).not.toBeNull();
   });
 });
