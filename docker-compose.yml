@@ -1,4 +1,4 @@
-# A whole deployment on one machine [spec §12.1, Table 7]: etcd ×3, PostgreSQL with WAL archive, five trustees' nodes,
+# A whole deployment on one machine: etcd ×3, PostgreSQL with WAL archive, five trustees' nodes,
 # submitter, Prometheus, Alertmanager, Grafana, Jaeger, and Anvil under its profile.
 #
 #   npm run quorate -- cluster create --compose --threshold 4 --out cluster

@@ -12,7 +12,7 @@
 -- One row, written by the program that runs this file. A release refuses a newer version.
 CREATE TABLE schema_version (version integer PRIMARY KEY);
 
--- The spec's BIGINT cannot hold the upper half of a u64.
+-- BIGINT cannot hold the upper half of a u64.
 CREATE DOMAIN u64 AS numeric(20, 0)
   CONSTRAINT u64_range CHECK (VALUE >= 0 AND VALUE <= 18446744073709551615);
 
@@ -30,7 +30,7 @@ CREATE FUNCTION refuse_change() RETURNS trigger
   $$;
 
 -- =================================================================================================
--- Submissions: who may send, what is sent under which nonce, and all signed bytes [spec §7.3, §8.1]
+-- Submissions: who may send, what is sent under which nonce, and all signed bytes
 -- =================================================================================================
 
 -- One row per account and chain. Its row lock is the one serialization point of
@@ -91,7 +91,7 @@ CREATE TABLE certificate (
 CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON certificate
   EXECUTE FUNCTION refuse_change();
 
--- One nonce of one sender. The spec's UNIQUE (nonce) forgets chain and sender.
+-- One nonce of one sender. UNIQUE (nonce) alone would forget chain and sender.
 -- certificate is what its calldata is made of: it stays true when a submission has moved
 -- on to another nonce. NULL for a nonce that is only filled.
 CREATE TABLE slot (
@@ -524,13 +524,13 @@ CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON operator_log
   EXECUTE FUNCTION refuse_change();
 
 -- =================================================================================================
--- History: what the projector copies from etcd, and the reputations that follow [spec §3.3, §7.3]
+-- History: what the projector copies from etcd, and the reputations that follow
 -- =================================================================================================
 
 -- How far the projector has come. It is written in the same transaction as the rows.
 -- An etcd that was restored from a snapshot is another one: its revisions begin again at an older
 -- number and mean other changes. So the position names its etcd, and revisions in these tables are
--- etcd's own plus an offset. Rows from a later etcd are then always later. [spec §16.3]
+-- etcd's own plus an offset. Rows from a later etcd are then always later.
 CREATE TABLE projector_position (
   -- One row for ever: the primary key is a constant.
   only_row boolean PRIMARY KEY DEFAULT true CHECK (only_row),
@@ -642,7 +642,7 @@ CREATE TABLE transaction_history (
   revision bigint NOT NULL,
   -- The revision at which it was first seen decided: good conduct is counted then, once.
   decided_revision bigint,
-  -- The rest is for retention. [spec §9]
+  -- The rest is for retention.
   -- When history first saw it CONFIRMED or ABORTED_BYZANTINE, by this server's clock:
   -- never before it was so, and no other clock can make it older.
   settled_at timestamptz,
@@ -788,7 +788,7 @@ CREATE TABLE ledger_due (
 );
 
 -- =================================================================================================
--- Backups [spec §16.3]
+-- Backups
 -- =================================================================================================
 
 -- Each backup that was whole and verified. Backups are kept elsewhere, so an alert on their age
@@ -811,7 +811,7 @@ CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON backup_made
   EXECUTE FUNCTION refuse_change();
 
 -- =================================================================================================
--- Views in the words of spec §7.3, with its three states. The program does not read them.
+-- Views for people, with three states. The program does not read them.
 -- =================================================================================================
 
 -- A nonce that is only reserved has submitted nothing.

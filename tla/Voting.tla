@@ -105,7 +105,7 @@ Winners(S, new, G) ==
   IF S.status \in {"SUBMITTED", "CONFIRMED"} THEN {S.value}
   ELSE {v \in Values : VotesFor(S, new, G, v) >= Threshold}
 
-(* Whoever stands against a value that has t votes, whichever came first (spec 3.1 type 2). *)
+(* Whoever stands against a value that has t votes, whichever came first. *)
 Against(S, new, G, winner) ==
   IF VotesFor(S, new, G, winner) < Threshold THEN {}
   ELSE {n \in Effective(G) \ Criminals(S, "MINORITY_VOTE") :
@@ -494,7 +494,7 @@ VotingFairness ==
 VotingSpec == VotingInit /\ [][VotingNext]_votingVars /\ VotingFairness
 
 -----------------------------------------------------------------------------
-(* WHAT MUST ALWAYS HOLD. The names are those of Table 12 and of the invariants I1 to I11.   *)
+(* WHAT MUST ALWAYS HOLD. I1 to I11 are the invariants of docs/ARCHITECTURE.md.   *)
 
 TypeInvariant ==
   /\ \A tx \in TxIds : signed[tx] \subseteq Votes
@@ -524,7 +524,7 @@ OnlySignedVotes ==
   \A tx \in TxIds, n \in Trustees :
     tally[tx].votes[n] # NONE => <<n, tally[tx].votes[n]>> \in signed[tx]
 
-(* I2, Table 12 "Safety Invariant": no submission without t recorded, identical votes. *)
+(* I2, "Safety Invariant": no submission without t recorded, identical votes. *)
 SafetyInvariant ==
   \A tx \in TxIds, v \in Values :
     tally[tx].decision = <<"SUBMIT", v>> =>
@@ -541,7 +541,7 @@ StatusIsDecision ==
     /\ S.status = "THRESHOLD_REACHED" => S.value # NONE
     /\ S.status \in {"IDLE", "COLLECTING", "ABORTED_BYZANTINE"} => S.value = NONE
 
-(* Spec 3.1 type 2, both orders: where a value has t effective votes, whoever stands against it is convicted. *)
+(* Minority votes, first or last: where a value has t effective votes, whoever stands against it is convicted. *)
 MinorityIsCaught ==
   \A tx \in TxIds :
     LET S == tally[tx]
@@ -584,7 +584,7 @@ VotesAreWrittenOnce ==
   \A tx \in TxIds, n \in Trustees :
     tally[tx].votes[n] # NONE => tally'[tx].votes[n] = tally[tx].votes[n]
 
-(* Table 12 "No Double Submission", I3: the first decision stands for ever, SUBMIT or ABORT. *)
+(* "No Double Submission", I3: the first decision stands for ever, SUBMIT or ABORT. *)
 NoDoubleSubmission ==
   \A tx \in TxIds :
     /\ tally[tx].decision # NONE => tally'[tx].decision = tally[tx].decision
@@ -593,7 +593,7 @@ NoDoubleSubmission ==
 
 IsClaimed(tx) == tally[tx].decision = NONE /\ tally'[tx].decision \in {<<"SUBMIT", v>> : v \in Values}
 
-(* Table 12 "Safety Invariant", uniformity, and "Abort on Byzantine": under strict-abort what *)
+(* "Safety Invariant", uniformity, and "Abort on Byzantine": under strict-abort what *)
 (* is claimed has no vote against it and none of an equivocator.                              *)
 AbortOnByzantine ==
   \A tx \in TxIds :
@@ -646,7 +646,7 @@ EveryTransactionEnds ==
 Dissent(tx) == \E a \in signed[tx], b \in signed[tx] : a[2] # b[2]
 HonestBanned == \E n \in Honest : bans[n] # "none"
 
-(* Table 12 "Liveness": if t honest trustees vote the same value in time, it is submitted; under  *)
+(* "Liveness": if t honest trustees vote the same value in time, it is submitted; under  *)
 (* strict-abort unless somebody dissents. (Timely: what was signed in time is recorded in time.   *)
 (* Without it this is false.) The left side of ~> has to stay true: README.md says why.           *)
 Liveness ==

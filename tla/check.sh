@@ -3,9 +3,9 @@
 #
 #   TLA2TOOLS_JAR=/path/to/tla2tools.jar tla/check.sh [--large] [FILE.cfg…]
 #
-# --large takes the instances of large/, which take TLC hours. The broken twins, from tla/: ./check.sh broken/*.cfg.
-# Exit code 0: every instance holds, and every twin has a counterexample. 1: not so. 2: nothing was checked.
-# Which property a twin breaks is held against what it should be by npm run check:tla, not here.
+# --large takes the instances of large/, which take TLC hours. The mutants, from tla/: ./check.sh broken/*.cfg.
+# Exit code 0: every instance holds, and every mutant has a counterexample. 1: not so. 2: nothing was checked.
+# Which property a mutant breaks is held against what it should be by npm run check:tla, not here.
 set -eu
 cd "$(dirname "$0")"
 

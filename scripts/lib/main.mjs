@@ -25,7 +25,7 @@ Commands:
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
   attacks, chaos, chaos:submitter, load, profiles, bench:chain
             one group of them each: attacks on a cluster, ways to break it, submitters that are
-            killed and deceived everywhere, the specification's loads, every kind of chain and
+            killed and deceived everywhere, sustained and peak loads, every kind of chain and
             provider, gas and speed of the way to the chain
   bench     measure speed and cost: commit path, saturation, fixed rates, idle, growth
   fuzz      send mutated frames through a node's front door and check what it does
@@ -33,7 +33,7 @@ Commands:
   sim:consensus  the same for the trustees' own consensus, with twins and lost disks
   sim:log   the same for whole nodes in the trustees' order, with liars and new charters
   check:tla
-            check the TLA+ model, and that each broken twin of it is caught
+            check the TLA+ model, and that each mutant of it is caught
   check:trace
             hold what a run recorded against the model, step by step
   test:compose

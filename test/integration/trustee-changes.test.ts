@@ -12,7 +12,7 @@ import { quorate, soon, started, startWorld } from "./world.ts";
 type Trustee = 1 | 2 | 3 | 4 | 5;
 
 const FIFTH = unwrap(parseNodeId("trustee-5"));
-/** What the specification allows a node that joins. [spec §16.1] */
+/** How long a node may take to join. */
 const JOIN_MS_MAX = 30_000;
 
 const { cluster, servers, nodeAt, expectOnChain } = await startWorld("changing", {

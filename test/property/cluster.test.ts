@@ -14,7 +14,7 @@ import type { World } from "../simulation/lib/world.ts";
 import { slowLaw } from "./budget.ts";
 import { POLICIES } from "./scenario.ts";
 
-// The five properties of [spec §14.1] in the simulator's world, whose own laws must hold as well.
+// The five main properties in the simulator's world, whose own laws must hold as well.
 
 /** All nodes are up by then. */
 const START_MS = 500;

@@ -26,11 +26,11 @@ describe("[rule 1] the same trustee's votes", () =>
 
 describe("[rule 2] a vote against the majority", () =>
   transcripts(`
-    is MINORITY_VOTE when it came last [spec §3.1, the example]
+    is MINORITY_VOTE when it came last
       0=1 1=1 2=1 3=1  → THRESHOLD_REACHED 1
       4=2              → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION
 
-    is MINORITY_VOTE when it came first, which the specification's Algorithm 1 misses
+    is MINORITY_VOTE when it came first
       4=2              → COLLECTING
       0=1 1=1 2=1      → COLLECTING
       3=1              → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION
@@ -95,7 +95,7 @@ describe("[rule 5] at the deadline", () =>
       2=2              → COLLECTING
       deadline         → ABORTED_BYZANTINE SILENT_FAILURE; 3 SILENT_FAILURE; 4 SILENT_FAILURE; absent 3 4
 
-    with t votes: records the absent once, and the transaction goes on [spec §14.2]
+    with t votes: records the absent once, and the transaction goes on
       0=1 1=1 2=1 3=1  → THRESHOLD_REACHED 1
       deadline         → THRESHOLD_REACHED 1; 4 SILENT_FAILURE; absent 4
       deadline         → THRESHOLD_REACHED 1; no write
@@ -156,7 +156,7 @@ describe("[R6] quarantine-and-continue", () =>
 const CLAIMED = `0=1 1=1 2=1 3=1 → THRESHOLD_REACHED 1
       claim            → SUBMITTED 1`;
 
-describe("[spec §6] once the outcome is settled", () => {
+describe("once the outcome is settled", () => {
   for (const status of ["SUBMITTED", "CONFIRMED"]) {
     const settled = status === "SUBMITTED" ? CLAIMED : `${CLAIMED}\nconfirm → CONFIRMED 1`;
     transcripts(`

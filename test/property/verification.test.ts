@@ -140,7 +140,7 @@ describe("a vote's JSON", () => {
   const { peerId } = nodeAt(cluster, 0);
   const json = voteToJson(signed, peerId);
 
-  it("has the specification's four fields and its proof [spec §7.1]", () => {
+  it("has four fields for people and its proof", () => {
     const text = expect.any(String);
     const proof = { signature: text, leaf: text, path: text, index: 3, size: 5 };
     const timestamp = "2023-11-14T22:13:20.000Z";

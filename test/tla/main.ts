@@ -4,7 +4,7 @@ import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-li
 import { runAll } from "../lib/threads.ts";
 import type { InstanceReport } from "./lib/check-instance.ts";
 import type { TraceStep } from "./lib/counterexample.ts";
-import { instanceFiles, problemOf, twins } from "./lib/instances.ts";
+import { instanceFiles, mutants, problemOf } from "./lib/instances.ts";
 
 const WORKERS = {
   script: new URL("./check-worker.ts", import.meta.url),
@@ -18,7 +18,7 @@ function stepLines(steps: readonly TraceStep[], from: number): readonly string[]
   );
 }
 
-/** An instance's verdict in lines, with the counterexample if there is one. Of a twin it is said what it must break. */
+/** An instance's verdict in lines, with the counterexample if there is one. Of a mutant it is said what it must break. */
 function verdictLines(report: InstanceReport, breaks: string | undefined): readonly string[] {
   const { file, verdict, states, durationMs } = report;
   const seconds = `${(durationMs / 1_000).toFixed(1)} s`;
@@ -43,13 +43,13 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
   const wanted = (file: string): boolean =>
     options.only === undefined || file.includes(options.only);
   const holding = instanceFiles().filter(wanted);
-  const defective = twins().filter(({ file }) => wanted(file));
+  const defective = mutants().filter(({ file }) => wanted(file));
   if (holding.length + defective.length === 0) {
     say(`check:tla: no instance's name has "${options.only}" in it`);
     process.exitCode = USAGE_ERROR;
     return;
   }
-  const breaks = new Map(defective.map((twin) => [twin.file, twin.breaks]));
+  const breaks = new Map(defective.map((mutant) => [mutant.file, mutant.breaks]));
   const reports = new Map<string, InstanceReport>();
   const problems: string[] = [];
   await runAll<string, InstanceReport>(WORKERS, [...holding, ...breaks.keys()], (report, file) => {
@@ -81,7 +81,7 @@ const program = new Command("check:tla")
       "larger instances are for TLC (tla/check.sh).",
   )
   .option("--json", "write the report as JSON to standard output, counterexamples included")
-  .option("--only <text>", "only instances and twins with this in their name")
+  .option("--only <text>", "only instances and mutants with this in their name")
   .action(run);
 
 await runCommandLine(program);

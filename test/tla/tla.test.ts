@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { checkInstance, moduleOf, type Verdict } from "./lib/check-instance.ts";
-import { BREAKS, instanceFiles, problemOf, twins } from "./lib/instances.ts";
+import { BREAKS, instanceFiles, mutants, problemOf } from "./lib/instances.ts";
 import { loadModule, parseCfg, TLA_DIRECTORY } from "./lib/source.ts";
 
 // All of them take minutes: npm run check:tla. Here are the ones that take seconds.
@@ -21,7 +21,7 @@ const SMALL_INSTANCES = [
   "Retirement-outage.cfg",
   "Submission-crash.cfg",
   "Submission-stranger.cfg",
-  // The only one of these that has Table 12's Liveness.
+  // The only one of these that has Liveness.
   "Voting-undecided.cfg",
 ];
 
@@ -63,8 +63,8 @@ describe("the model", () => {
     expect(checkInstance(file, directory).verdict).toMatchObject({ kind: "broken", property });
   });
 
-  it("has a twin for every planted defect that its modules know, and no other", () => {
-    const names = twins().map(({ file }) => file.replace(/^broken\/|\.cfg$/g, ""));
+  it("has a mutant for every planted defect that its modules know, and no other", () => {
+    const names = mutants().map(({ file }) => file.replace(/^broken\/|\.cfg$/g, ""));
     expect(names).toEqual(Object.keys(BREAKS).sort());
     const modules = [
       "Voting",
@@ -77,12 +77,12 @@ describe("the model", () => {
       "Retirement",
     ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
     const planted = [...modules.join("").matchAll(/Flawed\("([\w-]+)"\)/g)].map(([, name]) => name);
-    expect(new Set(planted)).toEqual(new Set(twins().map(({ defect }) => defect)));
+    expect(new Set(planted)).toEqual(new Set(mutants().map(({ defect }) => defect)));
     const instances = new Set(instanceFiles());
-    expect(twins().filter(({ base }) => !instances.has(base))).toEqual([]);
+    expect(mutants().filter(({ base }) => !instances.has(base))).toEqual([]);
   });
 
-  it.each(twins())("notices a planted defect: $file breaks $breaks", ({ file, breaks }) => {
+  it.each(mutants())("notices a planted defect: $file breaks $breaks", ({ file, breaks }) => {
     const { verdict } = checkInstance(file);
     expect(problemOf(file, verdict, breaks)).toBeNull();
     const steps = verdict.kind === "broken" ? verdict.counterexample.steps : [];
@@ -108,11 +108,11 @@ describe("the model", () => {
     },
   );
 
-  it("has all of the specification's Table 12 and of its own invariants in its instances", () => {
+  it("has the main properties and the invariants in its instances", () => {
     const checked = instanceFiles()
       .map(cfgOf)
       .flatMap(({ invariants, properties }) => [...invariants, ...properties]);
-    const table12 = [
+    const mainProperties = [
       "TypeInvariant",
       "SafetyInvariant",
       "DecisionsStay",
@@ -123,7 +123,7 @@ describe("the model", () => {
       "Liveness",
       "EveryClaimIsFinalized",
     ];
-    expect(table12.filter((name) => !checked.includes(name))).toEqual([]);
+    expect(mainProperties.filter((name) => !checked.includes(name))).toEqual([]);
   });
 });
 
@@ -173,7 +173,7 @@ describe("the check", () => {
     expect(() => checkInstance(CRASH, directory)).toThrow("must be [][A]_vars");
   });
 
-  it("does not take a twin for caught that breaks another property than its own", () => {
+  it("does not take a mutant for caught that breaks another property than its own", () => {
     expect(problemOf("x", broken("A"), "A")).toBeNull();
     expect(problemOf("x", broken("B"), "A")).toBe("x breaks B, and should break A");
     expect(problemOf("x", { kind: "holds" }, "A")).toMatch(/not noticed/);
@@ -189,7 +189,7 @@ describe("the check", () => {
   );
 
   it.skipIf(process.platform === "win32")(
-    "with TLC: an instance must hold, and a twin must have a counterexample",
+    "with TLC: an instance must hold, and a mutant must have a counterexample",
     () => {
       const directory = scratch();
       writeFileSync(join(directory, "java"), '#!/bin/sh\nexit "$TLC_CODE"\n', { mode: 0o755 });
@@ -204,14 +204,16 @@ describe("the check", () => {
       // TLC: 11 a deadlock, 12 a broken invariant, 13 broken liveness, 150 it could not read the module.
       const codes = [0, 11, 12, 13, 150];
       expect(codes.map((code) => run("Voting-strict.cfg", code))).toEqual([0, 1, 1, 1, 1]);
-      const twin = "broken/Voting-slow--guard-dropped.cfg";
-      expect(codes.map((code) => run(twin, code))).toEqual([1, 0, 0, 0, 1]);
+      const mutant = "broken/Voting-slow--guard-dropped.cfg";
+      expect(codes.map((code) => run(mutant, code))).toEqual([1, 0, 0, 0, 1]);
     },
   );
 
-  it("refuses a twin that differs from its instance in more than the defect", () => {
-    const twin = "broken/Submission-crash--final-at-inclusion.cfg";
-    expect(() => twins(changed(twin, "MaxNonce = 2", "MaxNonce = 3"))).toThrow(`must be ${CRASH}`);
+  it("refuses a mutant that differs from its instance in more than the defect", () => {
+    const mutant = "broken/Submission-crash--final-at-inclusion.cfg";
+    expect(() => mutants(changed(mutant, "MaxNonce = 2", "MaxNonce = 3"))).toThrow(
+      `must be ${CRASH}`,
+    );
   });
 
   it("says where a .cfg is wrong", () => {

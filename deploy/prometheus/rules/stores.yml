@@ -2,7 +2,6 @@
 groups:
   - name: quorate-stores
     rules:
-      # [spec §13.3]
       - alert: EtcdClusterUnhealthy
         expr: |
           label_replace(up{job="etcd"} == 0, "cause", "no answer", "", "")
@@ -27,7 +26,6 @@ groups:
           summary: "etcd is {{ $value | humanizePercentage }} full"
           description: "At 100 % etcd takes nothing any more until it is compacted, defragmented and its alarm disarmed."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdQuotaNearlyFull"
-      # [spec §13.3]
       - alert: PostgreSQLDown
         expr: min(postgres_up) == 0
         for: 1m
@@ -48,7 +46,6 @@ groups:
           summary: "History does not follow the votes"
           description: "Votes are recorded in etcd and nothing of it reached PostgreSQL within 5 minutes. Evidence exists in etcd alone, and etcd fills up."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProjectorStuck"
-      # [spec §13.3]
       - alert: GarbageCollectionFailed
         expr: sum(increase(gc_runs_total{outcome="failed"}[1h])) > 0
         labels:

@@ -2,7 +2,6 @@
 groups:
   - name: quorate-submitter
     rules:
-      # [spec §13.3]
       - alert: HighSubmissionLatency
         expr: |
           histogram_quantile(0.99, sum by (le) (rate(submission_latency_seconds_bucket{stage="broadcast"}[5m]))) > 5

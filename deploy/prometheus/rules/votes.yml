@@ -2,7 +2,6 @@
 groups:
   - name: quorate-votes
     rules:
-      # [spec §13.3]
       - alert: HighByzantineRate
         expr: sum(increase(votes_rejected_byzantine_total[1m])) > 10
         labels:
@@ -11,7 +10,6 @@ groups:
           summary: "More than 10 violations a minute"
           description: "{{ $value | printf \"%.0f\" }} violations were committed to the record within a minute."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighByzantineRate"
-      # [spec §13.3]
       - alert: TransactionAborted
         expr: sum by (reason) (increase(transactions_aborted_byzantine_total[5m])) > 0
         labels:
@@ -20,7 +18,6 @@ groups:
           summary: "A transaction was aborted: {{ $labels.reason }}"
           description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
-      # [spec §13.3]
       - alert: LowReputationNodes
         expr: count(max by (node) (peer_reputation) < 0.5) > 5
         for: 5m
@@ -30,7 +27,6 @@ groups:
           summary: "More than 5 trustees have a reputation below 0.5"
           description: "{{ $value }} trustees are below 0.5."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LowReputationNodes"
-      # [spec §13.3]
       - alert: NetworkPartitionSuspected
         expr: |
           sum by (instance) (rate(votes_received_total{source="gossip"}[5m]))

@@ -24,7 +24,7 @@ const READ = {
 } as const;
 const OF_SESSION = { ...READ, params: z.object({ session }), query: z.object({ from, to }) };
 
-/** Nocturne's verification API, on each node and submitter that keeps the ledger. */
+/** The ledger's verification API, on each node and submitter that keeps the ledger. */
 export const LEDGER_API = {
   title: "Quorate ledger",
   description: "Views of certified entries. They are the server's word: `quorate audit` verifies.",

@@ -69,7 +69,6 @@ function textParser<T>(
 const LABEL_RULE = "characters of a-z 0-9 - and begin and end with a letter or digit";
 const lowerCase = (text: string): string => text.toLowerCase();
 
-/** @see spec §7.1 */
 export const parseTxId = textParser<TxId>(
   /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
   "TX_ID_INVALID",

@@ -45,7 +45,11 @@ export const LIMITS = {
   pendingVotesMax: 50_000,
   /** How long an own vote should wait for its record under overload, in ms. */
   intakeWaitMs: 1_000,
-  /** Own votes that may always wait: two full batches. One under overload, when each trustee may open other ids. Fewer where one takes seconds. */
+  /**
+   * Own votes that may always wait. A calm node takes two full batches. An overloaded one takes
+   * one, because each trustee may open other ids. If recording a vote has taken more than 8 s,
+   * `slow` applies for the next 5 s.
+   */
   intakeVotesMin: { calm: 512, overloaded: 256, slow: 64 },
   /** When a node refuses new ids because the submitter is behind. */
   intakeBacklog: {

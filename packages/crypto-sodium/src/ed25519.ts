@@ -9,7 +9,6 @@ export const SIGNATURE_BYTES = 64;
  * The cluster's one Ed25519 verifier: libraries differ on edge cases, and two verdicts would split it. It is strict: S not below the group
  * order, a public key or R of small order, and a public key that is not in canonical form
  * are all invalid. A wrong length is invalid too; nothing throws.
- * @see spec §15.3
  */
 export function verifyEd25519(
   publicKey: Uint8Array,

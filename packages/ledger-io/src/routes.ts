@@ -33,7 +33,7 @@ const READS_MAX = 3;
 /** Requests of one address at once. So a stranger can't take the trustees' places. */
 const WAITING_MAX = 40;
 
-/** The ledger's files for anybody, and the verification API for holders of a token. @see nocturne §8 */
+/** The ledger's files for anybody, and the verification API for holders of a token. */
 export function addLedgerRoutes(app: FastifyInstance, sources: LedgerRoutes): void {
   const { files, store, onDamage } = sources;
   const damaged = (error: unknown): Refusal => {

@@ -52,7 +52,7 @@ export interface AuditOptions extends AbortOptions {
   readonly onProgress?: (entries: number, total: number) => void;
 }
 
-/** The first divergence, in the shape of a discard receipt. An auditor has no key, so it is not signed. @see nocturne §7.1 */
+/** The first divergence, in the shape of a discard receipt. An auditor has no key, so it is not signed. */
 export interface Finding {
   /** Of the entry as it was served. Null if it could not be read. */
   readonly eventHash: string | null;
@@ -85,7 +85,7 @@ export interface AuditReport {
 /** A result must be final so soon. A replaced charter counts for a day, and then the submitter aborts. */
 export const FINALITY_MS = 2 * 86_400_000;
 
-/** Replays a ledger from its first entry, and trusts none of its files. Rejects only when aborted. @see nocturne §9, appendix B */
+/** Replays a ledger from its first entry, and trusts none of its files. Rejects only when aborted. */
 export async function audit(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
   const outcomes = new Map<TxId, Outcome>();
   const index = { ...createMemoryAuditIndex(), outcomes };

@@ -105,7 +105,7 @@ export class LedgerCopy {
     return this.#waitingBytes >= WRITE_BYTES;
   }
 
-  /** The text to sign. It covers stored entries only. @see nocturne §5.1.1 S2 */
+  /** The text to sign. It covers stored entries only. */
   checkpoint(): string {
     const { head } = this;
     assert(head !== null, "only stored entries are signed");

@@ -46,7 +46,7 @@ export function manifestEntry({ state: { charterSeqs, writer, anchor } }: Fold):
   return Math.max(charterSeqs.at(-1) ?? 0, writer?.seq ?? 0, anchor?.seq ?? 0);
 }
 
-/** JSON-LD that follows from the entries alone, so an auditor makes the same text. @see nocturne §10 */
+/** JSON-LD that follows from the entries alone, so an auditor makes the same text. */
 export function manifestOf(fold: Fold): string {
   const [policy, { charter, state }] = [policyOf(fold), fold];
   assert(policy !== null && charter !== null, "the ledger has a writer and a charter");

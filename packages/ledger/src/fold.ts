@@ -58,7 +58,7 @@ export interface Crypto {
   readonly recover: Recover;
 }
 
-/** Nocturne's invariants, or the voting rules. */
+/** An invariant of docs/LEDGER.md#audit, or the voting rules. */
 export type Invariant = "S1" | "S2" | "S3" | "L1" | "L2" | "RULES";
 
 export interface Divergence {
@@ -100,7 +100,7 @@ class State {
  *
  * The writer and the trustees offer it every claim, and keep the entries that it admits. An auditor
  * offers it every entry, and it must admit all. So forged keys in etcd never reach the ledger, and
- * can't make an audit fail. @see nocturne §4.2
+ * can't make an audit fail.
  */
 export class Fold {
   /** Entries of the present shard. */

@@ -13,7 +13,7 @@ const QUIET_MS = 30_000;
  *     DEGRADED → SYNC_FV   a success. After a broken invariant it counts only after a verified replay
  *     SYNC_FV  → SYNC_WS   30 s without a failure
  *
- * Times are in ms of a monotonic clock. @see nocturne §6
+ * Times are in ms of a monotonic clock.
  */
 export class Modes {
   /** Why the mode is DEGRADED, or null. */

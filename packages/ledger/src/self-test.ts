@@ -158,7 +158,6 @@ const COLLUDING = new Uint8Array(64).fill(0xc0);
 /**
  * Plants twenty changes into copies of a ledger's newest shard, and audits each copy.
  * @throws Error if the ledger itself does not pass, is too large, or has no final result
- * @see nocturne §9.2, appendix B.3
  */
 export async function selfTest(
   files: LedgerFiles,

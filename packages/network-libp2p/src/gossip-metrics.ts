@@ -9,7 +9,6 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
 
 /**
  * Makes the adapter's metrics; call once per factory.
- * @see spec §13.1
  */
 export function createGossipMetrics(
   factory: MetricsFactory,

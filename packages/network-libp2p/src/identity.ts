@@ -25,7 +25,7 @@ function publicKeyOfSeed(seed: Uint8Array): Uint8Array {
   return Uint8Array.from(spki.subarray(spki.length - 32));
 }
 
-/** The peer id of an Ed25519 seed of 32 bytes. @see spec §5.1 */
+/** The peer id of an Ed25519 seed of 32 bytes. */
 export function peerIdFromSeed(seed: Uint8Array): PeerId {
   return peerIdOf(publicKeyOfSeed(seed));
 }

@@ -59,7 +59,6 @@ interface GossipDeps {
  * The cluster's gossip over libp2p: TCP, Noise, yamux, GossipSub, circuit relay and a DHT of its own.
  * Opens no port and dials nobody before `start`.
  * @throws GossipError CONFIG_INVALID for a malformed address.
- * @see spec §5
  */
 export function createGossip(options: GossipOptions, deps: GossipDeps): Libp2pGossip {
   return new Libp2pGossip(options, deps);
@@ -175,7 +174,6 @@ export class Libp2pGossip implements Gossip {
     return { recipients: recipients.length };
   }
 
-  // [spec §3.3]
   ban(peer: PeerId): void {
     this.#banned.add(peer);
     this.#refreshPeers();

@@ -122,7 +122,6 @@ export function pingAll(node: Node): void {
   }
 }
 
-/** @see spec §5.1 Table 2 */
 function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
   return {
     privateKey: init.privateKey,

@@ -47,12 +47,12 @@ function rowOf({ name, kind, labels, initial, help }: MetricEntry): string {
 }
 
 describe("what operators watch", () => {
-  test("has every metric of the specification under its printed name [spec §13.1]", () => {
+  test("has every basic metric under its released name", () => {
     const names = new Set(catalogue().map(({ name }) => name));
     expect(SPECIFIED.filter((name) => !names.has(name))).toEqual([]);
   });
 
-  test("has every alert of the specification [spec §13.3]", () => {
+  test("has every basic alert", () => {
     const names = new Set(alerts.map(({ alert }) => alert));
     expect(SPECIFIED_ALERTS.filter((name) => !names.has(name))).toEqual([]);
   });

@@ -75,7 +75,7 @@ export interface AuditBatch {
   readonly ledger?: LedgerAppend | undefined;
 }
 
-/** What history makes of one peer. @see spec §7.3 node_reputation */
+/** What history makes of one peer. */
 export interface ReputationRow {
   readonly peerId: PeerId;
   readonly nodeId: NodeId | null;
@@ -108,7 +108,7 @@ export interface HistoryLineage {
  * often a batch is repeated. Scores are folded with core's `reputationAfter` in that same
  * transaction, in order of revision and only from rows that were not there before; good conduct is
  * counted once per transaction and trustee, when the transaction is first seen SUBMITTED or
- * CONFIRMED, from the votes recorded by then. @see spec §3.3 audit trail, §7.3
+ * CONFIRMED, from the votes recorded by then.
  */
 export interface AuditLog {
   /** The last revision recorded of the present lineage; null before its first batch. */

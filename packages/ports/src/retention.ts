@@ -27,7 +27,6 @@ export interface Overdue {
  * bounded numbers of rows, each in one database transaction. I/O failures reject with StoreError.
  * Ages are in ms, and only the store's own clock tells them: a wrong clock elsewhere must make nothing older.
  * Violations, bans, their ends, receipts, transactions and tombstones stay for ever.
- * @see spec §9
  */
 export interface RetentionStore {
   /**

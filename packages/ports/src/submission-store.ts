@@ -175,7 +175,6 @@ export interface FinalizedItem {
  * transaction which locks the sender row and checks the leader epoch; a deposed
  * leader gets "fenced" and has changed nothing. Calls are idempotent: repeating
  * one that already took effect is a no-op. I/O failures reject with StoreError.
- * @see spec §8.1
  */
 export interface SenderStore {
   /**

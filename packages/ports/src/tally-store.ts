@@ -329,7 +329,6 @@ export interface NodeReports {
  *
  * An unknown result (lost reply) rejects with a retryable StoreError: commit the
  * same again, or read and decide again; the guards make a repetition harmless.
- * @see spec §4.2, §7.1
  */
 export interface TallyRecorder extends NodeReports {
   /** Writes the first charter if the cluster has none. @returns "exists" when there is one, which then stands. */
@@ -410,7 +409,6 @@ export interface TallyStorage {
 /**
  * What an operator's collector does to the tally. Needs no more than the tally's own
  * rights, but `storage`, `compact`, `defragment` and `disarm` concern the whole store, whoever else uses it.
- * @see spec §9
  */
 export interface TallyMaintenance extends OpenIndex {
   /**

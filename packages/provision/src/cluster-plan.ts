@@ -79,7 +79,6 @@ export function nodeIdsOf(trustees: number): readonly NodeId[] {
 /**
  * Makes the first charter of a new cluster and all configurations, in memory: another charter at each call. The
  * contract's address follows from it. Refuses what can't be a charter, with all that is wrong.
- * @see spec §1.2
  */
 export function planCluster(
   request: ClusterRequest,
@@ -177,7 +176,6 @@ export interface JoinRequest {
 /**
  * Makes the keys, the card and the configuration of a node that is to join, in memory: other keys at each call. It becomes
  * a trustee only by a charter that has it.
- * @see spec §16.1
  */
 export function planJoin({ nodeId, ...told }: JoinRequest): Member {
   const { trustee, files } = makeMember(nodeId, told.addresses.reachable);

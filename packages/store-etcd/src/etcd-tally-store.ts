@@ -85,7 +85,6 @@ const REDIAL_MS = 100;
  * The tally in etcd, behind the ports `TallyStore` and `Election`.
  * Nothing is retried that may have had an effect: an unknown outcome is a retryable
  * StoreError. Reads are asked of each other member once when one can't be reached.
- * @see spec §7.1
  */
 export function createEtcdTallyStore(
   settings: EtcdTallyStoreOptions,

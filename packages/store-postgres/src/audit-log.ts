@@ -49,7 +49,6 @@ async function readPosition(queries: Queries, lock: "" | "FOR UPDATE" = ""): Pro
  * were recorded earlier may come again (a snapshot after a compaction) and add nothing.
  * A batch that ends before `expected`, or holds rows past its own revision, rejects
  * with StoreError REFUSED.
- * @see spec §3.3, §7.3
  */
 export function createAuditLog(pool: Pool): AuditLog {
   const db = new Database(pool);

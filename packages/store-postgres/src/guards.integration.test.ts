@@ -300,7 +300,7 @@ describe("view blockchain_submissions", () => {
     ["QUARANTINED", [QUARANTINE], { state: "PENDING" }],
     ["FINALIZED", [FINAL], { state: "CONFIRMED", confirmed: true }],
     ["ABORTED", [submissionTo("ABORTED")], { state: "ABORTED_BYZANTINE", confirmed: false }],
-  ])("shows what is %s in the spec's words", async (_state, way, expected) => {
+  ])("shows what is %s in the view's three states", async (_state, way, expected) => {
     expect(await rowsOf(...way, read("tx-a"))).toMatchObject([expected]);
   });
 

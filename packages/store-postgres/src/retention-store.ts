@@ -108,7 +108,6 @@ const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission
 /**
  * What PostgreSQL knows of when things may go, and what of its own it lets go, in the schema that the pool was opened
  * with. Each call is one statement, and so all or nothing; what others hold locked is left for the next call.
- * @see spec §9
  */
 export function createRetentionStore(pool: Pool): RetentionStore {
   const db = new Database(pool);

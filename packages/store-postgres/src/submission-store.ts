@@ -19,7 +19,6 @@ import { senderCalls } from "./submission/sender.ts";
  * A request that no state makes right (an unknown nonce or transaction id, a hash
  * that is no attempt of the nonce, a move after finality) rejects with StoreError
  * REFUSED, not retryable.
- * @see spec §7.3, §8.1
  */
 export function createSubmissionStore(pool: Pool): SubmissionStore {
   const db = new Calls(pool);

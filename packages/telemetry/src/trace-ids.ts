@@ -13,7 +13,6 @@ const digestOf = (...parts: readonly string[]): string =>
 /**
  * The id of a transaction's trace, the same in every process.
  * An operator gets it by `printf %s CLUSTER/TX | sha256sum | cut -c1-32`.
- * @see spec §13.2
  */
 export function traceIdOf(clusterId: string, txId: TxId): string {
   return digestOf(clusterId, txId).slice(0, TRACE_ID_DIGITS);

@@ -216,7 +216,7 @@ export class MemoryGossip implements Gossip {
         return this.#refusedListener({ reason, claimedAuthor: author, forwarder, data });
       }
       if (forwards) {
-        // The network's own message id, which leaves the author out. [spec §4.2]
+        // The network's own message id, which leaves the author out.
         const id = bytesToHex(hash(envelope.data, envelope.sequenceNumber));
         if (this.#seen.has(id)) return;
         this.#seen.add(id);

@@ -12,10 +12,7 @@ export const scenario = chaos({
   evil: LAST_TWO,
   protocol: LONG_DEADLINE,
   act: async (stage) => {
-    if (ORDER === "etcd")
-      stage.remarks.push(
-        "f is 1 by the specification's formula for N = 5, t = 3; here are N - t = 2, and the 3 honest agree",
-      );
+    if (ORDER === "etcd") stage.remarks.push("N - t = 2 trustees lie, and the 3 honest ones agree");
     const [first, ...others] = stage.honest;
     if (first === undefined) throw new Error("no honest node runs");
     const banned = [

@@ -1,6 +1,6 @@
 import { specifiedLoad } from "../lib/load/specified.ts";
 
-// [spec §14.3] It gives `byzantine` no length.
+// It gives `byzantine` no length.
 const TEN = { nodes: 10, threshold: 7, perSecond: 100, byzantine: 0, nodesHere: 10 };
 const FIFTY = { ...TEN, nodes: 50, threshold: 34, perSecond: 1_000 };
 const HUNDRED = { ...TEN, nodes: 100, threshold: 67, perSecond: 500, nodesHere: 15 };

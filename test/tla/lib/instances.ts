@@ -6,7 +6,7 @@ import { TLA_DIRECTORY } from "./source.ts";
 /** The instances that must hold, from `tla/`. */
 export const instanceFiles = (): string[] => globSync("*.cfg", { cwd: TLA_DIRECTORY }).sort();
 
-/** What each planted defect breaks, by the name of its twin. Anything else that broke would be another mistake. */
+/** What each planted defect breaks, by the name of its mutant. Anything else that broke would be another mistake. */
 export const BREAKS: Readonly<Record<string, string>> = {
   "Certificates-etcd--newcomer-signs": "AbortedIsNeverPaid",
   "Certificates-etcd--one-charter-aborts": "AbortedIsNeverPaid",
@@ -71,8 +71,8 @@ export const BREAKS: Readonly<Record<string, string>> = {
 
 const NO_DEFECT = "  Defects = {}\n";
 
-/** The twins, from `tla/broken`: instances with one planted defect. Throws when one differs from its instance in anything but the defect: then it would show nothing; and when it is not said what it breaks. */
-export function twins(directory: string = TLA_DIRECTORY) {
+/** The mutants, from `tla/broken`: instances with one planted defect. Throws when one differs from its instance in anything but the defect: then it would show nothing; and when it is not said what it breaks. */
+export function mutants(directory: string = TLA_DIRECTORY) {
   return globSync("broken/*.cfg", { cwd: directory })
     .map((file) => file.replaceAll("\\", "/"))
     .sort()
@@ -92,7 +92,7 @@ export function twins(directory: string = TLA_DIRECTORY) {
     });
 }
 
-/** What is wrong with a verdict, in words; null when all is well. @param breaks what a twin must break */
+/** What is wrong with a verdict, in words; null when all is well. @param breaks what a mutant must break */
 export function problemOf(file: string, verdict: Verdict, breaks?: string): string | null {
   if (verdict.kind === "failed") return `${file} was not checked: ${verdict.message}`;
   if (verdict.kind === "holds") return breaks ? `${file}: the defect was not noticed` : null;

@@ -61,7 +61,6 @@ const DEPLOYMENT_LAG_MS = 10_000;
  * Reads go to the first healthy endpoint and, when it fails, to the next; reads that must be agreed, looks at the head and
  * raw transactions go to all.
  * @throws TypeError when an RPC URL is none; AssertionError when there is no URL.
- * @see spec §8
  */
 export function createEvmChain(options: EvmChainOptions, dependencies: PoolDependencies): Chain {
   assert(options.rpcUrls.length > 0, "a chain needs at least one RPC URL");

@@ -34,7 +34,7 @@ const TYPED: Input<Partial<ClusterShape>> = {
 };
 
 export const up = command({
-  about: "start etcd, PostgreSQL, Anvil, the trustees' nodes and the submitter; Ctrl-C stops all",
+  about: "start Anvil, the trustees' nodes and what their order needs; Ctrl-C stops all",
   inputs: {
     trustees: flagOr(5, "--trustees <n>", "number of trustees", anyNumber),
     threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),

@@ -6,7 +6,7 @@ import { apiUrlFrom, type Env, NODE, SUBMITTER } from "../options.ts";
 
 const TIMEOUT_MS = 5_000;
 
-/** One question, answered by the exit code. For containers, which have no curl. [spec §12.3] */
+/** One question, answered by the exit code. For containers, which have no curl. */
 const healthcheck = command({
   inputs: {
     node: NODE,

@@ -82,7 +82,7 @@ const MINORITY: Expectation = {
   words: "aborted, nothing on the chain, trustee-5 banned",
 };
 
-/** The seven, in order. @see spec §3 */
+/** The seven, in order. */
 export const SCENARIOS: readonly Scenario[] = [
   {
     ...HONEST,

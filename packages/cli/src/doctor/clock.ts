@@ -31,7 +31,7 @@ export async function readClock(
 }
 
 /**
- * Votes carry their time, and others refuse what is too far off: [spec §14.2, clock skew].
+ * Votes carry their time, and others refuse what is too far off.
  * The middle of what the others say is taken for the time, so that one wrong one accuses nobody.
  */
 export function checkClock(readings: readonly ClockReading[]): DoctorCheck {

@@ -83,14 +83,14 @@ function sizeWarnings(charter: Charter): readonly Warning[] {
     text: `${text}${advice}`,
   }));
   if (quorumOf(charter) < total) return bounds;
-  const ends = charter.threshold === total ? "payments and changes" : "changes";
+  const ends = charter.threshold === total ? "results and changes" : "changes";
   const text = `all ${total} trustees must sign: one lost machine ends ${ends} for good`;
   return [...bounds, { loud: false, text }];
 }
 
 export function boundsText({ trustees, threshold }: Charter): string {
-  const { specified, safety, liveness } = faultBounds(trustees.length, threshold);
-  return `f = ${specified} as specified; safety ${safety} (liars), liveness ${liveness} (absent)`;
+  const { safety, liveness } = faultBounds(trustees.length, threshold);
+  return `safety ${safety} (liars), liveness ${liveness} (absent)`;
 }
 
 export const sizeOf = ({ threshold, trustees }: Charter) => `${threshold} of ${trustees.length}`;

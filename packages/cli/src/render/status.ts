@@ -27,12 +27,12 @@ export function renderStatus(
   style: Style,
 ): string {
   const { problems, log } = status;
-  const { specified, safety, liveness } = status.faultBounds;
+  const { safety, liveness } = status.faultBounds;
   const head = fields([
     ["node", `${style.bold(status.nodeId)} (${status.peerId})`],
     ["cluster", `${status.clusterId}, epoch ${status.epoch}`],
     ["threshold", `${status.threshold} of ${status.totalNodes}`],
-    ["tolerates", `f = ${specified} as specified; safety ${safety}, liveness ${liveness}`],
+    ["tolerates", `safety ${safety} (liars), liveness ${liveness} (absent)`],
     ["version", status.version],
     ["this node", status.ready ? style.good("ready") : style.bad("not ready")],
     [

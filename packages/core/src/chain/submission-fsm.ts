@@ -1,4 +1,4 @@
-/** Where one transaction id stands on its way to the chain. @see spec §8.1 */
+/** Where one transaction id stands on its way to the chain. */
 export type SubmissionState = (typeof SUBMISSION_STATES)[number];
 export const SUBMISSION_STATES = [
   "QUEUED",

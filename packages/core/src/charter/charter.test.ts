@@ -128,7 +128,7 @@ describe("makeCharter", () => {
     expect(thresholdProblems(5, threshold)).toHaveLength(1);
   });
 
-  it.each([1, 2, 5])("lets any 1 ≤ t ≤ N run: t=%d [spec §1.2]", (threshold) => {
+  it.each([1, 2, 5])("lets any 1 ≤ t ≤ N run: t=%d", (threshold) => {
     for (const trustees of [threshold, 5])
       expect(thresholdProblems(trustees, threshold)).toEqual([]);
   });
@@ -151,7 +151,7 @@ describe("faultBounds", () => {
     { trustees: 10, threshold: 6, specified: 2, safety: 1, liveness: 4, warnings: 1 },
     { trustees: 1, threshold: 1, specified: 0, safety: 0, liveness: 0, warnings: 0 },
   ])(
-    "N=$trustees, t=$threshold: f=$specified as the specification counts [spec §1.2]",
+    "N=$trustees, t=$threshold: tolerates $safety liars and $liveness absent",
     ({ trustees, threshold, warnings, ...bounds }) => {
       const found = faultBounds(trustees, threshold);
       expect(found).toMatchObject(bounds);

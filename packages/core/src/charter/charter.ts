@@ -203,7 +203,7 @@ export function quorumOf({ threshold, trustees }: Pick<Charter, "threshold" | "t
   return Math.max(threshold, Math.floor(trustees.length / 2) + 1);
 }
 
-/** What is impossible about N trustees and threshold t (R8): empty when it can run. @see spec §1.2 */
+/** What is impossible about N trustees and threshold t (R8): empty when it can run. */
 export function thresholdProblems(trusteeCount: number, threshold: number): readonly string[] {
   const problems: string[] = [];
   if (!Number.isInteger(trusteeCount) || trusteeCount < 1 || trusteeCount > LIMITS.trusteesMax)
@@ -219,7 +219,7 @@ export function thresholdProblems(trusteeCount: number, threshold: number): read
 
 /** What N and t really tolerate (R8). */
 export interface FaultBounds {
-  /** ⌊(N−t)/2⌋, the specification's informational figure. */
+  /** ⌊(N−t)/2⌋, a cautious tolerance. No rule uses it. */
   readonly specified: number;
   /** Liars up to which two values can't both reach t: 2t−N−1. Negative: even honest disagreement can elect two values. */
   readonly safety: number;
@@ -229,7 +229,6 @@ export interface FaultBounds {
   readonly warnings: readonly string[];
 }
 
-/** @see spec §1.2 */
 export function faultBounds(trusteeCount: number, threshold: number): FaultBounds {
   const warnings: string[] = [];
   const recommended = Math.ceil((2 * trusteeCount) / 3);

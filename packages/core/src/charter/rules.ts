@@ -1,6 +1,6 @@
 /**
  * What happens to a transaction with a proven dissenter before it is submitted (R6).
- * strict-abort: it is aborted, as the specification says; each Byzantine trustee
+ * strict-abort: it is aborted; each Byzantine trustee
  * can so kill every open transaction once, and is then out.
  * quarantine-and-continue: the dissenter is set aside, and it goes on while t identical votes remain.
  */

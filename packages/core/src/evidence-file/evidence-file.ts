@@ -38,7 +38,7 @@ import { isoTime, voteFromJson, type VoteJson } from "../vote/vote-json.ts";
 
 const SIGNATURE_DOMAIN = "quorate/evidence-file/v1";
 
-/** What each accusation rests on, as the file says it. @see spec §3.1 */
+/** What each accusation rests on, as the file says it. */
 const RULES: Readonly<Record<ViolationType, string>> = {
   DOUBLE_VOTING: "A trustee signs at most one value for a transaction (specification 3.1, Type 1).",
   MINORITY_VOTE:

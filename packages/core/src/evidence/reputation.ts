@@ -40,7 +40,7 @@ export type ReputationEvent =
 
 /**
  * Folds one event into a peer's state: the same events in the same order always give the same state, however they
- * are cut into batches. @see spec §7.3
+ * are cut into batches.
  *
  * P never exceeds 1. Without that bound a long outage would pile up a debt that takes months to decay, and halving the
  * score (P := (1 + P) / 2) would *lower* a penalty above 1. An event that is dated before the last one counts as at the last one.
@@ -71,7 +71,7 @@ function afterViolation(
   if (gradeOf(type) === "PROOF") return { ...state, proven: true };
   const before = penaltyAt(state, atMs);
   const added =
-    // [spec §7.3] A minority vote halves the score, whatever it was.
+    // A minority vote halves the score, whatever it was.
     type === "MINORITY_VOTE" ? (1 - before) / 2 : REPUTATION.silencePenalty;
   return {
     ...state,
@@ -86,7 +86,7 @@ function penaltyAt({ penalty, penaltyAtMs }: ReputationState, nowMs: number): nu
   return penalty * 2 ** (-sinceMs / REPUTATION.halfLifeMs);
 }
 
-/** The score at a time, from 1.0 (spotless) to 0.0. @param nowMs in ms since the Unix epoch. @see spec §7.3 */
+/** The score at a time, from 1.0 (spotless) to 0.0. @param nowMs in ms since the Unix epoch. */
 export function scoreAt(state: ReputationState, nowMs: number): number {
   if (state.proven) return 0;
   return Math.min(1, Math.max(0, 1 - penaltyAt(state, nowMs)));

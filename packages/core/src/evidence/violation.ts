@@ -1,4 +1,4 @@
-/** The four ways to be Byzantine. @see spec §3.1 */
+/** The four ways to be Byzantine. */
 export type ViolationType = (typeof VIOLATION_TYPES)[number];
 
 export const VIOLATION_TYPES = [

@@ -23,9 +23,9 @@ const FOUR = charterOf(4, 3);
 const { nodeId: SECOND } = trustee(2);
 
 it.each([
-  ["one more [spec §16.1]", addTrustee(charterOf(4, 3, FOUR), trustee(5), TERMS), 3, 3, "12345"],
+  ["one more", addTrustee(charterOf(4, 3, FOUR), trustee(5), TERMS), 3, 3, "12345"],
   ["one more and a threshold", addTrustee(FOUR, trustee(5), withThreshold(4)), 2, 4, "12345"],
-  ["one less [spec §16.2]", removeTrustee(FOUR, SECOND, TERMS), 2, 3, "134"],
+  ["one less", removeTrustee(FOUR, SECOND, TERMS), 2, 3, "134"],
   [
     "one less and a threshold",
     removeTrustee(charterOf(5, 5), SECOND, withThreshold(4)),

@@ -19,7 +19,6 @@ export interface ChangeTerms {
 
 /**
  * The next charter with one trustee more. The threshold stays unless another one is given.
- * @see spec §16.1
  */
 export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): CharterChange {
   const problems: string[] = [];
@@ -45,7 +44,6 @@ export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): 
 /**
  * The next charter without one trustee. The threshold stays unless another one is given, and
  * is refused when it is more than the trustees that are left.
- * @see spec §16.2
  */
 export function removeTrustee(set: Charter, nodeId: NodeId, terms: ChangeTerms): CharterChange {
   if (!set.byNodeId.has(nodeId)) {

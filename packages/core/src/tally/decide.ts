@@ -85,7 +85,6 @@ export interface Decision {
  * Pure and total: the same input gives the same decision on every node.
  *
  * Idempotent: votes that are recorded already change nothing.
- * @see spec §3.1, §3.2, §3.4 and §6
  */
 export function decide(stored: TxSnapshot, input: DecideInput, context: DecideContext): Decision {
   const snapshot = withClaim(stored);
@@ -166,7 +165,7 @@ function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
   const recorded = draft.votes.get(nodeId);
   // A name may have got another key with another epoch: then these are two signers.
   if (recorded !== undefined && member?.peerId === vote.peerId && recorded.vote.value !== value) {
-    // [spec §3.1 Type 1] Whatever the epochs, for an honest node signs one value a transaction; and also
+    // Whatever the epochs, for an honest node signs one value a transaction; and also
     // against a trustee that is banned already: an OPINION ban becomes a PROOF.
     accuse(draft, { nodeId, peerId: vote.peerId }, doubleVotingEvidence(recorded, vote));
     return { kind: "EQUIVOCATION" };
@@ -258,7 +257,7 @@ function winningValue({ snapshot, set }: Draft, effective: readonly SignedVote[]
 }
 
 /**
- * [spec §3.1 Type 2] Whoever voted against a value that has t votes, no matter who was first.
+ * Whoever voted against a value that has t votes, no matter who was first.
  * @returns whether dissenters are left for the next commit
  */
 function judgeMinority(draft: Draft, effective: readonly SignedVote[], winner: Winner): boolean {

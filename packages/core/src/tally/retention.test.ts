@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000;
 const SEVEN = unwrap(parseValue(7n));
 const TX = unwrap(parseTxId("tx-1"));
 
-test("the default periods are the specification's [spec §9.1]", () => {
+test("the default periods are the documented ones", () => {
   expect(DEFAULT_RETENTION).toMatchObject({
     intervalMs: 3_600_000,
     votesMs: DAY_MS,

@@ -26,7 +26,7 @@ export interface RetentionOptions {
   readonly compactionMarginRevisions: number;
 }
 
-/** The specification's periods. @see spec §9.1 */
+/** The default periods. */
 export const DEFAULT_RETENTION: RetentionOptions = {
   intervalMs: HOUR_MS,
   votesMs: DAY_MS,

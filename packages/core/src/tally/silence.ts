@@ -11,7 +11,7 @@ export interface SilenceJudgement {
 }
 
 /**
- * Judges omission at the deadline, once per transaction [spec §3.1 Type 4]. It is recorded, and bans nobody.
+ * Judges omission at the deadline, once per transaction. It is recorded, and bans nobody.
  * More absentees than N−t, those that are banned included, or a tally that could not be written meanwhile, is an outage of
  * the network or of the cluster's own servers, and is held against nobody. A transaction that was
  * aborted before its deadline is not judged: there was nothing left to vote on.

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { isSettled, TX_STATUSES, transition, type VoteEvent } from "./vote-fsm.ts";
 
-/** The whole table [spec §6.3], by a status's first letters. "-" is a refusal. */
+/** The whole table, by a status's first letters. "-" is a refusal. */
 const TABLE: Record<VoteEvent, string> = {
   // From:      none COL THR SUB CON ABO
   VoteReceived: "COL COL THR SUB CON ABO",

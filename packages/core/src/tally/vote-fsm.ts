@@ -2,7 +2,7 @@ import { assert } from "../result.ts";
 
 /**
  * The states of one transaction's vote, as etcd holds them under `/transaction_status/{tx}`.
- * Null, the absent key, is the specification's Idle. @see spec §6.2 Table 3 and §7.1
+ * Null, the absent key, means that no vote is recorded yet.
  */
 export type TxStatus = (typeof TX_STATUSES)[number];
 
@@ -15,8 +15,7 @@ export const TX_STATUSES = [
 ] as const;
 
 /**
- * What moves it. The specification's five, and those that its rules need but its
- * table leaves out: an abort without an offender, and a threshold that is lost
+ * What moves it. That includes an abort without an offender, and a threshold that is lost
  * again when an equivocator's vote is set aside.
  */
 export type VoteEvent =
@@ -38,14 +37,14 @@ const stays = (status: TxStatus): Moves => ({
   DeadlinePassed: status,
 });
 
-const OPENING: Moves = { VoteReceived: "COLLECTING" }; // [spec eq. 17]
+const OPENING: Moves = { VoteReceived: "COLLECTING" };
 
 /** The whole table; a pair that is not here is refused. */
 const MOVES: Readonly<Record<TxStatus, Moves>> = {
   COLLECTING: {
-    VoteReceived: "COLLECTING", // [spec eq. 18]
-    ThresholdReached: "THRESHOLD_REACHED", // [spec eq. 18]
-    ByzantineDetected: "ABORTED_BYZANTINE", // [spec eq. 19]
+    VoteReceived: "COLLECTING",
+    ThresholdReached: "THRESHOLD_REACHED",
+    ByzantineDetected: "ABORTED_BYZANTINE",
     QuorumImpossible: "ABORTED_BYZANTINE",
     DeadlinePassed: "ABORTED_BYZANTINE",
   },
@@ -53,18 +52,18 @@ const MOVES: Readonly<Record<TxStatus, Moves>> = {
     // Votes go on being recorded; whether they change anything is another event.
     VoteReceived: "THRESHOLD_REACHED",
     ThresholdLost: "COLLECTING",
-    // Dissent inside the settle window still aborts (§3.4); the specification's table has no such edge.
+    // Dissent inside the settle window still aborts (R5).
     ByzantineDetected: "ABORTED_BYZANTINE",
     QuorumImpossible: "ABORTED_BYZANTINE",
     DeadlinePassed: "THRESHOLD_REACHED",
-    SubmitSuccess: "SUBMITTED", // [spec eq. 20]
+    SubmitSuccess: "SUBMITTED",
   },
-  SUBMITTED: { ...stays("SUBMITTED"), ConfirmationReceived: "CONFIRMED" }, // [spec eq. 21]
+  SUBMITTED: { ...stays("SUBMITTED"), ConfirmationReceived: "CONFIRMED" },
   CONFIRMED: stays("CONFIRMED"),
   ABORTED_BYZANTINE: stays("ABORTED_BYZANTINE"),
 };
 
-/** One step. @throws AssertionError for a pair that the table lacks. @see spec §6.3 */
+/** One step. @throws AssertionError for a pair that the table lacks. */
 export function transition(status: TxStatus | null, event: VoteEvent): TxStatus {
   const next = (status === null ? OPENING : MOVES[status])[event];
   assert(next !== undefined, `illegal move: ${event} in ${status}`);

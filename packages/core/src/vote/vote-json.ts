@@ -4,8 +4,8 @@ import { err, ok, type Result } from "../result.ts";
 import { decodeVote, type SignedVote, type VoteError } from "./vote.ts";
 
 /**
- * A vote as etcd, PostgreSQL and evidence files hold it: the specification's four
- * fields for people, and the proof, which alone is believed. @see spec §7.1
+ * A vote as etcd, PostgreSQL and evidence files hold it: four
+ * fields for people, and the proof, which alone is believed.
  */
 export interface VoteJson {
   /** Decimal digits: a JSON number would lose digits above 2^53. */

@@ -43,7 +43,6 @@ const UNPROVEN_MAX = 1_000;
  * Only the next charter ends one, and only one for a minority vote.
  *
  * etcd carries evidence from node to node. A key that proves nothing is ignored, and a ban that is missing is written back.
- * @see spec §3.3
  */
 export class ByzantineResponse {
   readonly #deps: ResponseDependencies;

@@ -11,7 +11,7 @@ export interface ReputationKeeperDependencies
 /** Scores move over days, or with transactions that have just been decided; a gauge is scraped about as often. */
 const INTERVAL_MS = 5_000;
 
-/** Shows every trustee's score [spec §7.3]. A score informs people, and bans nobody. */
+/** Shows every trustee's score. A score informs people, and bans nobody. */
 export class ReputationKeeper {
   readonly #deps: ReputationKeeperDependencies;
 

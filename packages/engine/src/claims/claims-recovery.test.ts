@@ -135,7 +135,7 @@ describe("a writer of PostgreSQL", () => {
     await finalize();
     await stage.votes("tx", "77777", 1_000);
     expect([await confirm(), await stage.status("tx")]).toEqual([0, "SUBMITTED"]);
-    expect(problems.text).toContain("tx among them: they are not paid");
+    expect(problems.text).toContain("tx among them: they are not recorded");
     stage.chain.plant(tx("tx"), SEVEN);
     expect(await confirm()).toBe(1);
     expect([await stage.status("tx"), problems.text]).toEqual(["CONFIRMED", null]);

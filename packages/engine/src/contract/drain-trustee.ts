@@ -23,7 +23,6 @@ const READS_AT_ONCE = 32;
  * Waits until no transaction of an earlier epoch needs the trustee any more: none of them still collects votes,
  * and each that is decided has its vote or has passed the deadline until which one is expected. Lone ids are
  * waited for no longer than a deadline takes: one trustee could else hold it up for a day.
- * @see spec §16.2
  */
 export async function drainTrustee(
   { nodeId, peerId }: Pick<Trustee, "nodeId" | "peerId">,

@@ -15,7 +15,7 @@ import { LeastCost } from "../util/least-cost.ts";
 
 const WATCHED = ["chain", "postgres", "backup"] as const;
 
-/** What a submitter looks at on its own account; each process does, leading or not. @see spec §13.1 */
+/** What a submitter looks at on its own account; each process does, leading or not. */
 export function submitterWatchMetrics(factory: MetricsFactory) {
   return {
     balance: factory.gauge({

@@ -6,7 +6,6 @@ import type { TallyView } from "../tally/tally-view.ts";
 /**
  * What this node sees of each trustee. The label `node` is a trustee's node id: a closed set, at most
  * `LIMITS.trusteesMax` at a time. All nodes see the same votes, so take the maximum over nodes, not the sum.
- * @see spec §13.1
  */
 export function trusteeMetrics(factory: MetricsFactory) {
   const labels = ["node"] as const;

@@ -64,7 +64,7 @@ export async function whyNotPurge(
 /**
  * One run of the garbage collector. It takes what is settled, in history, and beyond being submitted
  * again; an abort keeps its decision, and a result loses it to the `Retirer`. Every step is idempotent and bounded,
- * and may be cut off anywhere. @see spec §9.2 Algorithm 7
+ * and may be cut off anywhere.
  */
 export class Collection {
   readonly done = {
@@ -105,7 +105,7 @@ export class Collection {
     this.#sinceMs = dependencies.clock.monotonicMs();
   }
 
-  /** Takes what is due by age, and more while the tally is above its marks. @see spec §9.1 */
+  /** Takes what is due by age, and more while the tally is above its marks. */
   async purgeTally(before: TallyStorage): Promise<void> {
     const { votesMs, recordsMs } = this.#options.retention;
     if (isFull(before)) await this.#makeRoom();

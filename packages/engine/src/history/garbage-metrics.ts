@@ -12,7 +12,6 @@ const GARBAGE_KINDS = [
   "results",
 ] as const;
 
-/** @see spec §9.2 Algorithm 7 step 5 */
 export function garbageMetrics(factory: MetricsFactory) {
   return {
     lastSuccess: factory.gauge({

@@ -51,7 +51,7 @@ interface SharedReads {
 
 /**
  * Moves nonces by what is on the chain, and by nothing else: receipts in canonical blocks, counts, and the contract's own
- * records. What decides for good is taken only from endpoints that agree. @see spec §8.2
+ * records. What decides for good is taken only from endpoints that agree.
  */
 export class SlotReconciler {
   readonly #options: ReconcilerOptions;

@@ -123,7 +123,7 @@ export class TallyView {
   /**
    * Whether the vote completes a violation on an id that is not claimed yet. It is against the
    * threshold, is a trustee's second value, or makes the threshold against a recorded vote.
-   * Such a vote must be recorded at once (spec §14.3), and within the settle window.
+   * Such a vote must be recorded at once, and within the settle window.
    */
   isDissent({ txId, nodeId, value }: Pick<Vote, "txId" | "nodeId" | "value">, t: number): boolean {
     const entry = this.#get(txId);

@@ -9,7 +9,7 @@ import { type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
 
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
-/** The metrics of a trustee node. Names as the specification prints them. @see spec §13.1 */
+/** The metrics of a trustee node. */
 export type NodeMetrics = ReturnType<typeof nodeMetrics>;
 
 export function nodeMetrics(factory: MetricsFactory) {
@@ -106,7 +106,7 @@ export function nodeMetrics(factory: MetricsFactory) {
   };
 }
 
-/** The metrics of the submitter. @see spec §13.1 */
+/** The metrics of the submitter. */
 export type SubmitterMetrics = ReturnType<typeof submitterMetrics>;
 
 export function submitterMetrics(factory: MetricsFactory) {

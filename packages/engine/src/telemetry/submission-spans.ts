@@ -28,7 +28,6 @@ export type PersistOutcome =
  * The spans of submissions. Their parents are known spans, so any submitter can go on with a transaction's trace.
  *
  * Made only where tracing is on. For a transaction that is not traced, nothing is allocated.
- * @see spec §13.2
  */
 export class SubmissionSpans {
   readonly #deps: { readonly tracer: Tracer; readonly clock: Clock };

@@ -23,7 +23,6 @@ const OWN = "";
  * their ids alone, here as on every other node, within a budget for each author.
  *
  * Made only where tracing is on. For a vote that is not traced, nothing is allocated.
- * @see spec §13.2
  */
 export class VoteSpans {
   readonly #deps: TurnDependencies;

@@ -228,7 +228,7 @@ export class Admission {
     return isFull ? "queue_full" : held === votes.length ? "quota" : null;
   }
 
-  /** [spec §3.1 Type 3] The outer signature proves who published it. */
+  /** The outer signature proves who published it. */
   #blameAuthor(message: GossipMessage, named: Vote): void {
     if (!this.#isSealed(message)) return;
     const { author: peerId, envelope } = message;

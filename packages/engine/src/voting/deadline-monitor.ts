@@ -43,7 +43,7 @@ const READS_PER_SWEEP = 64;
 /**
  * Has silence judged when a transaction's deadline passes. The deadline runs from when this node has itself verified
  * enough votes (`hasClock`), so no trustee can end an id, or choose who is late, by voting early. No record and no wall
- * clock can shorten it [spec §14.2, clock skew]. A node that starts counts from its start. The transaction's owner
+ * clock can shorten it. A node that starts counts from its start. The transaction's owner
  * does it, the others after it in order of rank; the record's `absent` field,
  * written once under the status guard, makes it happen once.
  */

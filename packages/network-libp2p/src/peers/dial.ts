@@ -45,7 +45,7 @@ export async function dialPeer(
   throw new AggregateError(errors, errors.join("; ") || "no address is known");
 }
 
-/** Asks connected trustees where a peer is. @throws when none knows @see spec §5.1 Discovery */
+/** Asks connected trustees where a peer is. @throws when none knows */
 export async function findAddresses(node: Node, peer: PeerId): Promise<readonly string[]> {
   const signal = AbortSignal.timeout(GOSSIP_LIMITS.handshakeMs);
   const found = await node.peerRouting.findPeer(toLibp2pPeerId(peer), { signal, useCache: false });

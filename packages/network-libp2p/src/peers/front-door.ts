@@ -16,7 +16,6 @@ import { WorkBudget } from "../work-budget.ts";
  * where they come from: each host of a trustee has a share, and all other hosts have one together.
  * An outsider on a trustee's own host uses up that host's share. Outbound dials need no share.
  * A circuit needs trustees as its ends and as its relay. Its handshake counts for the relay's host.
- * @see spec §3.3
  */
 export class FrontDoor {
   readonly #admits: (peer: PeerId) => boolean;

@@ -4,7 +4,6 @@ import { LRUCache } from "lru-cache";
  * A duplicate cache bounded in entries as well as in time. GossipSub's own is bounded in
  * time only: a flood of valid messages would fill memory for a whole minute.
  * It has the methods that GossipSub calls on its own.
- * @see spec §4.3
  */
 export class BoundedTimeCache<T extends NonNullable<unknown>> {
   readonly #entries: LRUCache<string | number, { readonly value: T | undefined }>;

@@ -5,7 +5,6 @@ import { peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
 
 /**
  * The gossip message id: BLAKE3(data ‖ sequence number), 32 bytes.
- * @see spec §4.2
  */
 export function messageId(message: Message): Uint8Array {
   // StrictSign refuses unsigned messages before their id is asked for.

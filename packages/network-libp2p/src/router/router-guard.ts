@@ -175,7 +175,7 @@ function refusalOf(message: RPC.Message, rules: GuardRules): GossipRefusalReason
   if (seqno?.length !== 8 || signature?.length !== 64) return "malformed_envelope";
   const author = from === undefined ? null : peerIdFromCanonicalMultihash(from);
   if (author === null) return "malformed_envelope";
-  // [spec §3.3] The forwarder may not know of the ban yet and is not to blame.
+  // The forwarder may not know of the ban yet and is not to blame.
   if (rules.isBanned(author)) return "author_banned";
   // Our own, come round a loop; it needs no second judgement.
   if (author === rules.self) return "own";

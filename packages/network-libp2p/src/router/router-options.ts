@@ -32,14 +32,13 @@ export function fastMessageId(message: RPC.Message): string {
 
 /**
  * GossipSub's settings, all of them that matter.
- * @see spec §5.3 Configuration
  */
 export function routerOptions(topic: string): Partial<GossipsubOpts> {
   return {
     // Every message is signed by its author: the signature is what an INVALID_SIGNATURE
     // verdict is proved with. `trustFirstHand` says when it is verified.
     globalSignaturePolicy: StrictSign,
-    // The spec's mesh.
+    // The mesh.
     D: 6,
     Dlo: 4,
     Dhi: 12,
@@ -54,7 +53,7 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
     mcacheGossip: ANNOUNCED_HEARTBEATS,
     gossipFactor: 0.25,
     fanoutTTL: 60 * SECOND_MS,
-    // The spec's duplicate window; the entry bound is put on in `hardenRouter`.
+    // The duplicate window; the entry bound is put on in `hardenRouter`.
     seenTTL: LIMITS.gossipSeenTtlMs,
     msgIdFn: messageId,
     // Recognises an exact copy before its signature is verified, which costs most of a

@@ -13,7 +13,7 @@ const BUSY_MS_MAX = 5;
 const WAIT_MS = 50;
 
 /**
- * Reads each trustee's RPCs no faster than its share of work allows. Nothing is dropped and nobody
+ * Reads each trustee's RPCs no faster than its rate limit allows. Nothing is dropped and nobody
  * is disconnected: a flood waits in its sender's memory, and an honest backlog only comes later.
  */
 export class RpcReader {

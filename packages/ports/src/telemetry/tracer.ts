@@ -2,7 +2,6 @@ import type { NodeId, TxId } from "@quorate/core";
 
 /**
  * Every span there is, in the order of one vote's way.
- * @see spec §13.2
  */
 export const SPAN_NAMES = [
   "vote.receive",

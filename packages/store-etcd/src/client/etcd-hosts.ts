@@ -46,7 +46,7 @@ const DURATION_BUCKETS_SECONDS = [
   0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
 
-/** What the adapter measures. @see spec §13.1 */
+/** What the adapter measures. */
 export function etcdMetrics(factory: MetricsFactory): Histogram<"operation"> {
   return factory.histogram({
     name: "etcd_operation_duration_seconds",

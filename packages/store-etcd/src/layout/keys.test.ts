@@ -20,7 +20,7 @@ const HASH = unwrap(parseBytes32(`0x${"ab".repeat(32)}`));
 const SIGNER = unwrap(parseEvmAddress(`0x${"cd".repeat(20)}`));
 const VALUE = unwrap(parseValue(LIMITS.valueMax));
 
-test("keys are the specification's [spec §7.1]", () => {
+test("keys have their released names", () => {
   expect(KEYS.voteCount(TX, VALUE)).toBe("/quorate/c1/vote_counts/tx:1.a_b-c/18446744073709551615");
   expect(KEYS.vote(TX, NODE)).toBe("/quorate/c1/votes/tx:1.a_b-c/node-1");
   expect(KEYS.status(TX)).toBe("/quorate/c1/transaction_status/tx:1.a_b-c");

@@ -23,7 +23,7 @@ export type Keys = Readonly<ReturnType<typeof keysOf>>;
 
 /**
  * Every key of the cluster; no other file spells one. A name that ends with "/" is a range.
- * All ids are free of "/", so a key's parts are what lies between the slashes. @see spec §7.1
+ * All ids are free of "/", so a key's parts are what lies between the slashes.
  */
 export function keysOf(clusterId: ClusterId) {
   const root = `/quorate/${clusterId}/`;
@@ -66,7 +66,7 @@ export function keysOf(clusterId: ClusterId) {
       `${root}receipts/${nodeId}/${runStartedAtMs}/${padded(sequence)}`,
     allReceipts: `${root}receipts/`,
     config: `${root}config/`,
-    /** For people, like `totalNodes` and `trustee`; nothing reads them. [spec §7.1] */
+    /** For people, like `totalNodes` and `trustee`; nothing reads them. */
     threshold: `${root}config/threshold`,
     totalNodes: `${root}config/total_nodes`,
     trustee: (nodeId: NodeId) => `${root}config/trustees/${nodeId}`,

@@ -153,7 +153,7 @@ export function readViolation(
   return ok({ txId: key.txId, peerId: key.peerId, type: key.type, nodeId, ...rest, detectedAtMs });
 }
 
-/** The specification's three fields, and what is needed to upgrade the ban. [spec §7.1] */
+/** Three fields for people, and what is needed to upgrade the ban. */
 export function writeBan(ban: OpenBan, txId: TxId): string {
   return JSON.stringify({
     reason: ban.reason,

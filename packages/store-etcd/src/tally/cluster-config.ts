@@ -102,7 +102,7 @@ function charterPuts(keys: Keys, signed: SignedCharter): IRequestOp[] {
   return [
     op.put(keys.epoch, String(epoch)),
     charterPut(keys, signed),
-    // For people: nothing reads the rest. [spec §7.1]
+    // For people: nothing reads the rest.
     op.put(keys.threshold, String(threshold)),
     op.put(keys.totalNodes, String(trustees.length)),
     ...trustees.map((trustee) => op.put(keys.trustee(trustee.nodeId), writeTrustee(trustee))),

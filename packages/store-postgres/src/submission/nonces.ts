@@ -69,7 +69,7 @@ const NOTE_SENT = `
   SET sent_count = sent_count + 1, last_sent_at = now(), last_outcome = $2
   WHERE hash = $1`;
 
-/** What takes a nonce, and stores what is signed for it: the durable steps before any send. [spec §8.1] */
+/** What takes a nonce, and stores what is signed for it: the durable steps before any send. */
 export function nonceCalls(db: Calls) {
   return {
     assign: async (lease, request, options) => {

@@ -48,7 +48,6 @@ export interface MemorySubmissionStore extends SubmissionStore {
  * A SubmissionStore in memory, with the semantics of the one in PostgreSQL: calls run one
  * after another, each whole or not at all. It outlives the process that a simulation
  * crashes, as a database does; give the same object to the next.
- * @see spec §8.1
  */
 export function createMemorySubmissionStore(
   storeOptions: MemorySubmissionStoreOptions,

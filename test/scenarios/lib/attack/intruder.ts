@@ -234,7 +234,7 @@ export class Intruder {
     return this.#call(this.#chain().encodeAdvance(this.set, next));
   }
 
-  /** Writes to etcd that a charter is in force, wherever the specification has it. */
+  /** Writes to etcd that a charter is in force, under every key that says so. */
   async install(next: SignedCharter): Promise<void> {
     const { threshold, trustees } = next.charter;
     const { epochVersion } = await this.store.readConfig();

@@ -27,9 +27,8 @@ function prepare(transactions: number) {
 }
 
 /**
- * The specification's Algorithm 1 to the letter: read the vote, read the counter, write the counter, write the vote, read
+ * The naive commit: read the vote, read the counter, write the counter, write the vote, read
  * the counters; each a call of its own, for etcd has no increment. Every writer gets every vote, as every node does.
- * @see spec §3.2, §7.2
  */
 export async function benchAlgorithmOne(hosts: readonly string[], transactions: number) {
   const work = prepare(transactions);

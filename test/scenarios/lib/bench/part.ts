@@ -38,7 +38,7 @@ export interface Part {
   }>;
 }
 
-/** More than two thirds, as in the specification's 7 of 10. */
+/** More than two thirds, such as 7 of 10. */
 export const thresholdOf = (nodes: number): number => Math.floor((2 * nodes) / 3) + 1;
 
 /** A figure with three significant digits, or all before the point. */

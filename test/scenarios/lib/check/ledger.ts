@@ -37,7 +37,7 @@ async function headAt(source: Source) {
 
 export const certifiedSize = async (url: string) => Number((await headAt(url))[2] ?? 0);
 
-/** The certified entries of the newest shard from `from` on. It reads the bundles by the specification, not by the product's code. */
+/** The certified entries of the newest shard from `from` on. It reads the bundles by c2sp.org/tlog-tiles, not by the product's code. */
 export async function certifiedEntries(source: Source, from = 0): Promise<Entry[]> {
   const [, year, size = 0] = await headAt(source);
   const entries: Entry[] = [];

@@ -55,7 +55,7 @@ const SPECIFIED: SpecifiedLoad = {
   share: 0.2,
 };
 
-test("what is asked for is what is played, also the specification's own figures", () => {
+test("what is asked for is what is played, also the full size", () => {
   const whole = { nodes: 10, perSecond: 100, seconds: 3_600 };
   const { factors } = planOf(SPECIFIED, { cpus: 2, verifyMicros: 111 }, whole);
   expect(Object.values(factors).map(([, , factor]) => factor)).toEqual([1, 1, 1, 1, 1]);

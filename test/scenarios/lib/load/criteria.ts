@@ -28,7 +28,7 @@ const percent = (value: number): string => `${(100 * value).toFixed(3)} %`;
 const digest = (votes: readonly string[]): string =>
   createHash("sha256").update(votes.toSorted().join("\n")).digest("hex").slice(0, 16);
 
-/** The specification's success criteria (§14.3). A slow machine fails those `byClock`: the short run does not ask for them. */
+/** What a load must meet. A slow machine fails those `byClock`: the short run does not ask for them. */
 export function judgeCriteria(measured: Measured) {
   const { latenciesMs, planted, caught, honestBanned, abortsMs, cast } = measured;
   const { figures, spoken } = measured.report;

@@ -1,4 +1,4 @@
-/** A load as the specification has it (§14.3). */
+/** A load at its full size. */
 export interface SpecifiedLoad {
   readonly nodes: number;
   readonly threshold: number;
@@ -24,7 +24,7 @@ export function planOf(
   wanted: { readonly nodes?: number; readonly perSecond?: number; readonly seconds?: number },
 ) {
   const nodes = wanted.nodes ?? specified.nodesHere;
-  // The same share of the trustees as in the specification.
+  // The same share of the trustees as at full size.
   const threshold = Math.ceil((nodes * specified.threshold) / specified.nodes);
   const slower = Math.max(1, machine.verifyMicros / VERIFY_MICROS);
   // Each of N votes on a transaction is work for each of N nodes.

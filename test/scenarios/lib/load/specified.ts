@@ -21,7 +21,7 @@ const DAY_MINUTES = 1_440;
 const SHORT = { nodes: 4, perSecond: 4, seconds: 4 } as const;
 
 /**
- * One of the specification's loads (§14.3), made as small as the machine is, and judged by the specification's criteria.
+ * A load, made as small as the machine is, and judged by `criteria.ts`.
  * A setting that is 0 is what fits here.
  */
 export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: boolean }): Scenario {
@@ -55,7 +55,7 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
   };
 }
 
-/** V8 compiles under the first load, in each node. The specification's hour would hide that, and a few minutes do not. */
+/** V8 compiles under the first load, in each node. A full hour would hide that, and a few minutes do not. */
 async function warmUp(
   stage: Stage,
   load: Omit<OpenLoadOptions, "ballots" | "prefix">,

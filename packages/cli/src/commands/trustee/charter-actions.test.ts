@@ -290,7 +290,7 @@ describe("trustee list", () => {
     const cluster = await as("anna");
     const config = { ...cluster.config, set: all };
     await listTrustees({}, terminal, { ...cluster, config });
-    expect(terminal.stderr()).toContain("one lost machine ends payments and changes for good");
+    expect(terminal.stderr()).toContain("one lost machine ends results and changes for good");
   });
 });
 

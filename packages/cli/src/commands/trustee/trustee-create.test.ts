@@ -144,6 +144,6 @@ describe("cluster create", () => {
     expect((await make(at("emma.json"))).stderr).toContain("emma.json is not signed by its own");
     const all = await make(...cards);
     expect(all.code, all.stderr).toBe(0);
-    expect(all.stderr).toContain("one lost machine ends payments and changes for good");
+    expect(all.stderr).toContain("one lost machine ends results and changes for good");
   });
 });
