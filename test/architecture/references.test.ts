@@ -3,8 +3,7 @@ import { dirname, join, relative } from "node:path";
 import { expect, it } from "vitest";
 import { find, read, REPOSITORY } from "./lint.ts";
 
-const DOCS = find("README.md", "CONTRIBUTING.md", "docs/**/*.md", "tla/README.md");
-const PAGES = [...DOCS, ...find("{deploy,packages,test,tla}/**/*.md")];
+const PAGES = find("*.md", "{deploy,docs,packages,test,tla}/**/*.md");
 const SOURCES = find(
   "{deploy,packages,scripts,sql,test,tla}/**/*.{ts,tsx,mjs,sol,sql,tla,md,yml,service,conf,sh}",
   "docker-compose.yml",
@@ -43,9 +42,9 @@ function isBroken(target: string): boolean {
 }
 
 it.each([
-  { what: "relative link of a page", files: PAGES, targetsIn: linksIn },
+  { what: "relative link or image of a page", files: PAGES, targetsIn: linksIn },
   { what: "page that a source names", files: SOURCES, targetsIn: pagesIn },
-  { what: "path that the docs name", files: DOCS, targetsIn: pathsIn },
+  { what: "path that a page names", files: PAGES, targetsIn: pathsIn },
 ])("every $what exists", ({ files, targetsIn }) => {
   const named = files.flatMap((file) =>
     targetsIn(read(file), file).map((target) => ({ file, target })),
@@ -54,14 +53,20 @@ it.each([
   expect(named.filter(({ target }) => isBroken(target))).toEqual([]);
 });
 
+it("the README links every page of the manual", () => {
+  const linked = linksIn(read("README.md"), "README.md");
+  expect(find("docs/*.md").filter((page) => !linked.includes(page))).toEqual([]);
+});
+
 it("a missing file or anchor is found in each kind of reference", () => {
-  const text = `[a](API.md#tokens) [b](GONE.md) [c](API.md#gone) [d](#gone) [e](https://a.example)
+  const text = `[a](API.md#tokens) [b](GONE.md) [c](API.md#gone) [d](#gone) [e](https://a.example) ![f](gone.png)
     See docs/API.md#tokens, docs/LOST.md and docs/API.md#lost. \`sql/\` \`packages/gone.ts\``;
   const targets = [...linksIn(text, "docs/SECURITY.md"), ...pagesIn(text), ...pathsIn(text)];
   expect(targets.filter(isBroken)).toEqual([
     "docs/GONE.md",
     "docs/API.md#gone",
     "docs/SECURITY.md#gone",
+    "docs/gone.png",
     "docs/LOST.md",
     "docs/API.md#lost",
     "packages/gone.ts",

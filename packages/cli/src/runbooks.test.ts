@@ -101,7 +101,7 @@ function problemWithin(sentence: string): string | null {
     } else if (next !== undefined) command = next;
     else if (!hasFlags && command.commands.length > 0 && /^[a-z]/.test(word))
       return `${sentence}: no command ${word}`;
-    if (/[;,|)]/.test(word)) break;
+    if (/[;|)]|,$/.test(word)) break;
   }
   return null;
 }
@@ -111,12 +111,17 @@ describe("messages, help and pages", () => {
     (top) => `${top}/**/*.{ts,md,yml,sh,service}`,
   );
   const files = globSync(patterns, { cwd: ROOT }).filter((name) => !name.endsWith(".test.ts"));
-  const named = [...files, "README.md"].flatMap((name) =>
-    [
-      ...readFileSync(join(ROOT, name), "utf8")
+  const pages = globSync(["*.md", "{packages,test}/*/README.md", "tla/*.md"], { cwd: ROOT });
+  const namedIn = (text: string): readonly string[] =>
+    Array.from(
+      text
         .replaceAll(/npm run (-s )?quorate --|\$\{COMMAND\}/g, "quorate")
+        .replaceAll(/ \\\n\s*/g, " ")
         .matchAll(/(?<![\w/@-])quorate [a-z][^\n`"]*/g),
-    ].map(([line]) => ({ name, line: line.replace(/\s+#.*|\s{3,}.*/, "") })),
+      ([line]) => line.replace(/\s+#.*|\s{3,}.*/, ""),
+    );
+  const named = [...files, ...pages].flatMap((name) =>
+    namedIn(readFileSync(join(ROOT, name), "utf8")).map((line) => ({ name, line })),
   );
 
   it("name no command or option that there is not", () => {
@@ -124,5 +129,10 @@ describe("messages, help and pages", () => {
     expect(problemsIn(named, problemWithin)).toEqual([]);
     for (const wrong of ["quorate cluster init my.json --postgres URL", "quorate trustee ad CARD"])
       expect(problemWithin(wrong), wrong).not.toBeNull();
+  });
+
+  it("are read past a list of URLs, and onto a continued line", () => {
+    const [line = ""] = namedIn("quorate cluster create --rpc http://a,http://b \\\n  --gone");
+    expect(problemWithin(line)).toMatch(/no --gone$/);
   });
 });
