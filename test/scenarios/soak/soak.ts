@@ -1,5 +1,9 @@
+import { withChain } from "../lib/cluster/cluster.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
 import { Scene } from "../lib/scene.ts";
+import { EtcdSoak } from "../lib/soak/etcd-soak.ts";
+import { LogSoak } from "../lib/soak/log-soak.ts";
+import { Offers } from "../lib/soak/offers.ts";
 import { startPrunedChain } from "../lib/soak/pruned-chain.ts";
 import { SoakRun } from "../lib/soak/soak-run.ts";
 
@@ -26,9 +30,8 @@ const SHORT = {
 export const scenario: Scenario = {
   name: "soak",
   summary:
-    "ids pass through their whole life under restarts, an absent trustee and a chain outage: etcd grows only by aborts, memory stays level, nothing is lost or recorded twice",
+    "ids pass through their whole life under restarts, an absent trustee and a chain outage: etcd grows only by aborts, stored blocks and memory stay level, nothing is lost or recorded twice",
   short: true,
-  needs: "etcd",
   settings: { minutes: 45, rate: 50 },
   // `--set minutes` may ask for hours, and each wait of the run has its own limit.
   minutesMax: 25 * 60,
@@ -40,7 +43,7 @@ async function soak(context: ScenarioContext): Promise<ScenarioOutcome> {
   const { votesMs, recordsMs } = plan.retention;
   const anvil = await startPrunedChain(context, plan.chain);
   const options = {
-    servers: { ...(await context.servers({ etcdMembers: 1 })), anvil },
+    servers: withChain(await context.servers({ etcdMembers: 1 }), anvil),
     submitters: 2,
     ledger: true,
     confirmations: FINALITY_BLOCKS,
@@ -58,6 +61,11 @@ async function soak(context: ScenarioContext): Promise<ScenarioOutcome> {
     },
   };
   const scene = new Scene(context, ...(await Scene.prepare(context, options)), options);
-  await new SoakRun(scene, plan).play();
-  return { problems: scene.problems, detail: { ...scene.figures, "after, ms": scene.recovery } };
+  const offers = new Offers(scene);
+  const { logs } = scene.cluster.places;
+  const order =
+    logs === null ? new EtcdSoak(scene, offers, recordsMs) : new LogSoak(scene, offers, logs);
+  await new SoakRun(scene, plan, offers, order).play();
+  const { problems, notRun, figures, recovery } = scene;
+  return { problems, notRun, detail: { ...figures, "after, ms": recovery } };
 }

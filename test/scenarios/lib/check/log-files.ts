@@ -33,11 +33,15 @@ export const bansIn = (rows: (sql: string) => readonly Row[]): ReadonlyMap<strin
 export const epochIn = (directory: string): number =>
   readFile(directory, "state", (rows) => unpack(rows(HEAD)[0])?.charters.length ?? 0);
 
-const executedIn = (directory: string): number =>
+export const executedIn = (directory: string): number =>
   readFile(directory, "state", (rows) => unpack(rows(HEAD)[0])?.height ?? 0);
 
 export const storedIn = (directory: string): number =>
   readFile(directory, "log", (rows) => rows("SELECT max(height) AS n FROM block")[0]?.["n"] ?? 0);
+
+/** The lowest block that is not pruned; 0 without any. */
+export const oldestIn = (directory: string): number =>
+  readFile(directory, "log", (rows) => rows("SELECT min(height) AS n FROM block")[0]?.["n"] ?? 0);
 
 /** A node whose state has every block that was final anywhere at the call. */
 async function furthest(directories: readonly string[]): Promise<string> {
@@ -56,6 +60,30 @@ async function furthest(directories: readonly string[]): Promise<string> {
 const json = (value: unknown): string =>
   JSON.stringify(value, (_, field) => (typeof field === "bigint" ? String(field) : field));
 
+/** Every vote with its proof. Those that a snapshot has brought lie in one row for each id, as JSON. */
+export function* votesIn(rows: (sql: string) => readonly Row[]) {
+  for (const row of rows("SELECT tx, node, value FROM vote")) {
+    const txId: string = row["tx"]!;
+    if (row["node"] === "")
+      for (const [leaf, index, size, path, signature] of JSON.parse(row["value"]!))
+        yield { txId, ...readLeaf(leaf), leaf, index, size, path, signature };
+    else {
+      const { vote, proof } = unpack(row);
+      const signature = Buffer.from(proof.signature).toString("base64");
+      yield { txId, nodeId: row["node"]!, ...proof, value: vote.value, signature };
+    }
+  }
+}
+
+/** A leaf's fields each follow two bytes of length: domain, charter, epoch, id, value, node and time. */
+function readLeaf(base64: string): { nodeId: string; value: bigint } {
+  const bytes = Buffer.from(base64, "base64");
+  const fields: Buffer[] = [];
+  for (let at = 0; at < bytes.length; at += 2 + bytes.readUInt16BE(at))
+    fields.push(bytes.subarray(at + 2, at + 2 + bytes.readUInt16BE(at)));
+  return { nodeId: String(fields[5]), value: BigInt(`0x${fields[4].toString("hex")}`) };
+}
+
 /** Every key that etcd would hold, without the cluster's prefix. The log has no counters, so they are counted here. */
 export async function readKeys(
   directories: readonly string[],
@@ -69,14 +97,9 @@ export async function readKeys(
       if (decision)
         keys.set(`decisions/${txId}`, `${decision.kind}:${decision.value ?? decision.reason}`);
     }
-    for (const row of rows("SELECT tx, node, value FROM vote")) {
-      const { vote, proof } = unpack(row);
-      const signature = Buffer.from(proof.signature).toString("base64");
-      keys.set(
-        `votes/${row["tx"]}/${row["node"]}`,
-        json({ ...proof, value: vote.value, signature }),
-      );
-      const counter = `vote_counts/${row["tx"]}/${vote.value}`;
+    for (const { txId, nodeId, ...vote } of votesIn(rows)) {
+      keys.set(`votes/${txId}/${nodeId}`, json(vote));
+      const counter = `vote_counts/${txId}/${vote.value}`;
       keys.set(counter, String(Number(keys.get(counter) ?? 0) + 1));
     }
     for (const row of rows("SELECT id, value FROM violation"))

@@ -21,11 +21,7 @@ export async function checkOutcomes(places: Places, { results, aborts, accepted 
     select(`SELECT ${columns} FROM ${table} UNION ALL SELECT ${columns} FROM ${table}_archive`);
   const votes = await withArchive("tx_id || '/' || node_id, value", "vote_history");
   return [
-    ...differences(
-      "the chain",
-      results.map(({ txId, value }) => `Recorded ${recordKey(places.clusterId, txId)} ${value}`),
-      await readEvents(places),
-    ),
+    ...differences("the chain", eventsOf("Recorded", results, places), await readEvents(places)),
     ...differences(
       "the submissions",
       results.map(({ txId, value }) => `${txId} ${value} FINALIZED`),
@@ -74,7 +70,16 @@ export function differences(
 
 const PAGE_BLOCKS = 100n;
 
-async function readEvents({ rpcUrl, contract }: Places): Promise<string[]> {
+/** The events that these results cause, as `readEvents` writes them. */
+export function eventsOf(
+  name: "Recorded" | "Duplicate",
+  results: Offered["results"],
+  { clusterId }: Pick<Places, "clusterId">,
+): string[] {
+  return results.map(({ txId, value }) => `${name} ${recordKey(clusterId, txId)} ${value}`);
+}
+
+export async function readEvents({ rpcUrl, contract }: Places): Promise<string[]> {
   const head = await readQuantity(rpcUrl, "eth_blockNumber", []);
   const events: string[] = [];
   for (let from = contract.blockNumber; from <= head; from += PAGE_BLOCKS) {

@@ -3,55 +3,75 @@ import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
 import { residentMiBOf } from "../bench/usage.ts";
-import { checkLedger, rowsOf } from "../check/ledger.ts";
+import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import type { OpenLoad } from "../load/open-load.ts";
 import type { Scene } from "../scene.ts";
 import { within } from "../within.ts";
-import { countKeys, growthOf, leftoverKeys, readKeys } from "./growth.ts";
-import { checkOutcomes, differences } from "./outcomes.ts";
+import { growthOf } from "./growth.ts";
+import type { Offers } from "./offers.ts";
+import { differences } from "./outcomes.ts";
 
 export interface SoakPlan {
   readonly minutes: number;
   /** Ids a second. */
   readonly rate: number;
   readonly outageMs: number;
-  readonly retention: { readonly recordsMs: number };
 }
 
-const ABSENT = "trustee-5";
+/** The steps and checks of a soak that depend on who orders the votes. */
+export interface SoakOrder {
+  /** Sizes of the stores that must stay level in the last third, by name. */
+  sample(): Promise<Record<string, number>>;
+  /** The process that now sends results to the chain. */
+  deliverer(): Promise<LocalApp>;
+  /** Starts a stopped process, and resolves when it is ready. */
+  start(app: LocalApp): Promise<void>;
+  /** Brings the absent trustee back. It may stay away until `latestMs`, by the monotonic clock. */
+  bringBack(absent: LocalNode, latestMs: number): Promise<void>;
+  /** Called three times in the last third, under load. */
+  checkStores(): Promise<void>;
+  /** Called when every id has ended. @param steadyMs when the last third began */
+  checkOutcomes(steadyMs: number): Promise<void>;
+}
+
+export const ABSENT = "trustee-5";
 const ABORTS = 20;
 const SAMPLE_MS = 5_000;
 const SAMPLES_A_LINE = 12;
 const GROWTH_PERCENT_MAX = 10;
-/** How far the collector may be behind the retention. */
-const COLLECTOR_LAG_MS = 90_000;
 const DRAIN_MS = 300_000;
 
 /** One soak on a running cluster. All faults fall into the first two thirds, so the last is steady. */
 export class SoakRun {
   readonly #scene: Scene;
   readonly #plan: SoakPlan;
+  readonly #offers: Offers;
+  readonly #order: SoakOrder;
   readonly #startedMs = performance.now();
-  readonly #aborts = new Set<string>();
-  /** Of the last third: etcd's keys, and each process's resident MiB. */
+  /** Of the last third: the stores' sizes, and each process's resident MiB. */
   readonly #samples: Record<string, number>[] = [];
 
-  constructor(scene: Scene, plan: SoakPlan) {
+  constructor(scene: Scene, plan: SoakPlan, offers: Offers, order: SoakOrder) {
     this.#scene = scene;
     this.#plan = plan;
+    this.#offers = offers;
+    this.#order = order;
   }
 
   async play(): Promise<void> {
+    const endWatch = watchPeakMemory(this.#scene.cluster);
     await Promise.all([this.#playFaults(), this.#makeAborts(), this.#sample()]);
     for (const load of this.#scene.loads) load.endOffers();
     this.#judgeGrowth();
     await this.#drain();
-    await this.#voteOnRetiredIds();
-    await this.#judgeOutcomes();
-  }
-
-  get #results() {
-    return this.#scene.loads.flatMap((load) => load.offered);
+    // A check that breaks off must not lose the figures of a long run.
+    await this.#order.checkOutcomes(this.#timeOf(2 / 3)).catch((error: unknown) => {
+      this.#scene.context.signal.throwIfAborted();
+      this.#scene.problems.push(`the last checks broke off: ${String(error)}`);
+    });
+    await this.#judgeEnd();
+    const peaks = endWatch().map(({ name, peakMiB }) => [name, peakMiB]);
+    this.#scene.figures["peak, MiB"] = Object.fromEntries(peaks);
   }
 
   /** The moment at which this share of the run has passed. */
@@ -83,11 +103,10 @@ export class SoakRun {
     await this.#restUntil(0.2);
     await this.#restart(scene.node("trustee-2"), "kill");
     await this.#restUntil(0.3);
-    await this.#restart((await cluster.leader()) ?? cluster.submitter, "kill");
+    await this.#restart(await this.#order.deliverer(), "kill");
 
     await this.#restUntil(0.05 + 1 / 3);
-    scene.say(`${ABSENT} returns`);
-    await absent.start();
+    await this.#order.bringBack(absent, this.#timeOf(0.48));
     this.#offer("after", cluster.nodes);
 
     await this.#restUntil(0.5);
@@ -95,8 +114,7 @@ export class SoakRun {
 
     for (const share of [2 / 3, 5 / 6, 1]) {
       await this.#restUntil(share);
-      const leftover = await this.#leftoverKeys(this.#plan.retention.recordsMs + COLLECTOR_LAG_MS);
-      scene.problems.push(...differences("etcd's keys in the last third", [], leftover));
+      await this.#order.checkStores();
     }
   }
 
@@ -119,7 +137,7 @@ export class SoakRun {
     this.#scene.say(`${app.name}: ${how}, and start`);
     await app[how]();
     const sinceMs = performance.now();
-    await app.start();
+    await this.#order.start(app);
     this.#scene.recovery[`${app.name} ready`] = Math.round(performance.now() - sinceMs);
   }
 
@@ -148,7 +166,7 @@ export class SoakRun {
     for (let i = 0; i < ABORTS; i++) {
       await this.#restUntil(i / ABORTS);
       const txId = `split-${i}`;
-      this.#aborts.add(txId);
+      this.#offers.aborts.add(txId);
       const votes = clients.map((client, value) =>
         client.vote(txId, `${value}`, { signal: context.signal }),
       );
@@ -159,20 +177,21 @@ export class SoakRun {
 
   async #sample(): Promise<void> {
     const scene = this.#scene;
-    const { nodes, submitters, places } = scene.cluster;
+    const { nodes, submitters } = scene.cluster;
     for (let count = 1; performance.now() + SAMPLE_MS < this.#timeOf(1); count++) {
       await scene.rest(SAMPLE_MS);
       // The run has failed, so the rest of it would show nothing.
       for (const app of scene.cluster.deaths)
         throw new Error(`${app.name} ended by itself: ${await app.logTail()}`);
-      const sample: Record<string, number> = { "etcd keys": await countKeys(places) };
+      const sample = await this.#order.sample();
       for (const app of [...nodes, ...submitters])
         sample[`${app.name} MiB`] = Math.round(residentMiBOf(app));
       if (performance.now() >= this.#timeOf(2 / 3)) this.#samples.push(sample);
 
       const seconds = Math.round((performance.now() - this.#startedMs) / 1_000);
       const confirmed = scene.countBetween("confirmed", 0);
-      const line = JSON.stringify({ seconds, offered: this.#results.length, confirmed, ...sample });
+      const offered = this.#offers.results.length;
+      const line = JSON.stringify({ seconds, offered, confirmed, ...sample });
       appendFileSync(join(scene.context.directory, "samples.ndjson"), `${line}\n`);
       if (count % SAMPLES_A_LINE === 0) scene.say(line);
     }
@@ -198,91 +217,33 @@ export class SoakRun {
     scene.expect(rate > 0.95 * this.#plan.rate, "the cluster did not keep up in the last third");
   }
 
-  #endOf(txId: string): number | undefined {
-    const course = this.#scene.progress.courses.get(txId);
-    return course?.confirmed ?? course?.aborted;
-  }
-
-  get #allIds(): readonly string[] {
-    return [...this.#results.map(({ txId }) => txId), ...this.#aborts];
-  }
-
-  /** @param keptMs how long after its end an id may still have keys */
-  async #leftoverKeys(keptMs: number): Promise<string[]> {
-    const sinceMs = performance.now() - keptMs;
-    const keys = await readKeys(this.#scene.cluster.places);
-    const live = this.#allIds.filter((txId) => (this.#endOf(txId) ?? Infinity) > sinceMs);
-    return leftoverKeys(keys, new Set(live), this.#aborts);
-  }
-
-  /** Waits until every id has ended, and has left etcd. */
   async #drain(): Promise<void> {
     const scene = this.#scene;
+    const offers = this.#offers;
     const wait = { pollMs: 1_000, signal: scene.context.signal };
-    scene.say(`${this.#results.length} ids offered; waiting until all have ended and left etcd`);
-    const open = () => this.#allIds.filter((txId) => this.#endOf(txId) === undefined);
-    await within(DRAIN_MS, () => open().length === 0, wait);
+    scene.say(`${offers.results.length} ids offered; waiting until all have ended`);
+    const open = () => offers.ids.filter((txId) => offers.endOf(txId) === undefined);
+    const isAnswered = () => scene.loads.every(({ unanswered }) => unanswered === 0);
+    await within(DRAIN_MS, () => open().length === 0 && isAnswered(), wait);
     scene.problems.push(...differences("open ids", [], open()));
-    await scene.rest(this.#plan.retention.recordsMs);
-    await within(COLLECTOR_LAG_MS, async () => (await this.#leftoverKeys(0)).length === 0, wait);
+    scene.expect(isAnswered(), "some votes were never answered");
   }
 
-  /** Each node must refuse another value, and know the recorded one. The absent one never voted on some. */
-  async #voteOnRetiredIds(): Promise<void> {
+  async #judgeEnd(): Promise<void> {
     const scene = this.#scene;
-    const retired = scene.loads.flatMap(({ offered }) => offered.slice(0, 1));
-    for (const node of scene.honest)
-      for (const { txId, value } of retired) {
-        const client = createNodeClient(node);
-        const { code } = await client.vote(txId, "1", { retryMs: 10_000 }).catch((error) => error);
-        const isRefused = code === "TX_ARCHIVED" || code === "ALREADY_VOTED";
-        scene.expect(
-          isRefused,
-          `${node.name} answers a vote on the retired ${txId} with ${code ?? "RECORDED"}`,
-        );
-        const told = await client.transaction(txId).then((view) => `${view?.value}`, String);
-        scene.expect(told.includes(value), `${node.name} lacks the value of ${txId}: ${told}`);
-      }
-  }
-
-  async #judgeOutcomes(): Promise<void> {
-    const scene = this.#scene;
-    const { cluster, loads } = scene;
-    const results = this.#results;
-    const accepted = new Map(loads.flatMap((load) => [...load.accepted]));
+    const { results, aborts, accepted } = this.#offers;
     // The vote of a restarted node may come after its id was archived.
-    const refused = loads
+    const refused = scene.loads
       .flatMap((load) => load.refused)
-      .filter(({ code }) => code !== "TX_ARCHIVED");
-    const decisions = [...(await scene.under("decisions/")).keys()];
-    scene.say("comparing etcd, chain, PostgreSQL and ledger with what was offered");
-    scene.problems.push(
-      ...differences("etcd's keys at the end", [], await this.#leftoverKeys(0)),
-      ...differences("etcd's decisions", [...this.#aborts], decisions),
-      ...differences(
-        "refused votes",
-        [],
-        refused.map((vote) => JSON.stringify(vote)),
-      ),
-      ...(await checkOutcomes(cluster.places, { results, aborts: this.#aborts, accepted })),
-    );
-    scene.expect(
-      loads.every(({ unanswered }) => unanswered === 0),
-      "some votes were never answered",
-    );
-    for (const app of cluster.deaths)
+      .filter(({ code }) => code !== "TX_ARCHIVED")
+      .map((vote) => JSON.stringify(vote));
+    scene.problems.push(...differences("refused votes", [], refused));
+    for (const app of scene.cluster.deaths)
       scene.problems.push(`${app.name} ended by itself: ${await app.logTail()}`);
-
-    const silent = `SELECT count(*) FROM byzantine_violations WHERE node_id = '${ABSENT}'`;
-    const silences = Number((await rowsOf<"count">(cluster.places, silent))[0].count);
-    scene.expect(silences > ABORTS, `history has only ${silences} silences of ${ABSENT}`);
     Object.assign(scene.figures, {
       results: results.length,
-      aborts: this.#aborts.size,
+      aborts: aborts.size,
       acceptedVotes: accepted.size,
-      silences,
-      "etcd keys at the end": await countKeys(cluster.places),
     });
-    scene.problems.push(...(await checkLedger(cluster, { paid: results.map(({ txId }) => txId) })));
   }
 }
