@@ -1,9 +1,11 @@
 import {
   charterToJson,
   decodeVote,
+  parseTxId,
   readCharter,
   type SignedVote,
   toBase64,
+  type TxId,
   type TxRecord,
   unwrap,
 } from "@quorate/core";
@@ -17,6 +19,12 @@ import { fromCanonical, toCanonical } from "./canonical.ts";
 export interface StoredId {
   readonly tx: Tx;
   readonly violations: readonly Violation[];
+}
+
+/** An id as a snapshot brings it. Its votes are most of the work, so they stay encoded until one is needed. */
+export interface PackedId extends StoredId {
+  /** For `decodeVotes`. Null if it has none. `tx` lacks them. */
+  readonly votes: string | null;
 }
 
 /** An id without its votes and violations. Fields that every id has go by place, and optional ones by name. */
@@ -35,7 +43,7 @@ export function txFields({ snapshot, clocks, opener, seenBy, ...optional }: Tx) 
   ] as const;
 }
 
-function txFrom(fields: ReturnType<typeof txFields>, votes: readonly SignedVote[]): Tx {
+function txFrom(fields: ReturnType<typeof txFields>): Tx {
   const [txId, status, record, claim, decision, [settle, deadline, day], opener, seenBy, optional] =
     fields;
   return {
@@ -43,8 +51,8 @@ function txFrom(fields: ReturnType<typeof txFields>, votes: readonly SignedVote[
       txId,
       status,
       record: record && recordFrom(record),
-      votes: new Map(votes.map((one) => [one.vote.nodeId, one])),
-      // The store derives them from the id's violations.
+      // The store keeps these two beside the id.
+      votes: new Map(),
       violations: new Map(),
       claim: fromCanonical(claim),
       decision: fromCanonical(decision),
@@ -112,9 +120,24 @@ export function encodeId({ tx, violations }: StoredId): string {
   return JSON.stringify([txFields(tx), votes, toCanonical(violations)]);
 }
 
-export function decodeId(line: string): StoredId {
+/** Reads only a line's first field. An id has no character that JSON escapes. */
+export function idOfLine(line: string): TxId {
+  const start = line.indexOf('"') + 1;
+  return unwrap(parseTxId(line.slice(start, line.indexOf('"', start))));
+}
+
+export function decodeId(line: string): PackedId {
   const [fields, votes, violations] = JSON.parse(line);
-  return { tx: txFrom(fields, votes.map(voteFrom)), violations: fromCanonical(violations) };
+  return {
+    tx: txFrom(fields),
+    votes: votes.length === 0 ? null : JSON.stringify(votes),
+    violations: fromCanonical(violations),
+  };
+}
+
+export function decodeVotes(text: string): SignedVote[] {
+  const votes: VoteFields[] = JSON.parse(text);
+  return votes.map(voteFrom);
 }
 
 export function encodeHead({ charters, ...rest }: Head): string {

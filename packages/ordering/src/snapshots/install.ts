@@ -2,8 +2,8 @@ import { emptySnapshot } from "@quorate/core";
 import type { Change } from "@quorate/ports";
 import type { ReplicatedState } from "../application/apply-block.ts";
 import { changesOf } from "../application/changes.ts";
-import { decodeHead, decodeId, type StoredId } from "../application/state-codec.ts";
-import type { Head, StateStore } from "../storage/state-store.ts";
+import { decodeHead, decodeId, idOfLine, type StoredId } from "../application/state-codec.ts";
+import type { Head, StateStore, Tx } from "../storage/state-store.ts";
 import {
   type ChunkName,
   idChunksOf,
@@ -22,7 +22,7 @@ export interface InstallDependencies extends ReplicatedState {
 /**
  * Brings an older state up to a snapshot whose chunks are stored. It writes into one transaction,
  * which the caller commits. Meanwhile readers see each id as it was at some final block.
- * @param layers those above this node's last snapshot, oldest first
+ * @param layers those above this node's last snapshot, newest first
  */
 export async function installSnapshot(
   manifest: Manifest,
@@ -38,14 +38,15 @@ export async function installSnapshot(
   publish([{ kind: "config" }]);
   publish(Array.from(head.bans, ([peerId, ban]) => ({ kind: "ban", peerId, ban })));
 
+  const writtenBefore = state.lastWrite();
   for (const name of layers) {
     const layer = snapshots.readJson<Layer>(name);
     const lines = snapshots.read(idChunksOf(layer, manifest)).toString().split("\n").slice(0, -1);
     putFiles(layer.files, state);
     do {
-      const ids = lines.splice(0, IDS_PER_TURN).map(decodeId);
-      const changes = ids.flatMap((id) => putId(id, head, state));
-      for (const { tx } of ids) tally.forget(tx.snapshot.txId);
+      const changes = lines
+        .splice(0, IDS_PER_TURN)
+        .flatMap((line) => putId(line, writtenBefore, dependencies));
       if (changes.length > 0) publish(changes);
       await yieldTurn();
     } while (lines.length > 0);
@@ -62,14 +63,25 @@ function putFiles(files: readonly LedgerFile[], state: StateStore): void {
     state.putLedgerFile(path, new Uint8Array(state.snapshots.read(chunks)));
 }
 
-/** @returns what the node must hear. As after a start, it reads a finished id only when it needs it */
-function putId(id: StoredId, head: Head, state: StateStore): Change[] {
-  const { snapshot, clocks } = id.tx;
-  const wasStored = state.replaceTx(id.tx);
-  for (const violation of id.violations) state.putViolation(violation);
-  const isFinished =
-    clocks.day === null || (snapshot.status === "CONFIRMED" && clocks.deadline === null);
-  return isFinished && !wasStored ? [] : changesCreating(id, head);
+/**
+ * Stores an id, unless a newer layer had it. Most ids are in several.
+ * @param writtenBefore the store's last write before the installation
+ * @returns what the node must hear. As after a start, it reads a finished id only when it needs it
+ */
+function putId(line: string, writtenBefore: number, { state, tally }: ReplicatedState): Change[] {
+  const txId = idOfLine(line);
+  const written = state.lastWriteOf(txId);
+  if (written > writtenBefore) return [];
+  const id = decodeId(line);
+  state.replaceTx(id);
+  tally.forget(txId);
+  const isNew = written === 0;
+  if (isNew && isFinished(id.tx)) return [];
+  return changesCreating({ tx: state.tx(txId), violations: id.violations }, tally.head);
+}
+
+function isFinished({ snapshot, clocks }: Tx): boolean {
+  return clocks.day === null || (snapshot.status === "CONFIRMED" && clocks.deadline === null);
 }
 
 /** The id is told as a new one, which replaces whatever the node's view has of it. */

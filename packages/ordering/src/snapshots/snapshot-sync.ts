@@ -253,7 +253,7 @@ export class SnapshotSync {
     };
     this.#isInstalling = true;
     try {
-      await installSnapshot(manifest, layers.toReversed(), { ...this.#deps, yieldTurn });
+      await installSnapshot(manifest, layers, { ...this.#deps, yieldTurn });
     } catch (error) {
       state.db.rollback();
       if (signal.aborted) return;

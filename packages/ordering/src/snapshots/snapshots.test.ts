@@ -46,11 +46,13 @@ async function transfer(snapshot, from, to, own = null) {
         name,
         from.state.snapshots.compressed(name) ?? expect.fail(`${name} is pruned`),
       );
-  await installSnapshot(download.manifest, download.layers.toReversed(), {
+  const told = [];
+  await installSnapshot(download.manifest, download.layers, {
     ...to,
-    publish: () => {},
+    publish: (changes) => told.push(...changes),
     yieldTurn,
   });
+  return told;
 }
 
 function contentOf({ state, tally }) {
@@ -134,6 +136,28 @@ test("a snapshot writes only what has changed, and the votes of archived ids lea
   expect(contentOf(copy.at(0))).toEqual(contentOf(log.at(0)));
   const rival = { ...first.manifest, layer: "another" };
   expect(() => new Download(last, rival, snapshots).advance()).toThrow(DivergedError);
+});
+
+test("a newcomer hears of no id that ended within a snapshot, and adds late votes to installed ones", async () => {
+  const log = await openLog();
+  log.hear(cast("1111", "ended"));
+  log.run();
+  await log.snapshot();
+  log.confirmAll();
+  log.hear(cast("11", "open"));
+  const last = await log.snapshot();
+  const copy = await openBench(cluster, log.clock);
+  for (const node of copy.nodes) {
+    const told = await transfer(last, log.at(0), node);
+    expect(told.flatMap(({ kind, txId }) => (kind === "vote" ? txId : []))).toEqual([
+      "open",
+      "open",
+    ]);
+  }
+  log.hear(cast("--1", "open"));
+  const block = log.propose(0);
+  for (const one of [log, copy]) one.finalize(block);
+  expect(contentOf(copy.at(0)).txs).toEqual(contentOf(log.at(0)).txs);
 });
 
 test("a block must name the state's hash, and a node with another state does not execute it", async () => {

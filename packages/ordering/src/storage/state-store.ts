@@ -29,6 +29,7 @@ import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
 import { CLOCKS, type Clock, type Marks } from "../application/payload.ts";
+import { decodeVotes, type PackedId } from "../application/state-codec.ts";
 
 export type Violation = StandaloneViolation["violation"];
 
@@ -66,6 +67,7 @@ export interface Head {
   >;
 }
 
+/** A row of `vote` holds one vote, or as text and without a node all that a snapshot has brought. */
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS file (path TEXT PRIMARY KEY, value BLOB);
   CREATE TABLE IF NOT EXISTS tx (id TEXT PRIMARY KEY, status TEXT, ${CLOCKS.join(", ")}, value BLOB);
@@ -138,7 +140,9 @@ export class StateStore {
     if (row === undefined)
       return { snapshot: emptySnapshot(txId), clocks, opener: null, seenBy: [] };
     const sql = "SELECT value FROM vote WHERE tx = ? ORDER BY rowid";
-    const all = this.db.column<SignedVote>(sql, txId);
+    const all = this.db
+      .column<SignedVote | string>(sql, txId)
+      .flatMap((one) => (typeof one === "string" ? decodeVotes(one) : one));
     const violations = new Map<NodeId, Set<ViolationType>>();
     for (const { nodeId, type } of this.violationsOf(txId))
       if (nodeId !== null) addViolation(violations, nodeId, type);
@@ -158,13 +162,23 @@ export class StateStore {
         this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
   }
 
-  /** Stores an id from a snapshot. @returns whether it was stored before */
-  replaceTx(tx: Tx): boolean {
+  /** Stores an id from a snapshot. */
+  replaceTx({ tx, votes, violations }: PackedId): void {
     const { txId } = tx.snapshot;
-    const wasStored = this.db.column("SELECT 1 FROM tx WHERE id = ?", txId).length > 0;
-    if (wasStored) this.db.run("DELETE FROM vote WHERE tx = ?", txId);
     this.putTx(tx, new Map());
-    return wasStored;
+    this.db.run("DELETE FROM vote WHERE tx = ?", txId);
+    if (votes !== null) this.db.run("INSERT INTO vote VALUES (?, '', ?)", txId, votes);
+    for (const violation of violations) this.putViolation(violation);
+  }
+
+  /** Each write of an id has a higher number than all before it. 0 before the first. */
+  lastWrite(): number {
+    return this.db.column<number | null>("SELECT max(rowid) FROM tx")[0] ?? 0;
+  }
+
+  /** The number of this id's last write, or 0. */
+  lastWriteOf(txId: TxId): number {
+    return this.db.column<number>("SELECT rowid FROM tx WHERE id = ?", txId)[0] ?? 0;
   }
 
   /** The height at which the oldest running day began. */
