@@ -50,6 +50,23 @@ test("a node with a lost disk rejoins before it votes, and a seed repeats the bl
   expect(await blocksOf(2)).not.toEqual(first);
 });
 
+test("a node that has lost its vote journal votes only once it has the blocks that it missed", async () => {
+  const { order, clock, seats, cast, start, stop } = await openWorld(trusteesOrder);
+  const away = CLUSTER.nodes[3].peerId;
+  await cast("before", 7);
+  order.links.isLost = (to) => to === away;
+  void seats[3].node.cast(txIdOf("a"), valueOf(7));
+  await clock.advance(3_000);
+  await stop(3);
+  order.links.isLost = (to, { kind }) => to === away && kind === "finals";
+  await start(3);
+  await clock.advance(5_000);
+  expect(await cast("a", 8, [3])).toEqual(["REJOINING"]);
+  order.links.isLost = () => false;
+  await clock.advance(15_000);
+  expect(await cast("a", 8, [3])).toEqual(["ALREADY_VOTED"]);
+});
+
 test.each([
   ["SQLite", () => new BlockStore(scratchFile("blocks"))],
   ["memory", () => new MemoryBlockLog(realClock, { isNew: false })],

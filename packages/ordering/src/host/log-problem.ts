@@ -30,7 +30,8 @@ export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState
   const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
   if (standing === "rejoining")
     return `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`;
-  if (!mayVote) return "it waits a moment for votes, or a second process, with its key";
+  if (!mayVote)
+    return "it waits a moment for missed blocks and votes, or a second process with its key";
   const waitS = Math.round((nowMs - (activeMs ?? Infinity)) / 1_000);
   return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
 }

@@ -18,6 +18,8 @@ export class VoteGate {
   /** The height at which it has rejoined, until f + 1 other trustees have proposed since. */
   #rejoinedAt: number | null;
   #opensAtMs = 0;
+  /** With the heights that they had when this node began to sign. */
+  #peersAtStart: Replica["peers"] = new Map();
 
   constructor(dependencies: VoteGateDependencies) {
     this.#deps = dependencies;
@@ -30,10 +32,20 @@ export class VoteGate {
   }
 
   get isOpen(): boolean {
-    return !this.awaitsBlocks && this.#deps.clock.monotonicMs() >= this.#opensAtMs;
+    const hasWaited = this.#deps.clock.monotonicMs() >= this.#opensAtMs;
+    return hasWaited && !this.awaitsBlocks && !this.#lacksBlocks;
   }
 
-  onStanding(before: Replica, { height }: Replica): void {
+  /** Its own votes may be in the blocks that it has missed. The word of f + 1, for a liar may claim any height. */
+  get #lacksBlocks(): boolean {
+    const { head, committee, witnesses } = this.#deps.store.tally;
+    const isAhead = (peer: PeerId): boolean =>
+      (this.#peersAtStart.get(peer)?.height ?? 0) > head.height + 1;
+    return committee.filter(isAhead).length >= witnesses;
+  }
+
+  onStanding(before: Replica, { height, peers }: Replica): void {
+    this.#peersAtStart = peers;
     if (height > 1) this.#opensAtMs = this.#deps.clock.monotonicMs() + DOUBLE_MS;
     if (before.standing === "rejoining") this.#setRejoinedAt(height);
   }
