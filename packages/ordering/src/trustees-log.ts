@@ -45,6 +45,7 @@ import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.
 import { applyBlock, type ReplicatedState } from "./application/apply-block.ts";
 import { Divergence } from "./host/divergence.ts";
 import { EmptyBlocks } from "./host/empty-blocks.ts";
+import { claimJournal } from "./host/own-journal.ts";
 import { replay } from "./host/replay.ts";
 import { OwnSnapshots } from "./snapshots/own-snapshots.ts";
 import { SnapshotSync } from "./snapshots/snapshot-sync.ts";
@@ -319,7 +320,7 @@ export class TrusteesLog implements Ordering {
   }
 
   #restoreReplica(): Replica {
-    const { self, first, randomBytes: random = randomBytes } = this.#deps;
+    const { self, first, logger, randomBytes: random = randomBytes } = this.#deps;
     const { blocks, tally } = this.store;
     return restore({
       log: first.fingerprint,
@@ -329,7 +330,7 @@ export class TrusteesLog implements Ordering {
       self,
       nonce: Buffer.from(random(16)).toString("hex"),
       // A state that has diverged may have stopped short of the journal.
-      journal: this.hasDiverged ? null : blocks.loadJournal(),
+      journal: this.hasDiverged ? null : claimJournal(blocks, self, logger),
     });
   }
 
