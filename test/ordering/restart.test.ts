@@ -257,3 +257,50 @@ test("a pruned log restarts from its snapshots, and a later one takes a node acr
   await clock.advance(5_000);
   expect((await audit(seats[3].store.state.ledger, {}, cluster)).report.verdict).toBe("PASS");
 });
+
+test("a node whose blocks a restart has dropped builds on them with no snapshot", async () => {
+  const limits = { ...SNAPSHOT_LIMITS };
+  Object.assign(SNAPSHOT_LIMITS, { intervalChars: 6_000, kept: 2 });
+  onTestFinished(() => void Object.assign(SNAPSHOT_LIMITS, limits));
+  const world = await openFive();
+  const { order, clock, seats, cast, start, stop, heightAt, checkAt } = world;
+  const rest = [0, 1, 2, 3];
+  await stop(3);
+  await cast("dropped", 7, [0]);
+  await stop(4);
+  await world.loseDisks(LOST);
+  await start(3);
+  await world.halt(rest);
+  await world.enact(world.restartCharter());
+  await world.working(2, rest);
+  for (
+    let i = 0;
+    rest.some((index) => order.disks[index].blocks.oldest() <= heightAt(4) + 1);
+    i++
+  ) {
+    expect(i).toBeLessThan(40);
+    await cast(`id-${i}`, 7);
+    await clock.advance(700);
+  }
+  await start(4);
+  await clock.advance(10_000);
+  expect([checkAt(4).detail, seats[4].ordering.mayVote]).toEqual([
+    expect.stringContaining("move memory aside"),
+    false,
+  ]);
+});
+
+test("a restart after a block of an earlier segment halts a node of a later one", async () => {
+  const world = await openFive();
+  const { halt, plan, restartCharter, enact, working, seats, checkAt } = world;
+  await halt();
+  const { restart } = plan();
+  await enact(restartCharter());
+  await working(2, ALL);
+  // As trustees would name it that have lost all of segment 2.
+  await enact(restartCharter({ ...restart, height: restart.height + 99 }));
+  expect([checkAt(0).detail, seats[0].ordering.mayVote]).toEqual([
+    expect.stringContaining("has dropped blocks"),
+    false,
+  ]);
+});

@@ -81,12 +81,12 @@ export class Handover {
   /** Why the log does not follow the contract, for the operator. Null if it does, or is about to. */
   get problem(): string | null {
     const { store, charters, replica } = this.#deps;
-    const { head, charter } = store.tally;
-    const { end, isOpening } = this.segments.segment;
+    const { charter } = store.tally;
+    const { end, isOpening, isDropped } = this.segments.segment;
     const held = charters.verified()[charter.epoch - 1]?.charter ?? charter;
     if (held.fingerprint !== charter.fingerprint)
       return `the log has another charter ${charter.epoch} than this node's endpoints show in the contract: check chain.rpcUrls`;
-    if (end !== null && head.height >= end.height)
+    if (isDropped)
       return `a restart of the log has dropped blocks that this node has: stop it, move its folder of blocks aside, and start it again`;
     if (end !== null)
       return `the log restarts after block ${end.height}, which this node has yet to fetch`;

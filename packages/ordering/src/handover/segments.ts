@@ -12,6 +12,8 @@ export interface Segment {
   readonly isOpening: boolean;
   /** Its last block, once a charter in the contract has named one. */
   readonly end: LogRestart | null;
+  /** That restart has dropped blocks that this node has executed. */
+  readonly isDropped: boolean;
 }
 
 /**
@@ -22,14 +24,19 @@ export function segmentAfter(
   head: Pick<Head, "height" | "hash" | "charters">,
   verified: readonly SignedCharter[],
 ): Segment {
-  // A restart that fails is corrected by another one, so the newest counts.
+  // A restart that fails is corrected by another one, so the newest counts. One that
+  // names an earlier segment drops this one whole.
   const successorOf = ({ epoch }: Charter): Charter | undefined =>
-    verified.findLast(({ charter }) => charter.restart?.segment === epoch)?.charter;
+    verified.findLast(
+      ({ charter }) => charter.epoch > epoch && (charter.restart?.segment ?? Infinity) <= epoch,
+    )?.charter;
   const current = lastRestartIn(head.charters);
   const next = successorOf(current);
   const isOpening = next !== undefined && next.restart?.hash === head.hash;
   const charter = isOpening ? next : current;
-  return { charter, isOpening, end: successorOf(charter)?.restart ?? null };
+  const end = successorOf(charter)?.restart ?? null;
+  const isDropped = end !== null && (end.segment < charter.epoch || end.height <= head.height);
+  return { charter, isOpening, end, isDropped };
 }
 
 /** The newest charter that restarts the log, or else the first one. */

@@ -1,8 +1,9 @@
 import { emptySnapshot } from "@quorate/core";
 import type { Change } from "@quorate/ports";
-import type { ReplicatedState } from "../application/apply-block.ts";
+import { DivergedError, type ReplicatedState } from "../application/apply-block.ts";
 import { changesOf } from "../application/changes.ts";
 import { decodeHead, decodeId, idOfLine, type StoredId } from "../application/state-codec.ts";
+import { segmentAfter } from "../handover/segments.ts";
 import type { Head, StateStore, Tx } from "../storage/state-store.ts";
 import {
   type ChunkName,
@@ -17,6 +18,18 @@ export interface InstallDependencies extends ReplicatedState {
   /** Tells the running node, as if blocks had made these changes. */
   readonly publish: (changes: readonly Change[]) => void;
   readonly yieldTurn: () => Promise<void>;
+}
+
+/**
+ * An installation keeps the ids that the snapshot does not name, so none may stem from dropped blocks.
+ * The snapshot's own charters tell, because the node may not have found them in the contract yet.
+ * @throws DivergedError
+ */
+export function checkBuildsOnState(manifest: Manifest, { state, tally }: ReplicatedState): void {
+  const { charters } = decodeHead(state.snapshots.read(manifest.head).toString());
+  const { head } = tally;
+  if (segmentAfter(head, charters).isDropped)
+    throw new DivergedError(head.height, head.stateHash, "dropped in a restart");
 }
 
 /**

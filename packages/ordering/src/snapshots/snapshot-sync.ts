@@ -7,7 +7,7 @@ import type { PeerNetwork } from "../peers/peer-network.ts";
 import { type ChunkFailure, ChunkRequests } from "./chunk-requests.ts";
 import { Download } from "./download.ts";
 import { type HeldSnapshot, heightOf, type Manifest, type SignedSnapshot } from "./format.ts";
-import { type InstallDependencies, installSnapshot } from "./install.ts";
+import { checkBuildsOnState, type InstallDependencies, installSnapshot } from "./install.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
 import { isCertified, type SignatureDependencies, withSignatures } from "./signatures.ts";
 
@@ -251,6 +251,7 @@ export class SnapshotSync {
       await this.#deps.yieldTurn();
       signal.throwIfAborted();
     };
+    checkBuildsOnState(manifest, this.#deps);
     this.#isInstalling = true;
     try {
       await installSnapshot(manifest, layers, { ...this.#deps, yieldTurn });
