@@ -42,3 +42,9 @@ test.each(["its statements", "its owner's name"])(
     );
   },
 );
+
+test.each([1, 2])("a start refuses to execute damaged block %i, and names it", async (height) => {
+  const { copyFrom, start } = await begin(1);
+  copyFrom(3, (finals) => finals.with(height - 1, finals[height - 1].replace(":17", ":16")));
+  await expect(start(3)).rejects.toThrow(`block ${height} in log.db is damaged: remove memory`);
+});

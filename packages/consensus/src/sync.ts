@@ -56,14 +56,13 @@ export function takeFetched(next: Transition): Certified | null {
   const { block, statements } = first;
   const follows = block.height === state.height && block.parent === state.parent;
   const { lastBlock } = next.context;
-  const isProven = (): boolean =>
-    lastBlock?.height === block.height
-      ? lastBlock.hash === hashOf(block)
-      : isQuorum(next, statements, "COMMIT", hashOf(block));
-  const isFinal = follows && isProven();
+  const isCommitted = follows && isQuorum(next, statements, "COMMIT", hashOf(block));
+  const isLast = lastBlock?.height === block.height;
+  const isFinal = isLast ? follows && lastBlock.hash === hashOf(block) : isCommitted;
   if (!isFinal) shun(next, state.fetched.from);
   state.fetched = isFinal && finals.length > 0 ? { ...state.fetched, finals } : null;
-  return isFinal ? first : null;
+  // Only verified statements are stored.
+  return isFinal ? { block, statements: isCommitted ? statements : [] } : null;
 }
 
 function shun(next: Transition, peer: PeerId): void {

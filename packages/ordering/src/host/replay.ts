@@ -1,3 +1,4 @@
+import { type Block, type Certified, hashOf } from "@quorate/consensus";
 import { applyBlock, type ReplicatedState } from "../application/apply-block.ts";
 import type { OwnSnapshots } from "../snapshots/own-snapshots.ts";
 import type { BlockLog } from "../storage/log-storage.ts";
@@ -18,7 +19,7 @@ export async function replay(dependencies: ReplayDependencies): Promise<void> {
   for (;;) {
     const page = blocks.from(tally.head.height + 1);
     for (const json of page) {
-      applyBlock(JSON.parse(json).block, dependencies);
+      applyBlock(nextBlock(json, dependencies), dependencies);
       if (own.isDue) await own.take();
     }
     commit();
@@ -26,9 +27,27 @@ export async function replay(dependencies: ReplayDependencies): Promise<void> {
   }
 }
 
+/** Its signatures were verified before it was stored, so the hashes are enough to find damage. */
+function nextBlock(json: string, { tally, directory }: ReplayDependencies): Block {
+  const { height, hash } = tally.head;
+  try {
+    const { block, statements }: Certified = JSON.parse(json);
+    // The last block before a restart may have no statements. Its successor names its hash.
+    const isWhole = statements.length === 0 || statements[0]?.hash === hashOf(block);
+    if (isWhole && block.parent === hash) return block;
+  } catch {
+    // Unreadable text is damage too.
+  }
+  throw new Error(`block ${height + 1} in log.db is damaged: ${remedyFor(directory)}`);
+}
+
+function remedyFor(directory: string): string {
+  return `remove ${directory}, and the node rejoins`;
+}
+
 function checkFilesFit({ blocks, tally, own, directory }: ReplayDependencies): void {
   const { height } = tally.head;
-  const remedy = `remove ${directory}, and the node rejoins`;
+  const remedy = remedyFor(directory);
   // An installed snapshot comes without its last block.
   const needsBlock = height > (own.last?.height ?? 0);
   if (needsBlock && blocks.from(height).length === 0)
