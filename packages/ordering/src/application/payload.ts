@@ -74,20 +74,23 @@ const ADDED_IN_2 = {
   anchor: optional(readAnchor),
 };
 
-/** The charters between the log's and `charter`. Under version 1 only a restart may have any. */
+/** The charters between the log's and `charter`. */
 const via = optional(listOf(readCharter, PAYLOAD_MAX.via));
 
 const READERS = {
-  1: fieldsOf({ ...VERSION_1, via }),
+  1: fieldsOf(VERSION_1),
   2: fieldsOf({ ...VERSION_1, via, ...ADDED_IN_2 }),
+  /** The only block of version 1 with `via`. In any other, release 0.1.0 overlooks such a field. */
+  restart: fieldsOf({ ...VERSION_1, via }),
 };
 
-export type Payload = Omit<ReadBy<(typeof READERS)[1]>, "via"> &
-  Partial<ReadBy<(typeof READERS)[2]>>;
+export type Payload = ReadBy<(typeof READERS)[1]> & Partial<ReadBy<(typeof READERS)[2]>>;
 
 /** @param version of the rules in force before the block. Fields of later versions are not read */
 export function parsePayload(text: string, version: Rules["version"] = 1): Result<Payload, string> {
-  return parseJson<Payload>(text, "the payload", READERS[version]);
+  const read = parseJson<Payload>(text, "the payload", READERS[version]);
+  const restarts = version === 1 && read.ok && read.value.charter?.charter.restart !== undefined;
+  return restarts ? parseJson<Payload>(text, "the payload", READERS.restart) : read;
 }
 
 /** In ASCII, so that its length is its bytes. */

@@ -253,3 +253,12 @@ test("a result whose votes lie in last year's shard passes the audit", async () 
   const { report } = await audit(at(0).state.ledger, {}, cluster);
   expect(report).toMatchObject({ verdict: "PASS", ids: 2, entries: { shard: 2, ban: 2 } });
 });
+
+test("under rules version 1 a field that release 0.1.0 overlooks is overlooked", async () => {
+  const { at, propose } = await openBench(clusterOf({ trustees: 4, threshold: 3 }));
+  const block = propose(0, { timeMs: 1_700_000_000_000 });
+  // The shorter number makes room, so the payload has the length that both releases expect.
+  const payload = block.payload.replace("1700000000000", '17e11,"via":0');
+  expect(payload).toHaveLength(block.payload.length);
+  expect(at(0).tally.execute({ ...block, payload }).height).toBe(1);
+});
