@@ -29,3 +29,10 @@ test("open ids are read by their index, and a list continues behind an archived 
   put("done", null, null);
   expect(idsOf(await reader.listStored({ after: next, limit: 10 }))).toEqual(["awaiting", "lone"]);
 });
+
+test("a damaged row is named with its file and the remedy", () => {
+  const reader = new LogReader(scratchFile("blocks"), true);
+  onTestFinished(() => reader.close());
+  reader.state.db.run("INSERT INTO file VALUES ('head', ?)", Uint8Array.of(1, 2, 3));
+  expect(() => reader.state.head()).toThrow(/state\.db .*a row is damaged.*move it/);
+});

@@ -2,16 +2,23 @@ import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
-import { openSqlite, type SqliteFormat } from "@quorate/sqlite";
+import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+
+/** SQLite's result code for a damaged file. */
+const CORRUPT = 11;
 
 /** One SQLite file. A commit is atomic, and durable only after a sync of the write-ahead log. */
 export class Database {
   readonly #db: DatabaseSync;
+  readonly #file: string;
+  readonly #format: SqliteFormat;
   readonly #statements = new Map<string, StatementSync>();
 
   /** @param isOwner false opens the file of a node, for a command beside it */
   constructor(file: string, format: SqliteFormat, isOwner: boolean) {
     if (isOwner) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    this.#file = file;
+    this.#format = format;
     this.#db = openSqlite(file, format, isOwner ? "owner" : "guest");
   }
 
@@ -22,15 +29,29 @@ export class Database {
   }
 
   run(sql: string, ...values: SQLInputValue[]): void {
-    this.#prepared(sql).run(...values);
+    try {
+      this.#prepared(sql).run(...values);
+    } catch (cause) {
+      throw this.#named(cause);
+    }
   }
 
   /** The first column of each row, as this process wrote it. Blobs are what `pack` has made. */
   column<T>(sql: string, ...values: SQLInputValue[]): T[] {
-    const firsts = this.#prepared(sql)
-      .all(...values)
-      .map((row) => Object.values(row)[0]);
-    return firsts.map((value) => (value instanceof Uint8Array ? deserialize(value) : value));
+    try {
+      const firsts = this.#prepared(sql)
+        .all(...values)
+        .map((row) => Object.values(row)[0]);
+      return firsts.map((value) => (value instanceof Uint8Array ? unpack(value) : value));
+    } catch (cause) {
+      throw this.#named(cause);
+    }
+  }
+
+  /** Damage gets the file's name and the remedy. */
+  #named(cause: unknown): unknown {
+    const error = new SqliteFileError(this.#file, this.#format, cause);
+    return error.code === "damaged" ? error : cause;
   }
 
   begin(): void {
@@ -59,3 +80,11 @@ export class Database {
 
 /** V8's format keeps bigints, maps and bytes, and later versions of Node read it. */
 export const pack: (value: unknown) => Uint8Array = serialize;
+
+function unpack(bytes: Uint8Array): ReturnType<typeof deserialize> {
+  try {
+    return deserialize(bytes);
+  } catch (cause) {
+    throw Object.assign(new Error("a row is damaged", { cause }), { errcode: CORRUPT });
+  }
+}
