@@ -134,6 +134,8 @@ test("a node's metrics tell what it has sent, and an empty account shows before 
   await world.pass(15);
   expect(first.metrics.value("delivery_attempts_total", { kind: "ORIGINAL" })).toBe(1);
   expect(first.metrics.value("delivery_results_total", { outcome: "finalized" })).toBe(1);
+  for (const stage of ["broadcast", "included", "finalized"])
+    expect(first.metrics.observations("delivery_latency_seconds", { stage })).toHaveLength(1);
   expect(world.seats.map(({ metrics }) => metrics.value("delivery_able"))).toEqual([1, 1, 1, 0]);
   expect(last.deliverer.checks().filter(({ ok }) => !ok)).toMatchObject([{ name: "account" }]);
 });

@@ -179,12 +179,16 @@ export class NodeCourier implements Courier {
       finality: new Finality(finality, lease.address, chain),
       onUncertified: wakeCertifier,
     });
+    const onQueued = (txIds: readonly TxId[]): void => {
+      sender.noteQueued(txIds);
+      wakeCertifier();
+    };
     const takeDue = async (call: Options): Promise<void> => {
       if (outcomes.dueAborts(1).length > 0) wakeCertifier();
       if (!delivers || outcomes.dueResults(1).length === 0) return;
       // A command of the trustee may just have paid with this key. `account` reports a failure.
       await refreshNonce(call).catch(() => {});
-      await queueDueResults(lease, { ...shared, onQueued: wakeCertifier }, call);
+      await queueDueResults(lease, { ...shared, onQueued }, call);
       // Each round asks the chain, so results that follow closely gather for the next.
       await this.#deps.clock.sleep(TURN_POLL_MS, call);
     };

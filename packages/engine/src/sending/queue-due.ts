@@ -7,7 +7,7 @@ export interface QueueDueDependencies {
   readonly outcomes: OpenOutcomes;
   readonly chain: Pick<Chain, "recordsOf">;
   readonly submissions: Pick<SenderStore, "enqueue">;
-  readonly onQueued: () => void;
+  readonly onQueued: (txIds: readonly TxId[]) => void;
 }
 
 /**
@@ -32,8 +32,9 @@ export async function queueDueResults(
       .map((item) => ({ ...item, key: recordKeyOf(clusterId, item.txId), decisionRevision: 0n }));
     if (missing.length === 0) continue;
     await submissions.enqueue(missing, sender, options);
-    outcomes.markHandled(missing.map(({ txId }) => txId));
-    deps.onQueued();
+    const queued = missing.map(({ txId }) => txId);
+    outcomes.markHandled(queued);
+    deps.onQueued(queued);
   }
 }
 
