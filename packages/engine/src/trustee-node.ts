@@ -171,6 +171,7 @@ export class TrusteeNode {
       ...this.#deps,
       ...own,
       sets: () => this.config.sets,
+      isOwnTally: wired.isOwnTally,
       absences: this.absences,
       onAborted: (txId) => this.#missedAborts?.note(txId, "listing"),
       muted: this.#muted,

@@ -10,6 +10,8 @@ import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
 interface Dependencies extends OwnVoteDependencies, NodeUses<"clock" | "view" | "config"> {
   readonly store: NodeTally;
+  /** A tally that only this node writes has every open id in its index. */
+  readonly isOwnTally: boolean;
   readonly absences: Absences;
   readonly muted: Muted;
   /** Told of each aborted id that the sweep finds. */
@@ -63,7 +65,7 @@ export class EarlierIds {
     onFound: (txIds: readonly TxId[]) => void,
     options: Options,
   ): Promise<void> {
-    const { absences, muted, config } = this.#deps;
+    const { absences, muted, config, isOwnTally } = this.#deps;
     const plan: SweepPlan = {
       onPage: async (page) => {
         await completeJournal(this.#nodeId, page, this.#deps, options);
@@ -83,7 +85,7 @@ export class EarlierIds {
         await absences.restore(options);
       },
       pruneEveryMs: PRUNE_EVERY_MS,
-      isIndexFilled: () => isIndexFilled(config()),
+      isIndexFilled: () => isOwnTally || isIndexFilled(config()),
     };
     return new Sweep(plan, { ...this.#deps, problems: new Problems(this.#deps) }).run(options);
   }

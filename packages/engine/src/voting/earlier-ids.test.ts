@@ -1,0 +1,32 @@
+import { memoryLogger, SimClock } from "@quorate/testkit";
+import { expect, onTestFinished, test } from "vitest";
+import { EarlierIds } from "./earlier-ids.ts";
+
+test.each([
+  ["etcd before its upgrade", false, 10],
+  ["the node's own tally", true, 1],
+])("the sweep hurries only where the index may lack ids: %s", async (_, isOwnTally, pages) => {
+  const clock = new SimClock();
+  const stopping = new AbortController();
+  onTestFinished(() => stopping.abort());
+  let read = 0;
+  const store = {
+    listOpen: async () => ({ transactions: [], orphans: [], next: null }),
+    listStored: async () => {
+      await clock.sleep(50);
+      return { transactions: [], orphans: [], next: String(++read) };
+    },
+    readVotesOf: async () => [],
+  };
+  const earlier = new EarlierIds("node-001", {
+    store,
+    clock,
+    isOwnTally,
+    logger: memoryLogger(),
+    config: () => ({}),
+    muted: { inherit: () => {} },
+  });
+  void earlier.sweep(0n, () => {}, { signal: stopping.signal });
+  await clock.advance(990);
+  expect(read).toBe(pages);
+});
