@@ -6,6 +6,7 @@ import { catchUp } from "./lib/bench/catch-up.ts";
 import { commit } from "./lib/bench/commit.ts";
 import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
+import { newcomer } from "./lib/bench/newcomer.ts";
 import { order } from "./lib/bench/order.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
@@ -21,7 +22,17 @@ interface Options extends BenchOptions {
   readonly dir?: string;
 }
 
-const PARTS: readonly Part[] = [commit, saturation, rates, idle, growth, order, catchUp, age];
+const PARTS: readonly Part[] = [
+  commit,
+  saturation,
+  rates,
+  idle,
+  growth,
+  order,
+  catchUp,
+  newcomer,
+  age,
+];
 /** More than a part takes with its defaults. */
 const MINUTES_MAX = 10;
 
@@ -40,6 +51,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     growth: null,
     order: null,
     catchUp: null,
+    newcomer: null,
     age: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
@@ -114,6 +126,7 @@ const program = new Command("bench")
     "age: numbers of finished ids beside 0 (default: 100000,1000000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
+  .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
   .option("--before-upgrade", "age: with the data version of release 0.1.0")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")

@@ -14,12 +14,12 @@ const TABLES = `
   SELECT relname AS name, pg_total_relation_size(oid) AS bytes FROM pg_class
   WHERE relkind = 'r' AND relnamespace = current_schema()::regnamespace`;
 
-/** By the folder's own entries. Write-ahead logs and partial tiles are bounded, so they are left out. */
+/** By the folder's own entries, and those of `blocks`. Write-ahead logs and partial tiles are bounded, so they are left out. */
 function fileBytes(directory: string): Map<string, number> {
   const sizes = new Map<string, number>();
   for (const path of globSync("**", { cwd: directory })) {
     if (/-wal$|-shm$|\.p\/|\.log$/.test(path)) continue;
-    const [name = ""] = path.split("/");
+    const [name = ""] = path.replace(/^blocks\//, "").split("/");
     const size = statSync(join(directory, path), { throwIfNoEntry: false })?.size ?? 0;
     sizes.set(name, (sizes.get(name) ?? 0) + size);
   }
@@ -30,7 +30,6 @@ export const scenario: Scenario = {
   name: "size",
   summary: `five saturated nodes with the ledger: bytes an id in each table and file, and no process above ${RESIDENT_MIB_MAX} MiB`,
   short: false,
-  needs: "PostgreSQL",
   settings: { ids: 30_000 },
   minutesMax: 30,
   play: async (context) => {
@@ -61,11 +60,13 @@ export const scenario: Scenario = {
       );
     // Stopping moves its write-ahead logs into their files.
     await nodes[0].stop();
-    const tables = await rowsOf<"name" | "bytes">(places, TABLES);
+    const tables = places.logs ? null : await rowsOf<"name" | "bytes">(places, TABLES);
     const detail = {
       ids: surge.offered,
       "peak, MiB": Object.fromEntries(peaks.map(({ name, peakMiB }) => [name, peakMiB])),
-      "PostgreSQL, bytes an id": perId(tables.map(({ name, bytes }) => [name, Number(bytes)])),
+      ...(tables && {
+        "PostgreSQL, bytes an id": perId(tables.map(({ name, bytes }) => [name, Number(bytes)])),
+      }),
       "a node, bytes an id": perId(fileBytes(dirname(nodes[0].configFile))),
     };
     return { problems: stage.problems, detail };

@@ -10,12 +10,22 @@ export interface BenchOptions {
   readonly inFlight: number;
   readonly profile?: string;
   readonly ids?: readonly number[];
+  readonly votes?: number;
   readonly beforeUpgrade?: true;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */
 export type Figures = Record<
-  "commitPath" | "saturation" | "rates" | "idle" | "start" | "growth" | "order" | "catchUp" | "age",
+  | "commitPath"
+  | "saturation"
+  | "rates"
+  | "idle"
+  | "start"
+  | "growth"
+  | "order"
+  | "catchUp"
+  | "newcomer"
+  | "age",
   object | null
 >;
 
