@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { Argument, Command } from "commander";
+import { Argument, Command, Option } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
 import { age } from "./lib/age/age.ts";
 import { catchUp } from "./lib/bench/catch-up.ts";
@@ -16,6 +16,7 @@ import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
 import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 import type { Scenario } from "./lib/scenario.ts";
+import { whole } from "./lib/whole/whole.ts";
 
 interface Options extends BenchOptions {
   readonly json?: true;
@@ -23,6 +24,7 @@ interface Options extends BenchOptions {
 }
 
 const PARTS: readonly Part[] = [
+  whole,
   commit,
   saturation,
   rates,
@@ -43,6 +45,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
   const lines = [`${model}, ${cpus} cores, Node ${node}`];
   say(yardstick);
   const figures: Figures = {
+    whole: null,
     commitPath: null,
     saturation: null,
     rates: null,
@@ -128,6 +131,8 @@ const program = new Command("bench")
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
   .option("--before-upgrade", "age: with the data version of release 0.1.0")
+  .addOption(new Option("--order <order>", "whole: only this order").choices(["etcd", "trustees"]))
+  .option("--rounds <n>", "whole: runs of each cluster (default: 3)", wholeNumberFrom(1))
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
   .option("--json", "one JSON document on standard output; a part that did not run is null")
@@ -137,7 +142,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only age runs a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole and age run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

@@ -12,6 +12,8 @@ export interface BenchOptions {
   readonly ids?: readonly number[];
   readonly votes?: number;
   readonly beforeUpgrade?: true;
+  readonly order?: "etcd" | "trustees";
+  readonly rounds?: number;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */
@@ -25,7 +27,8 @@ export type Figures = Record<
   | "order"
   | "catchUp"
   | "newcomer"
-  | "age",
+  | "age"
+  | "whole",
   object | null
 >;
 

@@ -35,11 +35,11 @@ export class Surge {
     this.#signal = signal;
   }
 
-  /** A closed loop: the next batch follows when one is answered. */
-  async saturate(ms: number): Promise<void> {
+  /** A closed loop: the next batch follows when one is answered. @param mustWait holds it back */
+  async saturate(ms: number, mustWait = () => false): Promise<void> {
     const untilMs = performance.now() + ms;
     const worker = async (): Promise<void> => {
-      while (performance.now() < untilMs) await this.#offer(true);
+      while (performance.now() < untilMs) await (mustWait() ? sleep(POLL_MS) : this.#offer(true));
     };
     await Promise.all(Array.from({ length: CLOSED_LOOP_BATCHES }, worker));
   }

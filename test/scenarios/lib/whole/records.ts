@@ -1,0 +1,31 @@
+import { DUPLICATE, RECORDED } from "../check/find.ts";
+import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
+
+/** Counts a contract's records by its events. Each block is read once. */
+export class Records {
+  count = 0;
+  /** Results that were delivered again, which costs gas. */
+  duplicates = 0;
+  readonly #rpcUrl: string;
+  readonly #address: string;
+  #nextBlock = 0n;
+
+  constructor(rpcUrl: string, address: string) {
+    this.#rpcUrl = rpcUrl;
+    this.#address = address;
+  }
+
+  /** Reads the new blocks. @returns the count */
+  async refresh(): Promise<number> {
+    const head = await readQuantity(this.#rpcUrl, "eth_blockNumber", []);
+    if (head < this.#nextBlock) return this.count;
+    const range = { fromBlock: quantity(this.#nextBlock), toBlock: quantity(head) };
+    const filter = { ...range, address: this.#address };
+    for (const { topics } of await jsonRpc(this.#rpcUrl, "eth_getLogs", [filter])) {
+      if (topics[0] === RECORDED) this.count++;
+      if (topics[0] === DUPLICATE) this.duplicates++;
+    }
+    this.#nextBlock = head + 1n;
+    return this.count;
+  }
+}

@@ -1,0 +1,133 @@
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type LocalServers, startLocalServers } from "@quorate/localcluster";
+import type { Release } from "../../../release/lib/releases.ts";
+import { thresholdOf } from "../bench/part.ts";
+import { delayedPlaces } from "../bench/relay.ts";
+import { type Cluster, trusteesUpTo, withChain } from "../cluster/cluster.ts";
+import { watchPeakMemory } from "../cluster/peak-memory.ts";
+import { Surge } from "../load/surge.ts";
+import { sampleYardstick } from "../machine.ts";
+import type { ScenarioContext } from "../scenario.ts";
+import { within } from "../within.ts";
+import { IDLE_IDS, measureIdleLatency } from "./latency.ts";
+import { Meters, type Totals } from "./meters.ts";
+import { Records } from "./records.ts";
+
+export interface WholePlan {
+  readonly order: "etcd" | "trustees";
+  readonly release: Release;
+  /** Each way, from a node to its peers and to etcd. */
+  readonly delayMs: number;
+  readonly nodes: number;
+  readonly warm: number;
+  readonly seconds: number;
+}
+
+/** Figures by their label. */
+export type WholeFigures = Record<string, number>;
+
+export const RATE = "results on the chain a second";
+/** The load waits while so many offered ids are not on the chain. */
+const BACKLOG_MAX = 6_000;
+const DRAIN_MS = 180_000;
+const POLL_MS = 250;
+
+/** Starts servers and a cluster, measures it idle and then saturated, and stops them. */
+export async function runWhole(context: ScenarioContext, plan: WholePlan, name: string) {
+  const { signal, atEnd } = context;
+  const directory = join(context.directory, name);
+  const etcdMembers = plan.order === "etcd" ? 1 : 0;
+  const servers = await startLocalServers({ directory, etcdMembers, signal });
+  atEnd(() => servers.stop());
+  const { rpcUrl } = servers.anvil;
+  const meters = await Meters.start({ directory, atEnd }, rpcUrl);
+  const cluster = await startCluster(context, plan, servers, meters);
+  const endWatch = watchPeakMemory(cluster);
+  const records = new Records(rpcUrl, cluster.recorder.address);
+
+  const latencies = await measureIdleLatency(cluster.nodes, rpcUrl, signal);
+  const surge = new Surge(cluster.nodes, signal);
+  const missing = () => surge.offered + IDLE_IDS - records.count;
+  const [saturated] = await Promise.all([
+    measureSaturated({ cluster, meters, records, signal }, plan),
+    surge.saturate((plan.warm + plan.seconds) * 1_000, () => missing() > BACKLOG_MAX),
+  ]);
+  const isDrained = () => records.refresh().then(() => missing() === 0);
+  await within(DRAIN_MS, isDrained, { pollMs: POLL_MS, signal });
+
+  const figures: WholeFigures = { ...saturated };
+  for (const { name, peakMiB } of endWatch()) {
+    const label = `peak MiB: ${name.startsWith("trustee") ? "largest node" : "submitter"}`;
+    figures[label] = Math.max(figures[label] ?? 0, peakMiB);
+  }
+  for (const [step, ms] of Object.entries(latencies)) figures[`idle, ms to ${step}`] = ms;
+  figures["results sent twice"] = records.duplicates;
+
+  const problems = missing() === 0 ? [] : [`${missing()} results are not on the chain`];
+  for (const app of cluster.deaths) problems.push(`${app.name} died: ${await app.logTail()}`);
+  await cluster.stop();
+  await servers.stop();
+  return { figures, problems };
+}
+
+async function startCluster(
+  context: ScenarioContext,
+  { release, nodes, delayMs }: WholePlan,
+  servers: LocalServers,
+  meters: Meters,
+): Promise<Cluster> {
+  const { startCluster: startOfRelease } = await release.load("localcluster/src/index.ts");
+  const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
+  const metered = Object.create(servers.anvil, { rpcUrl: { value: meters.rpcUrl } });
+  return await context.cluster({
+    servers: withChain(servers, metered),
+    trustees: nodes,
+    threshold: thresholdOf(nodes),
+    ledger: true,
+    // A slow decision must show as slow, and not as an abort.
+    protocol: { deadlineMs: 600_000 },
+    stepsDirectory: null,
+    placeOf: (name) => ({ ...places[trusteesUpTo(nodes).indexOf(name)], env: meters.env }),
+    startCluster: (parameters) =>
+      startOfRelease({
+        ...parameters,
+        // An anchor would be taken for the idle id's transaction.
+        ledger: { anchorMs: 86_400_000 },
+        programOf: (app) => release.programOf(app),
+      }),
+  });
+}
+
+interface Instruments {
+  readonly cluster: Cluster;
+  readonly meters: Meters;
+  readonly records: Records;
+  readonly signal: AbortSignal;
+}
+
+async function measureSaturated(
+  { cluster, meters, records, signal }: Instruments,
+  { warm, seconds }: WholePlan,
+): Promise<WholeFigures> {
+  const markAfter = async (span: number) => {
+    for (const endMs = performance.now() + span * 1_000; performance.now() < endMs; ) {
+      await sleep(POLL_MS, undefined, { signal });
+      await records.refresh();
+    }
+    const now = { atMs: performance.now(), ids: records.count, cpuMs: meters.cpuMs(cluster) };
+    return { ...now, work: await meters.work(cluster) };
+  };
+  const from = await markAfter(warm);
+  const endYardstick = sampleYardstick();
+  const to = await markAfter(seconds);
+  const ids = to.ids - from.ids;
+  const perId = (label: string, before: Totals, after: Totals) =>
+    Object.keys(after).map((key) => [`${label}: ${key}`, (after[key] - before[key]) / ids]);
+  return Object.fromEntries([
+    [RATE, (1_000 * ids) / (to.atMs - from.atMs)],
+    ["reference time, µs", endYardstick()],
+    ...perId("CPU ms an id", from.cpuMs, to.cpuMs),
+    ...perId("an id", from.work, to.work),
+  ]);
+}

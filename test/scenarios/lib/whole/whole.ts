@@ -1,0 +1,81 @@
+import { buildFirstRelease, CURRENT } from "../../../release/lib/releases.ts";
+import { type Part, rounded, table } from "../bench/part.ts";
+import { quantile } from "../load/quantile.ts";
+import { measureBareSender } from "./bare-sender.ts";
+import { RATE, runWhole, type WholeFigures, type WholePlan } from "./whole-run.ts";
+
+const DELAY_MS = 50;
+
+const nameOf = ({ release, delayMs }: WholePlan): string =>
+  delayMs === 0 ? release.version : `${release.version}, ${delayMs} ms`;
+
+/** Each figure's median over the runs. */
+function mediansOf(runs: readonly WholeFigures[]): WholeFigures {
+  const medianOf = (label: string) =>
+    quantile(
+      runs.map((run) => run[label]),
+      0.5,
+    );
+  return Object.fromEntries(Object.keys(runs[0]).map((label) => [label, medianOf(label)]));
+}
+
+export const whole: Part = {
+  name: "whole",
+  question:
+    "How many results a second get from votes over HTTP into the contract, and at what cost?",
+  rowsMax: 18,
+  minutesMax: 60,
+  measure: async (context, options) => {
+    const { nodes = 5, warm = 20, seconds = 30, rounds = 3 } = options;
+    const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
+    const columns = [
+      { release: await buildFirstRelease(context.say), delayMs: 0 },
+      { release: CURRENT, delayMs: 0 },
+      { release: CURRENT, delayMs: DELAY_MS },
+    ];
+    const plans = orders.flatMap((order) =>
+      columns.map((column) => ({ order, ...column, nodes, warm, seconds })),
+    );
+    const runs = plans.map((): WholeFigures[] => []);
+    const bareRates: number[] = [];
+    const problems: string[] = [];
+    // All take turns, because the machine changes its speed within minutes.
+    for (let round = 1; round <= rounds; round++) {
+      for (const [i, plan] of plans.entries()) {
+        const name = `round ${round}, ${plan.order}, ${nameOf(plan)}`;
+        const run = await runWhole(context, plan, `run-${round}-${i + 1}`);
+        context.say(`${name}: ${rounded(run.figures[RATE])} ${RATE}`);
+        runs[i].push(run.figures);
+        problems.push(...run.problems.map((problem) => `${name}: ${problem}`));
+      }
+      bareRates.push(await measureBareSender(context, nodes));
+    }
+
+    const rows = plans.map((plan, i) => ({
+      order: plan.order,
+      name: nameOf(plan),
+      medians: mediansOf(runs[i]),
+      rates: runs[i].map((run) => run[RATE]),
+    }));
+    const tableOf = (order: string): string[] => {
+      const own = rows.filter((row) => row.order === order);
+      return table(
+        Object.keys(own[0].medians).map((label) => ({
+          [`order: ${order}`]: label,
+          ...Object.fromEntries(own.map(({ name, medians }) => [name, medians[label]])),
+        })),
+      );
+    };
+    const bareSender = quantile(bareRates, 0.5);
+    return {
+      figures: { whole: { rows, bareSender } },
+      lines: [
+        ...orders.flatMap((order) => [...tableOf(order), ""]),
+        `A bare sender of ready certificates puts ${rounded(bareSender)} ${RATE}.`,
+        `Figures are medians of ${rounds} runs, with ${nodes} nodes and the ledger. Anvil mines a block a second, and finality is two blocks.`,
+        "The delay is each way, from a node to its peers and to etcd. Hashes are BLAKE3, SHA-256 and Keccak in core.",
+      ],
+      problems,
+    };
+  },
+};
