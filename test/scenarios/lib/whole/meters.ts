@@ -29,10 +29,7 @@ export class Meters {
     this.#hashesDirectory = hashesDirectory;
   }
 
-  static async start(
-    { directory, atEnd }: Pick<ScenarioContext, "directory" | "atEnd">,
-    chainUrl: string,
-  ): Promise<Meters> {
+  static async start(context: ScenarioContext, chainUrl: string): Promise<Meters> {
     const rpc = { calls: 0 };
     const sockets = new Set<Socket>();
     const server = createServer({ noDelay: true }, (near) => {
@@ -50,11 +47,11 @@ export class Meters {
       sockets.add(near);
     });
     await once(server.listen(0, HOST), "listening");
-    atEnd(async () => {
+    context.atEnd(async () => {
       server.close();
       for (const socket of sockets) socket.destroy();
     });
-    const hashesDirectory = join(directory, "hashes");
+    const hashesDirectory = join(context.directory, "hashes");
     mkdirSync(hashesDirectory, { recursive: true });
     return new Meters(`http://${HOST}:${server.address().port}`, rpc, hashesDirectory);
   }

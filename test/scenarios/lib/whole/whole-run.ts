@@ -35,13 +35,13 @@ const POLL_MS = 250;
 
 /** Starts servers and a cluster, measures it idle and then saturated, and stops them. */
 export async function runWhole(context: ScenarioContext, plan: WholePlan, name: string) {
-  const { signal, atEnd } = context;
+  const { signal } = context;
   const directory = join(context.directory, name);
   const etcdMembers = plan.order === "etcd" ? 1 : 0;
   const servers = await startLocalServers({ directory, etcdMembers, signal });
-  atEnd(() => servers.stop());
+  context.atEnd(() => servers.stop());
   const { rpcUrl } = servers.anvil;
-  const meters = await Meters.start({ directory, atEnd }, rpcUrl);
+  const meters = await Meters.start({ ...context, directory }, rpcUrl);
   const cluster = await startCluster(context, plan, servers, meters);
   const endWatch = watchPeakMemory(cluster);
   const records = new Records(rpcUrl, cluster.recorder.address);
