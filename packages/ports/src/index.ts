@@ -54,7 +54,7 @@ export type { Accusation, AccusationJournal } from "./journals/accusation-journa
 export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
 export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
-export type { AbortOptions, Lifecycle } from "./lifecycle.ts";
+export { type AbortOptions, abortReasonOf, type Lifecycle, untilAborted } from "./lifecycle.ts";
 export { type LogFields, type Logger, SILENT } from "./telemetry/logger.ts";
 export {
   type Counter,

@@ -9,6 +9,7 @@ import {
   type ServerSecurity,
   splitCredentials,
   type StoreError,
+  untilAborted,
 } from "@quorate/ports";
 import { noop } from "cockatiel";
 import {
@@ -318,20 +319,4 @@ function tlsOptions(security: ServerSecurity): Pick<IOptions, "credentials"> {
       ...(certificateChain === undefined ? {} : { certChain: Buffer.from(certificateChain) }),
     },
   };
-}
-
-/** The promise's outcome, or the signal's reason if that is first. */
-export function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (signal === undefined) return promise;
-  return new Promise<T>((resolve, reject) => {
-    const onAbort = (): void => reject(abortReasonOf(signal));
-    signal.addEventListener("abort", onAbort, { once: true });
-    promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
-    if (signal.aborted) onAbort();
-  });
-}
-
-export function abortReasonOf(signal: AbortSignal): Error {
-  const reason: unknown = signal.reason;
-  return reason instanceof Error ? reason : new Error(String(reason));
 }

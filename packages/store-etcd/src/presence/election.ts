@@ -1,6 +1,5 @@
 import { LogPace } from "@quorate/core";
-import { type AbortOptions, StoreError } from "@quorate/ports";
-import { abortReasonOf } from "../client/etcd-hosts.ts";
+import { type AbortOptions, abortReasonOf, StoreError } from "@quorate/ports";
 import type { Etcd } from "../layout/changes.ts";
 import { grantLease, keepLease, type Lease, revokeLease } from "../client/lease.ts";
 import { absent, below, put, textOf } from "../client/ops.ts";

@@ -1,6 +1,5 @@
 import { assert, LIMITS, type Receipt } from "@quorate/core";
-import type { TallyStore } from "@quorate/ports";
-import { untilAborted } from "../client/etcd-hosts.ts";
+import { type TallyStore, untilAborted } from "@quorate/ports";
 import { grantLease, type Lease } from "../client/lease.ts";
 import { readEach, readRange } from "../client/ranges.ts";
 import { storeErrorOf } from "../client/store-error.ts";
