@@ -7,6 +7,7 @@ import {
   type FindRecords,
   type Hex,
   type RecordPlace,
+  untilAborted,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { readAgreed } from "../client/agreement.ts";
@@ -52,6 +53,7 @@ export function createRecordFinder(
   }
 
   async function search(keys: ReadonlyMap<TxId, Hex>, how: AbortOptions): Promise<void> {
+    how.signal?.throwIfAborted();
     const agreed = { ...how, agreed: true };
     for (const [txId, key] of keys) {
       if (places.has(key)) continue;
@@ -76,7 +78,7 @@ export function createRecordFinder(
       // One at a time: clients ask for a whole batch at once, and the first search finds all of it.
       const searching = lastSearch.then(() => search(keys, how));
       lastSearch = searching.catch(() => {});
-      await searching;
+      await untilAborted(searching, how.signal);
     }
     const found = new Map<TxId, RecordPlace>();
     for (const [txId, key] of keys) {

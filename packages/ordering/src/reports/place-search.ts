@@ -43,20 +43,26 @@ export class PlaceSearch {
         continue;
       }
       const page = this.#waiting.keys().take(LIMITS.chainBatchMax).toArray();
-      const txIds = page.filter(isAwaited);
-      if (txIds.length > 0) onSearched(txIds, await this.#search(txIds, untilMs, options));
-      for (const txId of page) this.#waiting.delete(txId);
+      const awaited = page.filter(isAwaited);
+      const found = awaited.length > 0 ? await this.#search(awaited, untilMs, options) : new Map();
+      // A search that ran out of time ends only the oldest ids. The others have time left.
+      const hasEnded = (txId: TxId): boolean =>
+        found !== null || this.#waiting.get(txId) === untilMs;
+      const searched = awaited.filter(hasEnded);
+      if (searched.length > 0) onSearched(searched, found ?? new Map());
+      for (const txId of page.filter(hasEnded)) this.#waiting.delete(txId);
     }
   }
 
+  /** Null if the chain has not answered in time. */
   async #search(
     txIds: readonly TxId[],
     untilMs: number,
     options: Options,
-  ): Promise<ReadonlyMap<TxId, RecordPlace>> {
+  ): Promise<ReadonlyMap<TxId, RecordPlace> | null> {
     const { clock, logger, findRecords } = this.#deps;
     const leftMs = Math.ceil(untilMs - clock.monotonicMs());
-    if (leftMs <= 0) return new Map();
+    if (leftMs <= 0) return null;
     const late = new AbortController();
     const cancel = clock.schedule(leftMs, () => late.abort());
     const signal = AbortSignal.any([options.signal, late.signal]);
@@ -69,7 +75,7 @@ export class PlaceSearch {
           await clock.sleep(RETRY_MS, { signal }).catch(() => {});
         }
       }
-      return new Map();
+      return null;
     } finally {
       cancel();
     }
