@@ -1,6 +1,7 @@
-import { quorumSizeOf, type Replica } from "@quorate/consensus";
+import type { Replica } from "@quorate/consensus";
 import type { ReplicatedTally } from "../application/tally.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
+import { logStatus } from "./log-status.ts";
 
 export interface LogState {
   readonly replica: Replica;
@@ -13,16 +14,13 @@ export interface LogState {
 
 /** Why a node can't take part in the log, for its operator. Null if it can. */
 export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState): string | null {
-  const { self, peers, height, round, standing, activeMs } = replica;
-  const { committee, witnesses } = tally;
-  const away = committee.filter((peer) => peer !== self && !network.isConnected(peer));
-  const present = committee.length - away.length;
-  const needed = quorumSizeOf(committee.length);
-  if (present < needed)
-    return `${present} of ${needed} needed trustees are connected, and not ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
-  // The word of f + 1, for one peer may claim any height.
-  const leads = Array.from(peers.values(), (peer) => peer.height - height);
-  const behind = leads.sort((a, b) => b - a)[witnesses - 1] ?? 0;
+  const { self, height, standing } = replica;
+  const { committee } = tally;
+  const { connected, needed, behind, round, waitMs } = logStatus(replica, tally, network, nowMs);
+  if (connected < needed) {
+    const away = committee.filter((peer) => peer !== self && !network.isConnected(peer));
+    return `${connected} of ${needed} needed trustees are connected, and not ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
+  }
   if (behind > 50) return `it catches up, and lacks ${behind} blocks`;
   if (!committee.includes(self))
     return "it follows the log, and is not among the trustees that sign it";
@@ -32,6 +30,6 @@ export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState
     return `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`;
   if (!mayVote)
     return "it waits a moment for missed blocks and votes, or a second process with its key";
-  const waitS = Math.round((nowMs - (activeMs ?? Infinity)) / 1_000);
+  const waitS = Math.round(waitMs / 1_000);
   return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
 }

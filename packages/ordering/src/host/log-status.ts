@@ -12,8 +12,10 @@ export function logStatus(
 ): Omit<LogStatus, "hasDiverged" | "snapshotHeight"> {
   const { self, peers, height, round, activeMs } = replica;
   const { committee, witnesses } = tally;
-  // The word of f + 1, for one peer may claim any height.
-  const leads = Array.from(peers.values(), (peer) => peer.height - height).sort((a, b) => b - a);
+  // The word of f + 1 members, for one peer may claim any height.
+  const leads = committee
+    .map((member) => (peers.get(member)?.height ?? 0) - height)
+    .sort((a, b) => b - a);
   return {
     height: tally.head.height,
     round,
