@@ -102,12 +102,16 @@ describe("a claim of the previous charter", () => {
 
 describe("attestations", () => {
   test("another value in the contract confirms no claim", async () => {
-    const { cast, agreed, chain, clock } = await openCharterWorld({ version: 1, endpoints: 2 });
+    const world = await openCharterWorld({ version: 1, endpoints: 2 });
+    const { cast, agreed, chain, clock, seats } = world;
     await cast("a", 7);
     chain.plant(A, valueOf(8));
     chain.mine(2);
     await clock.advance(10_000);
     expect((await agreed("a")).status).toBe("SUBMITTED");
+    expect(seats[0].logger.records.map(({ message }) => message)).toContainEqual(
+      expect.stringContaining("the contract holds another value than the log has claimed"),
+    );
   });
 
   test("a node delivers until it has seen the result itself, also after a restart", async () => {

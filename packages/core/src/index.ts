@@ -187,6 +187,7 @@ export {
   isRecord,
   listOf,
   nullable,
+  optional,
   parsedBy,
   parseJson,
   type ReadBy,

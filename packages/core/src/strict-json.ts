@@ -72,6 +72,10 @@ export function nullable<T>(reader: Reader<T>): Reader<T | null> {
   return (input, at) => (input === null ? ok(null) : reader(input, at));
 }
 
+export function optional<T>(reader: Reader<T>): Reader<T | undefined> {
+  return (input, at) => (input === undefined ? ok(undefined) : reader(input, at));
+}
+
 /** A reader out of an id's parser. Text has one spelling here, though people may write an address in capitals elsewhere. */
 export function parsedBy<T>(
   parse: (input: unknown) => Result<T, { readonly message: string }>,

@@ -40,7 +40,7 @@ import {
   type ReleasedStore,
   withReleasedMethods,
 } from "./released-log.ts";
-import { readNote } from "./peers/notes.ts";
+import { type Note, readNote } from "./peers/notes.ts";
 import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.ts";
 import { applyBlock, type ReplicatedState } from "./application/apply-block.ts";
 import { Divergence } from "./host/divergence.ts";
@@ -391,21 +391,54 @@ export class TrusteesLog implements Ordering {
       return new Promise((onHandled) => this.#enqueue({ event, onHandled }));
     }
     const note = readNote(json.value);
-    this.#wired.reporter.onNote(from, note);
-    if (note?.kind === "hello") this.store.roster.onHello(from, note);
-    else if (note?.kind === "echo") this.store.roster.onEcho(note);
-    else if (note?.kind === "status") this.#wired.handover.onStatus(from, note);
-    else if (note?.kind === "charter") return this.#wired.handover.onCharter(from, note);
-    else if (note?.kind === "snapshots") this.#wired.snapshots.onOffer(from, note);
-    else if (note?.kind === "getChunk") return this.#wired.snapshots.onGetChunk(from, note);
-    else if (note?.kind === "chunk") return this.#wired.snapshots.onChunk(from, note);
-    else if (note?.kind === "ask") this.exchange.onAsk(from, note.certificate);
-    else if (note?.kind === "answer") this.exchange.onAnswer(from, note.batchId, note.signature);
-    else if (note?.kind === "poll") return this.#wired.poll.onPoll(from, note);
-    else if (note?.kind === "waiting") this.#wired.poll.onWaiting(from, note);
-    else if (note?.kind === "checkpoint") await this.ledger.onCheckpoint(from, note.note);
-    else if (note?.kind === "cosignature") await this.ledger.onCosignature(from, note.note);
-    return COST_MS.note + data.length * COST_MS.noteByte;
+    const workMs = note && (await this.#onNote(from, note));
+    return workMs ?? COST_MS.note + data.length * COST_MS.noteByte;
+  }
+
+  /** @returns the work that it has caused in ms, or null for a note's usual cost */
+  async #onNote(from: PeerId, note: Note): Promise<number | null> {
+    const { handover, poll, reporter, snapshots } = this.#wired;
+    switch (note.kind) {
+      case "charter":
+        return handover.onCharter(from, note);
+      case "getChunk":
+        return snapshots.onGetChunk(from, note);
+      case "chunk":
+        return snapshots.onChunk(from, note);
+      case "poll":
+        return poll.onPoll(from, note);
+      case "hello":
+        this.store.roster.onHello(from, note);
+        return null;
+      case "echo":
+        this.store.roster.onEcho(note);
+        return null;
+      case "status":
+        handover.onStatus(from, note);
+        return null;
+      case "snapshots":
+        snapshots.onOffer(from, note);
+        return null;
+      case "ask":
+        this.exchange.onAsk(from, note.certificate);
+        return null;
+      case "answer":
+        this.exchange.onAnswer(from, note.batchId, note.signature);
+        return null;
+      case "waiting":
+        poll.onWaiting(from, note);
+        return null;
+      case "anchor":
+      case "anchorSignature":
+        reporter.onNote(from, note);
+        return null;
+      case "checkpoint":
+        await this.ledger.onCheckpoint(from, note.note);
+        return null;
+      case "cosignature":
+        await this.ledger.onCosignature(from, note.note);
+        return null;
+    }
   }
 
   #application(): Application {

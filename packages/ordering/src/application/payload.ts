@@ -5,13 +5,12 @@ import {
   fieldsOf,
   listOf,
   nullable,
-  ok,
+  optional,
   parsedBy,
   parseJson,
   parseTxId,
   type ReadBy,
   readCharter,
-  type Reader,
   type Result,
   type Rules,
   textLike,
@@ -54,11 +53,6 @@ const VERSION_1 = {
   /** The next charter, once the contract holds it at a final block. */
   charter: nullable(readCharter),
 };
-
-const optional =
-  <T>(reader: Reader<T>): Reader<T | undefined> =>
-  (input, at) =>
-    input === undefined ? ok(undefined) : reader(input, at);
 
 /** What version 2 of the rules adds. A proposer leaves out a field that says nothing. */
 const ADDED_IN_2 = {

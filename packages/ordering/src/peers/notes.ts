@@ -5,7 +5,7 @@ import {
   LIMITS,
   listOf,
   nullable,
-  ok,
+  optional,
   parseBytes32,
   parsedBy,
   parseEvmAddress,
@@ -15,7 +15,6 @@ import {
   type ReadBy,
   readCertificate,
   readCharter,
-  type Reader,
   readFormatVersion,
   textLike,
   timeMs,
@@ -32,10 +31,6 @@ export const PROPOSALS_MAX = 8;
 export const WAITING_VOTES_MAX = 2 * LIMITS.trusteesMax;
 
 const text = (charsMax: number) => textLike(new RegExp(`^[^]{0,${charsMax}}$`), "a short text");
-const optional =
-  <T>(reader: Reader<T>): Reader<T | undefined> =>
-  (input, at) =>
-    input === undefined ? ok(undefined) : reader(input, at);
 const signature = parsedBy(parseSignature);
 const presence = fieldsOf({
   nodeId: parsedBy(parseNodeId),

@@ -2,7 +2,7 @@ import type { PeerId, TxId } from "@quorate/core";
 import type { Check, FindRecords } from "@quorate/ports";
 import type { Mempool } from "../application/mempool.ts";
 import type { Options } from "../exchange.ts";
-import type { Note } from "../peers/notes.ts";
+import type { NoteOf } from "../peers/notes.ts";
 import { Anchorer, type AnchorerDependencies, type Anchoring } from "./anchorer.ts";
 import { PlaceSearch } from "./place-search.ts";
 
@@ -48,9 +48,9 @@ export class Reporter {
     else this.#mempool.attest(txIds);
   }
 
-  onNote(from: PeerId, note: Note | null): void {
-    if (note?.kind === "anchor") this.#anchorer?.onAsk(from, note.anchor);
-    else if (note?.kind === "anchorSignature") this.#anchorer?.onSignature(from, note.signature);
+  onNote(from: PeerId, note: NoteOf<"anchor"> | NoteOf<"anchorSignature">): void {
+    if (note.kind === "anchor") this.#anchorer?.onAsk(from, note.anchor);
+    else this.#anchorer?.onSignature(from, note.signature);
   }
 
   /** The ledger's check, which also fails while anchors do. */
