@@ -74,6 +74,10 @@ export interface RetentionStore {
     },
     options?: AbortOptions,
   ): Promise<number>;
+  /** How many settled ids are not purged from the tally. Of many it is an estimate. */
+  unpurgedCount?(
+    options?: AbortOptions,
+  ): Promise<{ readonly count: number; readonly isExact: boolean }>;
   submissionCounts(
     options?: AbortOptions,
   ): Promise<{ readonly active: number; readonly archived: number }>;

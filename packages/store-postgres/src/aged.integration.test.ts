@@ -17,7 +17,7 @@ const server = await usePostgres();
 const AGED = 15_000;
 const ROWS_READ_MAX = 2_500;
 /** These count up to a limit in each table, and estimate beyond it. */
-const ROWS_COUNTED_MAX = { counts: 10_100, submissionCounts: 20_100 };
+const ROWS_COUNTED_MAX = { counts: 10_100, submissionCounts: 20_100, unpurgedCount: 10_500 };
 
 const ROWS_READ = `
   SELECT sum(pg_stat_get_tuples_returned(oid)) AS rows FROM pg_class WHERE relnamespace = $1::regnamespace`;
@@ -172,5 +172,9 @@ async function collect(retention, ids) {
   for (const to of ["delete", "archive"])
     await retention.retireVotes({ recordedForMs: 0, limit: 20, to });
   await retention.submissionCounts();
+  expect(await retention.unpurgedCount()).toEqual({
+    count: expect.closeTo(AGED, -4),
+    isExact: false,
+  });
   await retention.newestResultBlock();
 }

@@ -99,10 +99,15 @@ const ARCHIVE_VOTES = `
 const COUNTED_MAX = 10_000;
 
 // Counting reads every row. Beyond the limit, autovacuum's last count is near enough for a gauge.
-const countOf = (table: string): string => `(
+const countOf = (relation: string, rows = relation): string => `(
   SELECT CASE WHEN count(*) < ${COUNTED_MAX} THEN count(*) ELSE GREATEST(count(*),
-    (SELECT reltuples::bigint FROM pg_class WHERE oid = '${table}'::regclass)) END
-  FROM (SELECT 1 FROM ${table} LIMIT ${COUNTED_MAX}) AS counted)`;
+    (SELECT reltuples::bigint FROM pg_class WHERE oid = '${relation}'::regclass)) END
+  FROM (SELECT 1 FROM ${rows} LIMIT ${COUNTED_MAX}) AS counted)`;
+// The order makes the planner take the partial index, which holds just these rows.
+const UNPURGED = `SELECT ${countOf(
+  "transaction_history_records_due",
+  "transaction_history WHERE purged_at IS NULL AND settled_at IS NOT NULL ORDER BY settled_at, tx_id",
+)} AS count`;
 const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission_archive")} AS archived`;
 
 /**
@@ -157,6 +162,11 @@ export function createRetentionStore(pool: Pool): RetentionStore {
       const values = [recordedForMs / 1_000, limit];
       const [row = {}] = await db.rows(options, "retiring votes", text, values);
       return numberOf(row, "count");
+    },
+    unpurgedCount: async (options) => {
+      const [row = {}] = await db.rows(options, "counting unpurged ids", UNPURGED, []);
+      const count = numberOf(row, "count");
+      return { count, isExact: count < COUNTED_MAX };
     },
     submissionCounts: async (options) => {
       const [row = {}] = await db.rows(options, "counting submissions", COUNTS, []);

@@ -333,6 +333,14 @@ test("of the collectors that see the alarm one defragments, and the others look 
   expect([reports.map((one) => one.disarmed), world.defragmentations]).toEqual([[1, 0, 0], 1]);
 });
 
+test("etcd is not asked to count many ids", async () => {
+  await world.settle();
+  world.retention.unpurgedCount = async () => ({ count: 1_000_000, isExact: false });
+  const metrics = memoryMetrics();
+  await world.until(world.collector({ metrics }).runOnce());
+  expect(metrics.value("etcd_active_transactions")).toBe(1_000_000);
+});
+
 test("one of two collectors works, at the start and every hour, and says so in its metrics", async () => {
   await world.settle();
   const [metrics, idle, scope] = [memoryMetrics(), memoryMetrics(), testScope()];

@@ -105,13 +105,15 @@ export class GarbageCollector {
     const { intervalMs } = this.#options.retention;
     let dueMs = clock.monotonicMs();
     while (!options.signal.aborted) {
-      if (clock.monotonicMs() >= dueMs || (await this.#isAboveHighMark(options))) {
+      const isDue = clock.monotonicMs() >= dueMs || (await this.#isAboveHighMark(options));
+      if (isDue) {
         await this.#guardedRun(options);
-        this.#deps.retirer?.beginPass();
         dueMs = clock.monotonicMs() + intervalMs;
       }
       await this.#dropLone(options);
       await this.#sweepResults(options);
+      // With the next step. A pass's first page holds etcd up, and a new leader has work to catch up on.
+      if (isDue) this.#deps.retirer?.beginPass();
       await this.#pause(options);
     }
   }
@@ -212,7 +214,11 @@ export class GarbageCollector {
 
   async #count(options: AbortOptions): Promise<void> {
     const { store, retention } = this.#deps;
-    this.#metrics.activeTransactions.set({}, await store.countTransactions(options));
+    // etcd takes no writes while it counts, so for many ids PostgreSQL's estimate stands in.
+    const unpurged = await retention.unpurgedCount?.(options);
+    const ids =
+      unpurged?.isExact === false ? unpurged.count : await store.countTransactions(options);
+    this.#metrics.activeTransactions.set({}, ids);
     const { active, archived } = await retention.submissionCounts(options);
     this.#metrics.activeSubmissions.set({}, active);
     this.#metrics.archivedSubmissions.set({}, archived);

@@ -39,7 +39,7 @@ export function garbageMetrics(factory: MetricsFactory) {
     }),
     activeTransactions: factory.gauge({
       name: "etcd_active_transactions",
-      help: "Transactions that have a status in etcd.",
+      help: "Transactions that have a status in etcd. From 10,000 on it is PostgreSQL's estimate.",
     }),
     dbSize: factory.gauge({
       name: "etcd_db_size_bytes",

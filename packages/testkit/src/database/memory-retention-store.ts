@@ -115,6 +115,11 @@ export class MemoryRetentionStore implements RetentionStore {
     return old.length;
   }
 
+  async unpurgedCount(): Promise<{ readonly count: number; readonly isExact: boolean }> {
+    const unpurged = [...this.#settled.values()].filter(({ purged }) => purged !== "all");
+    return { count: unpurged.length, isExact: true };
+  }
+
   async submissionCounts() {
     return { active: this.#active.size, archived: this.archived.length };
   }
