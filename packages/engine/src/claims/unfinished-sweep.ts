@@ -10,6 +10,8 @@ type Dependencies = SubmitterUses<
 
 /** An abort stays in the index for at most this long after PostgreSQL has stored it. */
 const PRUNE_EVERY_MS = 60_000;
+/** For the first page etcd counts all ids, and takes no writes meanwhile. A new leader's open work goes first. */
+const STORED_AFTER_MS = 5_000;
 
 /**
  * The leading submitter's sweep. It finds work that the index does not name: ids opened by release
@@ -34,6 +36,7 @@ export function unfinishedSweep(
     onPage,
     finishedAborts: (txIds, options) => submissions.abortedAmong(txIds, options),
     pruneEveryMs: PRUNE_EVERY_MS,
+    storedAfterMs: STORED_AFTER_MS,
     isIndexFilled: () => isIndexFilled(config()),
   };
   return new Sweep(plan, dependencies);

@@ -59,6 +59,20 @@ test.each([
   expect([...tally.shared.openIndex]).toEqual(found);
 });
 
+test.each([
+  [true, 0],
+  [false, 2],
+])("the read of all ids waits only with a filled index (filled: %s)", async (isFilled, early) => {
+  const tally = await oldTally(1);
+  const seen = [];
+  const onPage = async (page) => void seen.push(...page);
+  sweep(tally, { onPage, storedAfterMs: 5_000, isIndexFilled: () => isFilled });
+  await tally.pass(4_000);
+  expect(seen).toHaveLength(early);
+  await tally.pass(2_000);
+  expect(seen).toHaveLength(2);
+});
+
 test("entries that release 0.1.0 leaves behind are pruned, and an unreviewed abort stays", async () => {
   const tally = await oldTally(1);
   await tally.vote("aborted", "77778");

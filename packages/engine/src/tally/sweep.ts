@@ -24,6 +24,8 @@ export interface SweepPlan {
   ) => Promise<ReadonlySet<TxId>>;
   /** The pause between two prunings of the index, in ms. */
   readonly pruneEveryMs: number;
+  /** The pause before all ids are read, in ms. It applies only once the index is filled. */
+  readonly storedAfterMs?: number;
   /** False while open ids may be missing from the index, and wait for the sweep to find them. */
   readonly isIndexFilled: () => boolean;
 }
@@ -68,7 +70,11 @@ export class Sweep implements Running {
 
   async #work(options: Options): Promise<void> {
     if (this.#phase === "pruning") return await this.#finishPass(options);
-    if (this.#phase === "open") await this.#finishPass(options);
+    if (this.#phase === "open") {
+      await this.#finishPass(options);
+      const { storedAfterMs, isIndexFilled } = this.#plan;
+      if (storedAfterMs && isIndexFilled()) await this.#deps.clock.sleep(storedAfterMs, options);
+    }
     this.#phase = "stored";
     await this.#finishPass(options);
     this.#phase = "pruning";
