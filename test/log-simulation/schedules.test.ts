@@ -1,6 +1,7 @@
 import { utf8 } from "@quorate/core";
+import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
 import { expect, test } from "vitest";
-import { after } from "./lib/laws.ts";
+import { after, Laws } from "./lib/laws.ts";
 import { makeLiar, partsOf } from "./lib/liar.ts";
 import { MISTAKES } from "./lib/mistakes.ts";
 import { inWorld } from "./lib/world.ts";
@@ -199,5 +200,48 @@ schedule(
     const outcomes = [world.cast(seat, "a", 8), world.cast(seat, "a", 7)];
     await world.settle();
     expect(outcomes).toEqual([{ kind: "ALREADY_VOTED", value: 7n }, { kind: "RECORDED" }]);
+  },
+);
+
+schedule(
+  "a restart without any block keeps what the contract and the journals hold",
+  { rules: { version: 2 } },
+  async (world, seats, clock) => {
+    const [dissenter, ...majority] = seats;
+    const castAll = (voters, txId, value) => voters.map((seat) => world.cast(seat, txId, value));
+    await world.start();
+    castAll(seats, "paid", 7);
+    castAll(majority, "aborted", 7);
+    world.cast(dissenter, "aborted", 8);
+    await world.settle();
+    await clock.advance(5_000);
+    const records = await world.chain.recordsOf(["paid", "aborted"], "latest");
+    expect(records).toMatchObject([{ value: 7n }, null]);
+    expect(world.laws.broken).toEqual([]);
+
+    for (const seat of seats) seat.loseBlocks();
+    // The heights begin again.
+    world.laws = new Laws(world);
+    for (const seat of seats) seat.start();
+    for (const { disk } of seats) writeHalt(disk.storage.blocks, 1);
+    await clock.advance(10_000);
+    const plan = planRestart(readSurvey(dissenter.disk.storage.blocks), world.charter);
+    expect(plan).toMatchObject({ restart: { height: 0 }, missing: [], mayLoseBlocks: true });
+    world.putInForce(await world.approve({ restart: plan.restart }));
+    await world.settle();
+
+    const other = world.cast(dissenter, "paid", 8);
+    await clock.advance(1_000);
+    expect(other).toEqual({ kind: "ALREADY_VOTED", value: 7n });
+    castAll(seats, "paid", 7);
+    castAll(majority, "aborted", 7);
+    await clock.advance(20_000);
+    expect(txAt(dissenter, "paid").status).toBe("CONFIRMED");
+    expect(await world.chain.recordsOf(["paid", "aborted"], "latest")).toEqual(records);
+    for (const { now } of seats)
+      expect(now.node.standingOf(txAt(dissenter, "aborted"))).toMatchObject({
+        status: "ABORTED_BYZANTINE",
+        final: true,
+      });
   },
 );
