@@ -3,6 +3,7 @@ import {
   appendFileSync,
   cpSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -12,14 +13,22 @@ import {
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { readCharter, unwrap } from "@quorate/core";
+import {
+  envelopeSigningBytes,
+  peerIdBytesOf,
+  RULES_VERSION,
+  readCharter,
+  recordKeyOf,
+  unwrap,
+} from "@quorate/core";
+import { createVoteSigner } from "@quorate/crypto-sodium";
 import { startAnvil } from "@quorate/devkit";
 import { readEtcdPrefix, toolDependencies } from "@quorate/localcluster";
 import { SILENT } from "@quorate/ports";
-import { loadSettings, nodeSchema } from "@quorate/settings";
+import { loadSettings, nodeSchema, readSeed } from "@quorate/settings";
 import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { migrate } from "@quorate/store-postgres";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { findResumable } from "../../packages/cli/src/dev/last-run.ts";
 import { prepareKeptFiles } from "../../packages/node/src/kept-files.ts";
 import { writesInSnapshot } from "../../packages/precharter/src/source/etcd-snapshot.ts";
@@ -27,6 +36,7 @@ import {
   attempt,
   editJson,
   HONEST,
+  NO_SUBMITTER,
   type PrecharterWorld,
   quorate,
   readJsonFile,
@@ -35,6 +45,7 @@ import {
 
 const NAME = ["--name", "new"];
 const ONE = "trustee-1";
+const elsewhere = () => ["--out", world.path("elsewhere")];
 
 let world: PrecharterWorld;
 let main: ReturnType<PrecharterWorld["migration"]>;
@@ -65,6 +76,16 @@ async function expectRefusal(words: readonly string[], message: RegExp) {
   const { code, output } = await attempt(...words);
   expect(output).toMatch(message);
   expect(code).not.toBe(0);
+}
+
+/** Changes keys of the old etcd until the test ends. Null deletes one. */
+async function changeEtcd(changes: Record<string, string | null>): Promise<void> {
+  for (const [name, value] of Object.entries(changes)) {
+    const key = `/quorate/old/${name}`;
+    const before = sourceBefore.etcd.find((one) => one.key === key);
+    onTestFinished(() => (before ? world.etcd("put", before) : world.etcd("deleterange", { key })));
+    await (value === null ? world.etcd("deleterange", { key }) : world.etcd("put", { key, value }));
+  }
 }
 
 let copies = 0;
@@ -147,18 +168,87 @@ describe("the operator's step", () => {
     expect(second.charter.trustees.map(({ nodeId }) => nodeId)).toEqual(HONEST);
   });
 
-  test("an id that was sent, or whose log is missing, is not called open", async () => {
-    const key = "/quorate/old/decisions/reached";
-    onTestFinished(() => world.etcd("deleterange", { key }));
-    await world.etcd("put", { key, value: "SUBMIT:6" });
-    const other = await world.prepared("late-logs");
+  test("an id that was sent, or that the contract lacks, is not called open", async () => {
+    await changeEtcd({ "decisions/reached": "SUBMIT:6", "transaction_status/open": "CONFIRMED" });
+    const second = await quorate(...main.cluster(), ...NAME, ...elsewhere(), "--dry-run");
+    expect(second.ids).toMatchObject({ RECORDED: 3, DISPUTED: 1, DECIDED: 1 });
+    expect(second.warnings).toContainEqual(expect.stringContaining("lacks 1 confirmed results"));
+    await expectRefusal([...main.join(ONE), "--accept-changes"], /calls decided ids open/);
+  });
+
+  test("logs that lack a record of the contract make no list, and blame no list", async () => {
     const config = world.path("late-logs", "submitter.json");
     cpSync(world.path("cluster", "submitter"), world.path("late-logs"), { recursive: true });
     editJson(config, ({ chain }) => (chain.deployedAtBlock = 1_000_000));
-    const second = await quorate(...other.cluster(), ...NAME, "--config", config);
-    expect(second.ids).toMatchObject({ RECORDED: 0, DISPUTED: 2, DECIDED: 1 });
-    expect(second.warnings).toEqual([expect.stringContaining("lack 2 confirmed results")]);
-    await expectRefusal([...other.join(ONE), "--accept-changes"], /the list lacks old ids/);
+    const says = /contract holds \S+ since block \d+, but the logs .* lack it/;
+    await expectRefusal([...main.cluster(), ...NAME, ...elsewhere(), "--config", config], says);
+    await expectRefusal([...main.join(ONE), "--from-block", "1000000"], says);
+  });
+
+  test("a record must be final, and one against the trustees' decision is reported", async () => {
+    const snapshot = await world.rpc("evm_snapshot");
+    await world.rpc("evm_setIntervalMining", 0);
+    onTestFinished(async () => {
+      await world.rpc("evm_revert", snapshot);
+      await world.rpc("evm_setIntervalMining", 1);
+    });
+    await changeEtcd({ "decisions/open": "SUBMIT:5", "decisions/reached": "SUBMIT:6" });
+    for (const [txId, value] of Object.entries({ open: 9n, double: 9n, reached: 6n }))
+      await world.callOldContract("submitter", "record", [recordKeyOf("old", txId), value]);
+    const words = [...main.cluster(), ...NAME, ...elsewhere(), "--dry-run"];
+    await expectRefusal(words, /is not final/);
+    await expectRefusal(main.join(ONE), /is not final/);
+    await world.rpc("anvil_mine", 2);
+    expect((await quorate(...words)).warnings).toEqual([
+      expect.stringContaining("the old contract is not closed"),
+      expect.stringMatching(/contradict the trustees' decisions.*: (open, double|double, open)$/),
+    ]);
+    await world.callOldContract("owner", "setSubmitter", [NO_SUBMITTER]);
+    expect((await quorate(...words)).warnings).toHaveLength(1);
+  });
+
+  test("a double vote bans even if the trustee set of its epoch was deleted", async () => {
+    await changeEtcd({ "config/epoch": "2", "config/epochs/1": null });
+    const second = await quorate(...main.cluster(), ...NAME, ...elsewhere(), "--dry-run");
+    expect(second.bans).toEqual(report.bans);
+  });
+
+  test("a forged signature bans its publisher, and a false earlier set makes no forgery", async () => {
+    const stored = (name: string) =>
+      JSON.parse(sourceBefore.etcd.find(({ key }) => key === `/quorate/old/${name}`).value);
+    const vote = stored(`votes/open/${ONE}`);
+    const leaf = Buffer.from(vote.leaf, "base64");
+    const signer = createVoteSigner(readSeed(world.path("cluster", ONE, "node.key")));
+    /** The migration's report, if a violation quotes this vote as its trustee published it. */
+    const accusedWith = async (signature: Buffer) => {
+      const data = Buffer.concat([Buffer.of(1), signature, Buffer.of(0, 1, 0, leaf.length), leaf]);
+      const from = peerIdBytesOf(signer.publicKey);
+      const [seqno, topic] = [Buffer.alloc(8), "quorate/old/votes/1"];
+      const signed = signer.sign(
+        envelopeSigningBytes({ from, data, sequenceNumber: seqno, topic }),
+      );
+      const parts = Object.entries({ from, data, seqno, signature: signed });
+      const texts = parts.map(([name, bytes]) => [name, Buffer.from(bytes).toString("base64")]);
+      const evidence = {
+        type: "INVALID_SIGNATURE",
+        envelope: { ...Object.fromEntries(texts), topic },
+      };
+      await changeEtcd({ "violations/open/accusation": JSON.stringify({ evidence }) });
+      return await quorate(...main.cluster(), ...NAME, ...elsewhere(), "--dry-run");
+    };
+    const { bans } = await accusedWith(Buffer.alloc(64));
+    expect(bans).toContainEqual(
+      expect.objectContaining({ nodeId: ONE, reason: "INVALID_SIGNATURE" }),
+    );
+
+    const set = stored("config/epochs/1");
+    [set.trustees[0].node_id, set.trustees[1].node_id] = ["trustee-2", ONE];
+    await changeEtcd({ "config/epoch": "2", "config/epochs/1": JSON.stringify(set) });
+    const framed = await accusedWith(Buffer.from(vote.signature, "base64"));
+    expect(framed.bans).toEqual(report.bans);
+    expect(framed.changes).toContainEqual(
+      expect.stringContaining("valid under a key that its voter had"),
+    );
   });
 
   test("proof that only a journal holds bans too, and a forged one does not", async () => {
@@ -173,13 +263,37 @@ describe("the operator's step", () => {
     const { first, second } = evidence;
     const isProven = async (accusation: object) => {
       writeFileSync(journal, `junk\n${JSON.stringify(accusation)}\n`);
-      const { changes } = await quorate(...main.join(ONE), "--dry-run");
+      const { changes } = await quorate(...main.join(ONE), "--dry-run", "--accept-changes");
       return !changes.includes("trustee-5 is left out");
     };
     expect(await isProven({ kind: "conflict", first, second })).toBe(true);
     expect(await isProven({ kind: "violation", entry: { violation: { evidence } } })).toBe(true);
     const forged = { ...second, signature: first.signature };
     expect(await isProven({ kind: "conflict", first, second: forged })).toBe(false);
+  });
+
+  test("a signer and a fee cap come along, also from variables", async () => {
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const other = await world.prepared("variables");
+    const config = world.path("variables", "submitter.json");
+    cpSync(world.submitterFile, config);
+    editJson(config, (settings) => delete settings.keyFile);
+    const signer = { kind: "remote", url: "http://127.0.0.1:9", address: `0x${"1".repeat(40)}` };
+    for (const [name, value] of Object.entries(signer))
+      vi.stubEnv(`QUORATE_SIGNER_${name.toUpperCase()}`, value);
+    vi.stubEnv("QUORATE_SENDER_FEE_CAP_GWEI", "20");
+    vi.stubEnv("QUORATE_CHAIN_RPC_URLS", `${world.rpcUrl},`);
+    const sender = { feeCapGwei: 20 };
+    await quorate(...other.cluster(), ...NAME, "--config", config);
+    const written = readJsonFile(join(other.out, "submitter", "submitter.json"));
+    expect(written).toMatchObject({ signer, sender });
+
+    // In this order the trustees pay.
+    rmSync(other.out, { recursive: true });
+    await quorate(...other.cluster(), "--order", "trustees", "--config", config);
+    const { output } = await attempt(...other.join(ONE), "--accept-changes");
+    expect(output).toMatch(/^sender.feeCapGwei +20$/m);
+    expect(readJsonFile(join(other.home(ONE), "node.json"))).toMatchObject({ sender });
   });
 
   test("endpoints must agree on the old contract's records", async () => {
@@ -222,10 +336,19 @@ describe("the operator's step", () => {
     await expectRefusal(other.cluster(), /another --etcd or another --name/);
     await expectRefusal([...other.cluster(HONEST.slice(1)), ...NAME], /--without trustee-1/);
     await expectRefusal([...words, "--threshold", "5"], /more than the 4 trustees/);
-    await expectRefusal([...words, "--out", world.path("cluster")], /is not empty/);
+    await expectRefusal(
+      [...words, "--out", world.path("cluster")],
+      /exists: --out must name a new/,
+    );
     await expectRefusal(
       [...other.prepare(ONE), "--out", world.path("cluster", ONE)],
-      /is not empty/,
+      /exists: --out must name a new/,
+    );
+    // It could be a mount point.
+    mkdirSync(world.path("empty"));
+    await expectRefusal(
+      [...other.prepare(ONE), "--out", world.path("empty")],
+      /such as .*empty\/new/,
     );
     await expectRefusal([...words, "--config", world.nodeFile(ONE)], /of a pre-charter submitter/);
     cpSync(world.path("backup"), world.path("cut"), { recursive: true });
@@ -243,14 +366,18 @@ describe("a trustee's check", () => {
   test("it joins once the changes are accepted, with its settings and its votes", async () => {
     const copy = copyOfMain();
     await expectRefusal(copy.join(ONE), /the ban of trustee-3 has no proof.*--accept-changes/s);
+    await expectRefusal([...copy.join(ONE), "--dry-run"], /--accept-changes/);
     expect(existsSync(join(copy.home(ONE), "node.json"))).toBe(false);
     const joined = await quorate(...copy.join(ONE), "--accept-changes");
     expect(joined.changes).toEqual([
       "the ban of trustee-3 has no proof, and ends",
       "clusterId changes from old to new",
+      "the operator lets a block count as final after 2 confirmations",
+      expect.stringContaining("the old contract is not closed"),
       "the list bars ids that your sources do not know: only-in-journal",
     ]);
-    expect(joined.charter.rules.deadlineMs).toBe(180_000);
+    expect(joined.unknownIds).toEqual(["only-in-journal"]);
+    expect(joined.charter.rules).toMatchObject({ version: RULES_VERSION, deadlineMs: 180_000 });
     const { api, network } = readJsonFile(world.nodeFile(ONE));
     const kept = { api: { port: api.port }, network: { listen: network.listen } };
     expect(readJsonFile(join(copy.home(ONE), "node.json"))).toMatchObject(kept);
@@ -261,6 +388,47 @@ describe("a trustee's check", () => {
     expect(new Set(imported.map(({ tx_id, value }) => [tx_id, value].join(" ")))).toEqual(
       new Set(lines),
     );
+  });
+
+  test("trustees and threshold are not taken from etcd's word", async () => {
+    const joining = main.join(ONE);
+    const unanchored = joining.slice(0, joining.indexOf("--cluster"));
+    await expectRefusal(unanchored, /only etcd or its backup says that the threshold was 3.*12D3/);
+    const key = "/quorate/old/config/trustees/trustee-4";
+    const { value } = sourceBefore.etcd.find((one) => one.key === key);
+    await changeEtcd({
+      "config/threshold": "1",
+      "config/trustees/trustee-4": null,
+      "config/trustees/trustee-6": value,
+    });
+    await expectRefusal(
+      joining,
+      /trustee-6 \S+ is not in your.*trustee-4 \S+ is only in your.*is 1 in etcd, and 3 in your/s,
+    );
+  });
+
+  test("a lost list is restored by a repetition, and goes to a newcomer", async () => {
+    const copy = copyOfMain();
+    await quorate(...copy.join(ONE), "--accept-changes");
+    const listOf = (name: string) => readFileSync(join(copy.home(name), "old-ids.txt"), "utf8");
+    const list = listOf(ONE);
+    rmSync(join(copy.home(ONE), "old-ids.txt"));
+    expect(await quorate(...copy.join(ONE))).toMatchObject({ outcome: "restored" });
+    const like = ["--like", join(copy.home(ONE), "node.json"), "--address", "/dns4/frida/tcp/1"];
+    await quorate("trustee", "create", "frida", ...like, "--out", copy.home("frida"));
+    expect([listOf(ONE), listOf("frida")]).toEqual([list, list]);
+  });
+
+  test("a node announces the address of its card", async () => {
+    const steps = world.migration("address");
+    const address = "/dns4/one.example/tcp/1";
+    await quorate(...steps.prepare(ONE), "--address", address);
+    for (const name of HONEST.slice(1)) await quorate(...steps.prepare(name));
+    const { droppedSettings } = await quorate(...steps.cluster(), "--order", "trustees");
+    expect(droppedSettings).toEqual(expect.arrayContaining(["keyFile", "postgres.url"]));
+    const { changes } = await quorate(...steps.join(ONE), "--accept-changes");
+    expect(changes).toContainEqual(expect.stringContaining("listens on another port"));
+    expect(readJsonFile(join(steps.home(ONE), "node.json")).network.announce).toEqual([address]);
   });
 
   const without = (pattern: RegExp) => (lines: string[]) =>
@@ -308,8 +476,14 @@ describe("a trustee's check", () => {
     onTestFinished(() => renameSync(`${journal}.away`, journal));
     await expectRefusal(
       [...main.join(ONE), "--to-block", "1", "--dry-run", "--json"],
-      /show no record in 0x.*there is no vote journal/s,
+      /show no record in 0x.*votes.journal is missing or empty/s,
     );
+  });
+
+  test("a wrong setting in the operator's folder is not blamed on the old file", async () => {
+    const copy = copyOfMain();
+    editJson(join(copy.out, ONE, "node.json"), ({ chain }) => delete chain.contractAddress);
+    await expectRefusal(copy.join(ONE), /Ask the operator.*chain.contractAddress: is missing/s);
   });
 
   test("no key of a trustee reaches the operator", () => {

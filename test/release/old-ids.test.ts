@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
@@ -13,7 +13,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
-import { OldIdList } from "@quorate/precharter/archive";
+import { OldIdList } from "@quorate/precharter/old-ids";
 import { addressOf, testCluster } from "@quorate/testkit";
 import { afterAll, expect, test } from "vitest";
 import { checkFollows } from "../../packages/core/src/chain/certificate.ts";
@@ -49,6 +49,12 @@ test.each([0, 1, 2, 1_000])("a list of %i ids has each of them, and no other", a
   expect(["new", ...txIds].filter((txId) => list.has(txId.toUpperCase()))).toEqual([]);
   expect(await list.find("new")).toBeNull();
   for (const [i, txId] of txIds.entries()) expect((await list.find(txId))?.value).toBe(`${i}`);
+});
+
+test("an open list answers after its file is deleted", async () => {
+  const list = await listOf(["a"]);
+  rmSync(file);
+  expect(await list.find("a")).toMatchObject({ state: "DECIDED" });
 });
 
 test("another list, a missing one and a newer one are refused", async () => {
@@ -90,6 +96,19 @@ test("an old journal keeps every whole vote, however it was saved", () => {
   ])
     expect(idsIn(text), text).toEqual(["a", "b"]);
   expect(() => idsIn("a 1\nb\n")).toThrow(/damaged at line 2/);
+});
+
+test.each([
+  ["a 1\n", '{"kind":"conflict"}\r\n\r\n', []],
+  ["", "", [/is missing or empty/]],
+  ["a 1\n", '{}\n{"kind":"conflict"},\n', [/damaged at line 2/]],
+  ["a 1\n", '[{"kind":"conflict"}]\n', [/damaged at line 1/]],
+])("journals that may have lost something are reported: %j, %j", (votes, accusations, expected) => {
+  const accusationsFile = `${file}.accusations`;
+  writeFileSync(file, votes);
+  writeFileSync(accusationsFile, accusations);
+  const { warnings } = readJournals({ journalFile: file, accusationsFile });
+  expect(warnings).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
 
 const { set } = testCluster({ trustees: 5, threshold: 3 });

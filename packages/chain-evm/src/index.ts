@@ -18,6 +18,7 @@ export {
   createAnchorsAtBlocks,
   createAnchorSender,
 } from "./recorder/anchors.ts";
+export { precharterRecorderAt } from "./recorder/precharter-recorder.ts";
 export { contractEventsAt, readRecordedEvents } from "./recorder/read-events.ts";
 export { recorderAbi } from "./recorder/recorder.generated.ts";
 export { recorder256Abi } from "./recorder/recorder256.generated.ts";

@@ -15,7 +15,7 @@ import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner, type NodeTally } from "@quorate/ports";
-import { OldIdList } from "@quorate/precharter/archive";
+import { OldIdList } from "@quorate/precharter/old-ids";
 import {
   type App,
   createCharterFile,

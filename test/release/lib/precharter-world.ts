@@ -7,6 +7,7 @@ import { run } from "@quorate/cli";
 import { askJson, freePort } from "@quorate/devkit";
 import { startLocalServers } from "@quorate/localcluster";
 import { Client } from "pg";
+import { encodeFunctionData, parseAbi } from "viem";
 import { recordingTerminal } from "../../../packages/cli/src/testing/test-terminal.ts";
 
 export const PRECHARTER_DATA = join(
@@ -16,6 +17,14 @@ export const PRECHARTER_DATA = join(
   "precharter",
   "data.tar.gz",
 );
+const OLD_ABI = parseAbi([
+  "function owner()",
+  "function submitter()",
+  "function setSubmitter(address)",
+  "function record(bytes32, uint64)",
+]);
+/** As docs/MIGRATE.md closes the old contract. */
+export const NO_SUBMITTER = "0x000000000000000000000000000000000000dEaD";
 /** The fifth voted twice. */
 export const HONEST = ["trustee-1", "trustee-2", "trustee-3", "trustee-4"];
 
@@ -106,6 +115,25 @@ export async function startPrecharterWorld() {
     });
   }
 
+  const ownSources = ["--rpc", rpcUrl, "--cluster", path("cluster", "cluster.json")];
+  const { contractAddress } = readJsonFile(submitterFile).chain;
+  const rpc = async (method: string, ...params: unknown[]) => {
+    const answer = await askJson(rpcUrl, undefined, { jsonrpc: "2.0", id: 1, method, params });
+    if (!answer || answer.error) throw new Error(`${method}: ${JSON.stringify(answer)}`);
+    return answer.result;
+  };
+  /** Calls the old contract as its owner or its submitter, and mines that. */
+  const callOldContract = async (as: "owner" | "submitter", functionName: string, args) => {
+    const call = (call: object) => ({
+      to: contractAddress,
+      data: encodeFunctionData({ abi: OLD_ABI, ...call }),
+    });
+    const from = `0x${(await rpc("eth_call", call({ functionName: as }), "latest")).slice(-40)}`;
+    await rpc("anvil_impersonateAccount", from);
+    await rpc("eth_sendTransaction", { from, ...call({ functionName, args }) });
+    await rpc("anvil_mine", 1);
+  };
+
   /** The words of the three steps, for a migration that has a folder of its own. */
   const migration = (folder: string) => {
     const out = path(folder, "new");
@@ -119,7 +147,7 @@ export async function startPrecharterWorld() {
         const handovers = names.map((name) => join(home(name), "handover"));
         return ["migrate", "cluster", ...handovers, "--config", submitterFile, "--out", out];
       },
-      join: (name: string) => ["migrate", "join", join(out, name), ...own(name), "--rpc", rpcUrl],
+      join: (name: string) => ["migrate", "join", join(out, name), ...own(name), ...ownSources],
     };
   };
   const prepared = async (folder: string) => {
@@ -136,6 +164,8 @@ export async function startPrecharterWorld() {
     rpcUrl,
     etcd,
     sql,
+    rpc,
+    callOldContract,
     submitterFile,
     nodeFile,
     migration,

@@ -31,7 +31,7 @@ import {
   type TallyStore,
   type VoteSigner,
 } from "@quorate/ports";
-import type { OldIdList } from "@quorate/precharter/archive";
+import type { OldIdList } from "@quorate/precharter/old-ids";
 import { liftsOf } from "./precharter.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";

@@ -23,7 +23,7 @@ import {
 } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { FindRecords, TallyReader } from "@quorate/ports";
-import { describeOldId } from "@quorate/precharter/archive";
+import { describeOldId } from "@quorate/precharter/old-ids";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, withReceipt } from "./local-refusal.ts";

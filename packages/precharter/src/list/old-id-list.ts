@@ -1,5 +1,6 @@
-import { createReadStream } from "node:fs";
-import { open, stat } from "node:fs/promises";
+import { closeSync, createReadStream, openSync, read } from "node:fs";
+import { stat } from "node:fs/promises";
+import { promisify } from "node:util";
 import { type Bytes32, err, parseJson, recordKeyOf, type TxId, whyNewer } from "@quorate/core";
 import { MigrationError, must } from "../errors.ts";
 import { lineBatches } from "../lines.ts";
@@ -10,12 +11,15 @@ const KEY_CHARS = 66;
 const STARTS_WITH_KEY = /^0x[\da-f]{64} /;
 const prefixOf = (key: string): bigint => BigInt(key.slice(0, 18));
 
+const readAt = promisify(read);
 const linesOf = (path: string) => lineBatches(path, createReadStream(path, "latin1"));
 
 /** The ids of a pre-charter cluster. It keeps 16 bytes an id in memory, so a vote reads no file. */
 export class OldIdList {
   readonly header: ListHeader;
   readonly #path: string;
+  /** Stays open, so that a running node still answers after the file is moved or deleted. */
+  #file = -1;
   /** The first 64 bits of each key, ascending, and where its line begins. */
   readonly #prefixes: BigUint64Array;
   readonly #offsets: Float64Array;
@@ -39,6 +43,7 @@ export class OldIdList {
       );
     const list = new OldIdList(path, await readHeader(path));
     await list.#index();
+    list.#file = openSync(path, "r");
     return list;
   }
 
@@ -52,10 +57,8 @@ export class OldIdList {
     const key = recordKeyOf(this.header.clusterId, txId);
     const prefix = prefixOf(key);
     for (let at = this.#firstFrom(prefix); this.#prefixes[at] === prefix; at++) {
-      await using file = await open(this.#path);
-      const { buffer } = await file.read(Buffer.alloc(LINE_BYTES_MAX), {
-        position: this.#offsets[at] ?? 0,
-      });
+      const buffer = Buffer.alloc(LINE_BYTES_MAX);
+      await readAt(this.#file, buffer, 0, LINE_BYTES_MAX, this.#offsets[at] ?? 0);
       const id = parseLine(buffer.toString("latin1", 0, buffer.indexOf("\n")));
       if (id === null || prefixOf(id.key) !== prefix)
         throw new MigrationError(`${this.#path} has changed since it was verified`);
@@ -76,6 +79,11 @@ export class OldIdList {
           throw this.#malformed(`line ${lineNumber} has the key of another id`);
         yield id;
       }
+  }
+
+  /** Ends `find`. A node keeps the list until its process ends. */
+  close(): void {
+    closeSync(this.#file);
   }
 
   /** The search would miss a line that is out of order, so the order is verified. */

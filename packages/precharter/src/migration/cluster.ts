@@ -11,18 +11,13 @@ import { writeList } from "../list/write-list.ts";
 import { sha256OfFile } from "../sha256.ts";
 import { copyBackup } from "../source/backup.ts";
 import { type OldSubmitter, readSettings } from "../source/configuration.ts";
+import { checkContract, copyContract } from "../source/contract.ts";
 import { HISTORY_FILE, History } from "../source/history.ts";
 import { type CollectedIds, collectIds } from "../source/ids.ts";
 import { copyJournals, readJournals } from "../source/journals.ts";
-import {
-  copyContract,
-  copyEtcd,
-  copyPostgres,
-  hasRunningProcess,
-  type Progress,
-} from "../source/servers.ts";
+import { copyEtcd, copyPostgres, hasRunningProcess, type Progress } from "../source/servers.ts";
 import { readTrustees } from "../source/trustees.ts";
-import { requireEmpty, scratchFor, syncFile } from "./directories.ts";
+import { requireNew, scratchFor, syncFile } from "./directories.ts";
 import { openHandover } from "./handover.ts";
 import { type Choices, chooseMembers, oldSchemaOf, type Plan, planNewCluster } from "./plan.ts";
 import { changedTerms } from "./terms.ts";
@@ -68,21 +63,26 @@ export async function migrateCluster(
   const { old, out, dryRun } = request;
   const { clusterId, chain, protocol } = old.settings;
   const isRepeated = existsSync(join(out, LIST_FILE));
-  if (!isRepeated) requireEmpty(out);
+  if (!isRepeated) requireNew(out);
   const handovers = request.handovers.map(openHandover);
-  await using scratch = await scratchFor(out);
+  using scratch = scratchFor(out);
   using history = History.create(join(scratch.path, HISTORY_FILE));
 
   const warnings = await copyStores(history, request, say);
-  for (const handover of handovers)
-    copyJournals(history, handover.trustee.nodeId, readJournals(handover));
+  for (const handover of handovers) {
+    const journals = readJournals(handover);
+    copyJournals(history, handover.trustee.nodeId, journals);
+    warnings.push(...journals.warnings);
+  }
   const trustees = readTrustees(history, clusterId);
   const members = chooseMembers(handovers, trustees, request);
   const rpcUrls = request.rpc ?? chain.rpcUrls;
-  await copyContract(history, { ...chain, rpcUrls, fromBlock: chain.deployedAtBlock }, say);
+  const contract = { ...chain, rpcUrls, fromBlock: chain.deployedAtBlock };
+  await copyContract(history, contract, say);
 
   say("listing the old ids");
   const ids = collectIds(history, clusterId);
+  warnings.push(...(await checkContract(history, ids, contract)));
   const { chainId, contractAddress } = chain;
   const bans = trustees.proven;
   const listFile = join(scratch.path, LIST_FILE);
@@ -92,11 +92,11 @@ export async function migrateCluster(
     ids.all(),
   );
   const oldIdsSha256 = await sha256OfFile(listFile);
-  await OldIdList.open(listFile, oldIdsSha256);
+  (await OldIdList.open(listFile, oldIdsSha256)).close();
   const summary = summarise(ids);
   if (summary.ids.DISPUTED > 0)
     warnings.push(
-      `the old contract's logs lack ${summary.ids.DISPUTED} confirmed results, so they may lack others too: check chain.contractAddress, chain.deployedAtBlock, and that the endpoints keep all logs`,
+      `the old contract lacks ${summary.ids.DISPUTED} confirmed results: check chain.contractAddress`,
     );
 
   const precharter = { oldIdsSha256, banned: bans.map(({ peerId }) => peerId) };
@@ -173,7 +173,7 @@ async function verifyEarlierRun(
       if (value !== undefined && String(value) !== String(written.get(path)))
         throw differs(`another ${path}`);
   }
-  await OldIdList.open(join(out, LIST_FILE), sha256);
+  (await OldIdList.open(join(out, LIST_FILE), sha256)).close();
   return charter;
 }
 

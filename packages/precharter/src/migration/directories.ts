@@ -1,20 +1,29 @@
-import { existsSync, readdirSync } from "node:fs";
-import { mkdir, mkdtempDisposable, open } from "node:fs/promises";
+import { existsSync, lstatSync, mkdtempDisposableSync } from "node:fs";
+import { mkdir, open } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { PlannedFile } from "@quorate/provision";
 import { replaceFile } from "@quorate/settings";
 import { MigrationError } from "../errors.ts";
 
-export function requireEmpty(directory: string): void {
-  if (existsSync(directory) && readdirSync(directory).length > 0)
-    throw new MigrationError(`${directory} is not empty: name a new directory with --out`);
+/** The directory appears by a rename, which can't replace a mount point, a link or the working directory. */
+export function requireNew(directory: string): void {
+  if (lstatSync(resolve(directory), { throwIfNoEntry: false }) !== undefined)
+    throw new MigrationError(
+      `${directory} exists: --out must name a new directory, such as ${join(directory, "new")}`,
+    );
 }
 
-/** A folder that is removed after use. It is on the target's disk, because a history may outgrow /tmp. */
-export function scratchFor(target: string): ReturnType<typeof mkdtempDisposable> {
+/** A folder that is removed after use, or at the exit. It is on the target's disk, because a history may outgrow /tmp. */
+export function scratchFor(target: string): Disposable & { readonly path: string } {
   let parent = dirname(resolve(target));
   while (!existsSync(parent)) parent = dirname(parent);
-  return mkdtempDisposable(join(parent, "quorate-migrate-"));
+  const folder = mkdtempDisposableSync(join(parent, "quorate-migrate-"));
+  const remove = (): void => {
+    process.off("exit", remove);
+    folder.remove();
+  };
+  process.on("exit", remove);
+  return { path: folder.path, [Symbol.dispose]: remove };
 }
 
 /** Writes each file whole and durably, in this order. */

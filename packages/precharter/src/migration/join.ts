@@ -1,23 +1,32 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Charter } from "@quorate/core";
+import type { Charter, Trustee } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
 import { MigrationError, must } from "../errors.ts";
+import { loadClusterFile } from "../evidence/trustee-set.ts";
 import { LIST_FILE, type ListHeader } from "../list/format.ts";
 import { OldIdList } from "../list/old-id-list.ts";
+import { sha256OfFile } from "../sha256.ts";
 import { copyBackup } from "../source/backup.ts";
 import type { OldNode } from "../source/configuration.ts";
+import { checkContract, copyContract, type Finality } from "../source/contract.ts";
 import { HISTORY_FILE, History } from "../source/history.ts";
 import { collectIds } from "../source/ids.ts";
 import { copyJournals, type Journals } from "../source/journals.ts";
-import { copyContract, copyEtcd, hasRunningProcess, type Progress } from "../source/servers.ts";
+import { copyEtcd, hasRunningProcess, type Progress } from "../source/servers.ts";
 import { readTrustees } from "../source/trustees.ts";
 import { scratchFor } from "./directories.ts";
 import { journalsOf } from "./handover.ts";
-import { NODE_FILE, planNodeFiles, writeNodeFiles } from "./node-files.ts";
+import {
+  copyList,
+  NODE_FILE,
+  type NodeFiles,
+  planNodeFiles,
+  writeNodeFiles,
+} from "./node-files.ts";
 import { readOwnCard } from "./prepare.ts";
 import { type Review, reviewIds, reviewMembers } from "./review.ts";
-import { changedTerms } from "./terms.ts";
+import { changedTerms, changedTrustees } from "./terms.ts";
 
 export interface JoinRequest {
   readonly old: OldNode;
@@ -29,6 +38,8 @@ export interface JoinRequest {
   readonly rpc: readonly string[];
   /** Read this backup, and not the old etcd. */
   readonly backup?: string | undefined;
+  /** An old `cluster.json` that this trustee trusts. */
+  readonly cluster?: string | undefined;
   readonly fromBlock: number;
   readonly toBlock?: number | undefined;
   readonly acceptChanges: boolean;
@@ -36,40 +47,50 @@ export interface JoinRequest {
 }
 
 export interface JoinReport extends Review {
-  /** "refused" for a fault, "unaccepted" for changes without `acceptChanges`. */
-  readonly outcome: "written" | "unchanged" | "dry-run" | "refused" | "unaccepted";
+  /**
+   * "refused" for a fault, "unaccepted" for changes without `acceptChanges`, and "restored" if a
+   * repetition has copied a missing or damaged list again.
+   */
+  readonly outcome: "written" | "restored" | "unchanged" | "dry-run" | "refused" | "unaccepted";
   readonly charter: Charter;
   readonly list: ListHeader;
-  readonly finality: string;
+  readonly finality: Finality;
+  /** Null where the submitter pays. */
+  readonly feeCapGwei: number | null;
   readonly votes: number;
   readonly droppedSettings: readonly string[];
 }
 
 /**
  * Step 3, by each trustee: verifies list and charter, and then writes its node's files. The charter's
- * fingerprint in the configuration is this trustee's approval. A repetition only verifies.
+ * fingerprint in the configuration is this trustee's approval. A repetition only verifies, and restores the list.
  */
 export async function joinCluster(request: JoinRequest, say: Progress): Promise<JoinReport> {
   const { old, folder, out } = request;
   const { charter, list } = await openMigrated(folder);
+  using closing = new DisposableStack();
+  closing.defer(() => list.close());
   const joinedFile = join(out, "charter.json");
   const joined = existsSync(joinedFile) ? must(loadCharter(joinedFile)).charter : charter;
   if (joined.fingerprint !== charter.fingerprint)
     throw new MigrationError(
       `${out} has joined charter ${joined.fingerprint} already. Two clusters could each pay the same new id. If that one is given up, prepare a new directory`,
     );
-  const files = planNodeFiles(old, folder, charter, request.rpc);
+  const { trustee: self, address } = readOwnCard(old, out);
+  const files = planNodeFiles(old, folder, charter, { rpcUrls: request.rpc, address });
   const journals = journalsOf(old);
-  const review = await reviewAll(request, { charter, list, journals }, say);
-  const outcome = outcomeOf(review, request);
-  if (outcome === "written")
-    await writeNodeFiles(out, { ...files, charter, journals, listFile: join(folder, LIST_FILE) });
+  const review = await reviewAll(request, { charter, list, journals, self, files }, say);
+  const outcome = await outcomeOf(review, request, charter);
+  const listFile = join(folder, LIST_FILE);
+  if (outcome === "written") await writeNodeFiles(out, { ...files, charter, journals, listFile });
+  if (outcome === "restored") await copyList(listFile, out);
   return {
     outcome,
     charter,
     list: list.header,
     ...review,
     finality: files.finality,
+    feeCapGwei: files.feeCapGwei,
     votes: journals.votes.length,
     droppedSettings: files.configuration.dropped,
   };
@@ -93,35 +114,54 @@ export async function openMigrated(directory: string): Promise<Migrated> {
   };
 }
 
-function outcomeOf({ faults, changes }: Review, request: JoinRequest): JoinReport["outcome"] {
+async function outcomeOf(
+  { faults, changes }: Review,
+  request: JoinRequest,
+  charter: Charter,
+): Promise<JoinReport["outcome"]> {
   if (faults.length > 0) return "refused";
   // A node that has run keeps this file, even if its configuration was moved.
   const hasJoined = [NODE_FILE, "charters.json"].some((name) =>
     existsSync(join(request.out, name)),
   );
-  if (hasJoined) return "unchanged";
-  if (request.dryRun) return "dry-run";
-  return changes.length > 0 && !request.acceptChanges ? "unaccepted" : "written";
+  if (hasJoined) {
+    const sha256 = await sha256OfFile(join(request.out, LIST_FILE)).catch(() => null);
+    if (sha256 === charter.precharter?.oldIdsSha256) return "unchanged";
+    return request.dryRun ? "dry-run" : "restored";
+  }
+  if (changes.length > 0 && !request.acceptChanges) return "unaccepted";
+  return request.dryRun ? "dry-run" : "written";
+}
+
+interface Reviewed extends Migrated {
+  readonly journals: Journals;
+  readonly self: Trustee;
+  readonly files: NodeFiles;
 }
 
 async function reviewAll(
-  { old, out, folder, backup, rpc, fromBlock, toBlock }: JoinRequest,
-  { charter, list, journals }: Migrated & { readonly journals: Journals },
+  { old, out, folder, backup, cluster, rpc, fromBlock, toBlock }: JoinRequest,
+  { charter, list, journals, self, files }: Reviewed,
   say: Progress,
 ): Promise<Review> {
   const { clusterId, nodeId, etcd, protocol } = old.settings;
   const { header } = list;
-  const self = readOwnCard(old, out).trustee;
-  await using scratch = await scratchFor(join(out, HISTORY_FILE));
+  const trusted = cluster === undefined ? undefined : must(loadClusterFile(cluster));
+  if (trusted !== undefined && trusted.clusterId !== clusterId)
+    throw new MigrationError(`${cluster} is of cluster ${trusted.clusterId}, not of ${clusterId}`);
+  using scratch = scratchFor(join(out, HISTORY_FILE));
   using history = History.create(join(scratch.path, HISTORY_FILE));
   if (backup === undefined) await copyEtcd(history, { hosts: etcd.hosts, clusterId }, say);
   else await copyBackup(history, { directory: backup, clusterId }, say);
   copyJournals(history, nodeId, journals);
-  const trustees = readTrustees(history, clusterId);
-  await copyContract(history, { ...header, rpcUrls: rpc, fromBlock, toBlock }, say);
+  const trustees = readTrustees(history, clusterId, trusted);
+  const contract = { ...header, rpcUrls: rpc, fromBlock, toBlock, finality: files.finality };
+  await copyContract(history, contract, say);
 
   say("comparing the old ids");
-  const ids = await reviewIds(list, collectIds(history, clusterId));
+  const collected = collectIds(history, clusterId);
+  const warnings = await checkContract(history, collected, contract);
+  const ids = await reviewIds(list, collected);
   const faults = [...reviewMembers(charter, trustees, self, folder), ...ids.faults];
   // Under another name, every key in the list would belong to another id.
   if (header.clusterId !== clusterId)
@@ -130,20 +170,22 @@ async function reviewAll(
     faults.push("the list and the charter name different chains");
   if (String(header.bans.map(({ peerId }) => peerId)) !== String(charter.precharter?.banned))
     faults.push("the list and the charter name different bans");
-  const changes = [...changedTerms(charter, trustees, protocol), ...ids.changes];
+  const changes = [
+    ...changedTrustees(trustees.set, trusted),
+    ...changedTerms(charter, trustees, protocol),
+    ...files.changes,
+    ...warnings,
+    ...ids.changes,
+  ];
   // A source that is missing looks like an empty one, and would agree with any list.
   if (history.count("contract_record") === 0)
     changes.push(
       `your endpoints show no record in ${header.contractAddress}: check that it is the old contract, and that they keep all logs`,
     );
-  const journalFile = old.pathOf(old.settings.journalFile);
-  if (!existsSync(journalFile))
-    changes.push(
-      `there is no vote journal at ${journalFile}, so your votes are neither compared nor imported`,
-    );
+  changes.push(...journals.warnings);
   if (backup === undefined && hasRunningProcess(history))
     changes.push(
       "a node or submitter of the old cluster runs, and could use ids that the list lacks",
     );
-  return { faults, changes };
+  return { faults, changes, unknownIds: ids.unknownIds };
 }

@@ -20,7 +20,7 @@ export interface LookUp {
 export async function lookUpOldId(directory: string, txId: TxId): Promise<LookUp> {
   requireFileIn(directory, "charter.json", "the new cluster's directory with --dir");
   const { list } = await openMigrated(directory);
-  const id = await list.find(txId);
+  const id = await list.find(txId).finally(() => list.close());
   const file = join(directory, HISTORY_FILE);
   return {
     list: list.header,

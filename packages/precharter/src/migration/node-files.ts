@@ -8,7 +8,8 @@ import { nodeSchema } from "@quorate/settings";
 import { atomically, openSqlite } from "@quorate/sqlite";
 import { MigrationError, requireFileIn } from "../errors.ts";
 import { LIST_FILE } from "../list/format.ts";
-import { type OldNode, readSettings } from "../source/configuration.ts";
+import { checked, type OldNode, readSettings } from "../source/configuration.ts";
+import type { Finality } from "../source/contract.ts";
 import type { Journals } from "../source/journals.ts";
 import { putFiles, syncFile } from "./directories.ts";
 import { textOf } from "./plan.ts";
@@ -30,6 +31,7 @@ const FROM_OPERATOR = [
   "chain.factoryAddress",
   "chain.finality",
   "chain.pollMs",
+  "sender.feeCapGwei",
 ];
 /** The names are fixed here, so that the operator can't make a node send its key as a password. */
 const CREDENTIALS = {
@@ -46,8 +48,11 @@ const IMPORTED_EPOCH = Number.MAX_SAFE_INTEGER;
 export interface NodeFiles {
   readonly configuration: Rewritten;
   readonly copies: readonly PlannedFile[];
-  /** The operator's choice, which the old node's configuration did not have. */
-  readonly finality: string;
+  /** The operator chose these two, which the old node's configuration did not have. */
+  readonly finality: Finality;
+  readonly feeCapGwei: number | null;
+  /** What the trustee must accept in them. */
+  readonly changes: readonly string[];
 }
 
 /** Merges a node's old settings with those in the operator's folder. */
@@ -55,7 +60,7 @@ export function planNodeFiles(
   old: OldNode,
   folder: string,
   charter: Charter,
-  rpcUrls: readonly string[],
+  { rpcUrls, address }: { readonly rpcUrls: readonly string[]; readonly address: string | null },
 ): NodeFiles {
   requireFileIn(folder, NODE_FILE, `the folder "${old.settings.nodeId}" that the operator sent`);
   const offered = readSettings(join(folder, NODE_FILE));
@@ -74,8 +79,27 @@ export function planNodeFiles(
     settings.set(setting, name);
     names.push(name);
   }
+  const { nodeId, network } = old.settings;
+  const { chain, sender, order } = checked(
+    nodeSchema,
+    new Map(settings).set("nodeId", nodeId).set("network.listen", network.listen),
+    `${join(folder, NODE_FILE)} has wrong settings. Ask the operator for your folder again`,
+  );
+  const finality =
+    chain.finality.kind === "confirmations" ? chain.finality.blocks : chain.finality.kind;
+  const changes: string[] = [];
+  if (typeof finality === "number")
+    changes.push(`the operator lets a block count as final after ${finality} confirmations`);
+  const isOwn = (one: string): boolean => one.replace(/\/p2p\/.*/, "") === address;
+  if (address !== null && ![...network.announce, ...network.listen].some(isOwn)) {
+    settings.set("network.announce", [address]);
+    if (!network.listen.some((one) => portOf(one) === portOf(address)))
+      changes.push(
+        `the others dial ${address}, but your node listens on another port: forward it, or change network.listen`,
+      );
+  }
   let { given } = old;
-  if (settings.get("order") === "trustees") {
+  if (order === "trustees") {
     names.push("blocks/new");
     given = new Map(
       [...given].filter(([path]) => path !== "submitter.url" && !path.startsWith("etcd.")),
@@ -84,8 +108,20 @@ export function planNodeFiles(
   return {
     configuration: rewrite({ ...old, given }, { path: NODE_FILE, schema: nodeSchema, settings }),
     copies: names.map((path) => ({ path, content: textOf(join(folder, path)), secret: true })),
-    finality: JSON.stringify(settings.get("chain.finality") ?? "finalized"),
+    finality,
+    feeCapGwei: order === "trustees" ? sender.feeCapGwei : null,
+    changes,
   };
+}
+
+const portOf = (multiaddr: string): string | undefined => multiaddr.split("/")[4];
+
+/** Whole or not at all. */
+export async function copyList(from: string, out: string): Promise<void> {
+  const list = join(out, LIST_FILE);
+  await copyFile(from, `${list}.new`);
+  await syncFile(`${list}.new`);
+  await rename(`${list}.new`, list);
 }
 
 /** The configuration comes last, so no node starts on half of the files, and a repetition finishes them. */
@@ -97,10 +133,7 @@ export async function writeNodeFiles(
     readonly journals: Journals;
   },
 ): Promise<void> {
-  const list = join(out, LIST_FILE);
-  await copyFile(parts.listFile, `${list}.new`);
-  await syncFile(`${list}.new`);
-  await rename(`${list}.new`, list);
+  await copyList(parts.listFile, out);
   // Once it exists a node may have run here. It must never get fresh journals, or "blocks/new".
   if (!existsSync(join(out, OUTCOMES_FILE))) {
     await putFiles(out, parts.copies);

@@ -1,4 +1,10 @@
-import { type Charter, type ClusterId, DEFAULT_RULES, type ValueBits } from "@quorate/core";
+import {
+  type Charter,
+  type ClusterId,
+  DEFAULT_RULES,
+  RULES_VERSION,
+  type ValueBits,
+} from "@quorate/core";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
 import { listenAddressFor } from "@quorate/ports";
 import { type ClusterPlace, type PlannedFile, planCluster } from "@quorate/provision";
@@ -63,6 +69,10 @@ export function chooseMembers(
   return members;
 }
 
+/** In the trustees' order only these settings of the old submitter have an effect. */
+const KEPT_WITHOUT_SUBMITTER =
+  /^(clusterId|chain\.(?!timeoutMs).*|protocol\.(policy|settleMs|deadlineMs)|sender\.feeCapGwei)$/;
+
 /** `join` replaces these with the node's old settings. */
 const ANY_ADDRESS = "/ip4/0.0.0.0/tcp/4001";
 const ANY_API = { host: "127.0.0.1", port: 7_701 };
@@ -73,7 +83,7 @@ export function planNewCluster(
   members: readonly Handover[],
   choices: Choices & Pick<Charter, "threshold" | "precharter">,
 ): Plan {
-  const { clusterId, chain, etcd, postgres, protocol } = old.settings;
+  const { clusterId, chain, etcd, postgres, protocol, sender } = old.settings;
   const { chainId, pollMs, finality } = chain;
   const servers = {
     etcdHosts: choices.etcd ?? etcd.hosts,
@@ -90,14 +100,15 @@ export function planNewCluster(
       threshold: choices.threshold,
       valueBits: choices.valueBits,
       precharter: choices.precharter,
-      rules: { ...DEFAULT_RULES, ...protocol },
+      rules: { ...DEFAULT_RULES, version: RULES_VERSION, ...protocol },
       servers: choices.order === "etcd" ? servers : null,
       chain: {
         rpcUrls: choices.rpc ?? chain.rpcUrls,
         chainId,
         pollMs,
-        finality: finality.kind === "confirmations" ? finality.blocks : finality.kind,
+        finality,
       },
+      feeCapGwei: sender.feeCapGwei,
       logLevel: "info",
     },
     () => ({ nodes, submitterApi: ANY_API }),
@@ -116,7 +127,9 @@ export function planNewCluster(
       files.set(path, { ...file, path });
     }
   const droppedSettings =
-    choices.order === "etcd" ? keepSubmitter(files, old, place, servers.postgresUrl) : [];
+    choices.order === "etcd"
+      ? keepSubmitter(files, old, place, servers.postgresUrl)
+      : [...old.given.keys()].filter((path) => !KEPT_WITHOUT_SUBMITTER.test(path));
   return { charter, files: [...files.values()], droppedSettings };
 }
 

@@ -6,7 +6,7 @@ import { makeMember, writeCluster } from "@quorate/provision";
 import { readSeed } from "@quorate/settings";
 import { MigrationError, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
-import { putFiles, requireEmpty } from "./directories.ts";
+import { putFiles, requireNew } from "./directories.ts";
 import { CARD, HANDOVER, handoverFiles, journalsOf, readCard } from "./handover.ts";
 import { withOldTokens } from "./rewrite.ts";
 
@@ -34,7 +34,7 @@ export interface PrepareReport {
  */
 export async function prepareTrustee(request: PrepareRequest): Promise<PrepareReport> {
   const { old, out, dryRun } = request;
-  const { nodeId, keyFile, journalFile } = old.settings;
+  const { nodeId, keyFile } = old.settings;
   const journals = journalsOf(old);
   const prepared = existsSync(join(out, CARD)) ? readOwnCard(old, out) : null;
   const address = prepared === null ? (request.address ?? addressOf(old)) : prepared.address;
@@ -43,7 +43,7 @@ export async function prepareTrustee(request: PrepareRequest): Promise<PrepareRe
       `the card in ${out} has another address: name a new directory with --out`,
     );
   if (prepared === null) {
-    requireEmpty(out);
+    requireNew(out);
     const member = makeMember(nodeId, address, readSeed(old.pathOf(keyFile)));
     const files = member.files.map((file) =>
       file.path === "tokens.json" ? withOldTokens(file, old) : file,
@@ -51,10 +51,10 @@ export async function prepareTrustee(request: PrepareRequest): Promise<PrepareRe
     if (!dryRun) await writeCluster({ files }, out);
   }
   if (!dryRun) await putFiles(out, handoverFiles(readFileSync(join(out, CARD), "utf8"), journals));
-  const warnings: string[] = [];
-  if (!existsSync(old.pathOf(journalFile)))
+  const warnings = [...journals.warnings];
+  if (old.settings.api.tokensFile === undefined)
     warnings.push(
-      `there is no vote journal at ${old.pathOf(journalFile)}: check journalFile if this node ever ran`,
+      "no old API token comes along: if the old node had any, set QUORATE_API_TOKENS_FILE and prepare a new directory",
     );
   const counts = { votes: journals.votes.length, accusations: journals.accusations.length };
   return { nodeId, address, ...counts, handover: join(out, HANDOVER), warnings };

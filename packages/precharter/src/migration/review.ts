@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { Charter, Trustee } from "@quorate/core";
 import type { OldId } from "../list/format.ts";
 import type { OldIdList } from "../list/old-id-list.ts";
+import { Sample } from "../sample.ts";
 import type { CollectedIds } from "../source/ids.ts";
 import type { OldTrustees } from "../source/trustees.ts";
 import { readCard } from "./handover.ts";
@@ -14,24 +15,8 @@ export interface Review {
   readonly faults: readonly string[];
   /** Differences that a trustee may accept. */
   readonly changes: readonly string[];
-}
-
-const EXAMPLES_MAX = 10;
-
-/** Counts ids, and keeps the first few. */
-class Sample {
-  #count = 0;
-  readonly #names: string[] = [];
-
-  add({ txId, key }: OldId): void {
-    if (++this.#count <= EXAMPLES_MAX) this.#names.push(txId ?? key);
-  }
-
-  /** One sentence, or none if no id was added. */
-  describe(what: string): readonly string[] {
-    const more = this.#count > EXAMPLES_MAX ? ` and ${this.#count - EXAMPLES_MAX} more` : "";
-    return this.#count === 0 ? [] : [`${what}: ${this.#names.join(", ")}${more}`];
-  }
+  /** All ids that the list bars and the trustee's sources lack. */
+  readonly unknownIds: readonly string[];
 }
 
 const recordOf = (id: OldId | undefined): string | null =>
@@ -44,7 +29,9 @@ export async function reviewIds(list: OldIdList, collected: CollectedIds): Promi
   const missing = new Sample();
   const misreported = new Sample();
   const denied = new Sample();
+  const unseen = new Sample();
   const unknown = new Sample();
+  const unknownIds: string[] = [];
   const unrecorded = new Sample();
   const understated = new Sample();
   const own = collected.all();
@@ -53,17 +40,22 @@ export async function reviewIds(list: OldIdList, collected: CollectedIds): Promi
     for (; !next.done && next.value.key < listed.key; next = own.next()) missing.add(next.value);
     const known = !next.done && next.value.key === listed.key ? next.value : undefined;
     if (known !== undefined) next = own.next();
-    if (recordOf(listed) !== recordOf(known)) misreported.add(listed);
-    else if (known === undefined) unknown.add(listed);
-    else if (mayBePaid(known) && !mayBePaid(listed)) denied.add(listed);
+    if (listed.state === "RECORDED" && known?.state !== "RECORDED") unseen.add(listed);
+    else if (recordOf(listed) !== recordOf(known)) misreported.add(listed);
+    else if (known === undefined) {
+      unknown.add(listed);
+      unknownIds.push(listed.txId ?? listed.key);
+    } else if (mayBePaid(known) && !mayBePaid(listed)) denied.add(listed);
     else if (known.state === "DISPUTED") unrecorded.add(listed);
     else if (known.state === "DECIDED" && known.value !== listed.value) understated.add(listed);
   }
   for (; !next.done; next = own.next()) missing.add(next.value);
   return {
+    unknownIds,
     faults: [
       ...missing.describe("the list lacks old ids, which could be paid again"),
       ...misreported.describe("the list differs from the old contract's records"),
+      ...unseen.describe("the list has records that the logs of your endpoints lack"),
       ...denied.describe(
         "the list calls decided ids open or aborted, so they could be paid again under new ids",
       ),

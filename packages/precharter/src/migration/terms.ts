@@ -1,14 +1,15 @@
 import type { Charter } from "@quorate/core";
+import type { TrusteeSet } from "../evidence/trustee-set.ts";
 import type { OldNode } from "../source/configuration.ts";
 import type { OldTrustees } from "../source/trustees.ts";
 
 /** How the first charter differs from the old cluster, a sentence each. A proven ban is no difference. */
 export function changedTerms(
   charter: Charter,
-  { set, proven, unproven }: OldTrustees,
+  { set, proven, failures, unproven }: OldTrustees,
   rules: OldNode["settings"]["protocol"],
 ): readonly string[] {
-  const changes: string[] = [];
+  const changes = [...failures];
   const offenders = new Set(proven.map(({ peerId }) => peerId));
   for (const { nodeId, peerId } of set.trustees) {
     const stays = charter.byPeerId.has(peerId);
@@ -24,5 +25,26 @@ export function changedTerms(
     if (before[name] !== after[name])
       changes.push(`${name} changes from ${before[name]} to ${after[name]}`);
   if (charter.valueBits === 256) changes.push("values get 256 bits");
+  return changes;
+}
+
+/** How etcd's trustee set differs from one that the trustee trusts, a sentence each. */
+export function changedTrustees(set: TrusteeSet, trusted?: TrusteeSet): readonly string[] {
+  const membersOf = ({ trustees }: TrusteeSet) =>
+    new Set(trustees.map(({ nodeId, peerId }) => `${nodeId} (${peerId})`));
+  const members = membersOf(set);
+  if (trusted === undefined)
+    return [
+      `only etcd or its backup says that the threshold was ${set.threshold}, and that the trustees were ${[...members].join(", ")}: give your own cluster.json with --cluster, or ask each trustee`,
+    ];
+  const known = membersOf(trusted);
+  const changes = [
+    ...[...members.difference(known)].map((one) => `${one} is not in your cluster file`),
+    ...[...known.difference(members)].map((one) => `${one} is only in your cluster file`),
+  ];
+  if (set.threshold !== trusted.threshold)
+    changes.push(
+      `the old threshold is ${set.threshold} in etcd, and ${trusted.threshold} in your cluster file`,
+    );
   return changes;
 }

@@ -9,21 +9,22 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 /** Settings by their dotted paths, such as `etcd.hosts`. */
 export type FlatSettings = Map<string, unknown>;
 
-function parsed<T>(parse: (input: unknown) => Result<T, unknown>) {
+function parsed<T>(parse: (input: unknown) => Result<T, { readonly message: string }>) {
   return z.string().transform((text, context): T => {
     const result = parse(text);
     if (result.ok) return result.value;
-    context.addIssue({ code: "custom", message: "is malformed" });
+    context.addIssue({ code: "custom", message: result.error.message });
     return z.NEVER;
   });
 }
 
 // The settings that the migration itself reads, with the pre-charter release's defaults.
 const texts = z.array(z.string());
+const optionalText = z.string().optional();
 const common = {
   clusterId: parsed(parseClusterId),
   etcd: z.object({ hosts: texts.min(1) }),
-  api: z.object({ tokensFile: z.string().optional() }).prefault({}),
+  api: z.object({ tokensFile: optionalText }).prefault({}),
   protocol: z
     .object({
       policy: z.enum(["strict-abort", "quarantine-and-continue"]).default("strict-abort"),
@@ -44,8 +45,19 @@ const node = z.object({
 
 const submitter = z.object({
   ...common,
-  keyFile: z.string().optional(),
-  postgres: z.object({ url: z.string(), schema: z.string().optional() }),
+  keyFile: optionalText,
+  signer: z
+    .object({
+      kind: optionalText,
+      file: optionalText,
+      passwordFile: optionalText,
+      url: optionalText,
+      address: optionalText,
+      authorizationFile: optionalText,
+    })
+    .prefault({}),
+  sender: z.object({ feeCapGwei: z.number().positive().optional() }).prefault({}),
+  postgres: z.object({ url: z.string(), schema: optionalText }),
   chain: z.object({
     rpcUrls: texts.min(1),
     chainId: z.int(),
@@ -56,7 +68,8 @@ const submitter = z.object({
         z.object({ kind: z.enum(["finalized", "safe"]) }),
         z.object({ kind: z.literal("confirmations"), blocks: z.int() }),
       ])
-      .default({ kind: "finalized" }),
+      .default({ kind: "finalized" })
+      .transform((one) => (one.kind === "confirmations" ? one.blocks : one.kind)),
     pollMs: z.int().default(1_000),
   }),
 });
@@ -94,7 +107,7 @@ function read<T>(
   for (const { path, kind } of settingsOf(schema)) {
     const text = env[envNameOf(path)]?.trim();
     if (!text) continue;
-    if (kind === "list") given.set(path, text.split(/\s*,\s*/));
+    if (kind === "list") given.set(path, text.split(/\s*,\s*/).filter(Boolean));
     else given.set(path, kind === "number" ? Number(text) : text);
   }
   const settings = checked(

@@ -66,6 +66,8 @@ export interface CollectedIds {
   readonly count: number;
   /** By key. */
   all(): Generator<OldId>;
+  /** Those with a record, although the stores say aborted or another value. */
+  contradicted(): Iterable<Pick<OldId, "key" | "txId">>;
 }
 
 /** Finds every id in the copied sources, and what became of it. Call it once for a history. */
@@ -92,7 +94,11 @@ export function collectIds(history: History, clusterId: ClusterId): CollectedIds
   const merged = database.prepare(`
     SELECT key, merged.rank, merged.value, block_number AS blockNumber, tx_hash AS txHash, tx_id AS txId
     FROM merged LEFT JOIN named USING (key) ORDER BY merged.rowid`);
+  const contradicted = database.prepare(`
+    SELECT key, tx_id AS txId FROM contract_record JOIN named USING (key)
+    WHERE rank = ${rankOf("ABORTED")} OR named.value <> contract_record.value`);
   return {
+    contradicted: () => contradicted.iterate() as Iterable<Pick<OldId, "key" | "txId">>,
     count: history.count("merged"),
     *all() {
       for (const { rank, ...id } of merged.iterate())

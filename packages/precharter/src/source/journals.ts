@@ -1,4 +1,13 @@
-import { type NodeId, parseTxId, parseValue, type TxId, type Value } from "@quorate/core";
+import {
+  isRecord,
+  type NodeId,
+  ok,
+  parseJson,
+  parseTxId,
+  parseValue,
+  type TxId,
+  type Value,
+} from "@quorate/core";
 import { readText } from "@quorate/files";
 import { MigrationError } from "../errors.ts";
 import type { History } from "./history.ts";
@@ -16,6 +25,8 @@ export interface Journals {
   readonly votes: readonly { readonly txId: TxId; readonly value: Value }[];
   /** Lines of JSON, not verified. */
   readonly accusations: readonly string[];
+  /** Signs that votes or proofs were lost, a sentence each. */
+  readonly warnings: readonly string[];
 }
 
 /** Reads the text journals of a pre-charter node. @throws MigrationError */
@@ -32,7 +43,23 @@ export function readJournals({ journalFile, accusationsFile }: JournalFiles): Jo
       `the vote journal ${journalFile} is damaged at line ${index + 1}: each line must be "ID VALUE"`,
     );
   });
-  return { votes, accusations: linesIn(accusationsFile).filter((line) => line !== "") };
+  const warnings: string[] = [];
+  if (votes.length === 0)
+    warnings.push(
+      `the vote journal ${journalFile} is missing or empty, so no vote of it is compared or imported: check its path and its copy if this node ever voted`,
+    );
+  const lines = linesIn(accusationsFile);
+  const damagedAt = lines.findIndex((line) => line !== "" && !isJsonObject(line));
+  if (damagedAt >= 0)
+    warnings.push(
+      `the journal ${accusationsFile} is damaged at line ${damagedAt + 1}, so the proof for a ban may be lost: each line must be one JSON object`,
+    );
+  return { votes, accusations: lines.filter((line) => line !== ""), warnings };
+}
+
+function isJsonObject(line: string): boolean {
+  const json = parseJson(line, "it", ok);
+  return json.ok && isRecord(json.value);
 }
 
 /** A node that never ran has no journals. */

@@ -1,17 +1,15 @@
-import { createHash } from "node:crypto";
-import { contractEventsAt } from "@quorate/chain-evm";
 import { type ClusterId, hostOf } from "@quorate/core";
 import { toolDependencies } from "@quorate/provision";
 import { readEtcdKeys } from "@quorate/store-etcd";
 import { withConnection } from "@quorate/store-postgres";
 import { MigrationError } from "../errors.ts";
-import { type Cells, type History, quoted } from "./history.ts";
+import { type History, quoted } from "./history.ts";
 
 // Copies from the servers of a pre-charter cluster. Nothing here writes to one.
 
 export type Progress = (message: string) => void;
 
-const BATCH_ROWS = 5_000;
+export const BATCH_ROWS = 5_000;
 
 export const etcdRootOf = (clusterId: ClusterId): string => `/quorate/${clusterId}/`;
 
@@ -70,66 +68,4 @@ export async function copyPostgres(
       await session.query(doing, "CLOSE copied");
     }
   });
-}
-
-export interface OldContract {
-  readonly rpcUrls: readonly string[];
-  readonly chainId: number;
-  readonly contractAddress: string;
-  readonly fromBlock: number;
-  /** Default: each endpoint's newest block. */
-  readonly toBlock?: number | undefined;
-}
-
-/** Copies the contract's records. Every endpoint must report the same ones, since one may omit logs. */
-export async function copyContract(
-  history: History,
-  contract: OldContract,
-  say: Progress,
-): Promise<void> {
-  let agreed: string | null = null;
-  for (const rpcUrl of contract.rpcUrls) {
-    say(`reading the old contract ${contract.contractAddress} at ${hostOf(rpcUrl)}`);
-    const digest = createHash("sha256");
-    try {
-      for await (const rows of recordsAt(rpcUrl, contract, say)) {
-        digest.update(JSON.stringify(rows));
-        if (agreed === null) history.insert("contract_record", rows);
-      }
-    } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause);
-      const message = `the old contract can't be read at ${hostOf(rpcUrl)}: ${why}. Name other endpoints with --rpc`;
-      throw new MigrationError(message, { cause });
-    }
-    const found = digest.digest("hex");
-    if (agreed !== null && agreed !== found)
-      throw new MigrationError(
-        `${hostOf(rpcUrl)} reports other records of the old contract than the first endpoint: wait until its last transaction is final, or name endpoints that keep all logs with --rpc`,
-      );
-    agreed = found;
-  }
-}
-
-async function* recordsAt(
-  rpcUrl: string,
-  contract: OldContract,
-  say: Progress,
-): AsyncGenerator<readonly Cells[]> {
-  const events = contractEventsAt(
-    { rpcUrl, fromBlock: BigInt(contract.fromBlock) },
-    toolDependencies(),
-  );
-  const head = await events.look();
-  if (head.chainId !== contract.chainId)
-    throw new Error(`it serves chain ${head.chainId}, not ${contract.chainId}`);
-  const toBlock = BigInt(contract.toBlock ?? head.block);
-  const rows: Cells[] = [];
-  for await (const event of events.read(contract.contractAddress, toBlock)) {
-    if (event.kind !== "recorded") continue;
-    rows.push([event.key, String(event.value), String(event.block), event.txHash]);
-    if (rows.length < BATCH_ROWS) continue;
-    say(`  block ${event.block} of ${toBlock}`);
-    yield rows.splice(0);
-  }
-  yield rows;
 }

@@ -22,18 +22,26 @@ import { COMMAND } from "../../command-name.ts";
 import { CliError, exitCodeIf, usageError } from "../../failure.ts";
 import { httpUrls, ORDER, parsedBy, TX, wholeNumber } from "../../options.ts";
 import { charterSummary, warningsOf } from "../../render/charter.ts";
+import { exitCodeAfter, handlingSignals } from "../../signals.ts";
 import type { Output } from "../../terminal.ts";
 import { VALUE_BITS } from "../cluster/value-bits.ts";
 import { checkAddress } from "../trustee/trustee-create.ts";
 import { renderCluster, renderJoin, renderLookUp } from "./render.ts";
 
 const DRY_RUN = toggle("--dry-run", "read and check everything, and keep nothing");
-const OLD_NODE = required("-c, --config <file>", "the old node's configuration");
+const OLD_NODE = required(
+  "-c, --config <file>",
+  "the old node's configuration; its QUORATE_ variables count too",
+);
 const blockNumber = wholeNumber(0, Number.MAX_SAFE_INTEGER);
 
 function sayNext(out: Output, steps: readonly string[]): void {
   if (!out.json) out.note(["\nNext:", ...steps].join("\n  "));
 }
+
+/** An exit removes the scratch folder, which holds the history and keys. A signal alone would not. */
+const exitingOnSignal = <T>(task: () => Promise<T>): Promise<T> =>
+  handlingSignals((name) => process.exit(exitCodeAfter(name)), task);
 
 const prepare = command({
   about: "step 1, each trustee: make its new directory, and a handover that holds no key",
@@ -67,7 +75,10 @@ const cluster = command({
   about: "step 2, the operator: copy the history, list the old ids, and make the first charter",
   inputs: {
     handovers: argument<readonly string[]>("<handovers...>", "each trustee's folder from step 1"),
-    config: required("-c, --config <file>", "the old submitter's configuration"),
+    config: required(
+      "-c, --config <file>",
+      "the old submitter's configuration; its QUORATE_ variables count too",
+    ),
     out: required("--out <dir>", "the new cluster's directory"),
     backup: flag("--backup <dir>", "read this old backup instead of etcd and PostgreSQL"),
     order: ORDER,
@@ -101,7 +112,7 @@ const cluster = command({
       throw usageError(
         `the old etcd keeps its keys of cluster ${name}: give the new cluster another --etcd or another --name, or use --order trustees`,
       );
-    const report = await migrateCluster({ ...given, dryRun, old }, out.note);
+    const report = await exitingOnSignal(() => migrateCluster({ ...given, dryRun, old }, out.note));
     for (const warning of report.warnings) out.warn(warning);
     for (const { text } of warningsOf(report.charter)) out.warn(text);
     const unmade = report.outcome === "dry-run" ? { fingerprint: null } : {};
@@ -136,6 +147,10 @@ const joinCommand = command({
       httpUrls,
     ),
     backup: flag("--backup <dir>", "compare with this old backup instead of the old etcd"),
+    cluster: flag(
+      "--cluster <file>",
+      "your own copy of the old cluster.json, to verify trustees and threshold",
+    ),
     fromBlock: flagOr(
       0,
       "--from-block <number>",
@@ -154,13 +169,16 @@ const joinCommand = command({
     dryRun: DRY_RUN,
   },
   examples: [
-    "quorate migrate join received --config old/node.json --rpc https://rpc.anna.example --out anna",
+    "quorate migrate join received --config old/node.json --cluster old/cluster.json --rpc https://rpc.anna.example --out anna",
   ],
   notes:
     "Exit code 1: it found a fault, or changes that were not accepted. Nothing is written then.",
   run: async ({ config, dryRun = false, acceptChanges = false, ...given }, out) => {
     const old = readOldNode(config, process.env);
-    const report = await joinCluster({ ...given, dryRun, acceptChanges, old }, out.note);
+    const report = await exitingOnSignal(() =>
+      joinCluster({ ...given, dryRun, acceptChanges, old }, out.note),
+    );
+    for (const { text } of warningsOf(report.charter)) out.warn(text);
     out.answer(
       { ...report, charter: charterSummary(report.charter) },
       renderJoin(report, given.out),

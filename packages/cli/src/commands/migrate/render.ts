@@ -1,6 +1,6 @@
 import type { Charter } from "@quorate/core";
 import type { ClusterReport, JoinReport, LookUp } from "@quorate/precharter";
-import { describeOldId, type ListHeader, type OldId } from "@quorate/precharter/archive";
+import { describeOldId, type ListHeader, type OldId } from "@quorate/precharter/old-ids";
 import { sizeOf } from "../../render/charter.ts";
 import { fields } from "../../render/table.ts";
 
@@ -64,6 +64,7 @@ export function renderJoin(report: JoinReport, directory: string): string {
   const { charter, list } = report;
   const results = {
     written: `${directory} is ready, with ${report.votes} imported votes`,
+    restored: `${directory} has joined already, and its list of old ids is restored`,
     unchanged: `${directory} has joined already, so nothing is copied`,
     "dry-run": "no fault. Dry run: nothing is written",
     refused: "REFUSED: check your own sources, then ask the operator to migrate again",
@@ -72,7 +73,8 @@ export function renderJoin(report: JoinReport, directory: string): string {
   return fields([
     ["charter", charter.fingerprint],
     ...termFields(charter, list.bans, report.droppedSettings),
-    ["chain.finality", report.finality],
+    ["chain.finality", String(report.finality)],
+    ...each("sender.feeCapGwei", report.feeCapGwei === null ? [] : [String(report.feeCapGwei)]),
     ["old contract", `${list.contractAddress} on chain ${list.chainId}`],
     ["old ids", String(list.ids)],
     ...each("change", report.changes),

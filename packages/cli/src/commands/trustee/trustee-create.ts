@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
+import { copyFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
 import { listenAddressFor } from "@quorate/ports";
+import { LIST_FILE } from "@quorate/precharter/old-ids";
 import { type ClusterPlace, makeMember, planJoin, writeCluster } from "@quorate/provision";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../command.ts";
@@ -77,6 +79,9 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
           },
         });
   await writeCluster({ files }, out);
+  // A node of a migrated cluster needs it, and verifies it against the charter.
+  if (joined !== null && existsSync(joined.oldIdsFile))
+    await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
   const { peerId, evmAddress } = trustee;
   const card = join(out, "card.json");
   terminal.answer(

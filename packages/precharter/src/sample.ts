@@ -1,0 +1,19 @@
+import type { OldId } from "./list/format.ts";
+
+const EXAMPLES_MAX = 10;
+
+/** Collects ids for one message. */
+export class Sample {
+  #count = 0;
+  readonly #names: string[] = [];
+
+  add({ txId, key }: Pick<OldId, "txId" | "key">): void {
+    if (++this.#count <= EXAMPLES_MAX) this.#names.push(txId ?? key);
+  }
+
+  /** One sentence with the first few ids, or none if no id was added. */
+  describe(what: string): readonly string[] {
+    const more = this.#count > EXAMPLES_MAX ? ` and ${this.#count - EXAMPLES_MAX} more` : "";
+    return this.#count === 0 ? [] : [`${what}: ${this.#names.join(", ")}${more}`];
+  }
+}
