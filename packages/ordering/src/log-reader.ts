@@ -13,7 +13,8 @@ import { RELEASED_READER } from "./released-log.ts";
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
-import { type Head, idOf, StateStore } from "./storage/state-store.ts";
+import type { Head } from "./application/state.ts";
+import { idOf, StateStore } from "./storage/state-store.ts";
 
 type Port = TallyReader & CharterStore & CharterProposals;
 

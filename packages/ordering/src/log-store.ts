@@ -6,7 +6,7 @@ import type { Mempool } from "./application/mempool.ts";
 import type { Tell } from "./peers/notes.ts";
 import { Roster, type RosterDependencies } from "./peers/roster.ts";
 import type { LogStorage } from "./storage/log-storage.ts";
-import type { Head } from "./storage/state-store.ts";
+import type { Head } from "./application/state.ts";
 import { ReplicatedTally, type TallyDependencies } from "./application/tally.ts";
 
 export type { Tell };

@@ -1,6 +1,6 @@
 import type { VerifiedVote } from "@quorate/core";
 import type { Change } from "@quorate/ports";
-import type { Tx } from "../storage/state-store.ts";
+import type { Tx } from "./state.ts";
 
 /** What a block has changed of one id, with one status at the end, as a node's view expects. */
 export function changesOf(touched: { before: Tx; now: Tx }): Change[] {

@@ -1,6 +1,6 @@
 import { quorumSizeOf } from "@quorate/consensus";
 import type { Charter, PeerId } from "@quorate/core";
-import type { Tx } from "../storage/state-store.ts";
+import type { Tx } from "./state.ts";
 
 // The rules by which the log ends a claim that the trustees can no longer sign.
 

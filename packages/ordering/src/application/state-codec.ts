@@ -9,7 +9,7 @@ import {
   type TxRecord,
   unwrap,
 } from "@quorate/core";
-import type { Head, Tx, Violation } from "../storage/state-store.ts";
+import type { Head, Tx, Violation } from "./state.ts";
 import { fromCanonical, toCanonical } from "./canonical.ts";
 
 // The state as state hashes and snapshots hold it. Any change here needs a new version of the rules.

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Block } from "@quorate/consensus";
 import { isRecord, ok, parseJson } from "@quorate/core";
-import type { Head } from "../storage/state-store.ts";
+import type { Head } from "./state.ts";
 import { toCanonical } from "./canonical.ts";
 import { txFields } from "./state-codec.ts";
 import type { Executed } from "./tally.ts";

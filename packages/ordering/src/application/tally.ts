@@ -51,13 +51,8 @@ import {
   type Payload,
   PAYLOAD_MAX,
 } from "./payload.ts";
-import {
-  type Head,
-  idOf,
-  type StateStore,
-  type Tx,
-  type Violation,
-} from "../storage/state-store.ts";
+import type { Head, Tx, Violation } from "./state.ts";
+import { idOf, type StateStore } from "../storage/state-store.ts";
 
 export interface TallyDependencies {
   readonly verify: Verify;

@@ -5,7 +5,7 @@ import { Job, Problems } from "@quorate/runtime";
 import { awaitsExpiry } from "../application/expiry.ts";
 import type { Exchange, Options } from "../exchange.ts";
 import type { LogStore } from "../log-store.ts";
-import type { Tx } from "../storage/state-store.ts";
+import type { Tx } from "../application/state.ts";
 
 export interface StrandedClaimsDependencies {
   readonly self: PeerId;

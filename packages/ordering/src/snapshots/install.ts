@@ -4,7 +4,8 @@ import { DivergedError, type ReplicatedState } from "../application/apply-block.
 import { changesOf } from "../application/changes.ts";
 import { decodeHead, decodeId, idOfLine, type StoredId } from "../application/state-codec.ts";
 import { segmentAfter } from "../handover/segments.ts";
-import type { Head, StateStore, Tx } from "../storage/state-store.ts";
+import type { Head, Tx } from "../application/state.ts";
+import type { StateStore } from "../storage/state-store.ts";
 import {
   type ChunkName,
   idChunksOf,

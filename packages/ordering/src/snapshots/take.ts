@@ -3,7 +3,7 @@ import type { ReplicatedState } from "../application/apply-block.ts";
 import { toCanonical } from "../application/canonical.ts";
 import { encodeHead, encodeId, type StoredId } from "../application/state-codec.ts";
 import type { SnapshotStore } from "../storage/snapshot-store.ts";
-import type { Head } from "../storage/state-store.ts";
+import type { Head } from "../application/state.ts";
 import {
   type ChunkName,
   type HeldSnapshot,

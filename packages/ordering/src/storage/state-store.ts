@@ -1,71 +1,24 @@
 import { join } from "node:path";
 import {
   addViolation,
-  type Bytes32,
   emptySnapshot,
   type NodeId,
-  type PeerId,
-  type SignedCharter,
   type SignedVote,
   type TxId,
-  type TxRecord,
   type TxSnapshot,
   type TxStatus,
-  type Value,
   type ViolationType,
   utf8,
 } from "@quorate/core";
 import { tileIn } from "@quorate/ledger";
-import type {
-  Anchor,
-  BanEntry,
-  LedgerAppend,
-  LedgerHead,
-  LedgerStore,
-  StandaloneViolation,
-} from "@quorate/ports";
+import type { LedgerAppend, LedgerHead, LedgerStore } from "@quorate/ports";
 import type { SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
-import { CLOCKS, type Clock, type Marks } from "../application/payload.ts";
+import { CLOCKS, type Clock } from "../application/payload.ts";
+import type { Head, Tx, Violation } from "../application/state.ts";
 import { decodeVotes, type PackedId } from "../application/state-codec.ts";
-
-export type Violation = StandaloneViolation["violation"];
-
-/** One id. `clocks` has the height at which each of its running clocks began. */
-export interface Tx {
-  readonly snapshot: TxSnapshot;
-  readonly clocks: Readonly<Record<Clock, number | null>>;
-  /** Whose quota it counts against, while it is lone. */
-  readonly opener: PeerId | null;
-  /** The proposers that have seen its value in the contract. */
-  readonly seenBy: readonly PeerId[];
-  /** The chain transaction that all of them have named, until the id is confirmed. */
-  readonly seenIn?: NonNullable<TxRecord["chain"]> | undefined;
-  /** The proposers that have found that its claim can't be paid any more. */
-  readonly expiredBy?: readonly PeerId[];
-  /** What trustees had voted when it expired as a lone id. */
-  readonly expiredVotes?: ReadonlyMap<PeerId, Value>;
-}
-
-/** All state that belongs to no single id. */
-export interface Head {
-  /** Of the last executed block. */
-  height: number;
-  hash: string;
-  /** Since version 2 of the rules: the hash that the next block must name, and the size of all blocks. */
-  stateHash?: string;
-  logChars?: number;
-  readonly charters: SignedCharter[];
-  readonly bans: Map<PeerId, BanEntry>;
-  readonly lone: Map<PeerId, number>;
-  /** What each proposer has attested last, and at which height. */
-  readonly said: Map<
-    PeerId,
-    { height: number; marks: Marks; charter: Bytes32 | null; anchor?: Anchor }
-  >;
-}
 
 /** A row of `vote` holds one vote, or as text and without a node all that a snapshot has brought. */
 const SCHEMA = `
