@@ -2,7 +2,7 @@ import type { TxId } from "@quorate/core";
 import type { Clock, Overdue, PurgeLevel, RetentionStore } from "@quorate/ports";
 import { valueOf } from "../builders.ts";
 
-type Query<Name extends keyof RetentionStore> = Parameters<RetentionStore[Name]>[0];
+type Query<Name extends keyof RetentionStore> = Parameters<Required<RetentionStore>[Name]>[0];
 type PurgedResult = Awaited<ReturnType<RetentionStore["purgedResults"]>>[number];
 
 interface Settled {
