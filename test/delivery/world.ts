@@ -12,8 +12,8 @@ import {
 } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
 import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
-import { Deliverer } from "../../packages/ordering/src/deliverer.ts";
-import { Exchange } from "../../packages/ordering/src/exchange.ts";
+import { Deliverer } from "../../packages/ordering/src/delivery/deliverer.ts";
+import { Exchange } from "../../packages/ordering/src/delivery/exchange.ts";
 
 export const GWEI = 10n ** 9n;
 

@@ -18,11 +18,11 @@ import type {
   OrderingHost,
   RecorderHooks,
 } from "@quorate/ports";
-import { checkOf, News } from "@quorate/runtime";
+import { checkOf, News, type Options } from "@quorate/runtime";
 import { COST_MS } from "./host/costs.ts";
-import { Deliverer, type DelivererDependencies } from "./deliverer.ts";
+import { Deliverer, type DelivererDependencies } from "./delivery/deliverer.ts";
 import { type Application, Driver } from "./host/driver.ts";
-import { Exchange, type Options } from "./exchange.ts";
+import { Exchange } from "./delivery/exchange.ts";
 import { Handover } from "./handover/handover.ts";
 import { StrandedClaims, type StrandedClaimsDependencies } from "./handover/stranded-claims.ts";
 import { LogLedger, type LogLedgerDependencies } from "./application/log-ledger.ts";

@@ -6,6 +6,7 @@ export {
   Job,
   type JobDependencies,
   type JobPlan,
+  type Options,
   type Running,
   runTogether,
   untilDone,

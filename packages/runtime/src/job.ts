@@ -4,7 +4,8 @@ import { FencedError } from "./fenced-error.ts";
 import { News } from "./news.ts";
 import type { Problems } from "./problems.ts";
 
-type Options = { readonly signal: AbortSignal };
+/** Of work that runs until the signal aborts. */
+export type Options = { readonly signal: AbortSignal };
 
 /** What runs until it is aborted. */
 export interface Running {

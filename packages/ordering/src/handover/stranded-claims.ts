@@ -1,9 +1,9 @@
 import { quorumSizeOf } from "@quorate/consensus";
 import { type Epoch, LIMITS, type PeerId, type ResultItem, type TxId } from "@quorate/core";
 import type { Chain, Clock, Logger, NodeCharters } from "@quorate/ports";
-import { Job, Problems } from "@quorate/runtime";
+import { Job, Problems, type Options } from "@quorate/runtime";
 import { awaitsExpiry } from "../application/expiry.ts";
-import type { Exchange, Options } from "../exchange.ts";
+import type { Exchange } from "../delivery/exchange.ts";
 import type { LogStore } from "../log-store.ts";
 import type { Tx } from "../application/state.ts";
 

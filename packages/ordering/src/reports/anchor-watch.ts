@@ -1,5 +1,5 @@
 import type { Anchor, BlockRef, Chain, FinalityMode, ReadAnchorAt } from "@quorate/ports";
-import type { Options } from "../exchange.ts";
+import type { Options } from "@quorate/runtime";
 import { isSameAnchor } from "./reports.ts";
 
 export interface AnchorWatchDependencies {

@@ -19,10 +19,9 @@ import {
   signDocument,
   type TrusteeSigner,
 } from "@quorate/ports";
-import { Job, Problems, runTogether } from "@quorate/runtime";
+import { Job, Problems, runTogether, type Options } from "@quorate/runtime";
 import type { LogLedger } from "../application/log-ledger.ts";
 import type { ReplicatedTally } from "../application/tally.ts";
-import type { Options } from "../exchange.ts";
 import type { Tell } from "../peers/notes.ts";
 import { AnchorWatch, type AnchorWatchDependencies } from "./anchor-watch.ts";
 import type { OwnReports } from "./own-reports.ts";

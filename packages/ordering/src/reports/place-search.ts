@@ -1,7 +1,6 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import type { Clock, FindRecords, Logger, RecordPlace } from "@quorate/ports";
-import { News } from "@quorate/runtime";
-import type { Options } from "../exchange.ts";
+import { News, type Options } from "@quorate/runtime";
 
 export interface PlaceSearchDependencies {
   readonly clock: Clock;

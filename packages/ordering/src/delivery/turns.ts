@@ -1,6 +1,6 @@
 import type { Batch, PeerId, TxId } from "@quorate/core";
 import type { Clock, OpenResult, OpenOutcomes } from "@quorate/ports";
-import type { LogStore } from "./log-store.ts";
+import type { LogStore } from "../log-store.ts";
 
 export interface TurnsDependencies {
   readonly self: PeerId;

@@ -13,7 +13,7 @@ import {
   signaturesNeeded,
   signingDigest,
 } from "@quorate/core";
-import { News } from "@quorate/runtime";
+import { News, type Options } from "@quorate/runtime";
 import type {
   BatchSignatures,
   Change,
@@ -21,9 +21,7 @@ import type {
   SignatureExchange,
   SignatureRequests,
 } from "@quorate/ports";
-import type { LogStore, Tell } from "./log-store.ts";
-
-export type Options = { readonly signal: AbortSignal };
+import type { LogStore, Tell } from "../log-store.ts";
 
 export interface ExchangeDependencies {
   readonly self: PeerId;

@@ -1,8 +1,8 @@
 import { type Batch, type Charter, LIMITS, type ResultCertificate, txIdsOf } from "@quorate/core";
 import type { Chain, Clock, Courier, CourierCheck, OpenOutcomes } from "@quorate/ports";
-import { Job, type Problems, runTogether } from "@quorate/runtime";
-import type { Exchange, Options } from "./exchange.ts";
-import type { LogStore } from "./log-store.ts";
+import { Job, type Problems, runTogether, type Options } from "@quorate/runtime";
+import type { Exchange } from "./exchange.ts";
+import type { LogStore } from "../log-store.ts";
 
 type Send = (certificate: ResultCertificate, charter: Charter, call: Options) => Promise<unknown>;
 

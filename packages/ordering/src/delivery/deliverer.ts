@@ -7,10 +7,9 @@ import type {
   OpenOutcomes,
   SignatureRequests,
 } from "@quorate/ports";
-import { Problems } from "@quorate/runtime";
+import { Problems, type Options } from "@quorate/runtime";
 import { CallbackCourier, type CallbackCourierDependencies } from "./callback-courier.ts";
-import type { Options } from "./exchange.ts";
-import type { LogStore } from "./log-store.ts";
+import type { LogStore } from "../log-store.ts";
 import { Turns, type TurnsDependencies } from "./turns.ts";
 import { UnverifiedResults } from "./unverified-results.ts";
 

@@ -1,5 +1,5 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { BlockLog } from "./storage/log-storage.ts";
+import type { BlockLog } from "../storage/log-storage.ts";
 
 /** As many as a node watches in the contract. A replay of the log would else keep every id. */
 const KEPT_MAX = LIMITS.viewTransactionsMax;
