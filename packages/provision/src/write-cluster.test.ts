@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -33,6 +33,17 @@ test("git ignores all that is written into a checkout", async () => {
   await writeFile(join(scratch, "mine"), "");
   await writeCluster(plan, join(scratch, "frida"));
   expect(git("ls-files", "--others", "--exclude-standard")).toBe("mine\n");
+});
+
+test("a place that can't be renamed into is refused with a remedy, and no key is left", async () => {
+  await mkdir(join(scratch, "volume"));
+  await symlink("volume", join(scratch, "link"));
+  await expect(writeCluster(plan, join(scratch, "link"))).rejects.toThrow(
+    /link can't be created \(ENOTDIR\).*Name a new directory/,
+  );
+  expect(await readdir(scratch, { recursive: true })).toEqual(["link", "volume"]);
+  await writeCluster(plan, join(scratch, "link", "new"));
+  expect(await readdir(join(scratch, "volume", "new"))).toContain("charter.json");
 });
 
 test("an empty directory is taken, one that holds anything is refused and left as it was", async () => {

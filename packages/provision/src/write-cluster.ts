@@ -8,6 +8,8 @@ import type { PlannedFile } from "./planned-file.ts";
 
 /** The directory may lie in any checkout, under any name. */
 const IGNORE_ALL: PlannedFile = { path: ".gitignore", content: "*\n", secret: false };
+/** The place is a mount point or a link, or its parent takes no new directory. */
+const UNFIT_PLACE = ["EBUSY", "EXDEV", "ENOTDIR", "EROFS", "EACCES", "ENOENT"];
 
 /**
  * Writes a planned cluster, or a planned node, into a directory that does not exist or is empty. All of it or
@@ -38,6 +40,10 @@ export async function writeCluster(
     });
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
-    throw error;
+    const { code = "" } = error as NodeJS.ErrnoException;
+    if (!UNFIT_PLACE.includes(code)) throw error;
+    throw new LocalClusterError(
+      `${target} can't be created (${code}), because it is built beside its place and then renamed. Name a new directory inside a writable one, such as a folder below a mounted volume`,
+    );
   }
 }
