@@ -81,7 +81,8 @@ const VOTES = {
     status: 410,
     code: "TX_ARCHIVED",
     reason: "archived",
-    message: "{txId} was decided long ago and its votes are archived; an id is used once",
+    message:
+      "{txId} was decided long ago and its votes are archived, or belongs to a migrated cluster; an id is used once",
   },
   QUEUE_FULL: {
     status: 503,
