@@ -10,6 +10,7 @@ import {
   useOldClient,
   useOldCommandLine,
 } from "../lib/release/old-programs.ts";
+import { expectRaiseBlocked, raiseRules } from "../lib/release/raise-rules.ts";
 import { lostFields, readUnparsedRecords } from "../lib/release/stored-fields.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
 import { LOAD } from "../lib/under-load.ts";
@@ -25,7 +26,7 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "upgrade-trustees",
-    summary: `a cluster of ${FIRST.version} without servers is upgraded under load, and one node rolled back: nothing is lost, old programs work`,
+    summary: `a cluster of ${FIRST.version} without servers is upgraded under load, one node rolled back, and the rules raised to version 2: nothing is lost, old programs work`,
     short: true,
     settings: LOAD,
     play: (context) => upgrade(context, "trustees"),
@@ -84,16 +85,24 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   // This command reads the store itself.
   assert.match(await drill.cli(old, nodes[1]).run("trustee", "list"), /trustee-4/);
   if (order === "etcd") await expectSwitchBlocked(drill, ["node"]);
+  else await expectRaiseBlocked(drill, nodes[0]);
   await replaceNode(nodes[0], CURRENT);
-  if (order === "etcd") {
-    await switchCluster(drill);
-    await expectWork();
-    // The first start on switched data, with ids that the old release left open.
-    await replaceNode(nodes[2], CURRENT);
+  const sinceCopy = ["--since", drill.path("ledger-copy")];
+  if (order === "etcd") await switchCluster(drill);
+  else {
+    // A third charter ends the first one's day of grace, and the old audit can't read it.
+    await stage.vote(LONE, nodes.slice(1));
+    await stage.reached(LONE, "confirmed");
+    await audit(drill, old, ...sinceCopy);
+    const { epoch, charter, rules } = await raiseRules(drill);
+    Object.assign(past, { epoch, charter, rules });
   }
+  await expectWork();
+  // The first start on switched data, with ids that the old release left open.
+  await replaceNode(nodes[2], CURRENT);
 
   stage.say(`the client and the command line of ${old.version}`);
-  await stage.vote(LONE, nodes.slice(1));
+  if (order === "etcd") await stage.vote(LONE, nodes.slice(1));
   await stage.vote(OPEN[1], nodes.slice(2));
   await useOldClient(drill, "old-client");
   await useOldCommandLine(drill, "old-command-line");
@@ -104,9 +113,9 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   const outcome = { problems: stage.problems, detail: figures };
   if (stage.problems.length > 0) return outcome;
 
-  for (const release of [old, CURRENT])
-    await audit(drill, release, "--since", drill.path("ledger-copy"));
+  await audit(drill, CURRENT, ...sinceCopy);
   if (order === "etcd") {
+    await audit(drill, old, ...sinceCopy);
     await restoreOldBackup(drill);
     assert.partialDeepStrictEqual(await readPast(drill, nodes[0]), past);
   }
