@@ -166,3 +166,30 @@ describe("attestations", () => {
     },
   );
 });
+
+test("a vote waits while the log has a charter that its node has yet to see", async () => {
+  let outage = Promise.withResolvers<void>();
+  outage.resolve();
+  const late = (chain) =>
+    new Proxy(chain, {
+      get: (_, key) => {
+        if (typeof chain[key] !== "function") return chain[key];
+        return (...args) => {
+          const answer = chain[key](...args);
+          return answer instanceof Promise ? answer.finally(() => outage.promise) : answer;
+        };
+      },
+    });
+  const { cluster, seats, successor, enact, until, epochAt, clock, finish } =
+    await openCharterWorld({
+      chainOf: (chain, index) => (index === 3 ? late(chain) : chain),
+    });
+  outage = Promise.withResolvers();
+  await enact(successor(cluster.set, [0, 1, 2, 3]));
+  await until("the log has the charter", () => epochAt(3) === 2);
+  expect(seats[3].node.set.epoch).toBe(1);
+  const outcome = seats[3].node.cast("a", 7n);
+  await clock.advance(500);
+  outage.resolve();
+  expect(await finish(outcome)).toEqual({ kind: "RECORDED" });
+});

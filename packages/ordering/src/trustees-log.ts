@@ -195,7 +195,10 @@ export class TrusteesLog implements Ordering {
       this.#news.tell();
     };
     const [dayTimers] = this.store.blocks.notes<SavedTimer[]>("day-timers");
-    const mempool = new Mempool({ ...this.#deps, ...hooks, dayTimers, onWork });
+    // A node of release 0.1.0 tells of no charters.
+    let nodeEpoch = "observe" in host ? node.charters.verified().length : Infinity;
+    const isNodeBehind = (): boolean => nodeEpoch < this.store.tally.charter.epoch;
+    const mempool = new Mempool({ ...this.#deps, ...hooks, dayTimers, isNodeBehind, onWork });
     const shared = { ...this.#deps, charters: node.charters, exchange: this.exchange };
     const replica = (): Replica => this.#loaded.driver.replica;
     const handover = new Handover({ ...shared, mempool, replica, network: this.#network });
@@ -213,7 +216,11 @@ export class TrusteesLog implements Ordering {
     this.#parts.wired = { poll, reporter, node, snapshots, mempool, handover, stranded };
     node.observe((seen) => {
       if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
-      else if (seen.kind === "charters") handover.review();
+      else if (seen.kind === "charters") {
+        nodeEpoch = seen.config.set.epoch;
+        handover.review();
+        mempool.onView();
+      }
     });
     return Object.assign(mempool, RELEASED_RECORDER);
   }

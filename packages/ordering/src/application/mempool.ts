@@ -36,6 +36,8 @@ export interface MempoolDependencies extends RecorderHooks {
   readonly verify: Verify;
   /** The day clock's timers, as an earlier process saved them. */
   readonly dayTimers?: readonly SavedTimer[] | undefined;
+  /** Whether the log has a charter that this node has yet to see in the contract. */
+  readonly isNodeBehind?: () => boolean;
   /** There may be new work for the log. */
   readonly onWork: () => void;
 }
@@ -145,6 +147,9 @@ export class Mempool implements VoteRecorder {
 
   #review(waiting: Waiting): void {
     const standing = this.#deps.tally.standingOf(waiting.vote);
+    // The node signs its own vote again under the log's charter, once it knows that one.
+    const isOwn = waiting.vote.peerId === this.#deps.self;
+    if (standing === "WRONG_EPOCH" && isOwn && this.#deps.isNodeBehind?.()) return;
     if (standing !== "NEW" && standing !== "EARLY") this.#settle(waiting, standing);
   }
 
