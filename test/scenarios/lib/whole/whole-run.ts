@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type LocalServers, startLocalServers } from "@quorate/localcluster";
 import type { Release } from "../../../release/lib/releases.ts";
@@ -22,6 +22,8 @@ export interface WholePlan {
   readonly nodes: number;
   readonly warm: number;
   readonly seconds: number;
+  /** Where the first node and the submitter write a CPU profile of their whole run. */
+  readonly profile?: string | undefined;
 }
 
 /** Figures by their label. */
@@ -42,7 +44,7 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   context.atEnd(() => servers.stop());
   const { rpcUrl } = servers.anvil;
   const meters = await Meters.start({ ...context, directory }, rpcUrl);
-  const cluster = await startCluster(context, plan, servers, meters);
+  const cluster = await startCluster(context, plan, servers, meters, name);
   const endWatch = watchPeakMemory(cluster);
   const records = new Records(rpcUrl, cluster.recorder.address);
 
@@ -73,13 +75,20 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
 
 async function startCluster(
   context: ScenarioContext,
-  { release, nodes, delayMs }: WholePlan,
+  { release, nodes, delayMs, profile }: WholePlan,
   servers: LocalServers,
   meters: Meters,
+  run: string,
 ): Promise<Cluster> {
   const { startCluster: startOfRelease } = await release.load("localcluster/src/index.ts");
   const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
   const metered = Object.create(servers.anvil, { rpcUrl: { value: meters.rpcUrl } });
+  const envOf = (name: string) => {
+    const { env } = meters;
+    if (profile !== undefined && ["trustee-1", "submitter"].includes(name))
+      env.NODE_OPTIONS += ` --cpu-prof --cpu-prof-name=whole-${run}-${name}.cpuprofile --cpu-prof-dir=${JSON.stringify(resolve(profile))}`;
+    return env;
+  };
   return await context.cluster({
     servers: withChain(servers, metered),
     trustees: nodes,
@@ -88,7 +97,7 @@ async function startCluster(
     // A slow decision must show as slow, and not as an abort.
     protocol: { deadlineMs: 600_000 },
     stepsDirectory: null,
-    placeOf: (name) => ({ ...places[trusteesUpTo(nodes).indexOf(name)], env: meters.env }),
+    placeOf: (name) => ({ ...places[trusteesUpTo(nodes).indexOf(name)], env: envOf(name) }),
     startCluster: (parameters) =>
       startOfRelease({
         ...parameters,

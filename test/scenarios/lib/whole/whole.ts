@@ -26,7 +26,7 @@ export const whole: Part = {
   rowsMax: 18,
   minutesMax: 60,
   measure: async (context, options) => {
-    const { nodes = 5, warm = 20, seconds = 30, rounds = 3 } = options;
+    const { nodes = 5, warm = 20, seconds = 30, rounds = 3, profile } = options;
     const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
     const columns = [
       { release: await buildFirstRelease(context.say), delayMs: 0 },
@@ -34,7 +34,7 @@ export const whole: Part = {
       { release: CURRENT, delayMs: DELAY_MS },
     ];
     const plans = orders.flatMap((order) =>
-      columns.map((column) => ({ order, ...column, nodes, warm, seconds })),
+      columns.map((column) => ({ order, ...column, nodes, warm, seconds, profile })),
     );
     const runs = plans.map((): WholeFigures[] => []);
     const bareRates: number[] = [];
