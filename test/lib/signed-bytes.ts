@@ -163,6 +163,28 @@ export function pathOf(leaves: readonly Uint8Array[], index: number): readonly U
     : [...pathOf(right, index - at), rootOf(left)];
 }
 
+/**
+ * Each leaf's own path, from a multiproof.
+ * @param leaves some of a frame of `size`, by index
+ * @param others the roots of the largest subtrees without any of them, from left to right
+ */
+export function pathsOf(leaves: ReadonlyMap<number, Uint8Array>, size: number, others: Buffer) {
+  const paths = new Map(Array.from(leaves.keys(), (index) => [index, [] as Uint8Array[]]));
+  let taken = 0;
+  const visit = (from: number, width: number, inside: readonly number[]): Uint8Array => {
+    if (inside.length === 0) return others.subarray(taken, (taken += 32));
+    if (width === 1) return hash(0, leaves.get(from)!);
+    const half = leftOf(width);
+    const sides = Object.groupBy(inside, (index) => (index < from + half ? "left" : "right"));
+    const left = visit(from, half, sides.left ?? []);
+    const right = visit(from + half, width - half, sides.right ?? []);
+    for (const index of inside) paths.get(index)!.push(index < from + half ? right : left);
+    return parentOf(left, right);
+  };
+  visit(0, size, [...leaves.keys()]);
+  return paths;
+}
+
 /** The root that a path leads to; null when its length does not fit the place. */
 function climb({ leaf, index, size, path }: Omit<RawProof, "signature">): Uint8Array | null {
   const sibling = path.at(-1);

@@ -88,11 +88,11 @@ test("an installation that is stopped leaves the old state, and needs no second 
   await start(3);
   order.links.isLost = () => false;
   let isStopping = false;
-  state.replaceTx = (tx) => {
+  state.putRow = (...row) => {
     isStopping = true;
     void seats[3].node.stop({ signal: AbortSignal.abort() });
-    delete state.replaceTx;
-    return state.replaceTx(tx);
+    delete state.putRow;
+    return state.putRow(...row);
   };
   await until("it installs", () => isStopping);
   await stop(3);
@@ -234,7 +234,7 @@ test("a node whose state diverges signs neither blocks nor outcomes, also after 
   await cast("paid", 7);
   await cast("a", 7, [0, 1]);
   await stop(3);
-  order.disks[3].state.db.run("DELETE FROM vote WHERE tx = 'a' AND node = 'node-001'");
+  order.disks[3].state.db.run("UPDATE tx SET value = json_remove(value, '$[1][0]') WHERE id = 'a'");
   await start(3);
   await working(1, [3]);
   await cast("a", 7, [2]);

@@ -19,9 +19,11 @@ export const MISTAKES = {
   "clocks-not-stored": {
     law: LAWS.state,
     plant: ({ log: { store } }) => {
-      const putTx = store.state.putTx.bind(store.state);
-      store.state.putTx = (tx, ...rest) =>
-        putTx({ ...tx, clocks: { ...tx.clocks, day: null } }, ...rest);
+      for (const name of ["putTx", "putRow"]) {
+        const put = store.state[name].bind(store.state);
+        store.state[name] = (tx, ...rest) =>
+          put({ ...tx, clocks: { ...tx.clocks, day: null } }, ...rest);
+      }
     },
   },
   "one-proposer-ends-a-clock": {

@@ -1,6 +1,7 @@
 import {
   charterToJson,
   decodeVote,
+  type NodeId,
   parseTxId,
   readCharter,
   type SignedVote,
@@ -9,26 +10,14 @@ import {
   type TxRecord,
   unwrap,
 } from "@quorate/core";
-import type { Head, Tx, Violation } from "./state.ts";
+import type { Head, Tx, Violation, VotePlace } from "./state.ts";
 import { fromCanonical, toCanonical } from "./canonical.ts";
 
-// The state as state hashes and snapshots hold it. Any change here needs a new version of the rules.
-// The decoders check no shape: they read only text that a quorum has signed the hash of.
-
-/** All that the state holds about one id. */
-export interface StoredId {
-  readonly tx: Tx;
-  readonly violations: readonly Violation[];
-}
-
-/** An id as a snapshot brings it. Its votes are most of the work, so they stay encoded until one is needed. */
-export interface PackedId extends StoredId {
-  /** For `decodeVotes`. Null if it has none. `tx` lacks them. */
-  readonly votes: string | null;
-}
+// The state as rows, state hashes and snapshots hold it. Any change here needs a new version of the rules.
+// The decoders check no shape: they read only this node's own text, or text that a quorum has signed the hash of.
 
 /** An id without its votes and violations. Fields that every id has go by place, and optional ones by name. */
-export function txFields({ snapshot, clocks, opener, seenBy, ...optional }: Tx) {
+function txFields({ snapshot, clocks, opener, seenBy, places: _, ...optional }: Tx) {
   const { txId, status, record, claim, decision } = snapshot;
   return [
     txId,
@@ -51,7 +40,6 @@ function txFrom(fields: ReturnType<typeof txFields>): Tx {
       txId,
       status,
       record: record && recordFrom(record),
-      // The store keeps these two beside the id.
       votes: new Map(),
       violations: new Map(),
       claim: fromCanonical(claim),
@@ -114,10 +102,45 @@ function voteFrom([leaf, index, size, path, base64]: VoteFields): SignedVote {
   return { vote, proof: { leaf, index, size, path, signature } };
 }
 
-/** One line of JSON. Votes keep the order in which they were recorded. */
-export function encodeId({ tx, violations }: StoredId): string {
-  const votes = Array.from(tx.snapshot.votes.values(), voteFields);
-  return JSON.stringify([txFields(tx), votes, toCanonical(violations)]);
+type Row = readonly [ReturnType<typeof txFields>, votes: readonly (VotePlace | VoteFields)[]];
+
+/** An id without its violations, as JSON. Votes keep the order in which they were recorded. */
+export function encodeRow(tx: Tx): string {
+  const votes = Array.from(
+    tx.snapshot.votes,
+    ([nodeId, vote]) => tx.places?.get(nodeId) ?? voteFields(vote),
+  );
+  return JSON.stringify([txFields(tx), votes] satisfies Row);
+}
+
+/** Leaves the votes out, because they are most of the work. */
+export function decodeFields(row: string): Tx {
+  const [fields]: Row = JSON.parse(row);
+  return txFrom(fields);
+}
+
+export function decodeRow(row: string, voteAt: (place: VotePlace) => SignedVote): Tx {
+  const [fields, stored]: Row = JSON.parse(row);
+  const votes = new Map<NodeId, SignedVote>();
+  const places = new Map<NodeId, VotePlace>();
+  for (const one of stored) {
+    const signed = one.length === 3 ? voteAt(one) : voteFrom(one);
+    votes.set(signed.vote.nodeId, signed);
+    if (one.length === 3) places.set(signed.vote.nodeId, one);
+  }
+  const tx = txFrom(fields);
+  return { ...tx, snapshot: { ...tx.snapshot, votes }, places };
+}
+
+/** All that the state holds about one id. */
+export interface StoredId {
+  readonly row: string;
+  readonly violations: readonly Violation[];
+}
+
+/** An id's line in a snapshot. JSON has no raw tab. */
+export function encodeId({ row, violations }: StoredId): string {
+  return `${row}\t${JSON.stringify(toCanonical(violations))}`;
 }
 
 /** Reads only a line's first field. An id has no character that JSON escapes. */
@@ -126,18 +149,9 @@ export function idOfLine(line: string): TxId {
   return unwrap(parseTxId(line.slice(start, line.indexOf('"', start))));
 }
 
-export function decodeId(line: string): PackedId {
-  const [fields, votes, violations] = JSON.parse(line);
-  return {
-    tx: txFrom(fields),
-    votes: votes.length === 0 ? null : JSON.stringify(votes),
-    violations: fromCanonical(violations),
-  };
-}
-
-export function decodeVotes(text: string): SignedVote[] {
-  const votes: VoteFields[] = JSON.parse(text);
-  return votes.map(voteFrom);
+export function decodeId(line: string): StoredId {
+  const tab = line.indexOf("\t");
+  return { row: line.slice(0, tab), violations: fromCanonical(JSON.parse(line.slice(tab))) };
 }
 
 export function encodeHead({ charters, ...rest }: Head): string {

@@ -3,7 +3,7 @@ import type { Block } from "@quorate/consensus";
 import { isRecord, ok, parseJson } from "@quorate/core";
 import type { Head } from "./state.ts";
 import { toCanonical } from "./canonical.ts";
-import { txFields } from "./state-codec.ts";
+import { encodeRow } from "./state-codec.ts";
 import type { Executed } from "./tally.ts";
 
 /**
@@ -21,15 +21,10 @@ export function nextStateHash(
     charters: head.charters.at(-1)?.charter.fingerprint,
     bans: Array.from(head.bans, ([peerId, { reason, grade }]) => [peerId, reason, grade]),
   };
-  const ids = written.map((tx) => [
-    txFields(tx),
-    Array.from(tx.snapshot.votes, ([nodeId, { vote }]) => `${nodeId} ${vote.value}`),
-  ]);
   const violations = changes.flatMap((one) => (one.kind === "violation" ? one.violation : []));
   const hash = createHash("sha256");
-  hash.update(
-    JSON.stringify(["quorate/state/v1", toCanonical(summary), ids, toCanonical(violations)]),
-  );
+  hash.update(JSON.stringify(["quorate/state/v1", toCanonical(summary), toCanonical(violations)]));
+  hash.update(written.map(encodeRow).join("\n"));
   for (const entry of entries) hash.update("\n").update(entry);
   return hash.digest("hex");
 }

@@ -1,10 +1,21 @@
-import type { Bytes32, PeerId, SignedCharter, TxRecord, TxSnapshot, Value } from "@quorate/core";
+import type {
+  Bytes32,
+  NodeId,
+  PeerId,
+  SignedCharter,
+  TxRecord,
+  TxSnapshot,
+  Value,
+} from "@quorate/core";
 import type { Anchor, BanEntry, StandaloneViolation } from "@quorate/ports";
 import type { Clock, Marks } from "./payload.ts";
 
 // The state that the log replicates. Its field names are stored, so they are format.
 
 export type Violation = StandaloneViolation["violation"];
+
+/** Where a block has a vote: the block, its part there, and its index in that part. */
+export type VotePlace = readonly [height: number, part: number, index: number];
 
 /** One id. `clocks` has the height at which each of its running clocks began. */
 export interface Tx {
@@ -14,6 +25,11 @@ export interface Tx {
   readonly opener: PeerId | null;
   /** The proposers that have seen its value in the contract. */
   readonly seenBy: readonly PeerId[];
+  /**
+   * Since version 2 of the rules: where its votes came, if that was after its `day` began. The state
+   * keeps the parts of those blocks. Any other vote is stored with a proof of its own.
+   */
+  readonly places?: ReadonlyMap<NodeId, VotePlace> | undefined;
   /** The chain transaction that all of them have named, until the id is confirmed. */
   readonly seenIn?: NonNullable<TxRecord["chain"]> | undefined;
   /** The proposers that have found that its claim can't be paid any more. */

@@ -51,7 +51,7 @@ import {
   type Payload,
   PAYLOAD_MAX,
 } from "./payload.ts";
-import type { Head, Tx, Violation } from "./state.ts";
+import type { Head, Tx, Violation, VotePlace } from "./state.ts";
 import { idOf, type StateStore } from "../storage/state-store.ts";
 
 export interface TallyDependencies {
@@ -89,6 +89,7 @@ export interface Executed {
 /** A payload whose signatures are verified. */
 interface Opened extends Payload {
   readonly votes: readonly VerifiedVote[];
+  readonly places: ReadonlyMap<VerifiedVote, VotePlace>;
   readonly offences: readonly StandaloneViolation[];
 }
 
@@ -128,6 +129,8 @@ export class ReplicatedTally {
   /** The stored votes of the touched ids that the store has yet to get. */
   readonly #unsaved = new Map<TxId, TxSnapshot["votes"]>();
   #run = newRun(0);
+  /** Where that block has its votes. Null under version 1 of the rules, which stores each vote apart. */
+  #places: Opened["places"] | null = null;
 
   constructor(first: Charter, store: StateStore, dependencies: TallyDependencies) {
     this.#store = store;
@@ -263,17 +266,17 @@ export class ReplicatedTally {
     const { parts, evidence, timeMs } = read.value;
     if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
     if (!areReportsValid(read.value, block.proposer, charters, verify)) return null;
-    const votes: VerifiedVote[] = [];
-    for (const { part } of parts) {
+    const places = new Map<VerifiedVote, VotePlace>();
+    for (const [at, { part }] of parts.entries()) {
       const set = charters.get(part.votes[0].epoch);
       const genuine = set && verifyPart(part, set, verify);
       if (!genuine) return null;
-      votes.push(...genuine);
+      for (const [index, vote] of genuine.entries()) places.set(vote, [block.height, at, index]);
     }
     const offences = evidence.flatMap((one) => this.offenceOf(one, timeMs) ?? []);
     const follows = areChartersValid(this.charter, read.value, block, this.#deps);
     return follows && offences.length === evidence.length
-      ? { ...read.value, votes, offences }
+      ? { ...read.value, votes: [...places.keys()], places, offences }
       : null;
   }
 
@@ -286,6 +289,12 @@ export class ReplicatedTally {
     assert(opened !== null, "honest trustees have verified a final block");
     const { timeMs, marks, charter } = opened;
     this.#run = newRun(timeMs);
+    this.#places = this.charter.rules.version >= 2 ? opened.places : null;
+    if (this.#places !== null)
+      this.#store.parts.put(
+        height,
+        opened.parts.map(({ part }) => part),
+      );
     head.height = height;
     head.hash = hashOf(block);
     const anchor = opened.anchor ?? head.said.get(proposer)?.anchor;
@@ -315,8 +324,10 @@ export class ReplicatedTally {
 
   #save(): void {
     for (const [txId, stored] of this.#unsaved) {
-      this.#store.putTx(this.tx(txId), stored);
-      this.#txs.set(txId, this.tx(txId));
+      const tx = this.tx(txId);
+      if (this.#places === null) this.#store.putTx(tx, stored);
+      else this.#store.putRow(tx);
+      this.#txs.set(txId, tx);
     }
     this.#unsaved.clear();
   }
@@ -378,7 +389,19 @@ export class ReplicatedTally {
       },
       opener: isLone && status === "COLLECTING" ? (opener ?? newVotes[0]?.peerId ?? null) : null,
     });
+    this.#notePlaces(txId, newVotes);
     for (const violation of writes.violations) this.#accuse(violation);
+  }
+
+  #notePlaces(txId: TxId, votes: readonly VerifiedVote[]): void {
+    if (this.#places === null || votes.length === 0) return;
+    const places = new Map(this.tx(txId).places);
+    for (const one of votes) {
+      const place = this.#places.get(one);
+      assert(place !== undefined, "a new vote is from this block");
+      places.set(one.vote.nodeId, place);
+    }
+    this.#put(txId, { places });
   }
 
   #start(clock: Clock, ms: number): number {
@@ -465,7 +488,9 @@ export class ReplicatedTally {
   /** A lone id leaves, and may open again. One that has ended keeps all but its votes. */
   #endDay(snapshot: TxSnapshot): void {
     const { txId, status } = snapshot;
-    const { opener, clocks } = this.tx(txId);
+    const { opener, clocks, places } = this.tx(txId);
+    // The parts of its blocks may go now.
+    if (places !== undefined) this.#put(txId, { places: undefined });
     const isOver = status === "CONFIRMED" || status === "ABORTED_BYZANTINE";
     if (opener !== null) this.#expireLone(snapshot);
     else if (isOver && clocks.deadline === null)

@@ -6,6 +6,7 @@ import {
   idChunksOf,
   type Layer,
   type Manifest,
+  partChunksOf,
   type SignedSnapshot,
 } from "./format.ts";
 
@@ -62,7 +63,11 @@ export class Download {
     const layer = this.#store.readJson<Layer>(name);
     this.layers.push(name);
     this.#descendTo(layer.previous);
-    return [...idChunksOf(layer, this.manifest), ...layer.files.flatMap(({ chunks }) => chunks)];
+    return [
+      ...idChunksOf(layer, this.manifest),
+      ...partChunksOf(layer, this.manifest),
+      ...layer.files.flatMap(({ chunks }) => chunks),
+    ];
   }
 
   #descendTo(layer: ChunkName | null): void {

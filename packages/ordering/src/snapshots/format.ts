@@ -7,7 +7,7 @@ import type { LedgerHead } from "@quorate/ports";
 //
 //     manifest → the head, and the ledger's unfinished files
 //        ↓
-//     layer → layer → … → first layer       each → ids, and the ledger's finished tiles
+//     layer → layer → … → first layer       each → ids, their votes, and the ledger's finished tiles
 //
 // A layer holds only what has changed since the one before it, and later snapshots share it. So the
 // cost of a snapshot does not depend on the log's age.
@@ -51,6 +51,8 @@ export interface Layer {
   /** Lines of ids whose day is over, and of the others. An id in a later layer replaces it. */
   readonly archived: readonly ChunkName[];
   readonly live: readonly ChunkName[];
+  /** Lines of the frame parts that live ids point to. */
+  readonly parts: readonly ChunkName[];
   readonly files: readonly LedgerFile[];
 }
 
@@ -61,7 +63,7 @@ export interface Manifest {
   readonly head: readonly ChunkName[];
   /** The newest one. */
   readonly layer: ChunkName;
-  /** The live ids of layers below this height are all replaced. */
+  /** The live ids of layers below this height are all replaced, and no id points to a block below it. */
   readonly liveFrom: number;
   readonly ledger: LedgerHead;
   readonly files: readonly LedgerFile[];
@@ -112,4 +114,9 @@ export function openChunk(name: ChunkName, compressed: Uint8Array): Buffer | nul
 /** The chunks of a layer's ids that a snapshot still needs. */
 export function idChunksOf(layer: Layer, { liveFrom }: Manifest): ChunkName[] {
   return [...layer.archived, ...layer.live.filter((name) => heightOf(name) >= liveFrom)];
+}
+
+/** The same of its parts. */
+export function partChunksOf(layer: Layer, { liveFrom }: Manifest): ChunkName[] {
+  return layer.parts.filter((name) => heightOf(name) >= liveFrom);
 }

@@ -2,9 +2,9 @@ import { emptySnapshot } from "@quorate/core";
 import type { Change } from "@quorate/ports";
 import { DivergedError, type ReplicatedState } from "../application/apply-block.ts";
 import { changesOf } from "../application/changes.ts";
-import { decodeHead, decodeId, idOfLine, type StoredId } from "../application/state-codec.ts";
+import { decodeFields, decodeHead, decodeId, idOfLine } from "../application/state-codec.ts";
 import { segmentAfter } from "../handover/segments.ts";
-import type { Head, Tx } from "../application/state.ts";
+import type { Head, Tx, Violation } from "../application/state.ts";
 import type { StateStore } from "../storage/state-store.ts";
 import {
   type ChunkName,
@@ -12,6 +12,7 @@ import {
   type Layer,
   type LedgerFile,
   type Manifest,
+  partChunksOf,
 } from "./format.ts";
 import { IDS_PER_TURN } from "./take.ts";
 
@@ -52,10 +53,17 @@ export async function installSnapshot(
   publish([{ kind: "config" }]);
   publish(Array.from(head.bans, ([peerId, ban]) => ({ kind: "ban", peerId, ban })));
 
+  // Then the votes, because an id may point into any layer before its own.
+  for (const name of layers) {
+    const chunks = partChunksOf(snapshots.readJson<Layer>(name), manifest);
+    for (const line of linesOf(snapshots.read(chunks))) state.parts.putLine(line);
+    await yieldTurn();
+  }
+
   const writtenBefore = state.lastWrite();
   for (const name of layers) {
     const layer = snapshots.readJson<Layer>(name);
-    const lines = snapshots.read(idChunksOf(layer, manifest)).toString().split("\n").slice(0, -1);
+    const lines = linesOf(snapshots.read(idChunksOf(layer, manifest)));
     putFiles(layer.files, state);
     do {
       const changes = lines
@@ -68,8 +76,13 @@ export async function installSnapshot(
 
   putFiles(manifest.files, state);
   state.putLedgerHead(manifest.ledger);
+  state.parts.dropBefore(manifest.liveFrom);
   snapshots.forgetChanged();
   await ledger.reload();
+}
+
+function linesOf(bytes: Buffer): string[] {
+  return bytes.toString().split("\n").slice(0, -1);
 }
 
 function putFiles(files: readonly LedgerFile[], state: StateStore): void {
@@ -86,12 +99,14 @@ function putId(line: string, writtenBefore: number, { state, tally }: Replicated
   const txId = idOfLine(line);
   const written = state.lastWriteOf(txId);
   if (written > writtenBefore) return [];
-  const id = decodeId(line);
-  state.replaceTx(id);
+  const { row, violations } = decodeId(line);
+  const fields = decodeFields(row);
+  state.putRow(fields, row);
+  for (const violation of violations) state.putViolation(violation);
   tally.forget(txId);
   const isNew = written === 0;
-  if (isNew && isFinished(id.tx)) return [];
-  return changesCreating({ tx: state.tx(txId), violations: id.violations }, tally.head);
+  if (isNew && isFinished(fields)) return [];
+  return changesCreating(state.tx(txId), violations, tally.head);
 }
 
 function isFinished({ snapshot, clocks }: Tx): boolean {
@@ -99,7 +114,7 @@ function isFinished({ snapshot, clocks }: Tx): boolean {
 }
 
 /** The id is told as a new one, which replaces whatever the node's view has of it. */
-function changesCreating({ tx, violations }: StoredId, { charters }: Head): Change[] {
+function changesCreating(tx: Tx, violations: readonly Violation[], { charters }: Head): Change[] {
   const { txId, status } = tx.snapshot;
   if (status === null) return [{ kind: "status", txId, status, created: false }];
   const changes = changesOf({ before: { ...tx, snapshot: emptySnapshot(txId) }, now: tx });

@@ -116,7 +116,9 @@ test("a snapshot writes only what has changed, and the votes of archived ids lea
   const log = await openLog();
   const { snapshots, db } = log.at(0).state;
   const idsIn = (names) => snapshots.read(names).toString().split("\n").length - 1;
-  const liveIds = () => idsIn(db.column("SELECT name FROM chunk WHERE name LIKE 'live/%'"));
+  const liveText = () =>
+    snapshots.read(db.column("SELECT name FROM chunk WHERE name LIKE 'live/%'")).toString();
+  const liveIds = () => liveText().match(/^\[/gm).length;
   // Enough for a full tile of the ledger.
   for (let i = 0; i < 70; i++) log.hear(cast("1111", `old-${i}`));
   log.run();
@@ -130,6 +132,8 @@ test("a snapshot writes only what has changed, and the votes of archived ids lea
   const last = await log.snapshot();
   const { live, archived, files } = snapshots.readJson(last.manifest.layer);
   expect([idsIn(live), archived, files, liveIds()]).toEqual([1, [], [], 1]);
+  const parts = db.column("SELECT value ->> '$.txIds' FROM part");
+  expect([parts, liveText().includes("old-")]).toEqual([Array(4).fill('["new"]'), false]);
 
   const copy = await openBench(cluster);
   await transfer(last, log.at(0), copy.at(0));
@@ -137,6 +141,35 @@ test("a snapshot writes only what has changed, and the votes of archived ids lea
   const rival = { ...first.manifest, layer: "another" };
   expect(() => new Download(last, rival, snapshots).advance()).toThrow(DivergedError);
 });
+
+test("an id that outlives its day keeps its votes, when the parts of their blocks are gone", async () => {
+  const log = await openLog();
+  const votes = cast("1111", "unpaid");
+  log.hear(votes);
+  log.run();
+  await log.snapshot();
+  await log.clock.advance(DAY_MS);
+  log.run();
+  const copy = await openBench(cluster);
+  await transfer(await log.snapshot(), log.at(0), copy.at(0));
+  for (const { state } of [log.at(0), copy.at(0)]) {
+    expect(state.db.column("SELECT height FROM part")).toEqual([]);
+    const stored = [...state.tx(txIdOf("unpaid")).snapshot.votes.values()];
+    expect(stored).toEqual(votes.map(({ vote, proof }) => ({ vote, proof })));
+  }
+});
+
+test.each(["DELETE FROM part", "UPDATE part SET value = '{}'", "UPDATE tx SET value = '[['"])(
+  "after %s, the error names the file and the remedy",
+  async (sql) => {
+    const log = await openLog();
+    log.hear(cast("11", "a"));
+    log.run();
+    const { state } = log.at(0);
+    state.db.run(sql);
+    expect(() => state.tx(txIdOf("a"))).toThrow(/state\.db .*(missing|damaged).*move it/);
+  },
+);
 
 test("a newcomer hears of no id that ended within a snapshot, and adds late votes to installed ones", async () => {
   const log = await openLog();

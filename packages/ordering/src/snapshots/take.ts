@@ -1,7 +1,7 @@
 import { assert, utf8 } from "@quorate/core";
 import type { ReplicatedState } from "../application/apply-block.ts";
 import { toCanonical } from "../application/canonical.ts";
-import { encodeHead, encodeId, type StoredId } from "../application/state-codec.ts";
+import { encodeHead, encodeId } from "../application/state-codec.ts";
 import type { SnapshotStore } from "../storage/snapshot-store.ts";
 import type { Head } from "../application/state.ts";
 import {
@@ -9,6 +9,7 @@ import {
   type HeldSnapshot,
   type Layer,
   type LedgerFile,
+  type Lifetime,
   type Manifest,
   SNAPSHOT_LIMITS,
 } from "./format.ts";
@@ -39,11 +40,18 @@ export async function takeSnapshot(
   if (last === null) snapshots.markAllChanged();
   for (;;) {
     const txIds = snapshots.takeChanged(IDS_PER_TURN);
-    for (const txId of txIds)
-      layers.addId({ tx: tally.tx(txId), violations: state.violationsOf(txId) });
+    for (const txId of txIds) {
+      const id = state.storedId(txId);
+      layers.addLine(id.isArchived ? "archived" : "live", encodeId(id));
+    }
     if (txIds.length < IDS_PER_TURN) break;
     await yieldTurn();
   }
+
+  // Each live id was written when its day began, or later, and its votes came no earlier.
+  const liveFrom = state.oldestDay() ?? height + 1;
+  state.parts.dropBefore(liveFrom);
+  for (const line of state.parts.linesFrom((last?.height ?? 0) + 1)) layers.addLine("parts", line);
 
   ledger.save();
   const ledgerHead = await state.ledger.head();
@@ -66,8 +74,7 @@ export async function takeSnapshot(
     logChars,
     head: snapshots.write("top", height, utf8(encodeHead(tally.head))),
     layer: layers.end(),
-    // Each live id was written when its day began, or later.
-    liveFrom: state.oldestDay() ?? height + 1,
+    liveFrom,
     ledger: ledgerHead,
     files,
   };
@@ -79,13 +86,14 @@ function canonicalBytes(document: Manifest | Layer): Uint8Array {
   return utf8(JSON.stringify(toCanonical(document)));
 }
 
-/** Puts ids and files into as many layers as they need. */
+type Lines = keyof Pick<Layer, "archived" | "live" | "parts">;
+
+/** Puts ids, parts and files into as many layers as they need. */
 class LayerWriter {
   readonly #store: SnapshotStore;
   readonly #height: number;
   #previous: ChunkName | null;
-  readonly #archived: string[] = [];
-  readonly #live: string[] = [];
+  readonly #lines: Record<Lines, string[]> = { archived: [], live: [], parts: [] };
   readonly #files: LedgerFile[] = [];
   #size = 0;
 
@@ -95,10 +103,9 @@ class LayerWriter {
     this.#previous = previous;
   }
 
-  addId(id: StoredId): void {
-    const line = `${encodeId(id)}\n`;
-    (id.tx.clocks.day === null ? this.#archived : this.#live).push(line);
-    this.#grow(line.length);
+  addLine(kind: Lines, line: string): void {
+    this.#lines[kind].push(`${line}\n`);
+    this.#grow(line.length + 1);
   }
 
   addFile(path: string, bytes: Uint8Array): void {
@@ -111,17 +118,19 @@ class LayerWriter {
     if (this.#size === 0 && this.#previous !== null) return this.#previous;
     const layer: Layer = {
       previous: this.#previous,
-      archived: this.#store.write(
-        "archive",
-        this.#height,
-        Buffer.from(this.#archived.splice(0).join("")),
-      ),
-      live: this.#store.write("live", this.#height, Buffer.from(this.#live.splice(0).join(""))),
+      archived: this.#write("archived", "archive"),
+      live: this.#write("live", "live"),
+      parts: this.#write("parts", "live"),
       files: this.#files.splice(0),
     };
     this.#size = 0;
     this.#previous = this.#store.writeChunk("archive", this.#height, canonicalBytes(layer));
     return this.#previous;
+  }
+
+  #write(kind: Lines, lifetime: Lifetime): ChunkName[] {
+    const bytes = Buffer.from(this.#lines[kind].splice(0).join(""));
+    return this.#store.write(lifetime, this.#height, bytes);
   }
 
   #grow(size: number): void {

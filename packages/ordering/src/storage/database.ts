@@ -48,6 +48,11 @@ export class Database {
     }
   }
 
+  /** An error that names this file and the remedy. */
+  damage(what: string, cause?: unknown): SqliteFileError {
+    return new SqliteFileError(this.#file, this.#format, corrupt(what, cause));
+  }
+
   /** Damage gets the file's name and the remedy. */
   #named(cause: unknown): unknown {
     const error = new SqliteFileError(this.#file, this.#format, cause);
@@ -85,6 +90,10 @@ function unpack(bytes: Uint8Array): ReturnType<typeof deserialize> {
   try {
     return deserialize(bytes);
   } catch (cause) {
-    throw Object.assign(new Error("a row is damaged", { cause }), { errcode: CORRUPT });
+    throw corrupt("a row is damaged", cause);
   }
+}
+
+function corrupt(what: string, cause: unknown): Error {
+  return Object.assign(new Error(what, { cause }), { errcode: CORRUPT });
 }

@@ -12,15 +12,19 @@ import {
 } from "@quorate/core";
 import { tileIn } from "@quorate/ledger";
 import type { LedgerAppend, LedgerHead, LedgerStore } from "@quorate/ports";
-import type { SqliteFormat } from "@quorate/sqlite";
+import { SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
+import { PART_SCHEMA, PartStore } from "./part-store.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
 import { CLOCKS, type Clock } from "../application/payload.ts";
 import type { Head, Tx, Violation } from "../application/state.ts";
-import { decodeVotes, type PackedId } from "../application/state-codec.ts";
+import { decodeFields, decodeRow, encodeRow, type StoredId } from "../application/state-codec.ts";
 
-/** A row of `vote` holds one vote, or as text and without a node all that a snapshot has brought. */
+/**
+ * Under version 1 of the rules an id is a packed row of `tx`, and one of `vote` for each vote, as
+ * release 0.1.0 reads them. Version 2 writes one row of text, whose votes point into `part`.
+ */
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS file (path TEXT PRIMARY KEY, value BLOB);
   CREATE TABLE IF NOT EXISTS tx (id TEXT PRIMARY KEY, status TEXT, ${CLOCKS.join(", ")}, value BLOB);
@@ -34,7 +38,7 @@ const OPEN_INDEX = `CREATE INDEX open_tx ON tx (day, id) WHERE ${IS_OPEN}`;
 
 const FORMAT: SqliteFormat = {
   name: "the log's state",
-  migrations: [SCHEMA, OPEN_INDEX, SNAPSHOT_SCHEMA],
+  migrations: [SCHEMA, OPEN_INDEX, SNAPSHOT_SCHEMA, PART_SCHEMA],
   remedies: {
     damaged:
       "move it and its -wal file aside: the node then rebuilds it from log.db. If blocks are pruned, move its whole folder aside",
@@ -48,12 +52,14 @@ const FORMAT: SqliteFormat = {
  */
 export class StateStore {
   readonly db: Database;
+  readonly parts: PartStore;
   readonly snapshots: SnapshotStore;
 
   /** @param directory null keeps the state in memory */
   constructor(directory: string | null, isOwner = true) {
     const file = directory === null ? ":memory:" : join(directory, "state.db");
     this.db = new Database(file, FORMAT, isOwner);
+    this.parts = new PartStore(this.db);
     this.snapshots = new SnapshotStore(this.db);
   }
 
@@ -88,40 +94,69 @@ export class StateStore {
   }
 
   tx(txId: TxId): Tx {
-    const [row] = this.db.column<Tx>("SELECT value FROM tx WHERE id = ?", txId);
+    const row = this.#row(txId);
     const clocks = { settle: null, deadline: null, day: null };
     if (row === undefined)
       return { snapshot: emptySnapshot(txId), clocks, opener: null, seenBy: [] };
-    const sql = "SELECT value FROM vote WHERE tx = ? ORDER BY rowid";
-    const all = this.db
-      .column<SignedVote | string>(sql, txId)
-      .flatMap((one) => (typeof one === "string" ? decodeVotes(one) : one));
+    const tx =
+      typeof row === "string"
+        ? this.#decoded(row, (text) => decodeRow(text, (place) => this.parts.vote(place)))
+        : this.#withVoteRows(row);
     const violations = new Map<NodeId, Set<ViolationType>>();
     for (const { nodeId, type } of this.violationsOf(txId))
       if (nodeId !== null) addViolation(violations, nodeId, type);
-    const votes = new Map(all.map((one) => [one.vote.nodeId, one]));
-    return { ...row, snapshot: { ...row.snapshot, votes, violations } };
+    return { ...tx, snapshot: { ...tx.snapshot, violations } };
   }
 
-  /** @param before the votes that are stored already */
+  #row(txId: TxId): Tx | string | undefined {
+    return this.db.column<Tx | string>("SELECT value FROM tx WHERE id = ?", txId)[0];
+  }
+
+  #decoded(row: string, decode: (row: string) => Tx): Tx {
+    try {
+      return decode(row);
+    } catch (cause) {
+      throw cause instanceof SqliteFileError ? cause : this.db.damage("a row is damaged", cause);
+    }
+  }
+
+  #withVoteRows(tx: Tx): Tx {
+    const sql = "SELECT value FROM vote WHERE tx = ? ORDER BY rowid";
+    const all = this.db.column<SignedVote>(sql, tx.snapshot.txId);
+    const votes = new Map(all.map((one) => [one.vote.nodeId, one]));
+    return { ...tx, snapshot: { ...tx.snapshot, votes } };
+  }
+
+  /** Under version 1 of the rules. @param before the votes that are stored already */
   putTx(tx: Tx, before: TxSnapshot["votes"]): void {
-    const { txId, status, votes } = tx.snapshot;
-    const row = pack({ ...tx, snapshot: { ...tx.snapshot, votes: null, violations: null } });
-    const clocks = CLOCKS.map((clock) => tx.clocks[clock]);
-    this.db.run("REPLACE INTO tx VALUES (?, ?, ?, ?, ?, ?)", txId, status, ...clocks, row);
+    const { txId, votes } = tx.snapshot;
+    this.#replace(tx, pack({ ...tx, snapshot: { ...tx.snapshot, votes: null, violations: null } }));
     if (votes.size < before.size) this.db.run("DELETE FROM vote WHERE tx = ?", txId);
     for (const [nodeId, { vote, proof }] of votes)
       if (!before.has(nodeId))
         this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
   }
 
-  /** Stores an id from a snapshot. */
-  replaceTx({ tx, votes, violations }: PackedId): void {
-    const { txId } = tx.snapshot;
-    this.putTx(tx, new Map());
-    this.db.run("DELETE FROM vote WHERE tx = ?", txId);
-    if (votes !== null) this.db.run("INSERT INTO vote VALUES (?, '', ?)", txId, votes);
-    for (const violation of violations) this.putViolation(violation);
+  /** Under version 2. */
+  putRow(tx: Tx, row = encodeRow(tx)): void {
+    this.#replace(tx, row);
+    this.db.run("DELETE FROM vote WHERE tx = ?", tx.snapshot.txId);
+  }
+
+  #replace({ snapshot: { txId, status }, clocks }: Tx, row: Uint8Array | string): void {
+    const started = CLOCKS.map((clock) => clocks[clock]);
+    this.db.run("REPLACE INTO tx VALUES (?, ?, ?, ?, ?, ?)", txId, status, ...started, row);
+  }
+
+  /** For a snapshot. */
+  storedId(txId: TxId): StoredId & { readonly isArchived: boolean } {
+    const row = this.#row(txId);
+    const sql = "SELECT day IS NULL FROM tx WHERE id = ?";
+    return {
+      row: typeof row === "string" ? row : encodeRow(this.tx(txId)),
+      violations: this.violationsOf(txId),
+      isArchived: this.db.column(sql, txId)[0] === 1,
+    };
   }
 
   /** Each write of an id has a higher number than all before it. 0 before the first. */
@@ -168,14 +203,18 @@ export class StateStore {
     const day = after === null ? 0 : this.tx(after).clocks.day;
     const sql =
       "SELECT value FROM tx WHERE day NOT NULL AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?";
-    return this.db.column(sql, day, after ?? "", limit);
+    return this.#withoutVotes(this.db.column(sql, day, after ?? "", limit));
   }
 
   /** Like `page`, from a place that holds even if its id is archived meanwhile. */
   pageAfter(which: "open" | "stored", day: number, id: string, limit: number): Tx[] {
     const condition = which === "open" ? IS_OPEN : "day NOT NULL";
     const sql = `SELECT value FROM tx WHERE ${condition} AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?`;
-    return this.db.column(sql, day, id, limit);
+    return this.#withoutVotes(this.db.column(sql, day, id, limit));
+  }
+
+  #withoutVotes(rows: readonly (Tx | string)[]): Tx[] {
+    return rows.map((row) => (typeof row === "string" ? this.#decoded(row, decodeFields) : row));
   }
 
   /** Of those that are not archived. */

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { deserialize } from "node:v8";
+import { fromBase64, pathsOf, writeVote } from "../../../lib/signed-bytes.ts";
 
 // The nodes' own files, where the trustees order the votes: by SQL of its own, past the product's code.
 // They are shown as etcd's keys, so that the same scenarios and the same judge apply.
@@ -60,19 +61,64 @@ async function furthest(directories: readonly string[]): Promise<string> {
 const json = (value: unknown): string =>
   JSON.stringify(value, (_, field) => (typeof field === "bigint" ? String(field) : field));
 
-/** Every vote with its proof. Those that a snapshot has brought lie in one row for each id, as JSON. */
+const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+
+/**
+ * Every vote. Under rules version 1 each has a row. Under version 2 an id's row lists its votes,
+ * as proofs or as places in the table of parts.
+ * @returns with `proof`, which does the hashing only if it is called
+ */
 export function* votesIn(rows: (sql: string) => readonly Row[]) {
-  for (const row of rows("SELECT tx, node, value FROM vote")) {
-    const txId: string = row["tx"]!;
-    if (row["node"] === "")
-      for (const [leaf, index, size, path, signature] of JSON.parse(row["value"]!))
-        yield { txId, ...readLeaf(leaf), leaf, index, size, path, signature };
-    else {
-      const { vote, proof } = unpack(row);
-      const signature = Buffer.from(proof.signature).toString("base64");
-      yield { txId, nodeId: row["node"]!, ...proof, value: vote.value, signature };
-    }
+  for (const row of rows("SELECT value FROM vote")) {
+    const { vote, proof } = unpack(row);
+    yield { ...vote, proof: () => ({ ...proof, signature: base64Of(proof.signature) }) };
   }
+  const parts = new Map(
+    rows("SELECT * FROM part").map((row) => [`${row["height"]} ${row["place"]}`, readPart(row)]),
+  );
+  const sql = "SELECT id, value -> 1 AS votes FROM tx WHERE typeof(value) = 'text'";
+  for (const { id: txId, votes } of rows(sql))
+    for (const stored of JSON.parse(votes!)) {
+      const [leaf, index, size, path, signature] = stored;
+      yield stored.length === 3
+        ? { ...parts.get(`${stored[0]} ${stored[1]}`)!(stored[2]), txId }
+        : { ...readLeaf(leaf), txId, proof: () => ({ leaf, index, size, path, signature }) };
+    }
+}
+
+/** @returns a function that gives the part's n-th vote */
+function readPart(row: Row) {
+  const part = JSON.parse(row["value"]!);
+  const { charter, nodeId, size, signature } = part;
+  const leafAt = (n: number): Uint8Array => {
+    const [epoch, value, issuedAtMs] = [part.epoch, part.values[n], part.issuedAtMs[n]].map(BigInt);
+    const vote = { charter, epoch, txId: part.txIds[n], value, nodeId, issuedAtMs };
+    return writeVote(vote, undefined, value < 2n ** 64n ? 8 : 32);
+  };
+  let paths: ReadonlyMap<number, Uint8Array[]> | undefined;
+  const proofAt = (n: number) => {
+    paths ??= pathsOf(
+      new Map(part.indexes.map((index, i) => [index, leafAt(i)])),
+      size,
+      fromBase64(part.path),
+    );
+    const index = part.indexes[n];
+    const path = base64Of(Buffer.concat(paths.get(index)!));
+    return { leaf: base64Of(leafAt(n)), index, size, path, signature };
+  };
+  return (n: number) => ({ nodeId, value: BigInt(part.values[n]), proof: () => proofAt(n) });
+}
+
+const RECORD_FIELDS =
+  "epoch excluded openedAtMs deadlineAtMs value unanimous thresholdAtMs reason offenders absent chain";
+
+/** An id's row is packed under rules version 1. Under version 2 it is JSON, with its fields by place. */
+function snapshotIn(row: Row) {
+  if (typeof row["value"] !== "string") return unpack(row).snapshot;
+  const [fields] = JSON.parse(row["value"], (_, field) => field?.$n ?? field);
+  const [txId, status, values, claim, decision] = fields;
+  const record = Object.fromEntries(RECORD_FIELDS.split(" ").map((name, i) => [name, values[i]]));
+  return { txId, status, record, claim, decision };
 }
 
 /** A leaf's fields each follow two bytes of length: domain, charter, epoch, id, value, node and time. */
@@ -90,16 +136,16 @@ export async function readKeys(
 ): Promise<ReadonlyMap<string, string>> {
   return readFile(await furthest(directories), "state", (rows) => {
     const keys = new Map<string, string>();
-    for (const { snapshot } of rows("SELECT value FROM tx WHERE status NOT NULL").map(unpack)) {
-      const { txId, status, record, claim, decision } = snapshot;
+    for (const row of rows("SELECT value FROM tx WHERE status NOT NULL")) {
+      const { txId, status, record, claim, decision } = snapshotIn(row);
       keys.set(`transaction_status/${txId}`, status).set(`transactions/${txId}`, json(record));
       if (claim !== null) keys.set(`claims/${txId}`, String(claim));
       if (decision)
         keys.set(`decisions/${txId}`, `${decision.kind}:${decision.value ?? decision.reason}`);
     }
-    for (const { txId, nodeId, ...vote } of votesIn(rows)) {
-      keys.set(`votes/${txId}/${nodeId}`, json(vote));
-      const counter = `vote_counts/${txId}/${vote.value}`;
+    for (const { txId, nodeId, value, proof } of votesIn(rows)) {
+      keys.set(`votes/${txId}/${nodeId}`, json({ ...proof(), value }));
+      const counter = `vote_counts/${txId}/${value}`;
       keys.set(counter, String(Number(keys.get(counter) ?? 0) + 1));
     }
     for (const row of rows("SELECT id, value FROM violation"))

@@ -1,0 +1,70 @@
+import { type FramePart, parseJson, type SignedVote, votesOfPart } from "@quorate/core";
+import { fieldsOfPart, readPart } from "@quorate/ledger";
+import { LRUCache } from "lru-cache";
+import type { VotePlace } from "../application/state.ts";
+import type { Database } from "./database.ts";
+
+export const PART_SCHEMA =
+  "CREATE TABLE part (height INTEGER, place INTEGER, value TEXT NOT NULL, PRIMARY KEY (height, place))";
+
+/** Neighbouring ids are read together, and share their parts. */
+const OPENED_VOTES_MAX = 4_000;
+
+/**
+ * The votes of recent blocks, as the blocks have them: one signature and one proof for each frame.
+ * Ids point here, which takes a tenth of the space that a proof for each vote would.
+ */
+export class PartStore {
+  readonly #db: Database;
+  readonly #opened = new LRUCache<string, readonly SignedVote[]>({
+    maxSize: OPENED_VOTES_MAX,
+    sizeCalculation: (votes) => votes.length,
+  });
+
+  constructor(db: Database) {
+    this.#db = db;
+  }
+
+  put(height: number, parts: readonly FramePart[]): void {
+    for (const [place, part] of parts.entries())
+      this.#putText(height, place, JSON.stringify(fieldsOfPart(part)));
+  }
+
+  #putText(height: number, place: number, text: string): void {
+    this.#db.run("REPLACE INTO part VALUES (?, ?, ?)", height, place, text);
+  }
+
+  /** With a proof of its own. */
+  vote([height, part, index]: VotePlace): SignedVote {
+    const vote = this.#open(height, part)[index];
+    if (vote === undefined) throw this.#db.damage(`a vote of block ${height} is missing`);
+    return vote;
+  }
+
+  #open(height: number, place: number): readonly SignedVote[] {
+    const key = `${height}/${place}`;
+    const known = this.#opened.get(key);
+    if (known !== undefined) return known;
+    const sql = "SELECT value FROM part WHERE height = ? AND place = ?";
+    const read = parseJson(this.#db.column<string>(sql, height, place)[0] ?? "", "", readPart);
+    const votes = read.ok ? votesOfPart(read.value.part) : [];
+    if (votes.length > 0) this.#opened.set(key, votes);
+    return votes;
+  }
+
+  /** For a snapshot: a line `HEIGHT PLACE JSON` for each part of this block and the later ones. */
+  linesFrom(height: number): string[] {
+    const line = "height || ' ' || place || ' ' || value";
+    const sql = `SELECT ${line} FROM part WHERE height >= ? ORDER BY height, place`;
+    return this.#db.column(sql, height);
+  }
+
+  putLine(line: string): void {
+    const [height, place] = line.split(" ", 2);
+    this.#putText(Number(height), Number(place), line.slice(line.indexOf("{")));
+  }
+
+  dropBefore(height: number): void {
+    this.#db.run("DELETE FROM part WHERE height < ?", height);
+  }
+}
