@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { AssertionError } from "@quorate/core";
 import { testCluster } from "@quorate/testkit";
 import { encodeErrorResult, hexToBytes, keccak256, serializeTransaction } from "viem";
@@ -48,6 +49,11 @@ describe("a gas estimate", () => {
     ["does not wait for a silent one", [reverts, { eth_estimateGas: HANG }, says(HONEST)], HONEST],
   ])("%s", async (_law, scripts, gas) => {
     expect(await limitOf(scripts)).toBe(padded(gas));
+  });
+
+  test("of one fast endpoint does not stand alone against two slow ones", async () => {
+    const slow = { ...says(HONEST, BLOCK), eth_estimateGas: () => sleep(1_500, hex(HONEST)) };
+    expect(await limitOf([says(1n, BLOCK), slow, slow])).toBe(padded(HONEST));
   });
 
   test("covers the results that the contract holds, at the price that the chain names", async () => {

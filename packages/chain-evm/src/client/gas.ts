@@ -19,8 +19,9 @@ import { estimateResultGas } from "./result-gas.ts";
 const GAS_HEADROOM_PERCENT = 120n;
 const GAS_HEADROOM_CONSTANT = 20_000n;
 
-// How long the other endpoints are waited for once one has an estimate, in ms.
-const GAS_GRACE_MS = 1_000;
+// How long the other endpoints are waited for once two have an estimate, and once only one has, in ms.
+// A lone estimate may be too low, and a transaction that runs out of gas is paid for.
+const GAS_GRACE_MS = { two: 1_000, one: 4_000 } as const;
 
 // What every transaction costs on Ethereum. Chains that charge for data on another chain ask for more.
 const TRANSFER_GAS_MIN = 21_000n;
@@ -43,9 +44,14 @@ export async function gatherEstimates(
   estimate: Work<bigint>,
   { signal }: AbortOptions,
 ): Promise<readonly bigint[]> {
-  const enough = (there: readonly Reply<bigint>[]): boolean => answersOf(there).length > 0;
   const asked = pool.askAll(estimate, { signal });
-  const replies = await gather(asked, { enough, graceMs: GAS_GRACE_MS }, pool.clock);
+  const afterAnswers = (count: number, graceMs: number): Promise<readonly Reply<bigint>[]> =>
+    gather(asked, { enough: (there) => answersOf(there).length >= count, graceMs }, pool.clock);
+  const usable = pool.labels.filter((_, i) => pool.whyAside(i) === null).length;
+  const replies = await Promise.race([
+    afterAnswers(usable >= 2 ? 2 : 1, GAS_GRACE_MS.two),
+    afterAnswers(1, GAS_GRACE_MS.one),
+  ]);
   const estimates = answersOf(replies).map(({ value }) => value);
   const failures = failuresOf(replies);
   const refusals = failures.map(({ error }) => error).filter((one) => one instanceof ChainError);
