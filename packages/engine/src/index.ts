@@ -21,7 +21,7 @@ export { trusteeMetrics } from "./health/trustee-metrics.ts";
 export type { NodeStore, OrderingPorts } from "./wire-ordering.ts";
 export type { Order, OrderedNode, Recorder } from "./released-order.ts";
 export { TrusteeNode } from "./trustee-node.ts";
-export { verifyOnce } from "./util/verify-once.ts";
+export { recoverOnce, verifyOnce } from "./util/verify-once.ts";
 export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";
 export { Retirer } from "./retirement/retirer.ts";
 export { deliveryMetrics } from "./telemetry/delivery-metrics.ts";

@@ -1,5 +1,6 @@
 import { join } from "node:path";
-import { openKey, recoverSigner } from "@quorate/chain-evm";
+import { openKey } from "@quorate/chain-evm";
+import type { Recover } from "@quorate/core";
 import { NodeCourier, type TrustedCharters, type TrusteeNode } from "@quorate/engine";
 import type { TrusteesLog } from "@quorate/ordering";
 import type { Chain, ChainSigner, Clock, Logger, MetricsFactory } from "@quorate/ports";
@@ -11,6 +12,7 @@ export interface CourierParts {
   readonly logger: Logger;
   readonly metrics: MetricsFactory;
   readonly chain: Chain;
+  readonly recover: Recover;
   readonly charters: TrustedCharters;
   readonly node: TrusteeNode;
   /** The trustee's EVM key. It pays unless the settings name another. */
@@ -38,7 +40,6 @@ export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: C
         ...parts,
         outcomes,
         requests,
-        recover: recoverSigner,
         signer: payerKey === null ? trusteeKey : openKey(payerKey, parts).signer,
         openStore: () => openSenderStore(file, clock),
         isPresent: (peerId) => log.store.isOnline(peerId),

@@ -1,7 +1,7 @@
 import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
-import { logMetrics } from "@quorate/engine";
+import { logMetrics, recoverOnce } from "@quorate/engine";
 import { TrusteesLog } from "@quorate/ordering";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 import { composeAnchoring } from "./compose-anchors.ts";
@@ -13,7 +13,9 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   const { directory, turnMs } = settings.consensus;
   const { chain, gossip } = parts;
   const place = { directory, first: readFirstCharter(settings), peers: peersOf(settings) };
-  const keys = { self: gossip.localPeerId, recover: recoverSigner, signerOf: createVoteSigner };
+  // The log and the courier check the same signatures.
+  const recover = recoverOnce(recoverSigner);
+  const keys = { self: gossip.localPeerId, recover, signerOf: createVoteSigner };
   const delivery = { domain: chain.domain, send: null, turnMs };
   const findRecords = createRecordFinder(
     { ...settings.chain, clusterId: settings.clusterId },
@@ -32,7 +34,7 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),
     attach: (node, charters) =>
-      attachCourier(log, settings, { ...parts, node, charters, trusteeKey: parts.payer }),
+      attachCourier(log, settings, { ...parts, node, charters, recover, trusteeKey: parts.payer }),
     findRecords,
     ledgerOf: () => ({
       files: store.state.ledger,

@@ -1,9 +1,10 @@
 import { type EvmAddress, recordKeyOf } from "@quorate/core";
 import type { AbortOptions, ChainReceipt, Delivery, Hex } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import { keccak256, parseTransaction } from "viem";
+import { parseTransaction } from "viem";
 import { encodeDelivery, recordsView } from "../recorder/recorder-codec.ts";
 import { max, min } from "../rpc/figures.ts";
+import { keccakOfHex } from "../rpc/hex.ts";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { callContract, estimateGas } from "./chain-reads.ts";
 import { type EndpointPool, lasting, type Work } from "./endpoint-pool.ts";
@@ -51,7 +52,7 @@ export class DeliveryGas {
     ]);
     const room = block === null ? null : (block * BLOCK_SHARE_PERCENT) / 100n;
     const estimate = chooseEstimate(estimates, room, this.#ceilingFor(results));
-    this.#estimateByCall.set(keccak256(data), estimate);
+    this.#estimateByCall.set(keccakOfHex(data), estimate);
 
     const limit = withHeadroom((estimate * this.#correctionPercent) / 100n);
     if (room === null || limit <= room) return limit;
@@ -66,8 +67,8 @@ export class DeliveryGas {
   /** Links a transaction to the estimate of the delivery that it carries, if any. */
   noteSent(raw: Hex): void {
     const { data = "0x", gas: limit = 0n } = fieldsOf(raw);
-    const estimate = this.#estimateByCall.get(keccak256(data));
-    if (estimate !== undefined) this.#sent.set(keccak256(raw), { estimate, limit });
+    const estimate = this.#estimateByCall.get(keccakOfHex(data));
+    if (estimate !== undefined) this.#sent.set(keccakOfHex(raw), { estimate, limit });
   }
 
   /** @param receipt one on which endpoints agree: a single one must not set the limits */

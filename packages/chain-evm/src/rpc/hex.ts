@@ -1,4 +1,4 @@
-import { assert, type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
+import { assert, type EvmAddress, keccak256, parseEvmAddress, unwrap } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 
 const isHex = (text: string): text is Hex => /^0x[0-9a-f]*$/.test(text);
@@ -8,6 +8,11 @@ export function parseHex(input: unknown): Hex | null {
   if (typeof input !== "string") return null;
   const text = input.toLowerCase();
   return isHex(text) ? text : null;
+}
+
+/** Keccak-256 by core's WebAssembly. viem's takes a millisecond for a full batch. */
+export function keccakOfHex(data: Hex): Hex {
+  return `0x${Buffer.from(keccak256(Buffer.from(data.slice(2), "hex"))).toString("hex")}`;
 }
 
 /** The address as viem's types want it. An EvmAddress is 0x and 40 lower-case digits already. */

@@ -1,8 +1,8 @@
 import { type AbortOptions, type Hex, SEND_OUTCOMES, type SendOutcome } from "@quorate/ports";
-import { keccak256, parseTransaction } from "viem";
+import { parseTransaction } from "viem";
 
 import { ascending } from "./figures.ts";
-import { parseHex } from "./hex.ts";
+import { keccakOfHex, parseHex } from "./hex.ts";
 import { type RpcEndpoint, RpcFailure } from "./json-rpc.ts";
 import { classifySendError, leastTipNamed } from "./rpc-errors.ts";
 
@@ -27,7 +27,7 @@ export async function sendOnce(
   });
   try {
     const answer = await endpoint.call("eth_sendRawTransaction", [raw], { signal });
-    return parseHex(answer) === keccak256(raw)
+    return parseHex(answer) === keccakOfHex(raw)
       ? told("accepted", "accepted")
       : told("unknown", "answered without the transaction's hash");
   } catch (error) {

@@ -4,13 +4,12 @@ import type { ChainSigner, Hex, SignedTerms, UnsignedTransaction } from "@quorat
 import {
   bytesToHex,
   hexToBytes,
-  keccak256,
   parseTransaction,
   recoverTransactionAddress,
   type TransactionSerializedEIP1559,
 } from "viem";
 import { type PrivateKeyAccount, privateKeyToAccount } from "viem/accounts";
-import { addressHex, parseHex, toEvmAddress } from "../rpc/hex.ts";
+import { addressHex, keccakOfHex, parseHex, toEvmAddress } from "../rpc/hex.ts";
 
 /**
  * A key could not be used: its file can't be read, is open to others, holds no key, or the keystore does
@@ -78,7 +77,7 @@ export function createLocalSigner(options: { readonly privateKey: string }): Cha
         maxPriorityFeePerGas: transaction.fees.maxPriorityFeePerGasWei,
       });
       signal?.throwIfAborted();
-      return { hash: keccak256(serialized), raw: hexToBytes(serialized) };
+      return { hash: keccakOfHex(serialized), raw: hexToBytes(serialized) };
     },
     termsOf: (raw) => signedTermsOf(raw, addressHex(address)),
   };
