@@ -190,6 +190,7 @@ export class TrusteeNode {
     this.#confirmations = new Confirmations(options.chain, {
       ...common,
       charters: () => this.config.sets,
+      events: retired?.events,
       isAborted: (txId) => this.#cosigner.isAborted(txId),
       onConfirmed: (txIds, block) => {
         this.#cosigner.recorded([...txIds], block);

@@ -1,6 +1,7 @@
 import { decideConfirm, recordKeyOf } from "@quorate/core";
-import { onlySet, type ChainFault, MemoryChain, valueOf } from "@quorate/testkit";
+import { onlySet, type ChainFault, MemoryChain, memorySpentIndex, valueOf } from "@quorate/testkit";
 import { describe, expect, test, vi } from "vitest";
+import { SpentKeys } from "../retirement/spent-keys.ts";
 import { TallyView } from "../tally/tally-view.ts";
 import {
   CLUSTER,
@@ -20,7 +21,12 @@ const CONFIRMED: Standing = { status: "CONFIRMED", final: true, value: SEVEN };
 const UNSURE: Standing = { ...CONFIRMED, final: false };
 
 /** A node's confirmations, on a chain that is final so many blocks behind its head. */
-async function start(endpoints = 2, finalizedDepth = 2, tally = new Tally()) {
+async function start(
+  endpoints = 2,
+  finalizedDepth = 2,
+  tally = new Tally(),
+  followsEvents = false,
+) {
   const { store, clock } = tally;
   const calls = { count: 0, fault: {} as ChainFault };
   const fault = (): ChainFault => {
@@ -31,11 +37,17 @@ async function start(endpoints = 2, finalizedDepth = 2, tally = new Tally()) {
   chain.mine(finalizedDepth + 100);
   const [told, aborted, view] = [[] as string[], new Set<string>(), new TallyView()];
   const parts = { chain, store, view, clock, verify: CLUSTER.verify, ...unobserved() };
+  const spent = new SpentKeys(
+    { clusterId: CLUSTER.set.clusterId, finality: FINALIZED },
+    { ...parts, index: memorySpentIndex(), mark: { readRetiredThrough: async () => null } },
+  );
+  if (followsEvents) void spent.run(tally);
   const confirmations = new Confirmations(
     { finality: FINALIZED, endpoints },
     {
       ...parts,
       charters: () => onlySet(CLUSTER.set),
+      events: followsEvents ? spent.events : undefined,
       isAborted: (txId) => aborted.has(txId),
       onConfirmed: (txIds) => void told.push(...txIds),
     },
@@ -71,6 +83,56 @@ test("a busy node reads what is only submitted every 15 s, and at once for a cli
   expect(await after(1_100, first)).toEqual(CONFIRMED);
   plant(second, 2);
   expect(await after(30_000, second)).toEqual(CONFIRMED);
+});
+
+describe("a node that follows the contract's events", () => {
+  const following = (endpoints = 2) => start(endpoints, 2, new Tally(), true);
+
+  test("confirms by them, before its index polls again, and reads no record", async () => {
+    const { tally, chain, plant, after } = await following();
+    const read = vi.spyOn(chain, "recordsOf");
+    plant("a", 2);
+    await tally.confirm("a");
+    expect(await after(500)).toEqual(CONFIRMED);
+    expect(read).not.toHaveBeenCalled();
+  });
+
+  test("waits until the event is final", async () => {
+    const { tally, chain, plant, after } = await following();
+    plant("a", 1);
+    await tally.confirm("a");
+    expect(await after(20_000)).toEqual(SUBMITTED);
+    chain.mine(1);
+    expect(await after(20_000)).toEqual(CONFIRMED);
+  });
+
+  test.each([
+    ["are omitted", async () => ({ keys: [], hasDeployment: false })],
+    ["are refused", () => Promise.reject(new Error("no logs"))],
+    [
+      "never come",
+      (_from, _to, { signal }) =>
+        new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
+    ],
+  ])("reads the record when they %s", async (_how, recordedIn) => {
+    const { tally, chain, plant, after } = await following();
+    vi.spyOn(chain, "recordedIn").mockImplementation(recordedIn);
+    plant("a", 2);
+    await tally.confirm("a");
+    expect(await after(4_000)).toEqual(CONFIRMED);
+    await tally.pass(3_000);
+    plant("b", 2);
+    await tally.confirm("b");
+    expect(await after(4_000, "b")).toEqual(CONFIRMED);
+  });
+
+  test("takes no value from a single endpoint's event that the trustees have not voted", async () => {
+    const { tally, chain, after } = await following(1);
+    chain.plant(tx("a"), valueOf(8));
+    chain.mine(2);
+    await tally.confirm("a");
+    expect(await after(20_000)).toEqual(SUBMITTED);
+  });
 });
 
 test("a stream of false confirmations causes four reads a second", async () => {

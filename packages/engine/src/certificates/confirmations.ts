@@ -14,6 +14,7 @@ import { Job, News, Problems } from "@quorate/runtime";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { forgetOldest } from "../util/lru.ts";
+import type { FinalEvents } from "../contract/final-events.ts";
 import { RecentRecords } from "../contract/recent-records.ts";
 import { MissedRecords } from "./missed-records.ts";
 
@@ -28,6 +29,8 @@ export interface ConfirmationDependencies
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf" | "receipt">;
   readonly store: Pick<TallyFeed, "read">;
   readonly charters: () => Charters;
+  /** Without them, and for any id that they do not name, the contract's records are read. */
+  readonly events?: FinalEvents | undefined;
   /** Whether t trustees have signed that the transaction is aborted. */
   readonly isAborted: (txId: TxId) => boolean;
   /** Called with transactions that the contract holds at a final block. */
@@ -206,10 +209,8 @@ export class Confirmations {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const { chain, clock, metrics, isAborted } = this.#deps;
+    const { chain, clock, metrics, events } = this.#deps;
     const options = { signal, agreed: true };
-    // A claim that nobody can pay any more is taken back.
-    for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
     for (const txId of this.#missing.keys())
       if (!this.#awaited.has(txId)) this.#missing.delete(txId);
     // Only a look at the contract may raise the count.
@@ -220,6 +221,7 @@ export class Confirmations {
     const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;
     if (this.#options.endpoints < 2 && isDue) await this.#readAgain(final, signal);
     const due = this.#dueIds();
+    if (due.length > 0) await events?.followTo(final.number, { signal });
     const others = this.#hasNewHead ? [...this.#awaited.difference(new Set(due))] : [];
     this.#hasNewHead = false;
     for (const page of pagesOf(due)) await this.#readPage(page, final, signal);
@@ -232,7 +234,29 @@ export class Confirmations {
 
   /** @returns how many of these it has confirmed */
   async #readPage(txIds: readonly TxId[], final: BlockRef, signal: AbortSignal): Promise<number> {
-    const { view, onConfirmed } = this.#deps;
+    const { events, onConfirmed } = this.#deps;
+    const shown = new Map<TxId, Value>();
+    for (const txId of txIds) {
+      const value = events?.take(txId);
+      if (value === undefined) continue;
+      shown.set(txId, value);
+      this.#missing.delete(txId);
+    }
+    const others = txIds.filter((txId) => !shown.has(txId));
+    for (const [txId, value] of await this.#readRecords(others, final, signal))
+      shown.set(txId, value);
+    const found = await this.#confirm(shown, signal);
+    if (found.size > 0) onConfirmed(found, final.number);
+    return found.size;
+  }
+
+  /** @returns the values that are final */
+  async #readRecords(
+    txIds: readonly TxId[],
+    final: BlockRef,
+    signal: AbortSignal,
+  ): Promise<ReadonlyMap<TxId, Value>> {
+    const { view, isAborted } = this.#deps;
     const options = { signal, agreed: true };
     const records = await this.#records.recordsOf(txIds, final, options);
     const unsure = txIds.filter((_, i) => (records[i]?.blockNumber ?? 0n) > final.number);
@@ -240,6 +264,12 @@ export class Confirmations {
     const shown = new Map<TxId, Value>();
     for (const [i, txId] of txIds.entries()) {
       const record = records[i] ?? null;
+      // A claim that nobody can pay any more is taken back.
+      if (record === null && isAborted(txId)) {
+        this.#awaited.delete(txId);
+        this.#missing.delete(txId);
+        continue;
+      }
       // A full view drops confirmed ids first. That must not end the alarm.
       if (record === null && this.#missing.has(txId) && view.status(txId) === null)
         await currentSnapshot(txId, this.#deps, { signal });
@@ -249,9 +279,7 @@ export class Confirmations {
       if (record.blockNumber > final.number && missed.get(txId) !== value) continue;
       shown.set(txId, value);
     }
-    const found = await this.#confirm(shown, signal);
-    if (found.size > 0) onConfirmed(found, final.number);
-    return found.size;
+    return shown;
   }
 
   /** What a single endpoint once showed counts for as long as it shows it. Some at a time, the longest unread first. */

@@ -18,6 +18,7 @@ import {
   type VoteJournal,
 } from "@quorate/ports";
 import { Job, Problems, runTogether } from "@quorate/runtime";
+import type { FinalEvents } from "../contract/final-events.ts";
 import type { Options, Uses } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
@@ -80,6 +81,11 @@ export class RetiredIds {
   close(): void {
     this.#isOpen = false;
     this.#deps.index.close();
+  }
+
+  /** The final events that the index has just taken. */
+  get events(): FinalEvents {
+    return this.#spent.events;
   }
 
   /** Empty while all is well. */

@@ -1,12 +1,14 @@
-import { DEFAULT_RETENTION } from "@quorate/core";
+import { DEFAULT_RETENTION, type Value } from "@quorate/core";
 import {
   type Chain,
   ChainError,
+  type Hex,
   type RecordedKeys,
   type SpentCoverage,
   type SpentIndex,
 } from "@quorate/ports";
 import type { Options, Uses } from "../dependencies/uses.ts";
+import { forgetOldest } from "../util/lru.ts";
 
 export interface IndexerDependencies extends Uses<"clock"> {
   readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
@@ -46,6 +48,10 @@ export class SpentIndexer {
   readonly #deps: IndexerDependencies;
   /** One for each direction: an endpoint that refuses old blocks may well serve new ones. */
   readonly #spans: Record<Direction, bigint> = { newer: SPAN.first, older: SPAN.first };
+  /** The values of the events that were read last as they became final, oldest first. */
+  readonly #recent = new Map<Hex, Value>();
+  #lastStep: Promise<unknown> = Promise.resolve();
+  #steps = 0;
   #hasSearchedAgain = false;
   /** By the monotonic clock. */
   #currentAtMs = Number.NEGATIVE_INFINITY;
@@ -76,12 +82,31 @@ export class SpentIndexer {
       index.add([], { ...coverage, currentAtMs: 0 });
   }
 
+  /** A further step would have to wait. */
+  get isStepping(): boolean {
+    return this.#steps > 0;
+  }
+
+  /** The value of a recent event, once. */
+  takeRecent(key: Hex): Value | undefined {
+    const value = this.#recent.get(key);
+    this.#recent.delete(key);
+    return value;
+  }
+
   /**
-   * Reads one span of blocks in each direction, at most.
+   * Reads one span of blocks in each direction, at most. Calls take turns.
    * @param final the final head, just read; null when the chain has none yet
    * @returns whether more is to be read
    */
-  async step(final: bigint | null, options: Options): Promise<boolean> {
+  step(final: bigint | null, options: Options): Promise<boolean> {
+    this.#steps++;
+    const next = this.#lastStep.then(() => this.#step(final, options)).finally(() => this.#steps--);
+    this.#lastStep = next.catch(() => {});
+    return next;
+  }
+
+  async #step(final: bigint | null, options: Options): Promise<boolean> {
     const { index, clock } = this.#deps;
     const startMs = clock.monotonicMs();
     if (final === null) {
@@ -131,6 +156,8 @@ export class SpentIndexer {
       currentAtMs: throughBlock === final ? nowMs : before.currentAtMs,
     };
     index.add(keys, coverage);
+    for (const { key, value } of keys) this.#recent.set(key, value);
+    forgetOldest(this.#recent);
     return coverage;
   }
 

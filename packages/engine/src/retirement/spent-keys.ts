@@ -1,6 +1,7 @@
 import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
 import type { AbortOptions, Chain, FinalityMode, RetirementMark, SpentIndex } from "@quorate/ports";
 import { Job, Problems, runTogether } from "@quorate/runtime";
+import type { FinalEvents } from "../contract/final-events.ts";
 import type { Options, Uses } from "../dependencies/uses.ts";
 import { forgetOldest } from "../util/lru.ts";
 import { agreedHead, readSpent } from "./read-spent.ts";
@@ -39,7 +40,7 @@ export interface Caution {
 const POLL_MS = 5_000;
 /** The pause between two spans of blocks while the index catches up. */
 const CATCH_UP_MS = 50;
-/** Votes wait this long for the contract, at most. */
+/** Votes wait this long for the contract, and confirmations for its events, at most. */
 const ASK_MS = 3_000;
 
 /**
@@ -110,6 +111,20 @@ export class SpentKeys {
     };
     return runTogether([new Job(indexing, shared), new Job(marking, shared)], options);
   }
+
+  /** The events that fill the index also confirm results. */
+  readonly events: FinalEvents = {
+    followTo: (final, { signal }) =>
+      this.#withinAskTime(async (timeout) => {
+        const options = { signal: AbortSignal.any([signal, timeout.signal]) };
+        const through = (): bigint => this.#deps.index.coverage()?.throughBlock ?? final;
+        while (this.#indexer.isFresh && !this.#indexer.isStepping && through() < final)
+          await this.#indexer.step(final, options);
+      }).catch(() => {
+        // The indexing job meets the same failure, and reports it.
+      }),
+    take: (txId) => this.#indexer.takeRecent(recordKeyOf(this.#options.clusterId, txId)),
+  };
 
   /** The id's value, if this node knows it without asking. */
   get(txId: TxId): Value | undefined {
@@ -184,14 +199,10 @@ export class SpentKeys {
   /** @returns whether the contract has answered in time */
   async #ask(txIds: readonly TxId[]): Promise<boolean> {
     if (this.#isChainAway) return false;
-    const timeout = new AbortController();
-    const cancel = this.#deps.clock.schedule(ASK_MS, () =>
-      timeout.abort(new Error(`no answer within ${ASK_MS} ms`)),
-    );
     const task = "asking the contract for spent keys";
     try {
-      for (const [txId, value] of await this.#readNewest(txIds, { signal: timeout.signal }))
-        this.#answers.set(txId, value);
+      const read = await this.#withinAskTime((timeout) => this.#readNewest(txIds, timeout));
+      for (const [txId, value] of read) this.#answers.set(txId, value);
       forgetOldest(this.#answers);
       this.#problems.noteTask(task, null);
       return true;
@@ -199,6 +210,16 @@ export class SpentKeys {
       this.#isChainAway = true;
       this.#problems.noteTask(task, error instanceof Error ? error : new Error(String(error)));
       return false;
+    }
+  }
+
+  async #withinAskTime<T>(work: (timeout: Options) => Promise<T>): Promise<T> {
+    const timeout = new AbortController();
+    const cancel = this.#deps.clock.schedule(ASK_MS, () =>
+      timeout.abort(new Error(`no answer within ${ASK_MS} ms`)),
+    );
+    try {
+      return await work({ signal: timeout.signal });
     } finally {
       cancel();
     }
