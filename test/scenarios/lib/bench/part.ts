@@ -14,6 +14,7 @@ export interface BenchOptions {
   readonly beforeUpgrade?: true;
   readonly order?: "etcd" | "trustees";
   readonly rounds?: number;
+  readonly alone?: boolean;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */

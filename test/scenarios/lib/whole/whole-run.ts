@@ -22,7 +22,7 @@ export interface WholePlan {
   readonly nodes: number;
   readonly warm: number;
   readonly seconds: number;
-  /** Where the first node and the submitter write a CPU profile of their whole run. */
+  /** Where the first two nodes and the submitter write a CPU profile of their whole run. */
   readonly profile?: string | undefined;
 }
 
@@ -85,7 +85,7 @@ async function startCluster(
   const metered = Object.create(servers.anvil, { rpcUrl: { value: meters.rpcUrl } });
   const envOf = (name: string) => {
     const { env } = meters;
-    if (profile !== undefined && ["trustee-1", "submitter"].includes(name))
+    if (profile !== undefined && ["trustee-1", "trustee-2", "submitter"].includes(name))
       env.NODE_OPTIONS += ` --cpu-prof --cpu-prof-name=whole-${run}-${name}.cpuprofile --cpu-prof-dir=${JSON.stringify(resolve(profile))}`;
     return env;
   };

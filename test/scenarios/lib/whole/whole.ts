@@ -26,13 +26,16 @@ export const whole: Part = {
   rowsMax: 18,
   minutesMax: 60,
   measure: async (context, options) => {
-    const { nodes = 5, warm = 20, seconds = 30, rounds = 3, profile } = options;
+    const { nodes = 5, warm = 20, seconds = 30, rounds = 3, alone = false, profile } = options;
     const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
-    const columns = [
-      { release: await buildFirstRelease(context.say), delayMs: 0 },
-      { release: CURRENT, delayMs: 0 },
-      { release: CURRENT, delayMs: DELAY_MS },
-    ];
+    const current = { release: CURRENT, delayMs: 0 };
+    const columns = alone
+      ? [current]
+      : [
+          { release: await buildFirstRelease(context.say), delayMs: 0 },
+          current,
+          { release: CURRENT, delayMs: DELAY_MS },
+        ];
     const plans = orders.flatMap((order) =>
       columns.map((column) => ({ order, ...column, nodes, warm, seconds, profile })),
     );
@@ -48,7 +51,7 @@ export const whole: Part = {
         runs[i].push(run.figures);
         problems.push(...run.problems.map((problem) => `${name}: ${problem}`));
       }
-      bareRates.push(await measureBareSender(context, nodes));
+      if (!alone) bareRates.push(await measureBareSender(context, nodes));
     }
 
     const rows = plans.map((plan, i) => ({
@@ -66,12 +69,14 @@ export const whole: Part = {
         })),
       );
     };
-    const bareSender = quantile(bareRates, 0.5);
+    const bareSender = alone ? null : quantile(bareRates, 0.5);
     return {
       figures: { whole: { rows, bareSender } },
       lines: [
         ...orders.flatMap((order) => [...tableOf(order), ""]),
-        `A bare sender of ready certificates puts ${rounded(bareSender)} ${RATE}.`,
+        ...(bareSender === null
+          ? []
+          : [`A bare sender of ready certificates puts ${rounded(bareSender)} ${RATE}.`]),
         `Figures are medians of ${rounds} runs, with ${nodes} nodes and the ledger. Anvil mines a block a second, and finality is two blocks.`,
         "The delay is each way, from a node to its peers and to etcd. Hashes are BLAKE3, SHA-256 and Keccak in core.",
       ],
