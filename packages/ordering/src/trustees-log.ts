@@ -304,7 +304,7 @@ export class TrusteesLog implements Ordering {
     const matching: TxId[] = [];
     for (const txId of txIds) {
       const { value } = this.#standingOf(txId);
-      const { claim } = this.store.tally.tx(txId).snapshot;
+      const claim = this.store.tally.claimOf(txId);
       if (value === null || claim === null) continue;
       if (value === claim) matching.push(txId);
       else

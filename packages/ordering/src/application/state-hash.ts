@@ -13,7 +13,7 @@ import type { Executed } from "./tally.ts";
  */
 export function nextStateHash(
   head: Head,
-  { written, changes }: Executed,
+  { written, rows, changes }: Executed,
   entries: readonly Uint8Array[],
 ): string {
   const summary = {
@@ -24,7 +24,7 @@ export function nextStateHash(
   const violations = changes.flatMap((one) => (one.kind === "violation" ? one.violation : []));
   const hash = createHash("sha256");
   hash.update(JSON.stringify(["quorate/state/v1", toCanonical(summary), toCanonical(violations)]));
-  hash.update(written.map(encodeRow).join("\n"));
+  hash.update(written.map((tx) => rows.get(tx.snapshot.txId) ?? encodeRow(tx)).join("\n"));
   for (const entry of entries) hash.update("\n").update(entry);
   return hash.digest("hex");
 }

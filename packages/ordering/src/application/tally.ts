@@ -25,6 +25,7 @@ import {
   type TxId,
   type TxSnapshot,
   type TxWrites,
+  type Value,
   type VerifiedVote,
   type Verify,
   verifyEvidence,
@@ -51,6 +52,7 @@ import {
   type Payload,
   PAYLOAD_MAX,
 } from "./payload.ts";
+import { encodeRow } from "./state-codec.ts";
 import type { Head, Tx, Violation, VotePlace } from "./state.ts";
 import { idOf, type StateStore } from "../storage/state-store.ts";
 
@@ -80,6 +82,8 @@ export interface Executed {
   readonly commits: readonly Commit[];
   /** The ids that it has written, as they are now, sorted by id. */
   readonly written: readonly Tx[];
+  /** Their rows in the state, if version 2 of the rules was in force before the block. */
+  readonly rows: ReadonlyMap<TxId, string>;
   /** An anchor that f + 1 proposers have now seen in the contract. */
   readonly anchored: Anchor | null;
   /** The clocks that it has started, each with the longest time to run, in ms. */
@@ -98,6 +102,7 @@ const newRun = (timeMs: number) => ({
   changes: [] as Change[],
   confirmed: [] as ResultItem[],
   commits: [] as Commit[],
+  rows: new Map<TxId, string>(),
   anchored: null as Anchor | null,
   started: new Map<Clock, number>(),
 });
@@ -107,8 +112,8 @@ export const TALLY_MAX = {
   ended: 1_000,
   /** Lone ids of one trustee: twice what an honest node admits. It bounds only what a lying proposer adds. */
   lone: 2 * LIMITS.authorLoneTransactionsMax,
-  /** Ids in memory. */
-  cached: 5_000,
+  /** Ids in memory. Confirmed ones leave at once, so this is a backlog whose votes the node's view holds too. */
+  cached: 10_000,
 } as const;
 /** A trustee PREPAREs no new block whose time is further from its own wall clock. */
 const TIME_SKEW_MS_MAX = 86_400_000;
@@ -160,6 +165,11 @@ export class ReplicatedTally {
     const tx = known ?? this.#store.tx(txId);
     if (known === undefined) this.#txs.set(txId, tx);
     return tx;
+  }
+
+  /** Cheaper than `tx` for an id that has left memory. */
+  claimOf(txId: TxId): Value | null {
+    return (this.#txs.get(txId) ?? this.#store.withoutVotes(txId))?.snapshot.claim ?? null;
   }
 
   /** Takes a snapshot's head. */
@@ -288,6 +298,7 @@ export class ReplicatedTally {
     assert(height === head.height + 1, "blocks are executed in order");
     assert(opened !== null, "honest trustees have verified a final block");
     const { timeMs, marks, charter } = opened;
+    for (const { txId } of this.#run.confirmed) this.#txs.delete(txId);
     this.#run = newRun(timeMs);
     this.#places = this.charter.rules.version >= 2 ? opened.places : null;
     if (this.#places !== null)
@@ -326,7 +337,11 @@ export class ReplicatedTally {
     for (const [txId, stored] of this.#unsaved) {
       const tx = this.tx(txId);
       if (this.#places === null) this.#store.putTx(tx, stored);
-      else this.#store.putRow(tx);
+      else {
+        const row = encodeRow(tx);
+        this.#store.putRow(tx, row);
+        this.#run.rows.set(txId, row);
+      }
       this.#txs.set(txId, tx);
     }
     this.#unsaved.clear();

@@ -108,6 +108,11 @@ export class StateStore {
     return { ...tx, snapshot: { ...tx.snapshot, violations } };
   }
 
+  withoutVotes(txId: TxId): Tx | undefined {
+    const row = this.#row(txId);
+    return row === undefined ? undefined : this.#withoutVotes([row])[0];
+  }
+
   #row(txId: TxId): Tx | string | undefined {
     return this.db.column<Tx | string>("SELECT value FROM tx WHERE id = ?", txId)[0];
   }
@@ -137,8 +142,8 @@ export class StateStore {
         this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
   }
 
-  /** Under version 2. */
-  putRow(tx: Tx, row = encodeRow(tx)): void {
+  /** Under version 2. @param row the id as `encodeRow` writes it */
+  putRow(tx: Tx, row: string): void {
     this.#replace(tx, row);
     this.db.run("DELETE FROM vote WHERE tx = ?", tx.snapshot.txId);
   }
