@@ -2,6 +2,7 @@ import { parseEvmAddress, unwrap } from "@quorate/core";
 import { askRpc, startAnvil } from "@quorate/devkit";
 import type { Hex } from "@quorate/ports";
 import { signedCharter } from "@quorate/testkit";
+import { keccak256 } from "viem";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { lookAtChain } from "./client/look-at-chain.ts";
 import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
@@ -116,6 +117,34 @@ test.for([
 );
 
 describe("a single call", () => {
+  test.each([
+    ["0x6", /its nonce 5 is used.*repeat the command/],
+    ["0x3", /waits behind nonce 3 .*--pay-with/],
+  ])("under nonce 5 says why it waits in vain, when %s are mined", async (mined, why) => {
+    const { url } = await serve({
+      "*": ({ method, params }) => {
+        if (method === "eth_getTransactionCount") return params[1] === "pending" ? "0x5" : mined;
+        if (method === "eth_sendRawTransaction") return keccak256(params[0]);
+        return world.rpc(method, ...params);
+      },
+    });
+    const data = world.chain.encodeDelivery(world.delivery(items("stuck", 1)));
+    const dependencies = parts();
+    let skippedMs = 0;
+    const clock = {
+      ...dependencies.clock,
+      monotonicMs: () => dependencies.clock.monotonicMs() + skippedMs,
+      sleep: async () => void (skippedMs += 5_000),
+    };
+    const payer = { ...world.payer(6), rpcUrls: [url] };
+    const sending = sendCall(
+      payer,
+      { to: world.recorder.address, data },
+      { ...dependencies, clock },
+    );
+    await expect(sending).rejects.toThrow(why);
+  });
+
   test("that runs out of gas is sent again with more", async () => {
     const { url, count } = await serve({
       "*": async ({ method, params }) => {

@@ -37,7 +37,10 @@ export interface OneCall {
 
 const TIMEOUT_MS = 10_000;
 const WAIT_MS = 120_000;
+/** A nonce that has been used, or that waits behind another, counts as such after so long. Receipts come late, and blocks slowly. */
+const SURE_MS = { overtaken: 10_000, blocked: 40_000 } as const;
 const POLL_MS = 200;
+const COUNT_POLL_MS = 2_000;
 // From 0.001 gwei doubled each time: above what any known chain asks for.
 const OFFERS_MAX = 20;
 /** How often a call that ran out of gas is sent again with twice as much. Each try is paid for. */
@@ -116,24 +119,33 @@ export function createPayer(
         retryable: outcome.kind === "unreachable",
       });
     const created = to === null ? toEvmAddress(getContractAddress({ from, nonce })) : null;
-    const receipt = await receiptOf(hash, to ?? created, { signal });
+    const receipt = await receiptOf(hash, nonce, to ?? created, { signal });
     return { receipt, created };
   };
 
-  const receiptOf = async (hash: Hex, contract: EvmAddress | null, { signal }: AbortOptions) => {
+  const receiptOf = async (
+    hash: Hex,
+    nonce: bigint,
+    contract: EvmAddress | null,
+    { signal }: AbortOptions,
+  ) => {
     const { clock } = dependencies;
     const to = contract === null ? null : addressHex(contract);
     const deadlineMs = clock.monotonicMs() + WAIT_MS;
+    const watch = watchNonce(nonce, { signal });
     for (;;) {
       let problem = "";
+      let obstacle: string | null = null;
       try {
         const receipt = await pool.read((call) => canonicalReceipt(call, hash, to), { signal });
         if (receipt !== null) return receipt;
+        obstacle = await watch();
       } catch (error) {
         // It is sent: an endpoint that fails now, or is still indexing, may tell in a moment.
         if (!(error instanceof ChainError)) throw error;
         problem = ` (${error.message})`;
       }
+      if (obstacle !== null) throw lasting("RPC_ERROR", `transaction ${hash} ${obstacle}`);
       if (clock.monotonicMs() >= deadlineMs)
         throw lasting(
           "RPC_ERROR",
@@ -141,6 +153,26 @@ export function createPayer(
         );
       await clock.sleep(POLL_MS, { signal });
     }
+  };
+
+  /** A node may pay with the same key. @returns a function that tells why waiting is in vain, or null */
+  const watchNonce = (nonce: bigint, options: AbortOptions): (() => Promise<string | null>) => {
+    const { clock } = dependencies;
+    let readAtMs = clock.monotonicMs();
+    let mined = { count: -1n, sinceMs: readAtMs };
+    return async () => {
+      if (clock.monotonicMs() - readAtMs < COUNT_POLL_MS) return null;
+      readAtMs = clock.monotonicMs();
+      const all = await pool.read((call) => transactionCountAt(call, from, "latest"), options);
+      const count = min(all, nonce + 1n);
+      if (count !== mined.count) mined = { count, sinceMs: readAtMs };
+      const lastedMs = readAtMs - mined.sinceMs;
+      if (count > nonce && lastedMs >= SURE_MS.overtaken)
+        return `has no receipt, though its nonce ${nonce} is used. Most likely another transaction of this key took it: repeat the command`;
+      if (count < nonce && lastedMs >= SURE_MS.blocked)
+        return `waits behind nonce ${count} of this key, which is not being mined; it may still come. To get past that, pay with another key (--pay-with)`;
+      return null;
+    };
   };
 
   return { pool, send };

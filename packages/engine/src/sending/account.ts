@@ -1,4 +1,12 @@
-import type { Chain, Sender, SenderLease, SenderState, SenderStore } from "@quorate/ports";
+import type { EvmAddress } from "@quorate/core";
+import {
+  type Chain,
+  ChainError,
+  type Sender,
+  type SenderLease,
+  type SenderState,
+  type SenderStore,
+} from "@quorate/ports";
 import { throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 
@@ -39,13 +47,30 @@ export async function refreshAccount(
   const { chain, submissions } = deps;
   const before = await readState(lease, deps, options);
   if (before === null) return;
-  if ((await chain.transactionCount(lease.address, "latest", options)) <= before.nextNonce) return;
-  const used = await chain.transactionCount(lease.address, "latest", { ...options, agreed: true });
+  // A command's transaction may wait in the pools. One with its nonce would push it out in the end.
+  const at = deps.isKeyShared ? "pending" : "latest";
+  if ((await chain.transactionCount(lease.address, at, options)) <= before.nextNonce) return;
+  const used = await agreedCount(chain, lease.address, at, options);
   // Nonces may have been taken since the first read.
   const state = await readState(lease, deps, options);
   if (state === null || used <= state.nextNonce) return;
   reportBehind(used, state.nextNonce, deps);
   if (state.frozen === null) throwIfFenced(await submissions.raiseFloor(lease, used, options));
+}
+
+/** Pools may differ for long. Then only the mined transactions count. */
+export async function agreedCount(
+  chain: Pick<Chain, "transactionCount">,
+  address: EvmAddress,
+  at: "pending" | "latest",
+  options: Options,
+): Promise<bigint> {
+  try {
+    return await chain.transactionCount(address, at, { ...options, agreed: true });
+  } catch (error) {
+    if (at === "latest" || !(error instanceof ChainError)) throw error;
+    return await agreedCount(chain, address, "latest", options);
+  }
 }
 
 /** Also reports a freeze. Null before the account's first leader. */

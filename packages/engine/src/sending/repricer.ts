@@ -19,6 +19,7 @@ import {
 } from "@quorate/ports";
 import { throwIfFenced } from "@quorate/runtime";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
+import { agreedCount } from "./account.ts";
 import { type Broadcaster, REACTIONS, type Reaction } from "./broadcaster.ts";
 import { deliveryOf } from "../certificates/deliveries.ts";
 import { checkFunds } from "../util/funds.ts";
@@ -52,6 +53,8 @@ export interface RepricerDependencies
   readonly signing: SlotSigning;
   readonly submissions: Pick<SenderStore, "addAttempt" | "liveSlots" | "gaps" | "senderState">;
   readonly broadcaster: Broadcaster;
+  /** A transaction of another program that waits in the pools is then given `cancelAfterMs`. */
+  readonly isKeyShared?: boolean;
 }
 
 const LOWER_NONCE_ADVICE =
@@ -148,8 +151,12 @@ export class Repricer {
     const market = await chain.suggestFees(options);
     const fees = capFees(market, ordinaryCap(this.#options.feeCapWei));
     const gasLimit = await chain.emptyTransferGas(address, options);
+    const pooled = this.#deps.isKeyShared
+      ? await agreedCount(chain, address, "pending", options)
+      : 0n;
     for (const nonce of due) {
-      if (nonce < agreed) continue;
+      const isPatient = nowMs - (this.#gapSinceMs.get(nonce) ?? 0) < this.#options.cancelAfterMs;
+      if (nonce < agreed || (nonce < pooled && isPatient)) continue;
       logger.warn("a nonce that nobody uses is filled", { nonce: nonce.toString() });
       const signed = await signing.empty(nonce, gasLimit, fees, options);
       await this.#storeAndSend(nonce, "GAPFILL", signed, options);
