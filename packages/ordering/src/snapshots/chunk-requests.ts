@@ -13,8 +13,10 @@ export interface ChunkRequestDependencies {
 const PASSED_OVER_MS = { false: 60_000, silent: 10_000, lacking: 4_000 } as const;
 export type ChunkFailure = keyof typeof PASSED_OVER_MS;
 
-/** The largest chunk comes within this time at half a Mbit/s. */
+/** The largest chunk comes within this time at half a Mbit/s. Then another peer is asked too. */
 const ANSWER_MS = 10_000;
+/** Each unanswered request doubles the time for which its peer is passed over, up to so many times. */
+const OVERDUE_MAX = 4;
 
 interface Chunk {
   readonly name: ChunkName;
@@ -26,6 +28,8 @@ interface Source {
   /** How long its last request took. */
   tookMs: number;
   passedOverUntilMs: number;
+  /** On a slow link that all peers share, these still come, and nothing else would. */
+  overdue: readonly ChunkName[];
 }
 
 /** Asks each peer for one chunk at a time, and keeps those that match their names. */
@@ -67,16 +71,30 @@ export class ChunkRequests {
 
   /** @returns false if this peer was not asked for it */
   onChunk(from: PeerId, { name, data }: NoteOf<"chunk">): boolean {
-    if (this.#sources.get(from)?.asked?.name !== name) return false;
+    const source = this.#sources.get(from);
+    const isAwaited = source?.asked?.name === name;
+    if (!isAwaited && !source?.overdue.includes(name)) return false;
     const compressed = data === null ? null : Buffer.from(data, "base64");
+    if (!isAwaited) return this.#takeLate(this.#sourceOf(from), name, compressed);
     if (compressed === null) this.#end(from, "lacking");
     else if (openChunk(name, compressed) === null) this.#end(from, "false");
     else {
-      this.#verified.push({ name, compressed });
-      this.receivedBytes += compressed.length;
+      this.#keep({ name, compressed });
       this.#end(from, null);
     }
     return true;
+  }
+
+  #takeLate(source: Source, name: ChunkName, compressed: Uint8Array | null): boolean {
+    source.overdue = source.overdue.filter((one) => one !== name);
+    if (compressed === null || openChunk(name, compressed) === null) return false;
+    this.#keep({ name, compressed });
+    return true;
+  }
+
+  #keep(chunk: Chunk): void {
+    this.#verified.push(chunk);
+    this.receivedBytes += chunk.compressed.length;
   }
 
   #end(peer: PeerId, failure: ChunkFailure | null): void {
@@ -86,8 +104,10 @@ export class ChunkRequests {
     if (asked === null) return;
     source.asked = null;
     source.tookMs = nowMs - asked.atMs;
+    if (failure !== "silent") source.overdue = [];
     if (failure === null) return;
-    source.passedOverUntilMs = nowMs + PASSED_OVER_MS[failure];
+    source.passedOverUntilMs = nowMs + PASSED_OVER_MS[failure] * 2 ** source.overdue.length;
+    if (failure === "silent") source.overdue = [...source.overdue, asked.name].slice(-OVERDUE_MAX);
     this.#deps.onFailure(peer, failure, asked.name);
   }
 
@@ -96,6 +116,7 @@ export class ChunkRequests {
       asked: null,
       tookMs: 0,
       passedOverUntilMs: -Infinity,
+      overdue: [],
     };
     this.#sources.set(peer, source);
     return source;
