@@ -106,6 +106,15 @@ describe.each(DAMAGES)("%s", (how, damage) => {
     await expectOldVoteKept(of);
   });
 
+  test.skipIf(how === "emptied")(
+    "doctor names blocks/sender.db, without which a node still votes",
+    async () => {
+      await using _folder = await savedFolder(orderer);
+      damage(pathOf(orderer, "blocks/sender.db"));
+      expect(await failuresOfDoctor(orderer)).toMatch(/sender\.db .*aside/);
+    },
+  );
+
   test("all files that need no operator are rebuilt", async () => {
     await node.stop();
     // Either of these is rebuilt from the other. find-damage.test.ts has each under each damage.

@@ -9,6 +9,7 @@ export {
 export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
 export { refusePrecharterJournal } from "./journals/precharter.ts";
+export { IS_LIVE, SENDER_FILE } from "./journals/sender-format.ts";
 export { OutcomeReader } from "./journals/outcome-reader.ts";
 export {
   SPENT_INDEX,

@@ -5,6 +5,7 @@ import {
   bansPathOf,
   hasRunBefore,
   readAccusations,
+  SENDER_FILE,
   SPENT_INDEX,
   spentIndexPathOf,
   VOTE_JOURNAL,
@@ -40,7 +41,9 @@ export async function checkKeptFiles(
     await checkAccusations("journal of bans", bansPathOf(accusationsFile)),
     await checkCharters(settings.chartersFile),
     ...(await checkOldIds(settings)),
-    ...(settings.order === "trustees" ? await checkLog(settings) : await checkLedger(settings)),
+    ...(settings.order === "trustees"
+      ? await checkLog(settings, isRunning)
+      : await checkLedger(settings)),
   ];
 }
 
@@ -58,7 +61,10 @@ async function checkAccusations(name: string, path: string): Promise<DoctorCheck
   });
 }
 
-async function checkLog(settings: NodeSettings): Promise<readonly DoctorCheck[]> {
+async function checkLog(
+  settings: NodeSettings,
+  isRunning: boolean,
+): Promise<readonly DoctorCheck[]> {
   const { directory, charterFile } = settings.consensus;
   return [
     await withContent(named("first charter", charterFile), () => {
@@ -74,6 +80,7 @@ async function checkLog(settings: NodeSettings): Promise<readonly DoctorCheck[]>
           `log.db is missing or empty: move ${directory} aside, and the node rejoins`,
         );
       new LogReader(directory).close();
+      if (!isRunning) verifyDatabase(join(directory, "sender.db"), SENDER_FILE);
     }),
   ];
 }

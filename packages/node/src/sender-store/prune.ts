@@ -1,4 +1,5 @@
-import { IS_LIVE, type SenderFile } from "./sender-file.ts";
+import { IS_LIVE } from "@quorate/files/journals";
+import type { SenderFile } from "./sender-file.ts";
 
 /** The newest rows stay even when they are finished, for a sender that still has them in hand. */
 export interface KeptRows {

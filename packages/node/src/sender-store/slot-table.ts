@@ -7,8 +7,9 @@ import {
   SLOT_MOVES,
   type SlotState,
 } from "@quorate/core";
+import { IS_LIVE } from "@quorate/files/journals";
 import type { Attempt, Hex, NewAttempt, SenderStore, Slot, TakeRequest } from "@quorate/ports";
-import { IS_LIVE, refused, type SenderFile } from "./sender-file.ts";
+import { refused, type SenderFile } from "./sender-file.ts";
 import type { SubmissionTable } from "./submission-table.ts";
 
 type Inclusion = Parameters<SenderStore["markIncluded"]>[2];
