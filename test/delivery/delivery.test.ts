@@ -1,4 +1,6 @@
 import { txIdsOf } from "@quorate/core";
+import { SignerError } from "@quorate/ports";
+import { memoryChainSigner } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { DeliveryWorld, GWEI } from "./world.ts";
 
@@ -82,15 +84,52 @@ test("an outage of the chain is reported, and after it the trustees take turns a
   expect([await world.paid(), world.problems()]).toEqual([ONCE_BY_THE_FIRST, ""]);
 });
 
-test("a trustee without money says so, and the next one delivers a turn later", async () => {
+test("a trustee without money says so, and takes the last turn until it is funded", async () => {
   const world = await new DeliveryWorld().start();
   world.chain.fund(world.seats[0].address, -(10n ** 18n));
   world.decide(["a"]);
-  await world.pass(29);
+  await world.pass(15);
   expect(world.problems()).toContain(`fund ${world.seats[0].address}`);
-  expect((await world.paid()).recorded).toBe(0);
-  await world.pass(70);
   expect(await world.paid()).toEqual({ recorded: 1, again: 0, by: [0, 1, 0, 0] });
+  world.chain.fund(world.seats[0].address, 10n ** 18n);
+  await world.pass(15);
+  world.decide(["b"]);
+  await world.pass(100);
+  expect(await world.paid()).toMatchObject({ recorded: 2, again: 0, by: [1, 1, 0, 0] });
+});
+
+test("a trustee whose paying key can't sign says so while it is idle, and takes the last turn", async () => {
+  const world = new DeliveryWorld();
+  world.probeFirstSigner = () => Promise.reject(new SignerError("UNREACHABLE", "no answer"));
+  await world.start();
+  await world.pass(1);
+  expect(world.problems()).toContain("the paying key can't sign: no answer");
+  world.decide(["a"]);
+  await world.pass(15);
+  expect(await world.paid()).toEqual({ recorded: 1, again: 0, by: [0, 1, 0, 0] });
+});
+
+test("a command's transaction that waits in the pool keeps its nonce", async () => {
+  const world = await new DeliveryWorld().start();
+  const { chain, seats } = world;
+  await world.pass(1);
+  chain.poolHeld = true;
+  const { hash, raw } = await memoryChainSigner(seats[0].address).sign({
+    chainId: chain.chainId,
+    nonce: 0n,
+    to: seats[0].address,
+    data: "0x",
+    valueWei: 0n,
+    gasLimit: 21_000n,
+    fees: await chain.suggestFees(),
+  });
+  await chain.send(raw);
+  world.decide(["a"]);
+  await world.pass(28);
+  chain.poolHeld = false;
+  await world.pass(5);
+  expect((await chain.receipt(hash))?.status).toBe("success");
+  expect(await world.paid()).toMatchObject({ recorded: 1, by: [2, 0, 0, 0] });
 });
 
 test("a store that can't be opened is reported, and used once it can", async () => {

@@ -51,7 +51,10 @@ export class DeliveryWorld {
   /** The signers of aborts that the last trustee has heard of. */
   abortSigners = new Set();
   openStore = () => openSenderStore(":memory:", this.clock);
+  probeFirstSigner = () => {};
   seats = [];
+  /** Those who have said that they can't deliver. */
+  #unable = new Set();
   #snapshots = new Map();
 
   /** @param send runs the default courier with this callback, in place of the node's */
@@ -143,6 +146,10 @@ export class DeliveryWorld {
       publish,
       blocks: { notes: () => [] },
       isOnline: () => true,
+      roster: {
+        canDeliver: (peer) => !this.#unable.has(peer),
+        noteAbility: (can) => (can ? this.#unable.delete(self) : this.#unable.add(self)),
+      },
       state: { withStatus: () => [] },
     };
     const shared = {
@@ -169,6 +176,7 @@ export class DeliveryWorld {
       charters: { counting: () => charters.toReversed() },
       openStore: () => this.openStore(),
       isPresent: () => true,
+      probeSigner: async () => (index === 0 ? this.probeFirstSigner() : undefined),
       watchResult: (txId) => index === 0 && this.watched.add(txId),
     };
     const all = { ...OPTIONS, clusterId: this.cluster.set.clusterId, ...options };

@@ -76,7 +76,7 @@ test("with two of four away the node says so, and after all were killed the wait
   const causes = async () =>
     (await createNodeClient(first).problems()).problems.map(({ cause }) => cause).join();
   await soon(causes).toContain(
-    "2 of 3 needed trustees are connected, and not trustee-2, trustee-3",
+    "3 trustees are needed, and only 2 connected. Missing: trustee-2, trustee-3",
   );
   const voting = vote("d", [first, last]);
   await Promise.all([first.kill(), last.kill()]);

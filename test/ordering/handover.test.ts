@@ -8,6 +8,15 @@ const A = txIdOf("a");
 /** Two of four founders stay, which is less than t and c. */
 const HALF_NEW = [0, 1, 4, 5];
 
+test("the peers hear that a trustee can't deliver, and that it can again", async () => {
+  const { seats, clock, cluster } = await openCharterWorld();
+  for (const canDeliver of [false, true]) {
+    seats[0].store.roster.noteAbility(canDeliver);
+    await clock.advance(3_000);
+    expect(seats[1].store.roster.canDeliver(cluster.nodes[0].peerId)).toBe(canDeliver);
+  }
+});
+
 describe("a change of trustees", () => {
   test("a newcomer follows the log once f + 1 trustees have approved it", async () => {
     const { cluster, successor, approve, cast, start, clock, heightAt, agreed } =

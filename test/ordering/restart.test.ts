@@ -53,6 +53,32 @@ test.each([1, 2])(
   },
 );
 
+test("a survivor names the lost journals, and each step of the restart", async () => {
+  const { loseDisks, halt, clock, checkAt, seats } = await openFive();
+  await loseDisks([0]);
+  await clock.advance(10_000);
+  expect(checkAt(4).ok).toBe(true);
+  await loseDisks(LOST);
+  await clock.advance(10_000);
+  expect(checkAt(4).detail).toMatch(
+    /^node-001, node-002, node-003 have lost .* "quorate log halt"/,
+  );
+  expect(seats[4].ordering.status()).toMatchObject({ connected: 5, signing: 2, needed: 4 });
+  await halt([0, 1, 2]);
+  expect(checkAt(4).detail).toMatch(/"quorate log halt" at node-004, node-005$/);
+  await halt([3, 4]);
+  expect(checkAt(4).detail).toContain('one runs "quorate log restart"');
+});
+
+test("a halted trustee is named once the log needs it", async () => {
+  const { halt, stop, clock, checkAt, seats } = await openFive();
+  await halt([3]);
+  expect([checkAt(4).ok, seats[4].ordering.status().signing]).toEqual([true, 4]);
+  await stop(0);
+  await clock.advance(3_000);
+  expect(checkAt(4).detail).toContain("only 3 can sign. Halted or rejoining: node-004");
+});
+
 test("a block that was final only on the lost disks survives by its lock", async () => {
   const {
     order,
@@ -108,7 +134,8 @@ test("a disk that is lost after a restart must rejoin, and the log can restart a
   await loseDisks([0, 1]);
   await until("they have replayed the restart", () => epochAt(0) === 2 && epochAt(1) === 2);
   await clock.advance(6_000);
-  for (const index of [0, 1]) expect(checkAt(index).detail).toContain("its journal is lost");
+  for (const index of [0, 1])
+    expect(checkAt(index).detail).toContain("node-001, node-002 have lost their journals");
   await halt();
   await enact(restartCharter());
   await working(3, ALL);

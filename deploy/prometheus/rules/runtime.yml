@@ -41,7 +41,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} certifies no new entries of the ledger"
-          description: "Auditors see only the last certified checkpoint. Ask each trustee that it names: quorate status --node URL. Votes and results go on."
+          description: "Auditors see only the last certified checkpoint. Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LedgerDegraded"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull

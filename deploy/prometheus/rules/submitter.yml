@@ -51,7 +51,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.instance }}The account of {{ . }}{{ else }}The submitter's account{{ end }} has {{ $value }} ether left"
-          description: "Soon it pays for no transaction. In the trustees' order: Fund the account. Meanwhile the next trustee delivers, a turn later. With etcd: Fund the account. Decided results wait."
+          description: "Soon it pays for no transaction. In the trustees' order: Fund the account. Meanwhile another trustee delivers, if one can pay. With etcd: Fund the account. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterLowBalance"
       - alert: SubmissionsQuarantined
         expr: max(submissions{state="QUARANTINED"}) > 0 or delivery_quarantined > 0

@@ -90,6 +90,8 @@ const logStatus = z.object({
   round: whole.describe("Of the next block. It rises with each leader that fails."),
   leader: text,
   connected: whole.describe("Trustees, this one included."),
+  signing: whole.describe("Those of them that have their journal and are not halted."),
+  undelivered: whole.describe("Claimed results that this node has yet to see confirmed."),
   needed: whole.describe("Trustees that must sign each block."),
   behind: whole.describe("Blocks that this node lacks."),
   waitMs: whole.describe("How long work has waited for the next block."),

@@ -49,7 +49,7 @@ export function createNodeClient(access: ApiAccess) {
       retry(options, async () => {
         const taken = await ask(routes.vote, { ...options, body: { txId, value } });
         if (taken.outcome === "RECORDED") return taken;
-        const why = `the vote on ${txId} is signed, but it is not recorded yet; repeat it`;
+        const why = `the vote on ${txId} is signed, but it is not recorded yet; repeat it. If that lasts, "quorate status" says why`;
         throw new ApiError("PENDING", why, { httpStatus: 202 });
       }),
     /** Casts up to 256 votes in one request, without retries. Each has its own result, in order. */

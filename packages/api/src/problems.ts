@@ -21,7 +21,7 @@ export const REMEDIES = {
   DiskNearlyFull: "Free some space. Never delete a journal.",
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
   LedgerDegraded:
-    "Ask each trustee that it names: quorate status --node URL. Votes and results go on.",
+    "Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result.",
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
@@ -45,11 +45,11 @@ export const LOG_REMEDIES = {
     "Check this node's chain endpoints. If they are current, audit the ledger with --rpc.",
   SubmissionsStuck:
     "Run quorate doctor --config node.json at each trustee. Any one that can pay delivers in its turn.",
-  SubmitterLowBalance: "Fund the account. Meanwhile the next trustee delivers, a turn later.",
+  SubmitterLowBalance: "Fund the account. Meanwhile another trustee delivers, if one can pay.",
 } as const;
 
 const LOG_REMEDY =
-  "Wait if it catches up or rejoins. Start or reconnect missing trustees. See: quorate log status";
+  "Do what the cause says. Else start or reconnect missing trustees, or let the node catch up. See: quorate log status";
 const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
 

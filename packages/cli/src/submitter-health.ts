@@ -4,6 +4,8 @@ import type { Check, NodeClient } from "@quorate/api";
 export interface SubmitterHealth {
   readonly state: "ready" | "not ready" | "unknown";
   readonly text: string;
+  /** The cluster has no submitter, because the trustees deliver. */
+  readonly byTrustees?: true;
 }
 
 const TIMEOUT_MS = 5_000;
@@ -27,10 +29,11 @@ export async function healthFromNode(node: NodeClient): Promise<SubmitterHealth>
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const answer = await node.submitter({ signal }).catch(() => null);
   if (answer?.configured === false) {
-    const { checks = [] } = (await node.status({ signal }).catch(() => null)) ?? {};
-    const delivery = checks.find(({ name }) => name === "delivery");
-    if (delivery?.ok) return { state: "ready", text: "the trustees deliver" };
-    if (delivery !== undefined) return healthOf([delivery]);
+    const status = await node.status({ signal }).catch(() => null);
+    if (status === null) return unknownHealth("this node does not tell");
+    const delivery = status.checks.find(({ name }) => name === "delivery");
+    if (delivery?.ok) return { state: "ready", text: "the trustees deliver", byTrustees: true };
+    if (delivery !== undefined) return { ...healthOf([delivery]), byTrustees: true };
     return unknownHealth("this node is not told where it is (submitter.url)");
   }
   if (answer?.status) return healthOf(answer.status.checks);

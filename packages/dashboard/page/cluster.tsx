@@ -4,7 +4,7 @@ import { checkInWords } from "./meaning.ts";
 import { Facts, Section } from "./parts.tsx";
 
 /** Only a node that takes part in the trustees' log has this check. */
-export const isOrderedByTrustees = ({ checks }: NodeStatus): boolean => checks.some(({ name }) => name === "log");
+const isOrderedByTrustees = ({ checks }: NodeStatus): boolean => checks.some(({ name }) => name === "log");
 
 const SENDER_CHECKS = [["Delivery", "delivery"], ["Endpoints", "chain endpoint"], ["Paying account", "account"]] as const;
 

@@ -2,7 +2,7 @@ import type { NodeStatus } from "@quorate/api";
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { type ApiError, takeLinkedToken, token } from "./api.ts";
-import { Cluster, isOrderedByTrustees } from "./cluster.tsx";
+import { Cluster } from "./cluster.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
 import { clockTime } from "./format.ts";
 import { checkInWords, outcomeOf, valueInFull } from "./meaning.ts";
@@ -251,18 +251,20 @@ function Tiles({ state }: { state: State }) {
 }
 
 function LogTile({ log }: { log: NonNullable<NodeStatus["log"]> }) {
-  const spare = log.connected - log.needed;
+  const spare = log.signing - log.needed;
   const note = spare < 0 ? `${-spare} too few nodes for the next` : `${log.needed} nodes needed, ${spare} to spare`;
   return <Tile label="Final block" value={log.height} note={note} tone={spare < 0 ? "bad" : spare === 0 ? "warn" : "good"} />;
 }
 
 function OnChainTile({ state }: { state: State }) {
   const { status, submitter, transactions } = state;
+  if (status?.log) {
+    const isFailing = status.checks.some(({ name, ok }) => (name === "delivery" || name === "account") && !ok);
+    return <Tile label="On the way to the chain" value={status.log.undelivered} note={isFailing ? "this node fails to deliver" : "the trustees deliver them"} tone={isFailing ? "bad" : "quiet"} />;
+  }
   if (submitter === null) {
     const confirmed = transactions.filter((tx) => tx.status === "CONFIRMED").length;
-    const why = status !== null && isOrderedByTrustees(status) ? "the trustees deliver them" : "no submitter is configured here";
-    const isFailing = status?.checks.some(({ name, ok }) => name === "delivery" && !ok);
-    return <Tile label="On chain" value={confirmed} note={`of the newest ${transactions.length}; ${isFailing ? "this node fails to deliver" : why}`} tone={isFailing ? "bad" : "quiet"} />;
+    return <Tile label="On chain" value={confirmed} note={`of the newest ${transactions.length} in memory; no submitter is configured here`} tone="quiet" />;
   }
   const counts = submitter.status?.counts ?? null;
   if (counts === null) return <Tile label="On chain" value="–" note="unknown: the submitter does not tell" tone="bad" />;

@@ -24,6 +24,7 @@ export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: C
   const { clock, node, trusteeKey } = parts;
   const file = join(settings.consensus.directory, "sender.db");
   const payerKey = payerKeySourceOf(settings);
+  const payer = payerKey && openKey(payerKey, parts);
   const sender = nodeSenderOf(settings);
   const options = {
     ...sender,
@@ -40,7 +41,8 @@ export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: C
         ...parts,
         outcomes,
         requests,
-        signer: payerKey === null ? trusteeKey : openKey(payerKey, parts).signer,
+        signer: payer?.signer ?? trusteeKey,
+        probeSigner: payer?.probe,
         openStore: () => openSenderStore(file, clock),
         isPresent: (peerId) => log.store.isOnline(peerId),
         watchResult: (txId) => void node.lookAtContract(txId, withoutWaiting),

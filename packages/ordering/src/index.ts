@@ -5,5 +5,11 @@ export type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 export { StateStore } from "./storage/state-store.ts";
 export { readHalt, writeHalt } from "./handover/halt.ts";
 export { planRestart, type RestartPlan } from "./handover/restart-plan.ts";
-export { readSurvey, stateOfNode, type Survey, whyUnready } from "./handover/survey.ts";
+export {
+  readSurvey,
+  restartAdvice,
+  stateOfNode,
+  type Survey,
+  whyUnready,
+} from "./handover/survey.ts";
 export type { Anchoring } from "./reports/anchorer.ts";

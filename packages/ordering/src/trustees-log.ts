@@ -269,6 +269,7 @@ export class TrusteesLog implements Ordering {
         tally,
         network: this.#network,
         mayVote: this.mayVote,
+        unable: this.#parts.wired?.handover.unableToSign ?? [],
         nowMs: this.#deps.clock.monotonicMs(),
       });
     const ledger = this.ledger.health.check();
@@ -286,7 +287,9 @@ export class TrusteesLog implements Ordering {
     if (replica === undefined) return null;
     const { hasDiverged, snapshotHeight, store } = this;
     const progress = logStatus(replica, store.tally, this.#network, this.#deps.clock.monotonicMs());
-    return { ...progress, hasDiverged, snapshotHeight };
+    const signing = progress.connected - (this.#parts.wired?.handover.unableToSign.length ?? 0);
+    const { undelivered } = this.deliverer;
+    return { ...progress, signing, undelivered, hasDiverged, snapshotHeight };
   }
 
   get #loaded(): Loaded {

@@ -22,6 +22,8 @@ export interface OpenOutcomes {
   markHandled(txIds: readonly TxId[]): void;
   /** Counts all turns from now on, so that the trustees don't all step in at once after an outage. */
   restartTurns(): void;
+  /** Whether this trustee can pay for results. One that can't takes the last turn. */
+  noteAbility(canDeliver: boolean): void;
   /** The next page of open results, whoever delivers them. After the last page it begins again. */
   nextUnconfirmed(limit: number): readonly TxId[];
 }

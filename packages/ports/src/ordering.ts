@@ -189,6 +189,10 @@ export interface LogStatus {
   readonly leader: string;
   /** Trustees that this node is connected to, itself included. */
   readonly connected: number;
+  /** Those of them that have their journal and are not halted. */
+  readonly signing: number;
+  /** Claimed results that this node has yet to see confirmed. */
+  readonly undelivered: number;
   /** Trustees that must sign each block. */
   readonly needed: number;
   /** Blocks that f + 1 peers have and this node lacks. */

@@ -21,6 +21,8 @@ export interface OpenedSigner {
   readonly signer: ChainSigner;
   /** Asks a remote signer whether it serves the address; a local one need not be asked. @throws SignerError */
   readonly check: (options?: AbortOptions) => Promise<void>;
+  /** Unlike `check`, it also rejects when a remote signer can't be reached. */
+  readonly probe: (options?: AbortOptions) => Promise<void>;
 }
 
 // A bearer token or a user and a password.
@@ -46,9 +48,14 @@ export function openKey(
     return {
       signer: createLocalSigner({ privateKey: readLocalKey(source) }),
       check: async () => {},
+      probe: async () => {},
     };
   const remote = createRemoteSigner(readRemoteOptions(source), dependencies);
-  return { signer: remote, check: (options) => remote.check(options) };
+  return {
+    signer: remote,
+    check: (options) => remote.check(options),
+    probe: (options) => remote.probe(options),
+  };
 }
 
 /** @param what names a plain key file in errors. @throws KeyError */

@@ -192,5 +192,6 @@ describe("the check at start", () => {
     await away.close();
     await signerAt(away.url).check();
     expect(logged()).toMatch(/does not tell.*can't be reached/);
+    await failure(signerAt(away.url).probe(), { code: "UNREACHABLE" });
   });
 });

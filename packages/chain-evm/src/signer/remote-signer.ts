@@ -44,6 +44,8 @@ export interface RemoteSigner extends ChainSigner {
    * @throws SignerError REFUSED when it serves other addresses only, or refuses to talk; MISMATCH for nonsense.
    */
   check(options?: AbortOptions): Promise<void>;
+  /** The same without a log, and it also rejects when the signer can't be reached. */
+  probe(options?: AbortOptions): Promise<void>;
 }
 
 // A batch of 200 is 26 kB of hexadecimal; some signers repeat the whole transaction beside it.
@@ -73,6 +75,23 @@ export function createRemoteSigner(
   const from = addressHex(options.address);
   const logger = dependencies.logger.child({ signer: label });
 
+  /** @returns false if it does not tell */
+  async function servesAddress({ signal }: AbortOptions = {}): Promise<boolean> {
+    let answer: unknown;
+    try {
+      answer = await call("eth_accounts", [], { signal });
+    } catch (error) {
+      if (error instanceof RpcFailure && isMethodMissing(error.rpcCode, error.words)) return false;
+      throw signerErrorOf(error, label);
+    }
+    if (!Array.isArray(answer)) throw mismatch(label, "its list of accounts is none");
+    if (answer.some((account: unknown) => parseHex(account) === from)) return true;
+    throw new SignerError(
+      "REFUSED",
+      `signer ${label} does not serve ${from}: it has ${answer.length} other accounts`,
+    );
+  }
+
   return {
     address: options.address,
     kind: "remote",
@@ -90,25 +109,15 @@ export function createRemoteSigner(
     },
     termsOf: (raw) => signedTermsOf(raw, from),
 
-    check: async ({ signal } = {}) => {
-      let answer: unknown;
+    probe: async (options) => void (await servesAddress(options)),
+    check: async (options) => {
       try {
-        answer = await call("eth_accounts", [], { signal });
+        if (await servesAddress(options)) logger.info("remote signer connected", { address: from });
+        else logger.warn("the remote signer does not tell which accounts it serves");
       } catch (error) {
-        if (error instanceof RpcFailure && isMethodMissing(error.rpcCode, error.words))
-          return logger.warn("the remote signer does not tell which accounts it serves");
-        const failure = signerErrorOf(error, label);
-        if (!(failure instanceof SignerError) || !failure.retryable) throw failure;
-        return logger.warn("the remote signer can't be reached yet", { code: failure.code });
+        if (!(error instanceof SignerError) || !error.retryable) throw error;
+        logger.warn("the remote signer can't be reached yet", { code: error.code });
       }
-      if (!Array.isArray(answer)) throw mismatch(label, "its list of accounts is none");
-      if (!answer.some((account: unknown) => parseHex(account) === from)) {
-        throw new SignerError(
-          "REFUSED",
-          `signer ${label} does not serve ${from}: it has ${answer.length} other accounts`,
-        );
-      }
-      logger.info("remote signer connected", { address: from });
     },
   };
 }

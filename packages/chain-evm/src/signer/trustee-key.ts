@@ -11,7 +11,7 @@ import { createRemoteCertificateSigner } from "./remote-certificate-signer.ts";
 import { createRemoteSigner } from "./remote-signer.ts";
 
 /** A trustee's EVM key. `signer` signs transactions, and `certifier` what the contract checks. */
-export interface TrusteeKey extends OpenedSigner {
+export interface TrusteeKey extends Omit<OpenedSigner, "probe"> {
   readonly certifier: TrusteeSigner;
 }
 

@@ -15,7 +15,14 @@ import { sayMissing } from "./vote.ts";
 
 /** The submitter's words reach the terminal as one line. */
 const submitterOf = (client: NodeClient) =>
-  healthFromNode(client).then(({ state, text }) => ({ state, text: oneLine(text) }));
+  healthFromNode(client).then((health) => ({ ...health, text: oneLine(health.text) }));
+
+/** A vote that is signed and not recorded binds its trustee all the same. */
+async function whyUnknown(client: NodeClient, txId: string): Promise<string> {
+  const waiting = (await client.status().catch(() => null))?.pendingVotes ?? 0;
+  if (waiting === 0) return `nobody has voted on ${txId}`;
+  return `no vote on ${txId} is recorded, but some may be among the ${waiting} that wait at this node: see "quorate status"`;
+}
 
 const tx = command({
   inputs: { txId: TX, node: NODE },
@@ -23,7 +30,7 @@ const tx = command({
   run: async ({ txId, node }, out) => {
     const client = nodeClientFrom(node);
     const found = await client.transaction(txId);
-    if (found === null) throw new CliError(`nobody has voted on ${txId} (${client.url})`);
+    if (found === null) throw new CliError(`${await whyUnknown(client, txId)} (${client.url})`);
     // What is final needs no submitter any more.
     const health = found.final || out.json ? null : await submitterOf(client);
     out.answer(found, renderTransaction(found, out.dataStyle, health));

@@ -62,7 +62,7 @@ export async function lookAtSubmitter(
       feeCapWei: weiOfGwei(sender.feeCapGwei),
       address: async () => {
         const opened = await openSigner(settings.signer, dependencies);
-        await opened.check();
+        await opened.probe();
         return opened.signer.address;
       },
       election: look.config.ok ? tally : null,

@@ -26,7 +26,7 @@ export async function checkPayerKey(settings: NodeSettings, clock: Clock): Promi
   const { ok, fail } = verdicts("paying key");
   const address = await probe(async (signal) => {
     const key = openKey(source, { clock, logger: SILENT });
-    await key.check({ signal });
+    await key.probe({ signal });
     return key.signer.address;
   });
   if (address.ok) return [ok(`pays from ${address.value}`)];

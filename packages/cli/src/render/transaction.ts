@@ -50,7 +50,10 @@ export function renderTransaction(
     ["deadline", isLone(tx) ? "none yet: it waits for more votes" : tx.deadlineAt],
     ["unanimous", tx.unanimous ? "yes" : "no"],
     ["absent", lists === null ? null : lists === "" ? "nobody" : lists],
-    ["submitter", submitter === null ? null : paintHealth(submitter, style)],
+    [
+      submitter?.byTrustees ? "delivery" : "submitter",
+      submitter === null ? null : paintHealth(submitter, style),
+    ],
     ["chain", tx.chain === null ? null : `block ${tx.chain.blockNumber}, ${tx.chain.txHash}`],
   ]);
   const votes = table(

@@ -1,15 +1,16 @@
 import type { ClusterId, PeerId, TxId } from "@quorate/core";
-import type {
-  Courier,
-  CourierCheck,
-  EndpointReport,
-  FinalityMode,
-  MetricsFactory,
-  OpenOutcomes,
-  OwnSenderStore,
-  SenderLease,
-  SenderStore,
-  SignatureRequests,
+import {
+  type Courier,
+  type CourierCheck,
+  type EndpointReport,
+  type FinalityMode,
+  type MetricsFactory,
+  type OpenOutcomes,
+  type OwnSenderStore,
+  type SenderLease,
+  type SenderStore,
+  type SignatureRequests,
+  SignerError,
 } from "@quorate/ports";
 import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/runtime";
 import { BatchSize } from "../certificates/batch-size.ts";
@@ -49,6 +50,8 @@ export interface NodeCourierDependencies
   readonly isPresent: (peerId: PeerId) => boolean;
   /** Makes the node watch the contract for this result. */
   readonly watchResult: (txId: TxId) => void;
+  /** Rejects unless the paying key can sign now. */
+  readonly probeSigner?: ((options: Options) => Promise<void>) | undefined;
   /** Told of each new block. */
   readonly onHead?: () => void;
 }
@@ -85,6 +88,7 @@ export class NodeCourier implements Courier {
   #isSending = false;
   /** An endpoint answers, and the account has money. */
   #canPay = false;
+  #canSign = true;
   /** Both do nothing until the store is open and the account's nonce is known. */
   #onOutcome = (): void => {};
   #onHead = (): void => {};
@@ -105,6 +109,7 @@ export class NodeCourier implements Courier {
 
   async run(options: Options): Promise<void> {
     const { chain, outcomes, watchResult } = this.#deps;
+    outcomes.noteAbility(this.#options.delivers);
     const onHead = (): void => {
       this.#onHead();
       this.#deps.onHead?.();
@@ -162,7 +167,12 @@ export class NodeCourier implements Courier {
   ): Promise<void> {
     const { clusterId, delivers, batchMax, finality } = this.#options;
     const { chain, outcomes, requests } = this.#deps;
-    const shared = { ...this.#deps, submissions, batchSize: new BatchSize(batchMax) };
+    const shared = {
+      ...this.#deps,
+      submissions,
+      batchSize: new BatchSize(batchMax),
+      isKeyShared: true,
+    };
     const exchange = new RequestedBatches(clusterId, requests, (id, signatures) =>
       certifier.noteSignatures(id, signatures),
     );
@@ -215,7 +225,20 @@ export class NodeCourier implements Courier {
     });
     const text = `${faults.length} of ${reports.length} can't be used: ${faults.join("; ")}`;
     problems.set("endpoints", faults.length === 0 ? null : text, "chain endpoint");
-    if (this.#options.delivers) await this.#checkBalance(reports, options);
+    if (!this.#options.delivers) return;
+    await this.#checkSigner(options);
+    await this.#checkBalance(reports, options);
+  }
+
+  /** A trustee that seldom delivers would else find out when it has to step in. */
+  async #checkSigner(options: Options): Promise<void> {
+    const { probeSigner, problems } = this.#deps;
+    const problem = await probeSigner?.(options).catch((error: unknown) => {
+      if (!(error instanceof SignerError)) throw error;
+      return `the paying key can't sign: ${error.message}`;
+    });
+    this.#canSign = problem === undefined;
+    problems.set("paying key", problem ?? null);
   }
 
   /** A trustee must learn of an empty account before its turn comes. */
@@ -230,12 +253,13 @@ export class NodeCourier implements Courier {
     this.#canPay = isKnown && leastWei >= costWei;
     this.#reportAbility();
     if (!isKnown) return;
+    this.#deps.outcomes.noteAbility(this.#canPay && this.#canSign);
     const text = `the paying account holds ${leastWei} wei, which pays for no transaction: fund ${signer.address}`;
     problems.set("balance", this.#canPay ? null : text);
   }
 
   #reportAbility(): void {
-    this.#metrics.able.set({}, this.#isSending && this.#canPay ? 1 : 0);
+    this.#metrics.able.set({}, this.#isSending && this.#canPay && this.#canSign ? 1 : 0);
   }
 
   async #reviewStore(lease: SenderLease, store: OwnSenderStore, options: Options): Promise<void> {

@@ -30,8 +30,8 @@ export function logMetrics(factory: MetricsFactory, read: () => LogReadings | nu
   );
   gauge(
     "log_trustees_spare",
-    "Connected trustees, this one included, minus those that each block needs.",
-    (log) => log.connected - log.needed,
+    "Connected trustees that can sign, this one included, minus those that each block needs.",
+    (log) => log.signing - log.needed,
   );
   gauge(
     "log_behind_blocks",

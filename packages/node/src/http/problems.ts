@@ -117,12 +117,16 @@ function stuck(what: string, sinceMs: readonly number[], remedy: string): Proble
   return [{ ...problemOf("critical", "SubmissionsStuck", cause, since), remedy }];
 }
 
-function quorum({ trustees, threshold, checks }: NodeStatus): Problem[] {
+function quorum({ trustees, threshold, checks, log }: NodeStatus): Problem[] {
   // An absent trustee's node may be online, and still it gives no vote.
   const voting = trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   const cause = `${voting} trustees vote, and ${threshold} are needed`;
   if (voting < threshold)
     return [problemOf("critical", "QuorumLost", `nothing is decided: ${cause}`)];
+  if (log && log.signing < log.connected && log.signing === log.needed) {
+    const why = `${log.connected - log.signing} are halted or rejoin: see quorate log status`;
+    return [problemOf("warning", "QuorumAtRisk", `no node may fail, because ${why}`)];
+  }
   const online = trustees.filter((t) => t.online).length;
   if (online === neededOnline(trustees, checks) && online < trustees.length)
     return [problemOf("warning", "QuorumAtRisk", `no node may fail: the log needs all ${online}`)];

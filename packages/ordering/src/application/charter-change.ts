@@ -1,6 +1,13 @@
-import { type Block, faultsOf, quorumSizeOf } from "@quorate/consensus";
-import { type Charter, checkSuccessor, type Recover, type SigningDomain } from "@quorate/core";
-import type { Payload } from "./payload.ts";
+import { type Block, faultsOf, PAYLOAD_CHARS_MAX, quorumSizeOf } from "@quorate/consensus";
+import {
+  type Charter,
+  charterToJson,
+  checkSuccessor,
+  type Recover,
+  type SignedCharter,
+  type SigningDomain,
+} from "@quorate/core";
+import { type Payload, PAYLOAD_MAX } from "./payload.ts";
 
 // The rules by which the log takes another charter.
 
@@ -10,6 +17,15 @@ import type { Payload } from "./payload.ts";
  */
 export function maySkipCharters(current: Charter): boolean {
   return current.rules.version >= 2;
+}
+
+/** The first of these charters, as many as leave most of a block to its other contents. At least one. */
+export function fittingOneBlock(pending: readonly SignedCharter[]): readonly SignedCharter[] {
+  let chars = 0;
+  return pending.slice(0, PAYLOAD_MAX.via + 1).filter((signed, i) => {
+    chars += JSON.stringify(charterToJson(signed)).length;
+    return i === 0 || chars <= PAYLOAD_CHARS_MAX / 4;
+  });
 }
 
 /** Whether a block's charters are signed, and follow the log's. Only attestations show that the contract holds them. */

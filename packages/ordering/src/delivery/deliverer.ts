@@ -48,6 +48,10 @@ export class Deliverer {
     return this.#courier.run(options);
   }
 
+  get undelivered(): number {
+    return this.#turns.openResults;
+  }
+
   get oldestClaimMs(): number {
     return this.#turns.oldestResultMs;
   }

@@ -5,7 +5,7 @@ import type { LogStore } from "../log-store.ts";
 export interface TurnsDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
-  readonly store: Pick<LogStore, "tally" | "isOnline">;
+  readonly store: Pick<LogStore, "tally" | "isOnline" | "roster">;
   /** Whether this node has seen the value at a final block, or enough signatures for the abort. */
   readonly isDone: (txId: TxId) => boolean;
   /** How long each further trustee waits for the one before it, in ms. */
@@ -20,7 +20,7 @@ interface Open {
 
 /**
  * Decides when this trustee delivers an outcome. The first trustee that is online does it at once.
- * Each next one steps in a turn later. Two at once only waste gas: the contract takes the first.
+ * Each next one steps in a turn later, and those that say that they can't pay come last. Two at once only waste gas: the contract takes the first.
  */
 export class Turns implements OpenOutcomes {
   readonly #deps: TurnsDependencies;
@@ -35,6 +35,10 @@ export class Turns implements OpenOutcomes {
 
   get isEmpty(): boolean {
     return this.#open.results.size === 0 && this.#open.aborts.size === 0;
+  }
+
+  get openResults(): number {
+    return this.#open.results.size;
   }
 
   /** How long the oldest result has been open; 0 without one. */
@@ -83,6 +87,10 @@ export class Turns implements OpenOutcomes {
     this.#restartedAtMs = this.#deps.clock.monotonicMs();
   }
 
+  noteAbility(canDeliver: boolean): void {
+    this.#deps.store.roster.noteAbility(canDeliver);
+  }
+
   nextUnconfirmed(limit: number): readonly TxId[] {
     const page = this.#unconfirmed.take(limit).toArray();
     if (page.length < limit) this.#unconfirmed = this.#open.results.keys();
@@ -116,7 +124,9 @@ export class Turns implements OpenOutcomes {
     const { store, self, turnMs } = this.#deps;
     const { trustees, threshold } = store.tally.charter;
     const online = trustees.filter(({ peerId }) => store.isOnline(peerId));
-    const rank = online.findIndex(({ peerId }) => peerId === self);
+    const placeOf = (peer: PeerId): number => (store.roster.canDeliver(peer) ? 0 : 1);
+    const inTurn = online.map(({ peerId }) => peerId).sort((a, b) => placeOf(a) - placeOf(b));
+    const rank = inTurn.indexOf(self);
     return rank < 0 || online.length < threshold ? Number.POSITIVE_INFINITY : rank * turnMs;
   }
 }

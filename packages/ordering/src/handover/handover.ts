@@ -1,9 +1,8 @@
 import type { Replica } from "@quorate/consensus";
 import type { PeerId, SignedCharter } from "@quorate/core";
 import type { Clock, Logger, NodeCharters } from "@quorate/ports";
-import { maySkipCharters } from "../application/charter-change.ts";
+import { fittingOneBlock, maySkipCharters } from "../application/charter-change.ts";
 import type { Mempool } from "../application/mempool.ts";
-import { PAYLOAD_MAX } from "../application/payload.ts";
 import type { TallyDependencies } from "../application/tally.ts";
 import { COST_MS } from "../host/costs.ts";
 import type { LogStore } from "../log-store.ts";
@@ -11,7 +10,7 @@ import type { NoteOf, Tell } from "../peers/notes.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { CharterRelay } from "./charter-relay.ts";
 import { guestsOf } from "./guests.ts";
-import { whyUnready, writeSurvey } from "./survey.ts";
+import { restartAdvice, unableToSign, whyUnready, writeSurvey } from "./survey.ts";
 import { SegmentKeeper } from "./segment-keeper.ts";
 import { StatusBoard } from "./status-board.ts";
 
@@ -78,6 +77,13 @@ export class Handover {
     return COST_MS.fault * (1 + signed.signatures.length);
   }
 
+  /** The connected trustees that say that they sign no block. */
+  get unableToSign(): readonly PeerId[] {
+    const { self, network, replica } = this.#deps;
+    const unable = unableToSign(this.#board.survey(replica()));
+    return unable.filter((peer) => peer === self || network.isConnected(peer));
+  }
+
   /** Why the log does not follow the contract, for the operator. Null if it does, or is about to. */
   get problem(): string | null {
     const { store, charters, replica } = this.#deps;
@@ -90,11 +96,14 @@ export class Handover {
       return `a restart of the log has dropped blocks that this node has: stop it, move its folder of blocks aside, and start it again`;
     if (end !== null)
       return `the log restarts after block ${end.height}, which this node has yet to fetch`;
+    const survey = this.#board.survey(replica());
+    const advice = isOpening ? null : restartAdvice(survey, (peer) => store.tally.nameOf(peer));
     if (this.segments.isHaltedByOperator)
-      return `the operator has halted its log: see "quorate log status"`;
+      return `the operator has halted its log: ${advice ?? 'see "quorate log status"'}`;
+    if (advice !== null) return advice;
     const next = this.#candidates().at(-1)?.charter;
     if (isOpening || next === undefined) return null;
-    const why = whyUnready(next, this.#board.survey(replica()));
+    const why = whyUnready(next, survey);
     return why && `votes on new ids wait, because ${why}`;
   }
 
@@ -118,6 +127,6 @@ export class Handover {
     const pending = this.#deps.charters.verified().slice(adopted.epoch);
     const restartAt = pending.findIndex(({ charter }) => charter.restart !== undefined);
     const reachable = restartAt < 0 ? pending : pending.slice(0, restartAt);
-    return reachable.slice(0, maySkipCharters(adopted) ? PAYLOAD_MAX.via + 1 : 1);
+    return maySkipCharters(adopted) ? fittingOneBlock(reachable) : reachable.slice(0, 1);
   }
 }

@@ -47,6 +47,28 @@ export function stateOfNode(node: NodeStatus | undefined): NodeState {
   return node.hasJournal ? "ready" : "rejoining";
 }
 
+/** The trustees that run, and still sign no block: they have lost their journal, or are halted. */
+export function unableToSign({ nodes, committee }: Survey): PeerId[] {
+  return committee.filter((peer) => {
+    const node = nodes.get(peer);
+    return node !== undefined && (node.isHalted || !node.hasJournal);
+  });
+}
+
+/** The next step of a restart, if the log can't go on without one. Else null. */
+export function restartAdvice(survey: Survey, nameOf: (peer: PeerId) => string): string | null {
+  const { nodes, committee, final } = survey;
+  const needed = quorumSizeOf(committee.length);
+  if (final.height === 0 || committee.length - unableToSign(survey).length >= needed) return null;
+  const names = (peers: readonly PeerId[]): string => peers.map(nameOf).join(", ");
+  const unhalted = committee.filter((peer) => nodes.get(peer)?.isHalted !== true);
+  if (unhalted.length === 0)
+    return 'all trustees are halted: one runs "quorate log restart", and the others approve what "quorate proposals" lists';
+  if (unhalted.length < committee.length)
+    return `a restart of the log has begun, and waits for "quorate log halt" at ${names(unhalted)}`;
+  return `${names(unableToSign(survey))} have lost their journals, so waiting does not help: each trustee runs "quorate log halt". See docs/HANDOVER.md#restart-after-lost-disks`;
+}
+
 /** Why the log would stop if this charter's trustees had to sign the next block. Null if it would not. */
 export function whyUnready(next: Charter, { nodes, committee }: Survey): string | null {
   const { trustees, byPeerId, epoch } = next;

@@ -1,4 +1,5 @@
 import type { Replica } from "@quorate/consensus";
+import type { PeerId } from "@quorate/core";
 import type { ReplicatedTally } from "../application/tally.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { logStatus } from "./log-status.ts";
@@ -8,18 +9,21 @@ export interface LogState {
   readonly tally: ReplicatedTally;
   readonly network: PeerNetwork;
   readonly mayVote: boolean;
+  /** Connected trustees that are halted, or have lost their journal. */
+  readonly unable: readonly PeerId[];
   /** By the monotonic clock. */
   readonly nowMs: number;
 }
 
 /** Why a node can't take part in the log, for its operator. Null if it can. */
-export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState): string | null {
+export function logProblem(state: LogState): string | null {
+  const { replica, tally, network, mayVote, unable, nowMs } = state;
   const { self, height, standing } = replica;
   const { committee } = tally;
   const { connected, needed, behind, round, waitMs } = logStatus(replica, tally, network, nowMs);
   if (connected < needed) {
     const away = committee.filter((peer) => peer !== self && !network.isConnected(peer));
-    return `${connected} of ${needed} needed trustees are connected, and not ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
+    return `${needed} trustees are needed, and only ${connected} connected. Missing: ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
   }
   if (behind > 50) return `it catches up, and lacks ${behind} blocks`;
   if (!committee.includes(self))
@@ -28,6 +32,8 @@ export function logProblem({ replica, tally, network, mayVote, nowMs }: LogState
   const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
   if (standing === "rejoining")
     return `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`;
+  if (connected - unable.length < needed)
+    return `${needed} trustees are needed, and only ${connected - unable.length} can sign. Halted or rejoining: ${unable.map((peer) => tally.nameOf(peer)).join(", ")}`;
   if (!mayVote)
     return "it waits a moment for missed blocks and votes, or a second process with its key";
   const waitS = Math.round(waitMs / 1_000);

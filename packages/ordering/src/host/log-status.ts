@@ -9,7 +9,7 @@ export function logStatus(
   tally: ReplicatedTally,
   network: PeerNetwork,
   nowMs: number,
-): Omit<LogStatus, "hasDiverged" | "snapshotHeight"> {
+): Omit<LogStatus, "hasDiverged" | "snapshotHeight" | "signing" | "undelivered"> {
   const { self, peers, height, round, activeMs } = replica;
   const { committee, witnesses } = tally;
   // The word of f + 1 members, for one peer may claim any height.

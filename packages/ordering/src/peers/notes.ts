@@ -54,7 +54,11 @@ export type Proposal = ReadBy<typeof proposal>;
 
 /** What trustees tell each other beside the log. Nothing of it is ordered, and all of it is a claim. */
 const NOTES = {
-  hello: fieldsOf({ presence, proposals: listOf(proposal, PROPOSALS_MAX) }),
+  hello: fieldsOf({
+    presence,
+    proposals: listOf(proposal, PROPOSALS_MAX),
+    canDeliver: optional(trueOrFalse),
+  }),
   /** The receiver's own presence, to all processes with its key. So a double is found. */
   echo: fieldsOf({ presence }),
   /** How far the sender's log is. */

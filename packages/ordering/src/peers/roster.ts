@@ -16,11 +16,12 @@ type Store = LogReader & { publish(changes: readonly Change[]): void };
 /** A peer without a hello for so long is offline, in ms. */
 const PRESENCE_MS = 10_000;
 
-/** Which trustees are online, and which charters they propose. Both come with their hellos. */
+/** Which trustees are online, which can deliver, and which charters they propose. All that comes with their hellos. */
 export class Roster {
   readonly #store: Store;
   readonly #deps: RosterDependencies;
   readonly #online = new Map<PeerId, { readonly presence: Presence; readonly atMs: number }>();
+  readonly #unable = new Set<PeerId>();
   #proposals = "[]";
 
   constructor(store: Store, dependencies: RosterDependencies) {
@@ -39,6 +40,17 @@ export class Roster {
     return this.#online.has(peer);
   }
 
+  /** By its own word, and true until it says otherwise. */
+  canDeliver(peer: PeerId): boolean {
+    return !this.#unable.has(peer);
+  }
+
+  /** The peers hear of this node's ability with its next hello. */
+  noteAbility(canDeliver: boolean, peer = this.#deps.self): void {
+    if (canDeliver) this.#unable.delete(peer);
+    else this.#unable.add(peer);
+  }
+
   /** Release 0.1.0 announces no formats. */
   runsFirstRelease(peer: PeerId): boolean {
     const presence = this.#online.get(peer)?.presence;
@@ -50,7 +62,9 @@ export class Roster {
     const { presence } = this.#online.get(this.#deps.self) ?? {};
     const own = this.#store.offered("own").flatMap(({ proposals }) => proposals);
     const proposals = own.map((one) => ({ ...one, charter: charterToJson(one.charter) }));
-    if (presence !== undefined) this.#deps.tell(to, { kind: "hello", presence, proposals });
+    const canDeliver = this.canDeliver(this.#deps.self);
+    if (presence !== undefined)
+      this.#deps.tell(to, { kind: "hello", presence, proposals, canDeliver });
   }
 
   /** Call it every few seconds. */
@@ -69,7 +83,8 @@ export class Roster {
     this.#proposals = proposals;
   }
 
-  onHello(peerId: PeerId, { presence, proposals }: NoteOf<"hello">): void {
+  onHello(peerId: PeerId, { presence, proposals, canDeliver = true }: NoteOf<"hello">): void {
+    this.noteAbility(canDeliver, peerId);
     if (this.#setOnline(peerId, { ...presence, peerId }))
       this.#deps.tell(peerId, { kind: "echo", presence }, true);
     if (proposals.length > 0)

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { recoverSigner } from "@quorate/chain-evm";
 import { checkProposal, progressOf, restartLog } from "@quorate/core";
-import { quorumSizeOf, readHalt, stateOfNode, writeHalt } from "@quorate/ordering";
+import { quorumSizeOf, readHalt, restartAdvice, stateOfNode, writeHalt } from "@quorate/ordering";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
 import { CliError, usageError } from "../../failure.ts";
@@ -18,7 +18,8 @@ interface RestartOptions extends ProposeOptions {
 const POLL_MS = 200;
 
 export async function statusAction(out: Output, cluster: ClusterAccess): Promise<void> {
-  const { final, locked, committee, nodes } = statusOf(cluster);
+  const survey = statusOf(cluster);
+  const { final, locked, committee, nodes } = survey;
   const { set } = cluster.config;
   const proposed = (await cluster.store.readProposals())
     .map(({ charter }) => charter)
@@ -51,7 +52,9 @@ export async function statusAction(out: Output, cluster: ClusterAccess): Promise
     row.journal ?? "-",
   ]);
   const list = table(["NAME", "ROLE", "STATE", "BLOCK", "JOURNAL"], cells, out.dataStyle.dim);
-  out.answer({ final, locked, ready, needed, nodes: rows }, `${summary}\n\n${list}`);
+  const advice = restartAdvice(survey, (peer) => nameOf(peer, cluster, proposed));
+  out.answer({ final, locked, ready, needed, nodes: rows, advice }, `${summary}\n\n${list}`);
+  if (advice !== null) out.note(`\nThe log stands still: ${advice}`);
 }
 
 export async function haltAction(out: Output, cluster: ClusterAccess): Promise<void> {

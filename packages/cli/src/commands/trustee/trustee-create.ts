@@ -111,7 +111,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
       `put your etcd* files into ${out}; etcd's operator makes them: ${COMMAND} cluster secure-etcd DIR --also ${nodeId}`,
     );
   if (joined?.order === "trustees")
-    steps.unshift(`put the cluster's first charter.json into ${out}, and fund ${evmAddress}`);
+    steps.unshift(
+      `put the cluster's first charter.json into ${out}, and fund ${evmAddress}`,
+      `check that consensus.peers in ${join(out, "node.json")} has the present address of at least one trustee`,
+    );
   steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
 }
