@@ -51,7 +51,7 @@ export class DeliveryWorld {
   /** The signers of aborts that the last trustee has heard of. */
   abortSigners = new Set();
   openStore = () => openSenderStore(":memory:", this.clock);
-  probeFirstSigner = () => {};
+  probeFirstSigner = async () => {};
   seats = [];
   /** Those who have said that they can't deliver. */
   #unable = new Set();
@@ -131,7 +131,7 @@ export class DeliveryWorld {
       get head() {
         return { charters: charters.map((charter) => ({ charter })) };
       },
-      tx: (txId) => ({ snapshot: this.#snapshots.get(txId) }),
+      peek: (txId) => ({ snapshot: this.#snapshots.get(txId) }),
     };
     const publish = (changes) => {
       for (const { kind, id, batch, signer } of changes) {

@@ -307,7 +307,7 @@ export class TrusteesLog implements Ordering {
     const matching: TxId[] = [];
     for (const txId of txIds) {
       const { value } = this.#standingOf(txId);
-      const claim = this.store.tally.claimOf(txId);
+      const { claim } = this.store.tally.peek(txId).snapshot;
       if (value === null || claim === null) continue;
       if (value === claim) matching.push(txId);
       else

@@ -112,7 +112,7 @@ export class Admission {
     const { view } = this.#deps;
     for (const txId of touched) {
       const stored = view.votes(txId);
-      const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote === vote;
+      const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote.value === vote.value;
       if (view.status(txId) === null || this.#seen.get(txId)?.every(isStored))
         this.#seen.delete(txId);
     }

@@ -17,7 +17,7 @@ import { fromCanonical, toCanonical } from "./canonical.ts";
 // The decoders check no shape: they read only this node's own text, or text that a quorum has signed the hash of.
 
 /** An id without its votes and violations. Fields that every id has go by place, and optional ones by name. */
-function txFields({ snapshot, clocks, opener, seenBy, places: _, ...optional }: Tx) {
+function txFields({ snapshot, clocks, opener, seenBy, ...optional }: Tx) {
   const { txId, status, record, claim, decision } = snapshot;
   return [
     txId,
@@ -28,7 +28,7 @@ function txFields({ snapshot, clocks, opener, seenBy, places: _, ...optional }: 
     [clocks.settle, clocks.deadline, clocks.day],
     opener,
     seenBy,
-    toCanonical(optional),
+    toCanonical({ ...optional, places: undefined }),
   ] as const;
 }
 

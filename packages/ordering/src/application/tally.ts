@@ -25,7 +25,6 @@ import {
   type TxId,
   type TxSnapshot,
   type TxWrites,
-  type Value,
   type VerifiedVote,
   type Verify,
   verifyEvidence,
@@ -167,9 +166,10 @@ export class ReplicatedTally {
     return tx;
   }
 
-  /** Cheaper than `tx` for an id that has left memory. */
-  claimOf(txId: TxId): Value | null {
-    return (this.#txs.get(txId) ?? this.#store.withoutVotes(txId))?.snapshot.claim ?? null;
+  /** Like `tx`, for a caller that needs no votes or violations. It brings no id back into memory. */
+  peek(txId: TxId): Tx {
+    const known = this.#touched.get(txId)?.now ?? this.#txs.get(txId);
+    return known ?? this.#store.withoutVotes(txId) ?? this.tx(txId);
   }
 
   /** Takes a snapshot's head. */
@@ -221,7 +221,7 @@ export class ReplicatedTally {
   }
 
   awaitsWordOf(proposer: PeerId, txId: TxId): boolean {
-    const { snapshot, seenBy } = this.tx(txId);
+    const { snapshot, seenBy } = this.peek(txId);
     return snapshot.status === "SUBMITTED" && !seenBy.includes(proposer);
   }
 

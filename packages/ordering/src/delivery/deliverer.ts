@@ -91,7 +91,7 @@ export class Deliverer {
   /** Asks the trustees anew. @returns null if the id has no outcome, or too few sign */
   async certificateOf(txId: TxId, options: Options): Promise<Certificate | null> {
     const { store, exchange } = this.#deps;
-    const { decision, record } = store.tally.tx(txId).snapshot;
+    const { decision, record } = store.tally.peek(txId).snapshot;
     if (decision === null) return null;
     const charter = store.tally.charter.fingerprint;
     if (decision.kind === "ABORT")

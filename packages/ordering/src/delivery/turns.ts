@@ -59,7 +59,7 @@ export class Turns implements OpenOutcomes {
   dueResults(limit: number): readonly OpenResult[] {
     const { tally } = this.#deps.store;
     return this.#due("results", limit).flatMap((txId) => {
-      const { claim: value, record } = tally.tx(txId).snapshot;
+      const { claim: value, record } = tally.peek(txId).snapshot;
       return value === null ? [] : { txId, value, epoch: record?.epoch ?? tally.charter.epoch };
     });
   }
@@ -70,7 +70,7 @@ export class Turns implements OpenOutcomes {
 
   hasExpired(txId: TxId): boolean {
     if (this.#open.results.has(txId)) return false;
-    return this.#deps.store.tally.tx(txId).snapshot.status === "ABORTED_BYZANTINE";
+    return this.#deps.store.tally.peek(txId).snapshot.status === "ABORTED_BYZANTINE";
   }
 
   postpone(txIds: readonly TxId[]): void {
