@@ -3,9 +3,7 @@ import {
   type AbortReason,
   BAN_REASONS,
   err,
-  type FramePart,
   fieldsOf,
-  fromBase64,
   isRecord,
   LIMITS,
   listOf,
@@ -14,7 +12,6 @@ import {
   parseBytes32,
   parseClusterId,
   parsedBy,
-  parseEpoch,
   parseEvmAddress,
   parseJson,
   parseNodeId,
@@ -25,10 +22,10 @@ import {
   type Reader,
   type Result,
   readCharter,
+  readPart,
   type TxId,
   textLike,
   timeMs,
-  toBase64,
   trueOrFalse,
   type Value,
   VIOLATION_TYPES,
@@ -45,52 +42,6 @@ const bytes32 = parsedBy(parseBytes32);
 const value = parsedBy(parseWideValue);
 const year: Reader<number> = (input, at) =>
   typeof input === "number" && /^\d{4}$/.test(String(input)) ? ok(input) : err(`${at} is no year`);
-
-const columnOf = <T>(item: Reader<T>) => listOf(item, LIMITS.votesPerFrameMax);
-
-/** A column for each field in which the votes differ. That takes half the bytes of a list of objects. */
-const partFields = fieldsOf({
-  nodeId: parsedBy(parseNodeId),
-  epoch: parsedBy(parseEpoch),
-  charter: bytes32,
-  txIds: columnOf(txId),
-  values: columnOf(value),
-  issuedAtMs: columnOf(timeMs),
-  indexes: columnOf(wholeNumber),
-  size: wholeNumber,
-  path: text,
-  signature: text,
-});
-
-export const readPart: Reader<{ readonly part: FramePart }> = (input, at) => {
-  const read = partFields(input, at);
-  if (!read.ok) return read;
-  const { charter, epoch, nodeId, indexes, size, path } = read.value;
-  const [first, ...rest] = indexes.flatMap((_, i) => {
-    const [txId, value] = [read.value.txIds[i], read.value.values[i]];
-    const issuedAtMs = read.value.issuedAtMs[i];
-    const isWhole = txId !== undefined && value !== undefined && issuedAtMs !== undefined;
-    return isWhole ? { charter, epoch, txId, value, nodeId, issuedAtMs } : [];
-  });
-  const signature = fromBase64(read.value.signature);
-  if (first === undefined || rest.length + 1 < indexes.length || signature?.length !== 64)
-    return err(`${at} lacks a vote's field, or the signature`);
-  return ok({ part: { votes: [first, ...rest], indexes, size, path, signature } });
-};
-
-/** The inverse of the reader above. */
-export const fieldsOfPart = ({ votes: all, indexes, size, path, signature }: FramePart) => ({
-  nodeId: all[0].nodeId,
-  epoch: all[0].epoch,
-  charter: all[0].charter,
-  txIds: all.map((vote) => vote.txId),
-  values: all.map((vote) => String(vote.value)),
-  issuedAtMs: all.map((vote) => vote.issuedAtMs),
-  indexes,
-  size,
-  path,
-  signature: toBase64(signature),
-});
 
 /** A result has a value, and an abort a reason. */
 export interface Decision {

@@ -22,6 +22,7 @@ import {
   valueBitsOf,
   type Verify,
   votesOfPart,
+  fieldsOfPart,
 } from "@quorate/core";
 import type { LedgerPosition } from "@quorate/ports";
 import { ENTRY_BYTES_MAX } from "@quorate/tlog";
@@ -30,7 +31,6 @@ import {
   type ClaimOf,
   type Decision,
   type Entry,
-  fieldsOfPart,
   isBefore,
   type Place,
   parseEntry,

@@ -6,12 +6,10 @@ export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
 export {
   type Claim,
   type ClaimOf,
-  fieldsOfPart,
   isBefore,
   type Place,
   parseEntry,
   positionAfter,
-  readPart,
   txIdsOf,
 } from "./entry.ts";
 export type { Crypto } from "./fold.ts";
@@ -37,3 +35,6 @@ export { cosignCheckpoint } from "./writing/cosign.ts";
 export { type HealthDependencies, LedgerHealth, ledgerMetrics } from "./writing/ledger-health.ts";
 export { banClaims, charterClaims, shardClaim } from "./writing/own-claims.ts";
 export { Round, type RoundDependencies, type SignedAnchor } from "./writing/round.ts";
+
+// Release 0.1.0 had these here. New code imports them from core.
+export { fieldsOfPart, readPart } from "@quorate/core";

@@ -6,6 +6,7 @@ import { leafHash, multiproofPlaces, partialTree } from "./merkle.ts";
 import { isSameVote } from "./stored-votes.ts";
 import {
   encodeVotes,
+  isVerified,
   isVerifiedBy,
   type OpenedFrame,
   pathText,
@@ -36,6 +37,9 @@ export interface FramePart {
 
 /** What is known of a part already: its root, or the function that has verified each of its votes. */
 const known = new WeakMap<FramePart, Uint8Array | Verify>();
+
+/** What `votesOfPart` has hashed, by its first vote. `verifyByFrame` need not hash that again. */
+const openedWith = new WeakMap<SignedVote, OpenedFrame>();
 
 const hashesIn = (text: string): Uint8Array[] | null => {
   const bytes = fromBase64(text);
@@ -103,6 +107,13 @@ export function framePartsOf(signed: readonly SignedVote[], verify: Verify): Fra
   });
 }
 
+/** Like `framePartsOf`, and it never hashes. Null unless all are verified, and no two are the same. */
+export function partsOfVerified(signed: readonly SignedVote[]): FramePart[] | null {
+  if (!signed.every(isVerified)) return null;
+  const parts = groupByFrame(signed).map((frame) => (areAlike(frame) ? partOf(frame) : null));
+  return parts.every((part) => part !== null) ? parts : null;
+}
+
 /** The votes of each signature, by index. */
 function groupByFrame(signed: readonly SignedVote[]): SignedVote[][] {
   // Votes that were read from etcd each have a copy of the signature. Those of one trustee mostly have the same.
@@ -139,15 +150,30 @@ export function verifyByFrame(
 ): ReadonlyMap<SignedVote, VerifiedVote> {
   const verified = new Map<SignedVote, VerifiedVote>();
   for (const frame of groupByFrame(signed)) {
-    const part = areAlike(frame) ? partOf(frame) : null;
-    const set = part && charters.get(part.votes[0].epoch);
-    const genuine = (part && set && verifyPart(part, set, verify)) ?? [];
-    for (const [i, vote] of genuine.entries()) {
+    for (const [i, vote] of verifyFrameOf(frame, charters, verify).entries()) {
       const stored = frame[i];
       if (stored !== undefined && isSameVote(stored, vote)) verified.set(stored, vote);
     }
   }
   return verified;
+}
+
+/** @param frame votes of one signature, by index */
+function verifyFrameOf(
+  frame: readonly SignedVote[],
+  charters: Charters,
+  verify: Verify,
+): readonly VerifiedVote[] {
+  const [first] = frame;
+  const set = first && areAlike(frame) ? charters.get(first.vote.epoch) : undefined;
+  if (first === undefined || set === undefined) return [];
+  const hashed = openedWith.get(first);
+  if (hashed?.votes.length === frame.length && hashed.votes.every((one, i) => one === frame[i])) {
+    const verified = verifyUnderRoot(hashed, first.proof.size, set, verify);
+    return verified.ok ? verified.value : [];
+  }
+  const part = partOf(frame);
+  return (part && verifyPart(part, set, verify)) ?? [];
 }
 
 /** Whether the trustee that the votes name has signed them under this charter. */
@@ -164,7 +190,10 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
 
 /** Each vote with a proof of its own. None if the path does not fit. They are not verified. */
 export function votesOfPart(part: FramePart): SignedVote[] {
-  return openPart(part)?.votes ?? [];
+  const opened = openPart(part);
+  const first = opened?.votes[0];
+  if (opened && first) openedWith.set(first, opened);
+  return [...(opened?.votes ?? [])];
 }
 
 /** The same votes, verified together. Null unless all are genuine under this charter. */

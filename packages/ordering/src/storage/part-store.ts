@@ -1,5 +1,11 @@
-import { type FramePart, parseJson, type SignedVote, votesOfPart } from "@quorate/core";
-import { fieldsOfPart, readPart } from "@quorate/ledger";
+import {
+  fieldsOfPart,
+  type FramePart,
+  parseJson,
+  readPart,
+  type SignedVote,
+  votesOfPart,
+} from "@quorate/core";
 import { LRUCache } from "lru-cache";
 import type { VotePlace } from "../application/state.ts";
 import type { Database } from "./database.ts";

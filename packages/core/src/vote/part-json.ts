@@ -1,0 +1,63 @@
+import { fromBase64, toBase64 } from "../bytes.ts";
+import { parseBytes32, parseEpoch, parseNodeId, parseTxId, parseWideValue } from "../ids.ts";
+import { LIMITS } from "../limits.ts";
+import {
+  fieldsOf,
+  listOf,
+  parsedBy,
+  type Reader,
+  textLike,
+  timeMs,
+  wholeNumber,
+} from "../strict-json.ts";
+import { err, ok } from "../result.ts";
+import type { FramePart } from "./frame-part.ts";
+
+// A frame's part as JSON. The ledger, the log's blocks, etcd and PostgreSQL hold it so.
+
+const text = textLike(/^/, "text");
+const columnOf = <T>(item: Reader<T>) => listOf(item, LIMITS.votesPerFrameMax);
+
+/** A column for each field in which the votes differ. That takes half the bytes of a list of objects. */
+const partFields = fieldsOf({
+  nodeId: parsedBy(parseNodeId),
+  epoch: parsedBy(parseEpoch),
+  charter: parsedBy(parseBytes32),
+  txIds: columnOf(parsedBy(parseTxId)),
+  values: columnOf(parsedBy(parseWideValue)),
+  issuedAtMs: columnOf(timeMs),
+  indexes: columnOf(wholeNumber),
+  size: wholeNumber,
+  path: text,
+  signature: text,
+});
+
+export const readPart: Reader<{ readonly part: FramePart }> = (input, at) => {
+  const read = partFields(input, at);
+  if (!read.ok) return read;
+  const { charter, epoch, nodeId, indexes, size, path } = read.value;
+  const [first, ...rest] = indexes.flatMap((_, i) => {
+    const [txId, value] = [read.value.txIds[i], read.value.values[i]];
+    const issuedAtMs = read.value.issuedAtMs[i];
+    const isWhole = txId !== undefined && value !== undefined && issuedAtMs !== undefined;
+    return isWhole ? { charter, epoch, txId, value, nodeId, issuedAtMs } : [];
+  });
+  const signature = fromBase64(read.value.signature);
+  if (first === undefined || rest.length + 1 < indexes.length || signature?.length !== 64)
+    return err(`${at} lacks a vote's field, or the signature`);
+  return ok({ part: { votes: [first, ...rest], indexes, size, path, signature } });
+};
+
+/** The inverse of the reader above. */
+export const fieldsOfPart = ({ votes: all, indexes, size, path, signature }: FramePart) => ({
+  nodeId: all[0].nodeId,
+  epoch: all[0].epoch,
+  charter: all[0].charter,
+  txIds: all.map((vote) => vote.txId),
+  values: all.map((vote) => String(vote.value)),
+  issuedAtMs: all.map((vote) => vote.issuedAtMs),
+  indexes,
+  size,
+  path,
+  signature: toBase64(signature),
+});
