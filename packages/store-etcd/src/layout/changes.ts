@@ -5,6 +5,7 @@ import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
 import type { WatchEvent } from "../client/watch-response.ts";
 import { type Keys, parseKey } from "./keys.ts";
+import { Proofs } from "./proofs.ts";
 import * as values from "./values.ts";
 import { isWritten } from "./vote-value.ts";
 
@@ -15,12 +16,30 @@ export interface Etcd {
   readonly keys: Keys;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** As last read. Undefined before that, and without a mark. */
+  dataVersion?: number | undefined;
 }
 
 /** What a key with its value means; null for a lock. Total: anybody may have written it. */
-export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
+export function changeOf(keys: Keys, kv: IKeyValue, proofsOf?: values.ProofsOf): Change | null {
   const path = textOf(kv.key);
-  return putOf(parseKey(keys, path), path, textOf(kv.value), kv.version === "1");
+  return putOf(parseKey(keys, path), path, textOf(kv.value), kv.version === "1", proofsOf);
+}
+
+/** What the events of one revision mean. */
+export function changesOfEvents(
+  keys: Keys,
+  events: readonly WatchEvent[],
+  options: WatchOptions,
+): Change[] {
+  const proofs = new Map<string, Proofs>();
+  for (const { key, value, isDelete } of events)
+    if (!isDelete && key.startsWith(keys.allProofs))
+      proofs.set(key, new Proofs(value.toString(), options.expected));
+  const proofsOf = proofs.size === 0 ? undefined : (name: string) => proofs.get(keys.proofs(name));
+  return events
+    .map((event) => changeOfEvent(keys, event, options, proofsOf))
+    .filter((change) => change !== null);
 }
 
 /** What an event of the watch means; null where it concerns only the store. */
@@ -28,16 +47,18 @@ export function changeOfEvent(
   keys: Keys,
   { key, value, isDelete, version }: WatchEvent,
   { expected }: WatchOptions,
+  proofsOf?: values.ProofsOf,
 ): Change | null {
   if (isDelete) return deletionOf(keys, key);
   const named = parseKey(keys, key);
   if (expected && named.kind === "vote-count") return null;
-  if (named.kind === "vote") {
+  if (named.kind === "proofs") return null;
+  if (named.kind === "vote" && proofsOf === undefined) {
     const vote = expected?.(named.txId, named.nodeId);
     if (vote !== undefined && isWritten(vote, value))
       return { kind: "vote", txId: named.txId, vote, peerId: vote.peerId };
   }
-  return putOf(named, key, value.toString(), version === 1);
+  return putOf(named, key, value.toString(), version === 1, proofsOf);
 }
 
 function putOf(
@@ -45,6 +66,7 @@ function putOf(
   path: string,
   text: string,
   created: boolean,
+  proofsOf: values.ProofsOf | undefined,
 ): Change | null {
   const change = <T>(read: values.Read<T>, make: (value: T) => Change): Change =>
     read.ok ? make(read.value) : { kind: "unreadable", key: path, problem: read.error };
@@ -68,7 +90,11 @@ function putOf(
     case "decision":
       return change(values.readDecision(text), (decision) => ({ ...key, decision }));
     case "vote":
-      return change(values.readVote(text, key), (read) => ({ kind, txId: key.txId, ...read }));
+      return change(values.readVote(text, key, proofsOf), (read) => ({
+        kind,
+        txId: key.txId,
+        ...read,
+      }));
     case "vote-count":
       return change(values.readCount(text), (count) => ({
         kind: "count",
@@ -89,6 +115,7 @@ function putOf(
     case "config":
       return key;
     case "lock":
+    case "proofs":
       return null;
     case "unreadable":
       return { ...key, key: path };
@@ -125,6 +152,7 @@ function deletionOf(keys: Keys, path: string): Change | null {
     case "receipts":
     case "ledger":
     case "lock":
+    case "proofs":
       return null;
     default:
       return assertNever(key);

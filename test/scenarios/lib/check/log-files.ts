@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { deserialize } from "node:v8";
-import { fromBase64, pathsOf, writeVote } from "../../../lib/signed-bytes.ts";
+import { base64Of, readPart } from "./frame-parts.ts";
 
 // The nodes' own files, where the trustees order the votes: by SQL of its own, past the product's code.
 // They are shown as etcd's keys, so that the same scenarios and the same judge apply.
@@ -61,8 +61,6 @@ async function furthest(directories: readonly string[]): Promise<string> {
 const json = (value: unknown): string =>
   JSON.stringify(value, (_, field) => (typeof field === "bigint" ? String(field) : field));
 
-const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
-
 /**
  * Every vote. Under rules version 1 each has a row. Under version 2 an id's row lists its votes,
  * as proofs or as places in the table of parts.
@@ -74,7 +72,10 @@ export function* votesIn(rows: (sql: string) => readonly Row[]) {
     yield { ...vote, proof: () => ({ ...proof, signature: base64Of(proof.signature) }) };
   }
   const parts = new Map(
-    rows("SELECT * FROM part").map((row) => [`${row["height"]} ${row["place"]}`, readPart(row)]),
+    rows("SELECT * FROM part").map((row) => [
+      `${row["height"]} ${row["place"]}`,
+      readPart(JSON.parse(row["value"]!)),
+    ]),
   );
   const sql = "SELECT id, value -> 1 AS votes FROM tx WHERE typeof(value) = 'text'";
   for (const { id: txId, votes } of rows(sql))
@@ -84,29 +85,6 @@ export function* votesIn(rows: (sql: string) => readonly Row[]) {
         ? { ...parts.get(`${stored[0]} ${stored[1]}`)!(stored[2]), txId }
         : { ...readLeaf(leaf), txId, proof: () => ({ leaf, index, size, path, signature }) };
     }
-}
-
-/** @returns a function that gives the part's n-th vote */
-function readPart(row: Row) {
-  const part = JSON.parse(row["value"]!);
-  const { charter, nodeId, size, signature } = part;
-  const leafAt = (n: number): Uint8Array => {
-    const [epoch, value, issuedAtMs] = [part.epoch, part.values[n], part.issuedAtMs[n]].map(BigInt);
-    const vote = { charter, epoch, txId: part.txIds[n], value, nodeId, issuedAtMs };
-    return writeVote(vote, undefined, value < 2n ** 64n ? 8 : 32);
-  };
-  let paths: ReadonlyMap<number, Uint8Array[]> | undefined;
-  const proofAt = (n: number) => {
-    paths ??= pathsOf(
-      new Map(part.indexes.map((index, i) => [index, leafAt(i)])),
-      size,
-      fromBase64(part.path),
-    );
-    const index = part.indexes[n];
-    const path = base64Of(Buffer.concat(paths.get(index)!));
-    return { leaf: base64Of(leafAt(n)), index, size, path, signature };
-  };
-  return (n: number) => ({ nodeId, value: BigInt(part.values[n]), proof: () => proofAt(n) });
 }
 
 const RECORD_FIELDS =
