@@ -1,4 +1,11 @@
-import { backoffMs, type Charters, LIMITS, type PeerId, type Verify } from "@quorate/core";
+import {
+  backoffMs,
+  type Charters,
+  DATA_VERSIONS,
+  LIMITS,
+  type PeerId,
+  type Verify,
+} from "@quorate/core";
 import {
   type AbortOptions,
   type AuditBatch,
@@ -78,6 +85,8 @@ export class Projector {
   readonly #unproven = new LRUCache<PeerId, Change>({ max: LIMITS.trusteesMax });
   #rejudgeAtMs = 0;
   #isWoken = false;
+  /** Null until it is read again. */
+  #isUpgraded: boolean | null = null;
 
   constructor(dependencies: ProjectorDependencies) {
     this.#deps = dependencies;
@@ -282,7 +291,16 @@ export class Projector {
   async #rowsOf(sets: readonly ChangeSet[], options: AbortOptions): Promise<AuditBatch["rows"]> {
     const changes = sets.flatMap((set) => set.changes);
     const verified = await this.#verified(changes, options);
-    return sets.flatMap((set) => rowsOf(set, verified));
+    if (changes.some(({ kind }) => kind === "config")) this.#isUpgraded = null;
+    if (changes.some(({ kind }) => kind === "vote"))
+      this.#isUpgraded ??= await this.#readIsUpgraded(options);
+    return sets.flatMap((set) => rowsOf(set, verified, this.#isUpgraded ? this.#deps : undefined));
+  }
+
+  /** Null without an answer. Each vote then keeps its own proof, which is always right. */
+  async #readIsUpgraded(options: AbortOptions): Promise<boolean | null> {
+    const config = await this.#deps.store.readConfig(options).catch(() => null);
+    return config && (config.dataVersion ?? DATA_VERSIONS.oldest) >= DATA_VERSIONS.bounded;
   }
 
   /** Which of the violations and bans among these their own evidence backs. */

@@ -1,5 +1,5 @@
 import { VIOLATION_TYPES } from "@quorate/core";
-import type { BanRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
+import type { BanRow, PartRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
 
 import * as col from "../row.ts";
 import type { Queries } from "../session.ts";
@@ -49,6 +49,19 @@ export async function insertVotes(
     revision: col.bigintOf(row, "revision"),
     issuedAtMs: col.timeMsOf(row, "issued_at"),
   }));
+}
+
+const INSERT_PARTS = `
+  INSERT INTO frame_part (signature, part, revision)
+  SELECT * FROM ROWS FROM (unnest($1::bytea[]), jsonb_array_elements($2::jsonb), unnest($3::bigint[]))`;
+
+export async function insertParts(tx: Queries, rows: readonly PartRow[]): Promise<void> {
+  if (rows.length === 0) return;
+  await tx.query("recording proofs of votes", INSERT_PARTS, [
+    ...col.columnsOf(rows, "signature"),
+    col.jsonListParameter(rows.map(({ partJson }) => partJson)),
+    rows.map(({ revision }) => revision),
+  ]);
 }
 
 const INSERT_VIOLATIONS = `
