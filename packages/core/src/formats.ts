@@ -34,6 +34,15 @@ export const DATA_VERSIONS = {
   newest: 3,
 } as const;
 
+/** Whether a cluster has what `quorate cluster upgrade` switches on. One without a mark has not. */
+export function isUpgraded({
+  dataVersion,
+}: {
+  readonly dataVersion?: number | undefined;
+}): boolean {
+  return (dataVersion ?? DATA_VERSIONS.oldest) >= DATA_VERSIONS.bounded;
+}
+
 /** Reads the number of a format's version from JSON. */
 export function readFormatVersion(input: unknown, at: string): Result<number, string> {
   const isVersion = typeof input === "number" && Number.isSafeInteger(input) && input >= 1;

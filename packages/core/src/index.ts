@@ -266,7 +266,7 @@ export {
 } from "./vote/frame-part.ts";
 export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
-export { fieldsOfPart, readPart } from "./vote/part-json.ts";
+export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-json.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export {
   decodeFrame,
@@ -294,6 +294,7 @@ export {
 export { awaitsVotes, indexChangeOf } from "./tally/open-index.ts";
 export {
   DATA_VERSIONS,
+  isUpgraded,
   FORMATS,
   NewerFormatError,
   newerFormatMessage,

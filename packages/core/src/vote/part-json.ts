@@ -48,6 +48,11 @@ export const readPart: Reader<{ readonly part: FramePart }> = (input, at) => {
   return ok({ part: { votes: [first, ...rest], indexes, size, path, signature } });
 };
 
+/** With fewer votes, a part takes more room than their own proofs. */
+export const PART_VOTES_MIN = 3;
+
+export const formatPart = (part: FramePart): string => JSON.stringify(fieldsOfPart(part));
+
 /** The inverse of the reader above. */
 export const fieldsOfPart = ({ votes: all, indexes, size, path, signature }: FramePart) => ({
   nodeId: all[0].nodeId,

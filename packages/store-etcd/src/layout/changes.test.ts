@@ -58,7 +58,14 @@ test("votes that share a proof are the expected ones only when exactly that proo
   expect(read(text)).toEqual([true, true, true]);
   expect(read(text.replace(/"path":"../, '"path":"AA'))).toEqual([false, false, false]);
   const unreadable = Array(3).fill("unreadable");
-  for (const other of [null, "", "[]", "{", text.replace('"size":5', '"size":500')])
+  const padded = [`\n${text}`, `${text}\n${" ".repeat(300_000)}`];
+  for (const other of [...padded, null, "", "[]", "{", text.replace('"size":5', '"size":500')])
     expect(read(other)).toEqual(unreadable);
   expect(read(text, (one) => one.replace('"7"', '"8"'))).toEqual(unreadable);
+});
+
+test("proofs that are written again are reported", () => {
+  const event = { key: keys.proofs("0".repeat(24)), value: Buffer.alloc(0) };
+  const kinds = [1, 2].map((version) => changeOfEvent(keys, { ...event, version }, {})?.kind);
+  expect(kinds).toEqual([undefined, "unreadable"]);
 });

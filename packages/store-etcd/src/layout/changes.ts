@@ -16,7 +16,7 @@ export interface Etcd {
   readonly keys: Keys;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** As last read. Undefined before that, and without a mark. */
+  /** As `readConfig` has last found it. Commits go by it. Undefined before that, and without a mark. */
   dataVersion?: number | undefined;
 }
 
@@ -32,11 +32,15 @@ export function changesOfEvents(
   events: readonly WatchEvent[],
   options: WatchOptions,
 ): Change[] {
-  const proofs = new Map<string, Proofs>();
-  for (const { key, value, isDelete } of events)
-    if (!isDelete && key.startsWith(keys.allProofs))
-      proofs.set(key, new Proofs(value.toString(), options.expected));
-  const proofsOf = proofs.size === 0 ? undefined : (name: string) => proofs.get(keys.proofs(name));
+  const puts = events.filter(({ key, isDelete }) => !isDelete && key.startsWith(keys.allProofs));
+  const stored = new Map(puts.map(({ key, value }) => [key, value]));
+  const parsed = new Map<string, Proofs>();
+  const parse = (name: string): Proofs | undefined => {
+    const value = stored.get(keys.proofs(name));
+    if (value && !parsed.has(name)) parsed.set(name, new Proofs(value, options.expected));
+    return parsed.get(name);
+  };
+  const proofsOf = stored.size === 0 ? undefined : parse;
   return events
     .map((event) => changeOfEvent(keys, event, options, proofsOf))
     .filter((change) => change !== null);
@@ -52,7 +56,10 @@ export function changeOfEvent(
   if (isDelete) return deletionOf(keys, key);
   const named = parseKey(keys, key);
   if (expected && named.kind === "vote-count") return null;
-  if (named.kind === "proofs") return null;
+  if (named.kind === "proofs")
+    return version === 1
+      ? null
+      : { kind: "unreadable", key, problem: "it is written again, so its votes no longer count" };
   if (named.kind === "vote" && proofsOf === undefined) {
     const vote = expected?.(named.txId, named.nodeId);
     if (vote !== undefined && isWritten(vote, value))

@@ -1,8 +1,9 @@
 import {
-  fieldsOfPart,
+  formatPart,
   isRecord,
   type NodeId,
   ok,
+  PART_VOTES_MIN,
   parseJson,
   parseTxId,
   partsOfVerified,
@@ -19,19 +20,22 @@ import type { WatchOptions } from "@quorate/ports";
 
 /** Ids whose votes share a key. To read one id, all of that key must be read. */
 export const IDS_PER_PROOFS = 16;
-/** With fewer votes in a frame's part, their own proofs are shorter. */
-const VOTES_PER_PART_MIN = 3;
+/** Beyond these, votes keep their own proofs. They bound what a forged value costs its readers. */
+const VALUE_MAX = { bytes: 256 * 1_024, lines: 256 } as const;
 
 export const PROOFS_NAME = /^[0-9a-f]{24}$/;
 
 const linesOf = (votes: readonly SignedVote[]): string[] | undefined =>
-  partsOfVerified(votes)?.map((part) => JSON.stringify(fieldsOfPart(part)));
+  partsOfVerified(votes)?.map(formatPart);
 
 /** The value of the key for these votes. Null if they should keep their own proofs. */
 export function writeProofs(votes: readonly SignedVote[]): string | null {
   const lines = linesOf(votes) ?? [];
-  const isShorter = lines.length > 0 && votes.length >= VOTES_PER_PART_MIN * lines.length;
-  return isShorter ? lines.join("\n") : null;
+  const isShorter = lines.length > 0 && votes.length >= PART_VOTES_MIN * lines.length;
+  const value = lines.join("\n");
+  return isShorter && lines.length <= VALUE_MAX.lines && value.length <= VALUE_MAX.bytes
+    ? value
+    : null;
 }
 
 interface Line {
@@ -46,12 +50,13 @@ export class Proofs {
   readonly #byNode = new Map<unknown, Line[]>();
   readonly #expected: WatchOptions["expected"];
 
-  constructor(value: string, expected?: WatchOptions["expected"]) {
+  constructor(value: Buffer, expected?: WatchOptions["expected"]) {
     this.#expected = expected;
-    for (const text of value.split("\n")) {
+    if (value.length > VALUE_MAX.bytes) return;
+    for (const text of value.toString().split("\n", VALUE_MAX.lines)) {
       const json = parseJson(text, "a part", ok);
       const { nodeId, txIds } = json.ok && isRecord(json.value) ? json.value : {};
-      if (!Array.isArray(txIds) || txIds.length > IDS_PER_PROOFS) continue;
+      if (!Array.isArray(txIds) || txIds.length > IDS_PER_PROOFS) return;
       const own = this.#byNode.get(nodeId) ?? [];
       if (own.length < IDS_PER_PROOFS) this.#byNode.set(nodeId, [...own, { text, txIds }]);
     }

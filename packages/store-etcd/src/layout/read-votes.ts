@@ -1,7 +1,8 @@
 import type { AbortOptions, Change } from "@quorate/ports";
-import type { IKeyValue } from "etcd3";
+import type { IKeyValue, IRangeRequest } from "etcd3";
 import { chunksOf, get, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
+import { hasCode } from "../client/store-error.ts";
 import { changeOf, type Etcd, ignore } from "./changes.ts";
 import { Proofs } from "./proofs.ts";
 import { proofsNamedBy } from "./vote-value.ts";
@@ -32,11 +33,21 @@ export async function readVotes(
   for (const kv of byName.get(null) ?? []) take(kv);
   const names = [...byName.keys()].filter((name) => name !== null);
   for (const some of chunksOf(names, PROOFS_PER_READ)) {
-    const reads = some.map((name) => get(keys.proofs(name), revision ? { revision } : {}));
-    const { ranges } = await readRanges(hosts, "read", reads, options);
+    const readAt = (how: IRangeRequest) =>
+      readRanges(
+        hosts,
+        "read",
+        some.map((name) => get(keys.proofs(name), how)),
+        options,
+      );
+    const { ranges } = await readAt(revision ? { revision } : {}).catch((error: unknown) => {
+      // The revision is compacted. Proofs never change, so the present ones will do.
+      if (hasCode(error, "CORRUPT")) return readAt({});
+      throw error;
+    });
     for (const [at, name] of some.entries()) {
       const stored = ranges[at]?.kvs[0];
-      const proofs = stored && new Proofs(textOf(stored.value));
+      const proofs = stored && new Proofs(stored.value);
       for (const kv of byName.get(name) ?? [])
         take(kv, kv.mod_revision === stored?.mod_revision ? proofs : undefined);
     }

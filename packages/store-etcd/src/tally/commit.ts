@@ -1,4 +1,4 @@
-import { assert, DATA_VERSIONS, guardedPeers, LIMITS, type TxId } from "@quorate/core";
+import { assert, guardedPeers, isUpgraded, LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import type { ICompare } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
@@ -51,8 +51,7 @@ interface Call {
  */
 async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promise<CommitOutcome[]> {
   const { commits, banGuards } = call;
-  const isSharing = (etcd.dataVersion ?? 0) >= DATA_VERSIONS.bounded;
-  const proofs = isSharing ? planProofs(commits) : [];
+  const proofs = isUpgraded(etcd) ? planProofs(commits) : [];
   const names = new Map(proofs.flatMap(({ name, txIds }) => txIds.map((txId) => [txId, name])));
   const planned = commits.map((one, i) =>
     planCommit(etcd.keys, one, i, banGuards, names.get(one.writes.txId)),
@@ -107,7 +106,7 @@ async function commitBatch(
   const unused = succeeded
     ? proofs.filter(({ txIds }) => txIds.every((id) => conflicts.has(id)))
     : [];
-  // One that stays costs only space.
+  // The collector finds one that stays, in time.
   await Promise.allSettled(unused.map(({ name }) => removeProofs(etcd, name, options)));
   const committed = { kind: "committed", revision: BigInt(header.revision) } as const;
   return batch.map(({ txId }) => conflicts.get(txId) ?? committed);

@@ -34,7 +34,7 @@ export function purgesIn(etcd: Etcd): Pick<TallyMaintenance, "purge" | "drop"> {
       assert(distinct.size === requests.length, "the transactions of one call differ");
       const parts = op.chunksOf(requests, PER_TXN_MAX);
       const purgeAll = () => mapInFlight(parts, (part) => purgeSome(etcd, part, options));
-      return (await proofs.around([...distinct], options, purgeAll)).flat();
+      return (await proofs.releasing([...distinct], options, purgeAll)).flat();
     },
 
     drop: async (txId, version, options) => {
@@ -48,7 +48,7 @@ export function purgesIn(etcd: Etcd): Pick<TallyMaintenance, "purge" | "drop"> {
         ...[keys.status(txId), keys.record(txId)].map(op.remove),
       ];
       const write = () => hosts.write("purge", { compare, success }, options);
-      return (await proofs.around([txId], options, write)).succeeded;
+      return (await proofs.releasing([txId], options, write)).succeeded;
     },
   };
 }

@@ -35,7 +35,7 @@ export function retirementIn(etcd: Etcd): TallyRetirement {
         const success = some.map((txId, at) => removalOf(keys, txId, violations[at] ?? []));
         await hosts.write("purge", { success }, options);
       };
-      await proofs.around(txIds, options, () =>
+      await proofs.releasing(txIds, options, () =>
         mapInFlight(op.chunksOf(txIds, IDS_PER_TXN), retireSome),
       );
     },

@@ -117,6 +117,16 @@ test.each(["purge", "retire", "drop"])("%s removes proofs with their last vote",
   expect(await proofs()).toEqual([]);
 });
 
+test("proofs that no vote names go with later purges, and the others stay", async () => {
+  const { store, raw, keys, record, proofs } = await begin(idsOf(16));
+  await record();
+  const needed = await proofs();
+  const value = await raw.get(needed[0]).string();
+  for (const digit of "08f") await raw.put(keys.proofs(digit.repeat(24))).value(value);
+  for (let i = 0; i < 2; i++) await store.retire([txIdOf("another")]);
+  expect(await proofs()).toEqual(needed);
+});
+
 test("a vote counts only with proofs of its own revision, as in a watch", async () => {
   const txIds = idsOf(16);
   const { raw, keys, votes, record, storedVotes, proofs } = await begin(txIds);

@@ -2,10 +2,12 @@ import { randomBytes } from "node:crypto";
 import { LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, TxCommit } from "@quorate/ports";
 import { mapInFlight } from "../client/in-flight.ts";
+import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";
 import { readEvenIfFull } from "../client/ranges.ts";
+import { hasCode } from "../client/store-error.ts";
 import type { Etcd } from "../layout/changes.ts";
-import { IDS_PER_PROOFS, Proofs, writeProofs } from "../layout/proofs.ts";
+import { IDS_PER_PROOFS, Proofs, PROOFS_NAME, writeProofs } from "../layout/proofs.ts";
 import { proofsNamedBy } from "../layout/vote-value.ts";
 
 // The life of a key `proofs/NAME`. One Txn writes it, under a name that no other uses. So once no
@@ -18,8 +20,9 @@ export interface PlannedProofs {
 }
 
 const RANGES_PER_READ = 100;
-/** While etcd fails, so many names wait for their next look. */
-const DUE_MAX = 10_000;
+const SWEPT_AT_ONCE = 4;
+
+const newName = (): string => randomBytes(12).toString("hex");
 
 /** The keys that the votes of one Txn share. */
 export function planProofs(commits: readonly TxCommit[]): PlannedProofs[] {
@@ -27,7 +30,7 @@ export function planProofs(commits: readonly TxCommit[]): PlannedProofs[] {
   return op.chunksOf(voting, IDS_PER_PROOFS).flatMap((some) => {
     const value = writeProofs(some.flatMap(({ newVotes }) => newVotes));
     if (value === null) return [];
-    return { name: randomBytes(12).toString("hex"), value, txIds: some.map(({ txId }) => txId) };
+    return { name: newName(), value, txIds: some.map(({ txId }) => txId) };
   });
 }
 
@@ -41,33 +44,49 @@ export async function removeProofs(
   await etcd.hosts.once("purge", (client, call) => client.kv.deleteRange({ key }, call), options);
 }
 
-/** Removes shared proofs after the last of their votes. A process that is killed in between leaves a few behind. */
+/**
+ * Removes shared proofs after the last of their votes. A commit or a purge that fails half way leaves
+ * some behind, so each call also looks at a few of all the others.
+ */
 export class ProofCollector {
   readonly #etcd: Etcd;
-  readonly #due = new Set<string>();
+  readonly #pager: KeyPager;
+  /** It begins anywhere, so that frequent restarts miss no names. */
+  #sweptThrough: Buffer | null;
 
   constructor(etcd: Etcd) {
     this.#etcd = etcd;
+    this.#pager = new KeyPager(etcd.hosts, "list", etcd.keys.allProofs);
+    this.#sweptThrough = op.keyBytes(etcd.keys.proofs(newName()));
   }
 
-  /** @param work may remove the votes of these ids */
-  async around<T>(
+  /** Runs `removeVotes`, and then removes the proofs that only the votes on these ids had needed. */
+  async releasing<T>(
     txIds: readonly TxId[],
     options: AbortOptions | undefined,
-    work: () => Promise<T>,
+    removeVotes: () => Promise<T>,
   ): Promise<T> {
-    const names = await this.#namedBy(txIds, options);
-    let result: T;
-    try {
-      result = await work();
-    } finally {
-      for (const name of names) if (this.#due.size < DUE_MAX) this.#due.add(name);
-    }
-    await mapInFlight([...this.#due], async (name) => {
+    const named = await this.#namedBy(txIds, options);
+    const result = await removeVotes();
+    await mapInFlight([...new Set([...named, ...(await this.#sweep(options))])], async (name) => {
       if (!(await this.#isNeeded(name, options))) await removeProofs(this.#etcd, name, options);
-      this.#due.delete(name);
     });
     return result;
+  }
+
+  /** The next few names. None while etcd is too full for a Txn. */
+  async #sweep(options?: AbortOptions): Promise<string[]> {
+    try {
+      const page = await this.#pager.read(this.#sweptThrough, SWEPT_AT_ONCE, options);
+      this.#sweptThrough = page.next;
+      const { length } = this.#etcd.keys.allProofs;
+      return page.kvs
+        .map(({ key }) => op.textOf(key).slice(length))
+        .filter((name) => PROOFS_NAME.test(name));
+    } catch (error) {
+      if (hasCode(error, "NO_SPACE")) return [];
+      throw error;
+    }
   }
 
   async #isNeeded(name: string, options?: AbortOptions): Promise<boolean> {
@@ -75,7 +94,7 @@ export class ProofCollector {
     const [range] = await readEvenIfFull(hosts, [op.get(keys.proofs(name))], options);
     const stored = range?.kvs[0];
     if (stored === undefined) return false;
-    const txIds = new Proofs(op.textOf(stored.value)).txIds.slice(0, IDS_PER_PROOFS);
+    const txIds = new Proofs(stored.value).txIds.slice(0, IDS_PER_PROOFS);
     return (await this.#namedBy(txIds, options)).has(name);
   }
 
