@@ -31,6 +31,8 @@ GRANT USAGE ON SEQUENCE byzantine_violations_id_seq TO :"projector";
 
 -- The collector: old submissions leave through the archive, old votes for good or into theirs.
 GRANT DELETE ON vote_history, frame_part TO :"submitter";
+-- To lock rows takes this right. The triggers still refuse every update.
+GRANT UPDATE (received_at) ON vote_history, frame_part TO :"submitter";
 GRANT INSERT ON vote_history_archive, frame_part_archive TO :"submitter";
 GRANT UPDATE (recorded_at, votes_purged_at, purged_at) ON transaction_history TO :"submitter";
 

@@ -116,16 +116,16 @@ retentionContract("PostgreSQL", async () => ({
 }));
 
 test.each(["delete", "archive"])("a shared proof stays as long as its votes (%s)", async (to) => {
-  const { signature } = vote(1n, "tx-a", "C");
-  const part = { kind: "part", revision: 1n, signature, partJson: '{"size":3}' };
-  await project(part, vote(1n, "tx-a", "C"));
+  const { signature, nodeId } = vote(1n, "tx-a", "C");
+  const json = { nodeId, txIds: ["tx-z", "tx-a"] };
+  const part = { kind: "part", revision: 1n, signature, partJson: JSON.stringify(json) };
+  for (const revision of [1n, 2n])
+    await project({ ...part, revision }, vote(revision, "tx-a", "C"));
   const retire = (recordedForMs) =>
     createRetentionStore(pool).retireVotes({ recordedForMs, limit: 10, to });
   const rowsIn = async (from) => (await pool.query(`SELECT part FROM ${from}`)).rows;
   await retire(60_000);
-  expect(await rowsIn("vote_history JOIN frame_part USING (signature)")).toEqual([
-    { part: { size: 3 } },
-  ]);
+  expect(await rowsIn("vote_history JOIN frame_part USING (signature)")).toEqual([{ part: json }]);
   await retire(0);
   expect(await rowsIn("frame_part")).toEqual([]);
   expect(await rowsIn("frame_part_archive")).toHaveLength(to === "archive" ? 1 : 0);

@@ -51,9 +51,17 @@ export async function insertVotes(
   }));
 }
 
+// After the votes. A part is kept only if one of them is new, so there are never more parts than votes.
 const INSERT_PARTS = `
   INSERT INTO frame_part (signature, part, revision)
-  SELECT * FROM ROWS FROM (unnest($1::bytea[]), jsonb_array_elements($2::jsonb), unnest($3::bigint[]))`;
+  SELECT new.* FROM ROWS FROM (unnest($1::bytea[]), jsonb_array_elements($2::jsonb), unnest($3::bigint[]))
+    AS new (signature, part, revision),
+    -- One lookup for each part, whatever the planner believes of the table.
+    LATERAL (
+      SELECT FROM jsonb_array_elements_text(part -> 'txIds') AS named (tx_id),
+        LATERAL (SELECT revision FROM vote_history
+          WHERE tx_id = named.tx_id AND node_id = part ->> 'nodeId' OFFSET 0) AS vote
+      WHERE vote.revision = new.revision LIMIT 1) AS needed`;
 
 export async function insertParts(tx: Queries, rows: readonly PartRow[]): Promise<void> {
   if (rows.length === 0) return;

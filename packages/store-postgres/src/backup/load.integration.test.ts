@@ -9,6 +9,8 @@ import { SILENT } from "@quorate/ports";
 import { afterAll, expect, test } from "vitest";
 import { createAuditLog } from "../audit-log.ts";
 import { migrate } from "../migrate.ts";
+import { createPool } from "../pool.ts";
+import { createRetentionStore } from "../retention-store.ts";
 import type { Row } from "../row.ts";
 import { corePath } from "../testing/core-path.ts";
 import { usePostgres } from "../testing/database.ts";
@@ -170,7 +172,7 @@ test("a program that is missing or too old, and a backup of another version, are
   );
 });
 
-test("the submitter's role of grants.sql starts and makes backups, and its password is in no argument", async () => {
+test("the submitter's role of grants.sql starts, retires votes and makes backups, and its password is in no argument", async () => {
   const { schema, url } = await backedUp();
   await admin.query("CREATE ROLE submitter LOGIN PASSWORD 'se:cr\\et'; CREATE ROLE other");
   const grants = fileURLToPath(new URL("../../../../sql/grants.sql", import.meta.url));
@@ -179,6 +181,10 @@ test("the submitter's role of grants.sql starts and makes backups, and its passw
   await promisify(execFile)("psql", ["--no-psqlrc", ...variables, "-f", grants, url], { env });
   const where = { url, schema, security: { user: { name: "submitter", password: "se:cr\\et" } } };
   expect(await migrate({ ...where, logger: SILENT })).toBe(false);
+  const asSubmitter = createPool({ ...where, logger: SILENT });
+  for (const to of ["delete", "archive"])
+    await createRetentionStore(asSubmitter).retireVotes({ recordedForMs: 1e9, limit: 1, to });
+  await asSubmitter.end();
   const seen = join(directory, "arguments");
   const spying = await envWith("pg_dump", `printf '%s ' "$@" >> '${seen}'\nexec $REAL "$@"`);
   await dumpPostgres({ ...where, env: spying }, into(join(directory, "granted")));
