@@ -13,13 +13,21 @@ test.each([
   [withChecks(STARTED), "ready"],
   [withChecks(STARTED, REFUSED), "not ready: chain endpoint: rpc.example: HTTP 401"],
   [{ problem: "it does not answer", status: null }, "unknown: it does not answer"],
-  [
-    { configured: false, status: null },
-    "unknown: this node is not told where it is (submitter.url)",
-  ],
   [{ error: { code: "NOT_FOUND" } }, "unknown: this node does not tell"],
 ])("a node that says %j", async (answer, line) => {
   const body = JSON.stringify({ ...NO_PARTS, configured: true, problem: null, ...answer });
   const url = await serve((_request, response) => response.end(body));
   expect(healthLine(await healthFromNode(createNodeClient({ url, token: undefined })))).toBe(line);
+});
+
+test.each([
+  [
+    async () => ({ checks: [STARTED] }),
+    "unknown: this node is not told where it is (submitter.url)",
+  ],
+  [async () => ({ checks: [{ name: "delivery", ok: true }] }), "ready: the trustees deliver"],
+  [() => Promise.reject(new Error("timeout")), "unknown: this node does not tell"],
+])("a node without a submitter is judged by its own status (%#)", async (status, line) => {
+  const node = { submitter: async () => ({ configured: false }), status };
+  expect(healthLine(await healthFromNode(node))).toBe(line);
 });

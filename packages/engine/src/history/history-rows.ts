@@ -1,5 +1,6 @@
 import {
-  fieldsOfPart,
+  formatPart,
+  PART_VOTES_MIN,
   type FramePart,
   framePartsOf,
   recordToJson,
@@ -12,9 +13,6 @@ import {
 } from "@quorate/core";
 import type { AuditRow, Change, ChangeSet } from "@quorate/ports";
 import { epochOfBan } from "../byzantine/verify-violation.ts";
-
-/** With fewer votes, a part takes more room than their own proofs. */
-const PART_VOTES_MIN = 3;
 
 /**
  * What history keeps of one revision.
@@ -37,7 +35,7 @@ export function rowsOf(
     kind: "part",
     revision,
     signature: part.signature,
-    partJson: JSON.stringify(fieldsOfPart(part)),
+    partJson: formatPart(part),
   });
   const inParts = new Set(shared.flatMap((part) => part.votes));
   return [...shared.map(partRow), ...changeRows(set, verified, inParts)];

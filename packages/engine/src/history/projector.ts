@@ -1,7 +1,7 @@
 import {
   backoffMs,
   type Charters,
-  DATA_VERSIONS,
+  isUpgraded,
   LIMITS,
   type PeerId,
   type Verify,
@@ -294,13 +294,14 @@ export class Projector {
     if (changes.some(({ kind }) => kind === "config")) this.#isUpgraded = null;
     if (changes.some(({ kind }) => kind === "vote"))
       this.#isUpgraded ??= await this.#readIsUpgraded(options);
-    return sets.flatMap((set) => rowsOf(set, verified, this.#isUpgraded ? this.#deps : undefined));
+    const sharing = this.#isUpgraded ? { verify: this.#deps.verify } : undefined;
+    return sets.flatMap((set) => rowsOf(set, verified, sharing));
   }
 
   /** Null without an answer. Each vote then keeps its own proof, which is always right. */
   async #readIsUpgraded(options: AbortOptions): Promise<boolean | null> {
     const config = await this.#deps.store.readConfig(options).catch(() => null);
-    return config && (config.dataVersion ?? DATA_VERSIONS.oldest) >= DATA_VERSIONS.bounded;
+    return config && isUpgraded(config);
   }
 
   /** Which of the violations and bans among these their own evidence backs. */

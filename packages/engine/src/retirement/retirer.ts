@@ -1,4 +1,4 @@
-import { DATA_VERSIONS, type TxId } from "@quorate/core";
+import { isUpgraded, type TxId } from "@quorate/core";
 import type {
   AbortOptions,
   Chain,
@@ -87,8 +87,7 @@ export class Retirer {
   }
 
   async #isAllowed(options: AbortOptions): Promise<boolean> {
-    const { dataVersion = DATA_VERSIONS.oldest } = await this.#deps.charters.readConfig(options);
-    return dataVersion >= DATA_VERSIONS.bounded;
+    return isUpgraded(await this.#deps.charters.readConfig(options));
   }
 
   async #retire(txIds: readonly TxId[], options: AbortOptions): Promise<number> {

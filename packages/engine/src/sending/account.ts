@@ -21,7 +21,7 @@ export interface AccountDependencies extends SubmitterUses<"logger" | "metrics" 
   readonly submissions: Pick<SenderStore, "senderState" | "becomeLeader" | "raiseFloor">;
   /** The chain's count at the last report. A freeze keeps the database behind, and a nonce counts once. */
   readonly reported: { used: bigint };
-  /** Other programs are expected to use the key, as a trustee's commands do. */
+  /** Other programs may use the key, as a trustee's commands do by default. */
   readonly isKeyShared?: boolean;
 }
 

@@ -155,8 +155,8 @@ export class Repricer {
       ? await agreedCount(chain, address, "pending", options)
       : 0n;
     for (const nonce of due) {
-      const isPatient = nowMs - (this.#gapSinceMs.get(nonce) ?? 0) < this.#options.cancelAfterMs;
-      if (nonce < agreed || (nonce < pooled && isPatient)) continue;
+      const mayStillWait = nowMs - (this.#gapSinceMs.get(nonce) ?? 0) < this.#options.cancelAfterMs;
+      if (nonce < agreed || (nonce < pooled && mayStillWait)) continue;
       logger.warn("a nonce that nobody uses is filled", { nonce: nonce.toString() });
       const signed = await signing.empty(nonce, gasLimit, fees, options);
       await this.#storeAndSend(nonce, "GAPFILL", signed, options);

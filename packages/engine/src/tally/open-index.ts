@@ -1,4 +1,4 @@
-import { awaitsVotes, DATA_VERSIONS } from "@quorate/core";
+import { awaitsVotes, isUpgraded } from "@quorate/core";
 import type {
   AbortOptions,
   Clock,
@@ -14,8 +14,8 @@ import type {
 export const PAGE = 500;
 
 /** Before `cluster upgrade` the index lacks the ids that release 0.1.0 has opened. */
-export function isIndexFilled({ dataVersion = DATA_VERSIONS.oldest }: ClusterConfig): boolean {
-  return dataVersion >= DATA_VERSIONS.bounded;
+export function isIndexFilled(config: ClusterConfig): boolean {
+  return isUpgraded(config);
 }
 
 /** One of the store's lists, page by page. */

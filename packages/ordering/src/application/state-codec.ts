@@ -104,6 +104,8 @@ function voteFrom([leaf, index, size, path, base64]: VoteFields): SignedVote {
 
 type Row = readonly [ReturnType<typeof txFields>, votes: readonly (VotePlace | VoteFields)[]];
 
+const isPlace = (vote: VotePlace | VoteFields): vote is VotePlace => typeof vote[0] === "number";
+
 /** An id without its violations, as JSON. Votes keep the order in which they were recorded. */
 export function encodeRow(tx: Tx): string {
   const votes = Array.from(
@@ -124,12 +126,16 @@ export function decodeRow(row: string, voteAt: (place: VotePlace) => SignedVote)
   const votes = new Map<NodeId, SignedVote>();
   const places = new Map<NodeId, VotePlace>();
   for (const one of stored) {
-    const signed = one.length === 3 ? voteAt(one) : voteFrom(one);
+    const signed = isPlace(one) ? voteAt(one) : voteFrom(one);
     votes.set(signed.vote.nodeId, signed);
-    if (one.length === 3) places.set(signed.vote.nodeId, one);
+    if (isPlace(one)) places.set(signed.vote.nodeId, one);
   }
   const tx = txFrom(fields);
-  return { ...tx, snapshot: { ...tx.snapshot, votes }, places };
+  return {
+    ...tx,
+    snapshot: { ...tx.snapshot, votes },
+    places: places.size > 0 ? places : undefined,
+  };
 }
 
 /** All that the state holds about one id. */

@@ -14,8 +14,8 @@ import type { Clock, Marks } from "./payload.ts";
 
 export type Violation = StandaloneViolation["violation"];
 
-/** Where a block has a vote: the block, its part there, and its index in that part. */
-export type VotePlace = readonly [height: number, part: number, index: number];
+/** Where a block has a vote: the block, which of its parts, and which of that part's votes. */
+export type VotePlace = readonly [height: number, part: number, vote: number];
 
 /** One id. `clocks` has the height at which each of its running clocks began. */
 export interface Tx {

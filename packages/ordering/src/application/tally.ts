@@ -19,6 +19,7 @@ import {
   type Recover,
   type RefusedByRules,
   type ResultItem,
+  type Rules,
   type SignedCharter,
   type SigningDomain,
   statusWrites,
@@ -133,8 +134,9 @@ export class ReplicatedTally {
   /** The stored votes of the touched ids that the store has yet to get. */
   readonly #unsaved = new Map<TxId, TxSnapshot["votes"]>();
   #run = newRun(0);
-  /** Where that block has its votes. Null under version 1 of the rules, which stores each vote apart. */
-  #places: Opened["places"] | null = null;
+  /** The version of the rules that it runs under, and where it has its votes. */
+  #version: Rules["version"] = 1;
+  #places: Opened["places"] = new Map();
 
   constructor(first: Charter, store: StateStore, dependencies: TallyDependencies) {
     this.#store = store;
@@ -300,8 +302,9 @@ export class ReplicatedTally {
     const { timeMs, marks, charter } = opened;
     for (const { txId } of this.#run.confirmed) this.#txs.delete(txId);
     this.#run = newRun(timeMs);
-    this.#places = this.charter.rules.version >= 2 ? opened.places : null;
-    if (this.#places !== null)
+    this.#version = this.charter.rules.version;
+    this.#places = opened.places;
+    if (this.#version >= 2)
       this.#store.parts.put(
         height,
         opened.parts.map(({ part }) => part),
@@ -336,7 +339,7 @@ export class ReplicatedTally {
   #save(): void {
     for (const [txId, stored] of this.#unsaved) {
       const tx = this.tx(txId);
-      if (this.#places === null) this.#store.putTx(tx, stored);
+      if (this.#version < 2) this.#store.putTx(tx, stored);
       else {
         const row = encodeRow(tx);
         this.#store.putRow(tx, row);
@@ -409,7 +412,7 @@ export class ReplicatedTally {
   }
 
   #notePlaces(txId: TxId, votes: readonly VerifiedVote[]): void {
-    if (this.#places === null || votes.length === 0) return;
+    if (this.#version < 2 || votes.length === 0) return;
     const places = new Map(this.tx(txId).places);
     for (const one of votes) {
       const place = this.#places.get(one);

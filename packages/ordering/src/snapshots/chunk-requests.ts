@@ -28,7 +28,7 @@ interface Source {
   /** How long its last request took. */
   tookMs: number;
   passedOverUntilMs: number;
-  /** On a slow link that all peers share, these still come, and nothing else would. */
+  /** Chunks that it has not sent in time. They are still taken, because on a slow link all are late. */
   overdue: readonly ChunkName[];
 }
 

@@ -1,5 +1,5 @@
 import {
-  fieldsOfPart,
+  formatPart,
   type FramePart,
   parseJson,
   readPart,
@@ -32,8 +32,7 @@ export class PartStore {
   }
 
   put(height: number, parts: readonly FramePart[]): void {
-    for (const [place, part] of parts.entries())
-      this.#putText(height, place, JSON.stringify(fieldsOfPart(part)));
+    for (const [place, part] of parts.entries()) this.#putText(height, place, formatPart(part));
   }
 
   #putText(height: number, place: number, text: string): void {
@@ -41,8 +40,8 @@ export class PartStore {
   }
 
   /** With a proof of its own. */
-  vote([height, part, index]: VotePlace): SignedVote {
-    const vote = this.#open(height, part)[index];
+  vote([height, part, nth]: VotePlace): SignedVote {
+    const vote = this.#open(height, part)[nth];
     if (vote === undefined) throw this.#db.damage(`a vote of block ${height} is missing`);
     return vote;
   }

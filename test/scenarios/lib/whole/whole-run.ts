@@ -84,7 +84,7 @@ async function startCluster(
   const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
   const metered = Object.create(servers.anvil, { rpcUrl: { value: meters.rpcUrl } });
   const envOf = (name: string) => {
-    const { env } = meters;
+    const env = { ...meters.env };
     if (profile !== undefined && ["trustee-1", "trustee-2", "submitter"].includes(name))
       env.NODE_OPTIONS += ` --cpu-prof --cpu-prof-name=whole-${run}-${name}.cpuprofile --cpu-prof-dir=${JSON.stringify(resolve(profile))}`;
     return env;
