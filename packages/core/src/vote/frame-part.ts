@@ -38,8 +38,8 @@ export interface FramePart {
 /** What is known of a part already: its root, or the function that has verified each of its votes. */
 const known = new WeakMap<FramePart, Uint8Array | Verify>();
 
-/** What `votesOfPart` has hashed, by its first vote. `verifyByFrame` need not hash that again. */
-const openedWith = new WeakMap<SignedVote, OpenedFrame>();
+/** What `votesOfPart` has hashed, by the signature's array. `verifyByFrame` need not hash that again. */
+const openedWith = new WeakMap<Uint8Array, OpenedFrame>();
 
 const hashesIn = (text: string): Uint8Array[] | null => {
   const bytes = fromBase64(text);
@@ -149,31 +149,25 @@ export function verifyByFrame(
   verify: Verify,
 ): ReadonlyMap<SignedVote, VerifiedVote> {
   const verified = new Map<SignedVote, VerifiedVote>();
-  for (const frame of groupByFrame(signed)) {
-    for (const [i, vote] of verifyFrameOf(frame, charters, verify).entries()) {
+  const take = (frame: readonly SignedVote[], opened: OpenedFrame | null): void => {
+    const [first] = frame;
+    const set = first && charters.get(first.vote.epoch);
+    const genuine = opened && set && verifyUnderRoot(opened, first.proof.size, set, verify);
+    for (const [i, vote] of genuine?.ok ? genuine.value.entries() : []) {
       const stored = frame[i];
       if (stored !== undefined && isSameVote(stored, vote)) verified.set(stored, vote);
     }
+  };
+  const unopened: SignedVote[] = [];
+  for (const [opened, votes] of Map.groupBy(signed, ({ proof }) => openedWith.get(proof.signature)))
+    if (opened?.votes.length === votes.length && votes.every((one) => opened.votes.includes(one)))
+      take(opened.votes, areAlike(opened.votes) ? opened : null);
+    else for (const vote of votes) unopened.push(vote);
+  for (const frame of groupByFrame(unopened)) {
+    const part = areAlike(frame) ? partOf(frame) : null;
+    take(frame, part && openPart(part));
   }
   return verified;
-}
-
-/** @param frame votes of one signature, by index */
-function verifyFrameOf(
-  frame: readonly SignedVote[],
-  charters: Charters,
-  verify: Verify,
-): readonly VerifiedVote[] {
-  const [first] = frame;
-  const set = first && areAlike(frame) ? charters.get(first.vote.epoch) : undefined;
-  if (first === undefined || set === undefined) return [];
-  const hashed = openedWith.get(first);
-  if (hashed?.votes.length === frame.length && hashed.votes.every((one, i) => one === frame[i])) {
-    const verified = verifyUnderRoot(hashed, first.proof.size, set, verify);
-    return verified.ok ? verified.value : [];
-  }
-  const part = partOf(frame);
-  return (part && verifyPart(part, set, verify)) ?? [];
 }
 
 /** Whether the trustee that the votes name has signed them under this charter. */
@@ -191,8 +185,7 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
 /** Each vote with a proof of its own. None if the path does not fit. They are not verified. */
 export function votesOfPart(part: FramePart): SignedVote[] {
   const opened = openPart(part);
-  const first = opened?.votes[0];
-  if (opened && first) openedWith.set(first, opened);
+  if (opened !== null) openedWith.set(opened.signature, opened);
   return [...(opened?.votes ?? [])];
 }
 
