@@ -57,7 +57,7 @@ export interface DriverDependencies {
 
 const FAULTS = {
   equivocation: "a trustee has signed twice in a round of the log",
-  withholding: "a trustee withholds blocks, and is passed over",
+  withholding: "a trustee withholds blocks or is slow with them, and is passed over",
 };
 
 /**
