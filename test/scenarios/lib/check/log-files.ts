@@ -71,8 +71,10 @@ export function* votesIn(rows: (sql: string) => readonly Row[]) {
     const { vote, proof } = unpack(row);
     yield { ...vote, proof: () => ({ ...proof, signature: base64Of(proof.signature) }) };
   }
+  // Release 0.1.0 has no such table.
+  const hasParts = rows("SELECT 1 FROM sqlite_schema WHERE name = 'part'").length > 0;
   const parts = new Map(
-    rows("SELECT * FROM part").map((row) => [
+    (hasParts ? rows("SELECT * FROM part") : []).map((row) => [
       `${row["height"]} ${row["place"]}`,
       readPart(JSON.parse(row["value"]!)),
     ]),
