@@ -219,7 +219,7 @@ export const scenarios = [
     name: "alone-settings",
     needs: "etcd",
     summary:
-      "a trustee gives its own node other rules, which then does not start, and writes deadlines that have passed into what is open: votes that come later still count, and nobody is banned",
+      "a trustee gives its own node other rules, which it ignores, and writes deadlines that have passed into what is open: votes that come later still count, and nobody is banned",
     without: [
       {
         rule: "each node counts the deadline by its own clock and the charter, whatever the record says",
@@ -236,10 +236,12 @@ export const scenarios = [
       const own = stage.node("trustee-5");
       const config: object = JSON.parse(await readFile(own.configFile, "utf8"));
       await writeFile(own.configFile, JSON.stringify({ ...config, protocol: { deadlineMs: 100 } }));
-      const [start] = await Promise.allSettled([own.start()]);
-      stage.expect(start.status === "rejected", `${own.name} runs by rules of its own`);
-      const log = await own.logTail();
-      stage.expect(log.includes("protocol"), `${own.name} does not say what is wrong`);
+      await own.start();
+      const { rules } = await createNodeClient(own).status();
+      const isCharters = rules.deadlineMs === stage.cluster.set.rules.deadlineMs;
+      stage.expect(isCharters, `${own.name} runs by rules of its own`);
+      const log = await readFile(own.logFile, "utf8");
+      stage.expect(log.includes("protocol.deadlineMs"), `${own.name} does not say what it ignores`);
       await stage.vote(TARGET, stage.honest.slice(0, 2));
       await intruder.rewrite(TARGET, { deadlineAtMs: Date.now() });
       // Longer than the deadline that the attacker writes.
