@@ -9,7 +9,6 @@ export type {
   ReputationRow,
   TransactionRow,
   ViolationRow,
-  PartRow,
   VoteRow,
 } from "./audit-log.ts";
 export {

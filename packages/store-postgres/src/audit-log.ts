@@ -3,13 +3,7 @@ import type { Pool } from "pg";
 import { foldAbsences } from "./audit/absences.ts";
 import { noteContradictions } from "./audit/contradictions.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
-import {
-  insertParts,
-  insertReceipts,
-  insertViolations,
-  insertVotes,
-  upsertBans,
-} from "./audit/rows.ts";
+import { insertReceipts, insertViolations, insertVotes, upsertBans } from "./audit/rows.ts";
 import { upsertTransactions } from "./audit/transactions.ts";
 import { appendLedger } from "./ledger-store.ts";
 import { bigintOf, bigintOrNull, numberOf, textOrNull } from "./row.ts";
@@ -92,7 +86,6 @@ async function appendIn(
   if (batch.ledger && (await appendLedger(tx, batch.ledger)) === "stale") return "stale";
   const rows: AuditRow[] = batch.rows.map((row) => ({ ...row, revision: row.revision + offset }));
   const votes = rows.filter((row) => row.kind === "vote");
-  const parts = rows.filter((row) => row.kind === "part");
   const violations = rows.filter((row) => row.kind === "violation");
   const bans = rows.filter((row) => row.kind === "ban");
   const transactions = rows.filter((row) => row.kind === "transaction");
@@ -103,7 +96,6 @@ async function appendIn(
     insertVotes(tx, votes),
     insertViolations(tx, violations),
     upsertTransactions(tx, transactions, offset),
-    insertParts(tx, parts),
     upsertBans(tx, bans),
     insertReceipts(tx, receipts),
     batch.partial === true
