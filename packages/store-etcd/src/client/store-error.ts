@@ -28,6 +28,10 @@ const says =
 /** What keeps this process out until a person changes it. REFUSED is for single requests. */
 const keptOut = (when: Row[0], message: string): Row => [when, "UNAVAILABLE", false, message];
 
+/** etcd3 gives a stream's error no class. */
+const exceedsMessageSize = (error: Error): boolean =>
+  is(GRPCResourceExhastedError)(error) || says("Received message larger than max")(error);
+
 const OLD_LOGIN = ["revision of auth store is old", "invalid auth token"];
 const WITHOUT_USERS = "authentication is not enabled";
 
@@ -63,7 +67,7 @@ const TABLE: readonly Row[] = [
   [is(GRPCUnauthenticatedError), "REFUSED", false],
   [is(GRPCInvalidArgumentError), "REFUSED", false],
   // A reply beyond the client's message size; sending the same again brings the same.
-  [is(GRPCResourceExhastedError), "REFUSED", false],
+  [exceedsMessageSize, "REFUSED", false],
 ];
 
 /** An error that no retry ends. */
@@ -120,7 +124,7 @@ export const isWrongPassword = causeThat(is(EtcdAuthenticationFailedError));
 
 /** Whether the reply was larger than this client takes. What was asked for may have taken effect. */
 export const isTooLarge = (error: unknown): boolean =>
-  hasCode(error, "REFUSED") && causeThat(is(GRPCResourceExhastedError))(error);
+  hasCode(error, "REFUSED") && causeThat(exceedsMessageSize)(error);
 
 /** Whether another host may do better. */
 export const isHostFailure = ({ code }: StoreError): boolean =>

@@ -22,7 +22,8 @@ const bytes = type
 
 test("events are read as etcd's own definition writes them, and other fields are kept", () => {
   const common = { key: "/ké", revision: kv.mod_revision };
-  expect(read(bytes)).toEqual({
+  const response = read(bytes);
+  expect({ ...response, events: [...response.events] }).toEqual({
     header: { revision: "9" },
     fragment: true,
     events: [

@@ -12,7 +12,10 @@ export interface WatchEvent {
   version: number;
 }
 
-export type WatchResponse = Omit<IWatchResponse, "events"> & { readonly events: WatchEvent[] };
+export type WatchResponse = Omit<IWatchResponse, "events"> & {
+  /** Each is decoded when it is taken, for one response may have 100,000. */
+  readonly events: Iterable<WatchEvent>;
+};
 
 /** Field numbers of etcd's `rpc.proto` and `kv.proto`, with their wire types. */
 const TAG = {
@@ -36,15 +39,23 @@ export function readWatchResponse(
   decode: (bytes: Buffer) => IWatchResponse,
 ): WatchResponse {
   const reader = protobuf.Reader.create(bytes);
-  const events: WatchEvent[] = [];
   const others: Buffer[] = [];
   while (reader.pos < reader.len) {
     const start = reader.pos;
     const tag = reader.uint32();
-    if (tag === TAG.events) events.push(readEvent(reader));
-    else others.push(bytes.subarray(start, reader.skipType(tag & 7).pos));
+    reader.skipType(tag & 7);
+    if (tag !== TAG.events) others.push(bytes.subarray(start, reader.pos));
   }
-  return { ...decode(Buffer.concat(others)), events };
+  return { ...decode(Buffer.concat(others)), events: readEvents(bytes) };
+}
+
+function* readEvents(bytes: Buffer): Generator<WatchEvent, void, void> {
+  const reader = protobuf.Reader.create(bytes);
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32();
+    if (tag === TAG.events) yield readEvent(reader);
+    else reader.skipType(tag & 7);
+  }
 }
 
 function readEvent(reader: protobuf.Reader): WatchEvent {

@@ -1,9 +1,11 @@
+import { getDefaultHighWaterMark, setDefaultHighWaterMark } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import { LogPace } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
 import type { Etcd3, ICallable, IWatchCreateRequest } from "etcd3";
 import type { Etcd } from "../layout/changes.ts";
 import { keyBytes, rangeEnd } from "./ops.ts";
-import { lasting, storeErrorOf } from "./store-error.ts";
+import { isTooLarge, lasting, storeErrorOf } from "./store-error.ts";
 import { readWatchResponse, type WatchEvent, type WatchResponse } from "./watch-response.ts";
 
 /** All events of one revision; none when the server only says how far it has come. */
@@ -25,6 +27,17 @@ export interface LineagePin {
   id: string | null;
 }
 
+interface StreamRequest extends WatchRequest {
+  /**
+   * Whether etcd cuts large replies into fragments. A watch that is behind gets 1,000 revisions in
+   * one reply. To cut that, etcd measures the fragment anew for each event, which takes it a hundred
+   * times as long as to send it whole. So only a reply that is too large is asked for in fragments.
+   */
+  readonly fragment: boolean;
+}
+
+/** A large reply leaves the process's other work a turn after so many events. */
+const EVENTS_PER_TURN = 4_000;
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 2_000;
 
@@ -46,14 +59,17 @@ export async function watchRevisions(
   const { target, signal } = request;
   const pace = new LogPace();
   const progress = { last: request.after, backoffMs: BACKOFF_MS_MIN };
+  let fragment = false;
   while (!signal.aborted) {
     const host = hosts.stream();
     const ended = AbortSignal.any([signal, host.moved]);
-    const rest = { ...request, after: progress.last, signal: ended };
+    const rest = { ...request, after: progress.last, signal: ended, fragment };
     const revisions = streamRevisions(etcd, host.client, rest);
     const end = await follow(revisions, progress, onRevision);
     if (end === "stopped" || signal.aborted) return;
     if (end instanceof StoreError && end.code === "CORRUPT") throw end;
+    fragment = !fragment && isTooLarge(end);
+    if (fragment) continue;
     if (!host.moved.aborted) host.failed(end);
     if (pace.isDue(end instanceof StoreError ? end.code : end.message, clock.monotonicMs()))
       logger.warn("etcd watch was interrupted and resumes", {
@@ -97,9 +113,9 @@ async function follow(
 async function* streamRevisions(
   { clock, hosts: { requestTimeoutMs } }: Etcd,
   client: Etcd3,
-  request: WatchRequest,
+  request: StreamRequest,
 ): AsyncGenerator<Revision, void, void> {
-  const { target, after, signal } = request;
+  const { after, signal } = request;
   const stream = await openStream(client);
   const close = (): void => {
     // Ended first: etcd3 takes the error of a writable stream for a failure of its host.
@@ -111,7 +127,7 @@ async function* streamRevisions(
   signal.addEventListener("abort", close, { once: true });
   if (signal.aborted) close();
   try {
-    stream.write({ create_request: createRequest(target, after) });
+    stream.write({ create_request: createRequest(request) });
     let open: { revision: number; events: WatchEvent[] } | null = null;
     for await (const item of stream) {
       const response: WatchResponse = item;
@@ -121,7 +137,12 @@ async function* streamRevisions(
         await checkLineage(client, response, request, requestTimeoutMs);
         continue;
       }
+      let count = 0;
       for (const event of response.events) {
+        if (++count % EVENTS_PER_TURN === 0) {
+          await setImmediate();
+          if (signal.aborted) return;
+        }
         const { revision } = event;
         if (open !== null && open.revision !== revision) {
           yield { revision: BigInt(open.revision), events: open.events };
@@ -150,9 +171,22 @@ function openStream({ watchClient }: Etcd3) {
   return pool.withConnection("Watch", ({ resource, client, metadata }) => {
     const { path, requestSerialize, responseDeserialize } = Reflect.get(client, "watch");
     const decode = (bytes: Buffer) => readWatchResponse(bytes, responseDeserialize);
-    const stream = client.makeBidiStreamRequest(path, requestSerialize, decode, metadata);
+    const stream = withoutReadAhead(() =>
+      client.makeBidiStreamRequest(path, requestSerialize, decode, metadata),
+    );
     return stream.on("error", (error) => stream.writable && pool.markFailed(resource, error));
   });
+}
+
+/** gRPC's streams take no options, and by Node's default they keep 16 replies of any size. */
+function withoutReadAhead<T>(createStream: () => T): T {
+  const usual = getDefaultHighWaterMark(true);
+  setDefaultHighWaterMark(true, 0);
+  try {
+    return createStream();
+  } finally {
+    setDefaultHighWaterMark(true, usual);
+  }
 }
 
 /** etcd accepts a watch from a revision that it has not reached, and then says nothing until it has. */
@@ -176,12 +210,12 @@ async function checkLineage(
 
 const restored = (what: string) => lasting("CORRUPT", `${what}: a snapshot was restored`);
 
-function createRequest(target: string, after: bigint): IWatchCreateRequest {
+function createRequest({ target, after, fragment }: StreamRequest): IWatchCreateRequest {
   const common = {
     key: keyBytes(target),
     start_revision: (after + 1n).toString(),
     progress_notify: true,
-    fragment: true,
+    fragment,
   };
   return target.endsWith("/") ? { ...common, range_end: rangeEnd(target) } : common;
 }
