@@ -51,8 +51,11 @@ const TASK = "projecting history";
 const WAITING_MAX = 1_000;
 /** Their memory, likewise: about two seconds of a saturated cluster. */
 const WAITING_BYTES_MAX = 16_000_000;
-/** Rows in one PostgreSQL transaction. */
-const ROWS_MAX = 2_000;
+/**
+ * Changes in one PostgreSQL transaction. A busy process takes long over each of its round trips, so
+ * with small ones history would fall behind the results.
+ */
+const ROWS_MAX = 6_000;
 /** The least time until bans that did not verify are judged again, in ms. */
 const REJUDGE_MS = 10_000;
 
