@@ -20,7 +20,7 @@ GRANT INSERT ON operator_log, submission_archive TO :"submitter";
 GRANT DELETE ON submission, slot, attempt TO :"submitter";
 
 GRANT UPDATE ON projector_position TO :"projector";
-GRANT INSERT ON vote_history, byzantine_violations, discard_receipts TO :"projector";
+GRANT INSERT ON vote_history, frame_part, byzantine_violations, discard_receipts TO :"projector";
 GRANT INSERT ON history_restart, history_contradiction TO :"projector";
 GRANT INSERT, UPDATE ON banned_peers, transaction_history, node_reputation, absence TO :"projector";
 GRANT UPDATE ON ledger_head TO :"projector";
@@ -30,10 +30,10 @@ GRANT INSERT, DELETE ON ledger_due TO :"projector";
 GRANT USAGE ON SEQUENCE byzantine_violations_id_seq TO :"projector";
 
 -- The collector: old submissions leave through the archive, old votes for good or into theirs.
-GRANT DELETE ON vote_history TO :"submitter";
--- To lock rows takes this right. The trigger still refuses every update.
-GRANT UPDATE (received_at) ON vote_history TO :"submitter";
-GRANT INSERT ON vote_history_archive TO :"submitter";
+GRANT DELETE ON vote_history, frame_part TO :"submitter";
+-- To lock rows takes this right. The triggers still refuse every update.
+GRANT UPDATE (received_at) ON vote_history, frame_part TO :"submitter";
+GRANT INSERT ON vote_history_archive, frame_part_archive TO :"submitter";
 GRANT UPDATE (recorded_at, votes_purged_at, purged_at) ON transaction_history TO :"submitter";
 
 -- Only with retention.deliveriesMs, remove the dashes before these two:

@@ -28,7 +28,7 @@ export const FORMATS = {
 export const DATA_VERSIONS = {
   /** What release 0.1.0 reads and writes. */
   oldest: 2,
-  /** From this version on, the index of open ids is filled, and confirmed results may leave etcd. */
+  /** From this version on, the index of open ids is filled, confirmed results may leave etcd, and votes may share their proofs. */
   bounded: 3,
   /** What a new cluster begins with. */
   newest: 3,

@@ -261,11 +261,12 @@ export {
   isGenuinePart,
   verifyByFrame,
   verifyPart,
+  partsOfVerified,
   votesOfPart,
 } from "./vote/frame-part.ts";
 export { leafHash, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
-export { fieldsOfPart, formatPart, readPart } from "./vote/part-json.ts";
+export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-json.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export {
   decodeFrame,

@@ -21,8 +21,15 @@ export interface VoteRow extends Revised, Omit<Vote, "charter"> {
   readonly kind: "vote";
   readonly peerId: PeerId;
   readonly signature: Uint8Array;
-  /** The self-contained proof (leaf, path, signature), as JSON text. */
+  /** The self-contained proof (leaf, path, signature) as JSON text. Only value and index, if a `PartRow` has the proof. */
   readonly proofJson: string;
+}
+
+/** Some votes of one frame, with the proof that they share. */
+export interface PartRow extends Revised {
+  readonly kind: "part";
+  readonly signature: Uint8Array;
+  readonly partJson: string;
 }
 
 export interface ViolationRow extends Revised, Omit<Violation, "nodeId" | "evidence"> {
@@ -63,7 +70,7 @@ export interface TransactionRow extends Revised {
 }
 
 /** One change in etcd, as history keeps it. */
-export type AuditRow = VoteRow | ViolationRow | BanRow | ReceiptRow | TransactionRow;
+export type AuditRow = VoteRow | PartRow | ViolationRow | BanRow | ReceiptRow | TransactionRow;
 
 export interface AuditBatch {
   /** All changes up to and including this etcd revision are in `rows` or in earlier batches. */

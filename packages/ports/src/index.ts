@@ -9,6 +9,7 @@ export type {
   ReputationRow,
   TransactionRow,
   ViolationRow,
+  PartRow,
   VoteRow,
 } from "./audit-log.ts";
 export {

@@ -26,7 +26,7 @@ import {
 import { keyBytes } from "./client/ops.ts";
 import { refused, storeErrorOf } from "./client/store-error.ts";
 import { type LineagePin, watchRevisions } from "./client/watch.ts";
-import { changeOfEvent, type Etcd } from "./layout/changes.ts";
+import { changesOfEvents, type Etcd } from "./layout/changes.ts";
 import { keysOf } from "./layout/keys.ts";
 import { announcePresence } from "./presence/announce.ts";
 import { campaign, readQueue } from "./presence/election.ts";
@@ -140,9 +140,7 @@ export function createEtcdTallyStore(
     watch: (after, onChanges, options) =>
       untilStopped(options, (signal) =>
         watchRevisions(etcd, { target: keys.root, after, signal, lineage }, async (next) => {
-          const changes = next.events
-            .map((event) => changeOfEvent(keys, event, options))
-            .filter((change) => change !== null)
+          const changes = changesOfEvents(keys, next.events, options)
             // A change of the charter writes many keys and is one change.
             .filter(({ kind }, at, all) => kind !== "config" || all[at - 1]?.kind !== "config");
           await onChanges({ revision: next.revision, changes });

@@ -3,7 +3,13 @@ import type { Pool } from "pg";
 import { foldAbsences } from "./audit/absences.ts";
 import { noteContradictions } from "./audit/contradictions.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
-import { insertReceipts, insertViolations, insertVotes, upsertBans } from "./audit/rows.ts";
+import {
+  insertParts,
+  insertReceipts,
+  insertViolations,
+  insertVotes,
+  upsertBans,
+} from "./audit/rows.ts";
 import { upsertTransactions } from "./audit/transactions.ts";
 import { appendLedger } from "./ledger-store.ts";
 import { bigintOf, bigintOrNull, numberOf, textOrNull } from "./row.ts";
@@ -86,6 +92,7 @@ async function appendIn(
   if (batch.ledger && (await appendLedger(tx, batch.ledger)) === "stale") return "stale";
   const rows: AuditRow[] = batch.rows.map((row) => ({ ...row, revision: row.revision + offset }));
   const votes = rows.filter((row) => row.kind === "vote");
+  const parts = rows.filter((row) => row.kind === "part");
   const violations = rows.filter((row) => row.kind === "violation");
   const bans = rows.filter((row) => row.kind === "ban");
   const transactions = rows.filter((row) => row.kind === "transaction");
@@ -96,6 +103,7 @@ async function appendIn(
     insertVotes(tx, votes),
     insertViolations(tx, violations),
     upsertTransactions(tx, transactions, offset),
+    insertParts(tx, parts),
     upsertBans(tx, bans),
     insertReceipts(tx, receipts),
     batch.partial === true

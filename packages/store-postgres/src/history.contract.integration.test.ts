@@ -104,6 +104,7 @@ retentionContract("PostgreSQL", async () => ({
       UPDATE transaction_history SET settled_at = settled_at - ${by}, recorded_at = recorded_at - ${by};
       UPDATE submission SET confirmed_at = confirmed_at - ${by};
       UPDATE vote_history SET received_at = received_at - ${by};
+      UPDATE frame_part SET received_at = received_at - ${by};
       COMMIT`);
   },
   rows: async () => ({
@@ -113,6 +114,22 @@ retentionContract("PostgreSQL", async () => ({
     archivedVotes: await ids("vote_history_archive"),
   }),
 }));
+
+test.each(["delete", "archive"])("a shared proof stays as long as its votes (%s)", async (to) => {
+  const { signature, nodeId } = vote(1n, "tx-a", "C");
+  const json = { nodeId, txIds: ["tx-z", "tx-a"] };
+  const part = { kind: "part", revision: 1n, signature, partJson: JSON.stringify(json) };
+  for (const revision of [1n, 2n])
+    await project({ ...part, revision }, vote(revision, "tx-a", "C"));
+  const retire = (recordedForMs) =>
+    createRetentionStore(pool).retireVotes({ recordedForMs, limit: 10, to });
+  const rowsIn = async (from) => (await pool.query(`SELECT part FROM ${from}`)).rows;
+  await retire(60_000);
+  expect(await rowsIn("vote_history JOIN frame_part USING (signature)")).toEqual([{ part: json }]);
+  await retire(0);
+  expect(await rowsIn("frame_part")).toEqual([]);
+  expect(await rowsIn("frame_part_archive")).toHaveLength(to === "archive" ? 1 : 0);
+});
 
 test("only what a later etcd decides or votes otherwise is kept as a contradiction, once", async () => {
   const same = [vote(1n, "tx-a", "C"), transaction(1n, "tx-b", "CONFIRMED", 7n)];

@@ -12,6 +12,7 @@ const SCRIPTS: readonly string[] = [
   readFileSync(new URL("../../../sql/schema.sql", import.meta.url), "utf8"),
   readFileSync(new URL("../../../sql/migrations/005-history.sql", import.meta.url), "utf8"),
   readFileSync(new URL("../../../sql/migrations/006-wide-values.sql", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../sql/migrations/007-frame-parts.sql", import.meta.url), "utf8"),
 ];
 
 /** The version that this release works on. */

@@ -87,12 +87,21 @@ const OLD_VOTES = `
   ), gone AS (
     DELETE FROM vote_history v USING old
     WHERE v.tx_id = old.tx_id AND v.node_id = old.node_id RETURNING v.*
+  ), gone_parts AS (
+    -- A part has the time of its votes. There are fewer parts, so the last call leaves none.
+    DELETE FROM frame_part WHERE ctid = ANY (ARRAY(
+      SELECT ctid FROM frame_part WHERE received_at < now() - make_interval(secs => $1)
+      ORDER BY received_at LIMIT $2 FOR UPDATE SKIP LOCKED))
+    RETURNING *
   )`;
 const DELETE_VOTES = `WITH ${OLD_VOTES} SELECT count(*)::integer AS count FROM gone`;
 const ARCHIVE_VOTES = `
   WITH ${OLD_VOTES}, archived AS (
     INSERT INTO vote_history_archive (${VOTE_COLUMNS})
     SELECT ${VOTE_COLUMNS} FROM gone RETURNING 1
+  ), archived_parts AS (
+    INSERT INTO frame_part_archive (signature, part, revision, received_at)
+    SELECT signature, part, revision, received_at FROM gone_parts
   )
   SELECT count(*)::integer AS count FROM archived`;
 

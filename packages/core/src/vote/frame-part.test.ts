@@ -7,6 +7,7 @@ import { charterOf, forAll, trustee } from "../testing/fixtures.ts";
 import {
   framePartsOf,
   isGenuinePart,
+  partsOfVerified,
   verifyByFrame,
   verifyPart,
   votesOfPart,
@@ -54,6 +55,7 @@ test("any votes of a frame make one part, which gives each its proof back", () =
     expect(verifyPart(parts[0], set, verify)).toEqual(byIndex(verified));
     const together = verifyByFrame(votes, charters, verify);
     expect(votes.map((one) => together.get(one))).toEqual(verified);
+    expect([partsOfVerified(verified), partsOfVerified(votes)]).toEqual([parts, null]);
   });
 });
 
@@ -101,6 +103,13 @@ test("votes that verify by frame are as they verify alone, whatever is forged be
     for (const [stored, value] of verifyByFrame(mixed, charters, verify))
       expect(verifyVote(stored, set, verify)).toEqual({ ok: true, value });
   });
+});
+
+test("the votes of an opened part verify together only if its signature is genuine", () => {
+  const [part] = framePartsOf(frameOf(9).slice(2, 7), verify);
+  const forged = { ...part, votes: part.votes.with(1, { ...part.votes[1], value: 99n }) };
+  const sizes = [part, forged].map((one) => verifyByFrame(votesOfPart(one), charters, verify).size);
+  expect(sizes).toEqual([5, 0]);
 });
 
 test("a trustee can't sign another's vote inside its own part", () => {

@@ -6,6 +6,7 @@ import { leafHash, multiproofPlaces, partialTree } from "./merkle.ts";
 import { isSameVote } from "./stored-votes.ts";
 import {
   encodeVotes,
+  isVerified,
   isVerifiedBy,
   type OpenedFrame,
   pathText,
@@ -36,6 +37,9 @@ export interface FramePart {
 
 /** What is known of a part already: its root, or the function that has verified each of its votes. */
 const known = new WeakMap<FramePart, Uint8Array | Verify>();
+
+/** What `votesOfPart` has hashed, by the signature's array. `verifyByFrame` need not hash that again. */
+const openedWith = new WeakMap<Uint8Array, OpenedFrame>();
 
 const hashesIn = (text: string): Uint8Array[] | null => {
   const bytes = fromBase64(text);
@@ -103,6 +107,13 @@ export function framePartsOf(signed: readonly SignedVote[], verify: Verify): Fra
   });
 }
 
+/** Like `framePartsOf`, and it never hashes. Null unless all are verified, and no two are the same. */
+export function partsOfVerified(signed: readonly SignedVote[]): FramePart[] | null {
+  if (!signed.every(isVerified)) return null;
+  const parts = groupByFrame(signed).map((frame) => (areAlike(frame) ? partOf(frame) : null));
+  return parts.every((part) => part !== null) ? parts : null;
+}
+
 /** The votes of each signature, by index. */
 function groupByFrame(signed: readonly SignedVote[]): SignedVote[][] {
   // Votes that were read from etcd each have a copy of the signature. Those of one trustee mostly have the same.
@@ -138,14 +149,23 @@ export function verifyByFrame(
   verify: Verify,
 ): ReadonlyMap<SignedVote, VerifiedVote> {
   const verified = new Map<SignedVote, VerifiedVote>();
-  for (const frame of groupByFrame(signed)) {
-    const part = areAlike(frame) ? partOf(frame) : null;
-    const set = part && charters.get(part.votes[0].epoch);
-    const genuine = (part && set && verifyPart(part, set, verify)) ?? [];
-    for (const [i, vote] of genuine.entries()) {
+  const take = (frame: readonly SignedVote[], opened: OpenedFrame | null): void => {
+    const [first] = frame;
+    const set = first && charters.get(first.vote.epoch);
+    const genuine = opened && set && verifyUnderRoot(opened, first.proof.size, set, verify);
+    for (const [i, vote] of genuine?.ok ? genuine.value.entries() : []) {
       const stored = frame[i];
       if (stored !== undefined && isSameVote(stored, vote)) verified.set(stored, vote);
     }
+  };
+  const unopened: SignedVote[] = [];
+  for (const [opened, votes] of Map.groupBy(signed, ({ proof }) => openedWith.get(proof.signature)))
+    if (opened?.votes.length === votes.length && votes.every((one) => opened.votes.includes(one)))
+      take(opened.votes, areAlike(opened.votes) ? opened : null);
+    else for (const vote of votes) unopened.push(vote);
+  for (const frame of groupByFrame(unopened)) {
+    const part = areAlike(frame) ? partOf(frame) : null;
+    take(frame, part && openPart(part));
   }
   return verified;
 }
@@ -164,7 +184,9 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
 
 /** Each vote with a proof of its own. None if the path does not fit. They are not verified. */
 export function votesOfPart(part: FramePart): SignedVote[] {
-  return openPart(part)?.votes ?? [];
+  const opened = openPart(part);
+  if (opened !== null) openedWith.set(opened.signature, opened);
+  return [...(opened?.votes ?? [])];
 }
 
 /** The same votes, verified together. Null unless all are genuine under this charter. */

@@ -13,7 +13,7 @@ import {
 import { err, ok } from "../result.ts";
 import type { FramePart } from "./frame-part.ts";
 
-// A frame's part as JSON. The ledger, the log's blocks and its state hold it so.
+// A frame's part as JSON. The ledger, the log's blocks, etcd and PostgreSQL hold it so.
 
 const text = textLike(/^/, "text");
 const columnOf = <T>(item: Reader<T>) => listOf(item, LIMITS.votesPerFrameMax);
@@ -47,6 +47,9 @@ export const readPart: Reader<{ readonly part: FramePart }> = (input, at) => {
     return err(`${at} lacks a vote's field, or the signature`);
   return ok({ part: { votes: [first, ...rest], indexes, size, path, signature } });
 };
+
+/** With fewer votes, a part takes more room than their own proofs. */
+export const PART_VOTES_MIN = 3;
 
 export const formatPart = (part: FramePart): string => JSON.stringify(fieldsOfPart(part));
 

@@ -419,12 +419,17 @@ class Verified implements VerifiedVote {
     this.#verify = verify;
   }
 
+  static readonly is = (signed: SignedVote): signed is VerifiedVote => #verify in signed;
+
   static readonly isBy = (signed: SignedVote, verify: Verify): signed is VerifiedVote =>
     #verify in signed && signed.#verify === verify;
 }
 
 /** Whether this very object came out of a verification by this function, under the charter that it names. */
 export const isVerifiedBy = Verified.isBy;
+
+/** The same for any function. */
+export const isVerified = Verified.is;
 
 /** Checks one vote with its own proof. The key comes from the charter, never from the message. */
 export function verifyVote(

@@ -1,11 +1,50 @@
-import { recordToJson, type TxId, type TxStatus, voteToJson } from "@quorate/core";
+import {
+  formatPart,
+  PART_VOTES_MIN,
+  type FramePart,
+  framePartsOf,
+  recordToJson,
+  type SignedVote,
+  type Verify,
+  type Vote,
+  type TxId,
+  type TxStatus,
+  voteToJson,
+} from "@quorate/core";
 import type { AuditRow, Change, ChangeSet } from "@quorate/ports";
 import { epochOfBan } from "../byzantine/verify-violation.ts";
 
-/** What history keeps of one revision. @param verified the violations and bans that their evidence backs */
+/**
+ * What history keeps of one revision.
+ * @param verified the violations and bans that their evidence backs
+ * @param sharing given once the cluster is upgraded: the votes of a frame then share their proof
+ */
 export function rowsOf(
+  set: ChangeSet,
+  verified: ReadonlySet<Change>,
+  sharing?: { readonly verify: Verify },
+): AuditRow[] {
+  const { revision, changes } = set;
+  const votes = changes.flatMap((change): SignedVote | [] =>
+    change.kind === "vote" ? change.vote : [],
+  );
+  const parts =
+    sharing && votes.length >= PART_VOTES_MIN ? framePartsOf(votes, sharing.verify) : [];
+  const shared = parts.filter((part) => part.votes.length >= PART_VOTES_MIN);
+  const partRow = (part: FramePart): AuditRow => ({
+    kind: "part",
+    revision,
+    signature: part.signature,
+    partJson: formatPart(part),
+  });
+  const inParts = new Set(shared.flatMap((part) => part.votes));
+  return [...shared.map(partRow), ...changeRows(set, verified, inParts)];
+}
+
+function changeRows(
   { revision, changes }: ChangeSet,
   verified: ReadonlySet<Change>,
+  inParts: ReadonlySet<Vote>,
 ): AuditRow[] {
   const statuses = new Map<TxId, TxStatus | null>();
   for (const change of changes)
@@ -14,7 +53,9 @@ export function rowsOf(
     if (change.kind === "vote") {
       const { vote, peerId, txId } = change;
       const { nodeId, epoch, value, issuedAtMs } = vote.vote;
-      const proofJson = JSON.stringify(voteToJson(vote, peerId));
+      const proofJson = inParts.has(vote.vote)
+        ? `{"value":"${value}","index":${vote.proof.index}}`
+        : JSON.stringify(voteToJson(vote, peerId));
       const proof = { signature: vote.proof.signature, proofJson };
       return { kind: "vote", revision, txId, nodeId, peerId, epoch, value, issuedAtMs, ...proof };
     }

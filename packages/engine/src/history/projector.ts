@@ -1,4 +1,11 @@
-import { backoffMs, type Charters, LIMITS, type PeerId, type Verify } from "@quorate/core";
+import {
+  backoffMs,
+  type Charters,
+  isUpgraded,
+  LIMITS,
+  type PeerId,
+  type Verify,
+} from "@quorate/core";
 import {
   type AbortOptions,
   type AuditBatch,
@@ -81,6 +88,8 @@ export class Projector {
   readonly #unproven = new LRUCache<PeerId, Change>({ max: LIMITS.trusteesMax });
   #rejudgeAtMs = 0;
   #isWoken = false;
+  /** Null until it is read again. */
+  #isUpgraded: boolean | null = null;
 
   constructor(dependencies: ProjectorDependencies) {
     this.#deps = dependencies;
@@ -285,7 +294,17 @@ export class Projector {
   async #rowsOf(sets: readonly ChangeSet[], options: AbortOptions): Promise<AuditBatch["rows"]> {
     const changes = sets.flatMap((set) => set.changes);
     const verified = await this.#verified(changes, options);
-    return sets.flatMap((set) => rowsOf(set, verified));
+    if (changes.some(({ kind }) => kind === "config")) this.#isUpgraded = null;
+    if (changes.some(({ kind }) => kind === "vote"))
+      this.#isUpgraded ??= await this.#readIsUpgraded(options);
+    const sharing = this.#isUpgraded ? { verify: this.#deps.verify } : undefined;
+    return sets.flatMap((set) => rowsOf(set, verified, sharing));
+  }
+
+  /** Null without an answer. Each vote then keeps its own proof, which is always right. */
+  async #readIsUpgraded(options: AbortOptions): Promise<boolean | null> {
+    const config = await this.#deps.store.readConfig(options).catch(() => null);
+    return config && isUpgraded(config);
   }
 
   /** Which of the violations and bans among these their own evidence backs. */

@@ -6,7 +6,7 @@ import {
   REPLY_BYTES_MAX,
 } from "./etcd-hosts.ts";
 import { chunksOf, keyAfter, rangeOf, textOf } from "./ops.ts";
-import { isTooLarge } from "./store-error.ts";
+import { hasCode, isTooLarge } from "./store-error.ts";
 
 // A batch is 30 kB, and a minority vote among a hundred trustees brings 100 kB of signed votes with it.
 const VALUE_BYTES_MAX = 400_000;
@@ -16,6 +16,7 @@ const PAGE = 1_000;
 const PAGE_OF_LARGE = 20;
 const NAMED_MAX = 10;
 const READS_PER_TXN = 100;
+const PLAIN_IN_FLIGHT_MAX = 8;
 
 /**
  * Reads at one revision what each trustee's user can write, and so make too large for one reply. Then it is read in parts,
@@ -68,6 +69,25 @@ export async function readEach(...[hosts, what, reads, options]: Parameters<type
   for (const part of chunksOf(reads, READS_PER_TXN))
     for (const { kvs } of (await readRanges(hosts, what, part, options)).ranges) found.push(kvs);
   return found;
+}
+
+/** At one revision when it can be; one by one when etcd is full, for then it refuses Txns that only read, too. */
+export async function readEvenIfFull(
+  hosts: EtcdHosts,
+  reads: readonly IRequestOp[],
+  options?: CallOptions,
+): Promise<readonly IRangeResponse[]> {
+  try {
+    return (await readRanges(hosts, "read", reads, options)).ranges;
+  } catch (error) {
+    if (!hasCode(error, "NO_SPACE")) throw error;
+  }
+  const ranges: IRangeResponse[] = [];
+  for (const part of chunksOf(reads, PLAIN_IN_FLIGHT_MAX)) {
+    const asked = part.map(({ request_range = {} }) => hosts.range("read", request_range, options));
+    ranges.push(...(await Promise.all(asked)));
+  }
+  return ranges;
 }
 
 async function inParts(

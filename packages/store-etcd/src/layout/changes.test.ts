@@ -1,8 +1,9 @@
-import { testCluster, vote } from "@quorate/testkit";
+import { testCluster, vote, votes } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { changeOfEvent } from "./changes.ts";
+import { changeOfEvent, changesOfEvents } from "./changes.ts";
 import { keysOf } from "./keys.ts";
-import { writeVote } from "./vote-value.ts";
+import { writeProofs } from "./proofs.ts";
+import { writeSharingVote, writeVote } from "./vote-value.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const keys = keysOf(cluster.set.clusterId);
@@ -31,4 +32,40 @@ test("the expected vote is handed back only when exactly that is stored", () => 
   const text = writeVote(heard, heard.peerId);
   for (const other of ["{}", "", text.slice(0, -1), `${text}}`, text.repeat(9)])
     expect(voteRead(other)).toBe("unreadable");
+});
+
+test("votes that share a proof are the expected ones only when exactly that proof is stored", () => {
+  const name = "0".repeat(24);
+  const frame = votes(
+    cluster,
+    1,
+    ["a", "b", "c", "d", "e"].map((txId) => ({ txId, value: 7 })),
+  );
+  const some = frame.slice(1, 4);
+  const expected = (txId) => frame.find((one) => one.vote.txId === txId);
+  const read = (proofs, edit = (text) => text) => {
+    const puts = some.map((one) => [
+      keys.vote(one.vote.txId, one.vote.nodeId),
+      edit(writeSharingVote(one, name)),
+    ]);
+    if (proofs !== null) puts.push([keys.proofs(name), proofs]);
+    const events = puts.map(([key, value]) => ({ key, value: Buffer.from(value), version: 1 }));
+    return changesOfEvents(keys, events, { expected }).map((change) =>
+      change.kind === "vote" ? some.includes(change.vote) : change.kind,
+    );
+  };
+  const text = writeProofs(some);
+  expect(read(text)).toEqual([true, true, true]);
+  expect(read(text.replace(/"path":"../, '"path":"AA'))).toEqual([false, false, false]);
+  const unreadable = Array(3).fill("unreadable");
+  const padded = [`\n${text}`, `${text}\n${" ".repeat(300_000)}`];
+  for (const other of [...padded, null, "", "[]", "{", text.replace('"size":5', '"size":500')])
+    expect(read(other)).toEqual(unreadable);
+  expect(read(text, (one) => one.replace('"7"', '"8"'))).toEqual(unreadable);
+});
+
+test("proofs that are written again are reported", () => {
+  const event = { key: keys.proofs("0".repeat(24)), value: Buffer.alloc(0) };
+  const kinds = [1, 2].map((version) => changeOfEvent(keys, { ...event, version }, {})?.kind);
+  expect(kinds).toEqual([undefined, "unreadable"]);
 });

@@ -5,6 +5,7 @@ import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
 import type { WatchEvent } from "../client/watch-response.ts";
 import { type Keys, parseKey } from "./keys.ts";
+import { Proofs } from "./proofs.ts";
 import * as values from "./values.ts";
 import { isWritten } from "./vote-value.ts";
 
@@ -15,12 +16,34 @@ export interface Etcd {
   readonly keys: Keys;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** As `readConfig` has last found it. Commits go by it. Undefined before that, and without a mark. */
+  dataVersion?: number | undefined;
 }
 
 /** What a key with its value means; null for a lock. Total: anybody may have written it. */
-export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
+export function changeOf(keys: Keys, kv: IKeyValue, proofsOf?: values.ProofsOf): Change | null {
   const path = textOf(kv.key);
-  return putOf(parseKey(keys, path), path, textOf(kv.value), kv.version === "1");
+  return putOf(parseKey(keys, path), path, textOf(kv.value), kv.version === "1", proofsOf);
+}
+
+/** What the events of one revision mean. */
+export function changesOfEvents(
+  keys: Keys,
+  events: readonly WatchEvent[],
+  options: WatchOptions,
+): Change[] {
+  const puts = events.filter(({ key, isDelete }) => !isDelete && key.startsWith(keys.allProofs));
+  const stored = new Map(puts.map(({ key, value }) => [key, value]));
+  const parsed = new Map<string, Proofs>();
+  const parse = (name: string): Proofs | undefined => {
+    const value = stored.get(keys.proofs(name));
+    if (value && !parsed.has(name)) parsed.set(name, new Proofs(value, options.expected));
+    return parsed.get(name);
+  };
+  const proofsOf = stored.size === 0 ? undefined : parse;
+  return events
+    .map((event) => changeOfEvent(keys, event, options, proofsOf))
+    .filter((change) => change !== null);
 }
 
 /** What an event of the watch means; null where it concerns only the store. */
@@ -28,16 +51,21 @@ export function changeOfEvent(
   keys: Keys,
   { key, value, isDelete, version }: WatchEvent,
   { expected }: WatchOptions,
+  proofsOf?: values.ProofsOf,
 ): Change | null {
   if (isDelete) return deletionOf(keys, key);
   const named = parseKey(keys, key);
   if (expected && named.kind === "vote-count") return null;
-  if (named.kind === "vote") {
+  if (named.kind === "proofs")
+    return version === 1
+      ? null
+      : { kind: "unreadable", key, problem: "it is written again, so its votes no longer count" };
+  if (named.kind === "vote" && proofsOf === undefined) {
     const vote = expected?.(named.txId, named.nodeId);
     if (vote !== undefined && isWritten(vote, value))
       return { kind: "vote", txId: named.txId, vote, peerId: vote.peerId };
   }
-  return putOf(named, key, value.toString(), version === 1);
+  return putOf(named, key, value.toString(), version === 1, proofsOf);
 }
 
 function putOf(
@@ -45,6 +73,7 @@ function putOf(
   path: string,
   text: string,
   created: boolean,
+  proofsOf: values.ProofsOf | undefined,
 ): Change | null {
   const change = <T>(read: values.Read<T>, make: (value: T) => Change): Change =>
     read.ok ? make(read.value) : { kind: "unreadable", key: path, problem: read.error };
@@ -68,7 +97,11 @@ function putOf(
     case "decision":
       return change(values.readDecision(text), (decision) => ({ ...key, decision }));
     case "vote":
-      return change(values.readVote(text, key), (read) => ({ kind, txId: key.txId, ...read }));
+      return change(values.readVote(text, key, proofsOf), (read) => ({
+        kind,
+        txId: key.txId,
+        ...read,
+      }));
     case "vote-count":
       return change(values.readCount(text), (count) => ({
         kind: "count",
@@ -89,6 +122,7 @@ function putOf(
     case "config":
       return key;
     case "lock":
+    case "proofs":
       return null;
     case "unreadable":
       return { ...key, key: path };
@@ -125,6 +159,7 @@ function deletionOf(keys: Keys, path: string): Change | null {
     case "receipts":
     case "ledger":
     case "lock":
+    case "proofs":
       return null;
     default:
       return assertNever(key);

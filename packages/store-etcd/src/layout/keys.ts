@@ -18,6 +18,7 @@ import {
   VIOLATION_TYPES,
   type ViolationType,
 } from "@quorate/core";
+import { PROOFS_NAME } from "./proofs.ts";
 
 export type Keys = Readonly<ReturnType<typeof keysOf>>;
 
@@ -37,6 +38,9 @@ export function keysOf(clusterId: ClusterId) {
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
     vote: (txId: TxId, nodeId: NodeId) => `${root}votes/${txId}/${nodeId}`,
     votesOf: (txId: TxId) => `${root}votes/${txId}/`,
+    /** What the votes of one Txn share. */
+    proofs: (name: string) => `${root}proofs/${name}`,
+    allProofs: `${root}proofs/`,
     status: (txId: TxId) => `${root}transaction_status/${txId}`,
     statuses: `${root}transaction_status/`,
     record: (txId: TxId) => `${root}transactions/${txId}`,
@@ -147,6 +151,8 @@ function parseParts({ 1: section = "", 2: first, 3: second, 4: third, 5: rest }:
       const nodeId = valueOr(parseNodeId(second));
       return txId && nodeId && ({ kind: "vote", txId, nodeId } as const);
     }
+    case "proofs":
+      return PROOFS_NAME.test(first ?? "") ? ({ kind: "proofs" } as const) : null;
     case "transaction_status":
       return txId && ({ kind: "status", txId } as const);
     case "transactions":

@@ -9,17 +9,20 @@ import {
   type ViolationType,
 } from "@quorate/core";
 import type { AbortOptions, CommitOutcome } from "@quorate/ports";
-import type { IRangeResponse, IRequestOp } from "etcd3";
+import type { IKeyValue, IRangeResponse, IRequestOp } from "etcd3";
 import { chunksOf, get, getRange, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import { type Etcd, readKeys } from "./changes.ts";
 import type { Keys } from "./keys.ts";
+import { readVotes, type StoredVote } from "./read-votes.ts";
 import { readBanGrade } from "./values.ts";
 
 type Conflict = Extract<CommitOutcome, { readonly kind: "conflict" }>;
 type Wanted = { readonly txId: TxId; readonly unbanned: readonly PeerId[] };
 
 const GETS = 6;
+/** The place of the votes among them. */
+const VOTES = 2;
 
 const snapshotOps = (keys: Keys, txId: TxId): IRequestOp[] => [
   get(keys.status(txId)),
@@ -42,6 +45,8 @@ export async function readSnapshots(etcd: Etcd, wanted: readonly Wanted[], optio
     reads.push(...peers.map((peer) => get(keys.banned(peer))));
     const { ranges, revision } = await readRanges(hosts, "read", reads, options);
     assert(ranges.length === reads.length, "etcd answers every get");
+    const voteKeys = some.flatMap((_, at) => ranges[GETS * at + VOTES]?.kvs ?? []);
+    const votes = await readVotes(etcd, voteKeys, revision, options);
     for (const [at, { txId, unbanned }] of some.entries()) {
       const own = ranges.slice(GETS * at, GETS * (at + 1));
       const bans = new Map<PeerId, EvidenceGrade>();
@@ -49,24 +54,30 @@ export async function readSnapshots(etcd: Etcd, wanted: readonly Wanted[], optio
         const kv = ranges[GETS * some.length + peers.indexOf(peer)]?.kvs[0];
         if (kv !== undefined) bans.set(peer, readBanGrade(textOf(kv.value)) ?? "OPINION");
       }
-      const fresh = { ...parseSnapshot(etcd, txId, own), revision: BigInt(revision) };
+      const fresh = { ...parseSnapshot(etcd, txId, own, votes), revision: BigInt(revision) };
       read.set(txId, { kind: "conflict", fresh, bans });
     }
   }
   return read;
 }
 
-function parseSnapshot(etcd: Etcd, txId: TxId, ranges: readonly IRangeResponse[]) {
-  const [status, record, votes, accused, decision, claim] = ranges.map(({ kvs }) => kvs);
+function parseSnapshot(
+  etcd: Etcd,
+  txId: TxId,
+  ranges: readonly IRangeResponse[],
+  read: ReadonlyMap<IKeyValue, StoredVote>,
+) {
+  const [status, record, voteKeys = [], accused, decision, claim] = ranges.map(({ kvs }) => kvs);
   const violations = new Map<NodeId, Set<ViolationType>>();
   // A violation by a peer that is no trustee concerns no vote of this transaction.
   for (const { violation } of readKeys(etcd, "violation", accused))
     if (violation.nodeId !== null) addViolation(violations, violation.nodeId, violation.type);
+  const votes = voteKeys.flatMap((kv) => read.get(kv)?.vote ?? []);
   const snapshot = {
     txId,
     status: readKeys(etcd, "status", status)[0]?.status ?? null,
     record: readKeys(etcd, "record", record)[0]?.record ?? null,
-    votes: new Map(readKeys(etcd, "vote", votes).map(({ vote }) => [vote.vote.nodeId, vote])),
+    votes: new Map(votes.map((one) => [one.vote.nodeId, one])),
     violations,
     claim: readKeys(etcd, "claim", claim)[0]?.value ?? null,
     decision: readKeys(etcd, "decision", decision)[0]?.decision ?? null,

@@ -43,6 +43,11 @@ import {
   readFormatVersion,
 } from "@quorate/core";
 import type { Presence, StandaloneViolation } from "@quorate/ports";
+import type { Proofs } from "./proofs.ts";
+import { proofsNamedBy } from "./vote-value.ts";
+
+/** The shared proofs of this name, if they are of the vote's revision. */
+export type ProofsOf = (name: string) => Proofs | undefined;
 
 /** A value that etcd holds, read back; or what is wrong with it. Reading never throws: anybody may have written it. */
 export type Read<T> = Result<T, string>;
@@ -116,10 +121,15 @@ export function readRecord(text: string): Read<TxRecord> {
 export function readVote(
   text: string,
   place: { readonly txId: TxId; readonly nodeId: NodeId },
+  proofsOf?: ProofsOf,
 ): Read<{ readonly vote: SignedVote; readonly peerId: PeerId }> {
   const object = parseJson(text, "vote", (json) => (isRecord(json) ? ok(json) : err("no vote")));
   if (!object.ok) return object;
-  const signed = voteFromJson(object.value);
+  const name = proofsNamedBy(text);
+  const shared = name === null ? undefined : proofsOf?.(name)?.find(place.txId, place.nodeId);
+  if (name !== null && String(shared?.vote.value) !== object.value["value"])
+    return err(`the key proofs/${name} of its revision has no such vote`);
+  const signed = shared === undefined ? voteFromJson(object.value) : ok(shared);
   if (!signed.ok) return err(signed.error.message);
   const peerId = parsePeerId(object.value["peer_id"]);
   if (!peerId.ok) return err(peerId.error.message);

@@ -10,7 +10,18 @@ const scratch = Buffer.alloc(2_048);
 export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
   const { leaf, index, size, path, signature } = proof;
   const frame = sharedText(vote.issuedAtMs, signature, peerId);
-  return `{"value":"${vote.value}${frame}${leaf}","index":${index},"size":${size},"path":"${path}"}`;
+  return `{"value":"${vote.value}${frame}"leaf":"${leaf}","index":${index},"size":${size},"path":"${path}"}`;
+}
+
+/** The same with the name of a key `proofs/NAME`, in place of `leaf`, `index`, `size` and `path`. */
+export function writeSharingVote({ vote, proof, peerId }: VerifiedVote, name: string): string {
+  const frame = sharedText(vote.issuedAtMs, proof.signature, peerId);
+  return `{"value":"${vote.value}${frame}"proofs":"${name}"}`;
+}
+
+/** Null for a vote with a proof of its own. */
+export function proofsNamedBy(text: string): string | null {
+  return /"proofs":"([0-9a-f]{24})"\}$/.exec(text.slice(-40))?.[1] ?? null;
 }
 
 /** Whether the bytes are those of `writeVote`. */
@@ -24,7 +35,7 @@ function sharedText(ms: number, signature: Uint8Array, peerId: PeerId): string {
   if (known?.ms === ms && known.peerId === peerId) return known.text;
   const fields = { timestamp: isoTime(ms), signature: toBase64(signature), peer_id: peerId };
   // Joined, so that V8 keeps it flat.
-  const text = ['",', JSON.stringify(fields).slice(1, -1), ',"leaf":"'].join("");
+  const text = ['",', JSON.stringify(fields).slice(1, -1), ","].join("");
   shared.set(signature, { ms, peerId, text });
   return text;
 }

@@ -153,6 +153,7 @@ async function readClusterConfig(
     .filter(({ charter }) => !epoch.ok || charter.epoch <= epoch.value)
     .sort((a, b) => a.charter.epoch - b.charter.epoch);
   const version = dataVersionOf(etcd, versionKv);
+  etcd.dataVersion = version.ok ? version.value : undefined;
   const loss = signed.length > 0 ? null : lossOf(clusterId, named);
   const isPrecharter =
     loss !== null && versionKv === undefined && ranges[2]?.kvs.some(isTrusteeSet);

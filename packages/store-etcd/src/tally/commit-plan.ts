@@ -13,7 +13,7 @@ import type { ICompare, ITxnRequest } from "etcd3";
 import type { Keys } from "../layout/keys.ts";
 import * as op from "../client/ops.ts";
 import { writeBan, writeDecision, writeRecord, writeViolation } from "../layout/values.ts";
-import { writeVote } from "../layout/vote-value.ts";
+import { writeSharingVote, writeVote } from "../layout/vote-value.ts";
 
 /** One transaction's commit as a nested Txn, with what splitting needs to know. */
 export interface PlannedCommit {
@@ -34,6 +34,7 @@ export interface PlannedCommit {
 // etcd refuses requests above 1.5 MiB; framing and field tags are not in our count.
 const REQUEST_BYTES_MAX = 1024 * 1024;
 const ROW_OVERHEAD_BYTES = 16;
+const SHARED_PROOF_BYTES_MAX = 800;
 // Far above what a set of ten trustees needs, and with room for siblings in the outer Txn.
 const UNGROUPED_PUTS_MAX = 64;
 // The outer Txn has one operation for a commit.
@@ -45,17 +46,21 @@ const OUTER_OPS = 1;
  */
 export type BanGuards = "shared" | "own";
 
-/** @param index the commit's place in the caller's list. */
+/**
+ * @param index the commit's place in the caller's list
+ * @param proofs the name of the key that has its votes' proofs, if they share one
+ */
 export function planCommit(
   keys: Keys,
   commit: TxCommit,
   index: number,
   banGuards: BanGuards = "own",
+  proofs?: string,
 ): PlannedCommit {
   const { writes, removes = false } = commit;
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
-  const puts = putsOf(keys, writes);
+  const puts = putsOf(keys, writes, proofs);
   const indexChange = indexChangeOf(writes, commit.version === 0n || removes);
   if (indexChange === "add") puts.push({ key: keys.open(txId), value: "" });
   const compare = guards(keys, commit, banGuards === "own" ? unbanned : []);
@@ -79,6 +84,7 @@ export function planCommit(
   );
   let sizeBytes = compare.length * (keys.root.length + 100);
   for (const { key, value } of puts) sizeBytes += key.length + value.length + ROW_OVERHEAD_BYTES;
+  if (proofs !== undefined) sizeBytes += SHARED_PROOF_BYTES_MAX * writes.newVotes.length;
   const request = { compare, success: outer };
   return { index, txId, unbanned, request, ops, sizeBytes, alone: writes.bans.length > 0 };
 }
@@ -109,12 +115,15 @@ function guards(
   return compare;
 }
 
-function putsOf(keys: Keys, writes: TxCommit["writes"]) {
+function putsOf(keys: Keys, writes: TxCommit["writes"], proofs: string | undefined) {
   const { txId } = writes;
   const puts: { readonly key: string; readonly value: string }[] = [];
   const add = (key: string, value: string): void => void puts.push({ key, value });
   for (const vote of writes.newVotes)
-    add(keys.vote(txId, vote.vote.nodeId), writeVote(vote, vote.peerId));
+    add(
+      keys.vote(txId, vote.vote.nodeId),
+      proofs ? writeSharingVote(vote, proofs) : writeVote(vote, vote.peerId),
+    );
   for (const [value, count] of writes.counts) add(keys.voteCount(txId, value), String(count));
   // Written even when the word stays the same: its revision is what the next commit is guarded by.
   add(keys.status(txId), writes.status);
@@ -130,6 +139,7 @@ function putsOf(keys: Keys, writes: TxCommit["writes"]) {
 /** Outer Txns that each keep within etcd's limits, in the caller's order. */
 export function splitCommits(
   planned: readonly PlannedCommit[],
+  opsMax: number = LIMITS.etcdTxnOpsMax,
 ): readonly (readonly PlannedCommit[])[] {
   const batches: PlannedCommit[][] = [];
   let open: PlannedCommit[] = [];
@@ -143,8 +153,7 @@ export function splitCommits(
     const deeper = Math.max(deepest, commit.ops);
     const larger = sizeBytes + commit.sizeBytes;
     const full =
-      open.length > 0 &&
-      (open.length + 1 + deeper > LIMITS.etcdTxnOpsMax || larger > REQUEST_BYTES_MAX);
+      open.length > 0 && (open.length + 1 + deeper > opsMax || larger > REQUEST_BYTES_MAX);
     if (full) open = [];
     if (open.length === 0) batches.push(open);
     deepest = full ? commit.ops : deeper;

@@ -1,4 +1,4 @@
-import { assert, guardedPeers, type TxId } from "@quorate/core";
+import { assert, guardedPeers, isUpgraded, LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import type { ICompare } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
@@ -6,6 +6,7 @@ import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts"
 import type { Etcd } from "../layout/changes.ts";
 import { readSnapshots } from "../layout/snapshot.ts";
 import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
+import { type PlannedProofs, planProofs, removeProofs } from "./shared-proofs.ts";
 
 export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
   type Gathered = { readonly txIds: TxId[]; readonly all: ReturnType<typeof readSnapshots> };
@@ -50,11 +51,20 @@ interface Call {
  */
 async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promise<CommitOutcome[]> {
   const { commits, banGuards } = call;
-  const batches = splitCommits(commits.map((one, i) => planCommit(etcd.keys, one, i, banGuards)));
+  const proofs = isUpgraded(etcd) ? planProofs(commits) : [];
+  const names = new Map(proofs.flatMap(({ name, txIds }) => txIds.map((txId) => [txId, name])));
+  const planned = commits.map((one, i) =>
+    planCommit(etcd.keys, one, i, banGuards, names.get(one.writes.txId)),
+  );
+  const batches = splitCommits(planned, LIMITS.etcdTxnOpsMax - proofs.length);
   const outcomes: CommitOutcome[] = [];
   await mapInFlight(batches, async (batch) => {
     const own = { ...call, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
-    const ends = await commitBatch(etcd, batch, own, options);
+    // Votes and their proofs must be in one Txn, so each batch of several plans its own.
+    const ends =
+      proofs.length > 0 && batches.length > 1
+        ? await commitAll(etcd, own, options)
+        : await commitBatch(etcd, batch, proofs, own, options);
     for (const [at, { index }] of batch.entries()) outcomes[index] = ends[at] as CommitOutcome;
   });
   return outcomes;
@@ -71,13 +81,17 @@ function sharedBanGuard({ keys }: Etcd, { commits, banGuards }: Call): ICompare[
 async function commitBatch(
   etcd: Etcd,
   batch: readonly PlannedCommit[],
+  proofs: readonly PlannedProofs[],
   call: Call,
   options?: AbortOptions,
 ): Promise<readonly CommitOutcome[]> {
   const noNewBan = sharedBanGuard(etcd, call);
   const outer = {
     compare: [unchanged(etcd.keys.epoch, call.epochVersion), ...noNewBan],
-    success: batch.map((commit) => nested(commit.request)),
+    success: [
+      ...batch.map((commit) => nested(commit.request)),
+      ...proofs.map(({ name, value }) => put(etcd.keys.proofs(name), value)),
+    ],
     // etcd holds against its quota only what an outer Txn puts itself, in either branch: one of nested Txns alone is
     // let in however full it is, until the disk is. The put is carried out only when a guard fails.
     failure: [put(etcd.keys.counted, "")],
@@ -85,10 +99,15 @@ async function commitBatch(
   const { succeeded, responses, header } = await etcd.hosts.write("commit", outer, options);
   if (!succeeded && noNewBan.length > 0)
     return await commitAll(etcd, { ...call, banGuards: "own" }, options);
-  assert(!succeeded || responses.length === batch.length, "etcd answers every nested Txn");
+  assert(!succeeded || responses.length === outer.success.length, "etcd answers every nested Txn");
   // Conflicts are rare, so they cost a read of their own. A failure branch would double every commit's operations.
   const failed = batch.filter((_, at) => !succeeded || !txnOf(responses[at]).succeeded);
   const conflicts = await readSnapshots(etcd, failed, options);
+  const unused = succeeded
+    ? proofs.filter(({ txIds }) => txIds.every((id) => conflicts.has(id)))
+    : [];
+  // The collector finds one that stays, in time.
+  await Promise.allSettled(unused.map(({ name }) => removeProofs(etcd, name, options)));
   const committed = { kind: "committed", revision: BigInt(header.revision) } as const;
   return batch.map(({ txId }) => conflicts.get(txId) ?? committed);
 }

@@ -5,6 +5,7 @@ import { get, getOldest, getRange, keyBytes, textOf } from "../client/ops.ts";
 import { readEach, readRange } from "../client/ranges.ts";
 import { type Etcd, ignore, readKey, readKeys } from "../layout/changes.ts";
 import { parseKey } from "../layout/keys.ts";
+import { readVotes } from "../layout/read-votes.ts";
 import { openIndexIn } from "./open-index.ts";
 
 const PAGE_MAX = 1_000;
@@ -87,7 +88,8 @@ export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> & TransactionLists 
     readVotesOf: async (nodeId, txIds, options) => {
       const reads = txIds.map((txId) => get(keys.vote(txId, nodeId)));
       const found = await readEach(hosts, "list", reads, options);
-      return found.flatMap(([kv]) => readKey(keys, "vote", kv)?.vote ?? []);
+      const votes = await readVotes(etcd, found.flat(), undefined, options);
+      return found.flat().flatMap((kv) => votes.get(kv)?.vote ?? []);
     },
 
     readPresence: async (options) => {

@@ -1,18 +1,18 @@
 import { assert, decisionOf, type FinalDecision, type TxId } from "@quorate/core";
 import type { AbortOptions, PurgeOutcome, PurgeRequest, TallyMaintenance } from "@quorate/ports";
-import type { IRangeResponse, IRequestOp } from "etcd3";
+import type { IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
 import * as op from "../client/ops.ts";
-import { readRanges } from "../client/ranges.ts";
+import { readEvenIfFull } from "../client/ranges.ts";
 import { hasCode } from "../client/store-error.ts";
 import { type Etcd, readKey } from "../layout/changes.ts";
 import type { Keys } from "../layout/keys.ts";
 import { writeDecision } from "../layout/values.ts";
+import { ProofCollector } from "./shared-proofs.ts";
 
 // Five reads each, and so within 128 operations; also as many nested Txns as one raft entry should hold.
 const PER_TXN_MAX = 25;
 const READS = 5;
-const FREED_IN_FLIGHT_MAX = 8;
 
 interface Found extends PurgeRequest {
   /** Null when there is no status any more. */
@@ -27,12 +27,14 @@ const votesOf = (keys: Keys, txId: TxId): string[] => [keys.votesOf(txId), keys.
 
 export function purgesIn(etcd: Etcd): Pick<TallyMaintenance, "purge" | "drop"> {
   const { hosts, keys } = etcd;
+  const proofs = new ProofCollector(etcd);
   return {
     purge: async (requests, options) => {
       const distinct = new Set(requests.map(({ txId }) => txId));
       assert(distinct.size === requests.length, "the transactions of one call differ");
       const parts = op.chunksOf(requests, PER_TXN_MAX);
-      return (await mapInFlight(parts, (part) => purgeSome(etcd, part, options))).flat();
+      const purgeAll = () => mapInFlight(parts, (part) => purgeSome(etcd, part, options));
+      return (await proofs.releasing([...distinct], options, purgeAll)).flat();
     },
 
     drop: async (txId, version, options) => {
@@ -45,7 +47,8 @@ export function purgesIn(etcd: Etcd): Pick<TallyMaintenance, "purge" | "drop"> {
         ...votesOf(keys, txId).map(op.removeRange),
         ...[keys.status(txId), keys.record(txId)].map(op.remove),
       ];
-      return (await hosts.write("purge", { compare, success }, options)).succeeded;
+      const write = () => hosts.write("purge", { compare, success }, options);
+      return (await proofs.releasing([txId], options, write)).succeeded;
     },
   };
 }
@@ -118,7 +121,7 @@ async function lookAt(etcd: Etcd, requests: readonly PurgeRequest[], options?: A
     op.getRange(keys.votesOf(txId), { limit: 1, keys_only: true }),
     op.get(keys.claim(txId)),
   ]);
-  const kvs = (await readAll(etcd, reads, options)).map((range) => range.kvs[0]);
+  const kvs = (await readEvenIfFull(etcd.hosts, reads, options)).map((range) => range.kvs[0]);
   return requests.map((request, i): Found => {
     const [status, record, decision, vote, claim] = kvs.slice(i * READS, (i + 1) * READS);
     return {
@@ -136,19 +139,4 @@ async function lookAt(etcd: Etcd, requests: readonly PurgeRequest[], options?: A
       }),
     };
   });
-}
-
-/** At one revision when it can be; one by one when etcd is full, for then it refuses Txns that only read, too. */
-async function readAll({ hosts }: Etcd, reads: readonly IRequestOp[], options?: AbortOptions) {
-  try {
-    return (await readRanges(hosts, "read", reads, options)).ranges;
-  } catch (error) {
-    if (!hasCode(error, "NO_SPACE")) throw error;
-  }
-  const ranges: IRangeResponse[] = [];
-  for (const part of op.chunksOf(reads, FREED_IN_FLIGHT_MAX)) {
-    const asked = part.map(({ request_range = {} }) => hosts.range("read", request_range, options));
-    ranges.push(...(await Promise.all(asked)));
-  }
-  return ranges;
 }

@@ -7,6 +7,7 @@ import * as op from "../client/ops.ts";
 import { readEach } from "../client/ranges.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { type Keys, parseKey } from "../layout/keys.ts";
+import { ProofCollector } from "./shared-proofs.ts";
 
 /** With up to 100 silences and seven other deletions for an id, this keeps within etcd's 128 operations. */
 const IDS_PER_TXN = 20;
@@ -15,6 +16,7 @@ const SILENCES_MAX = 100;
 export function retirementIn(etcd: Etcd): TallyRetirement {
   const { hosts, keys } = etcd;
   const decisions = new KeyPager(hosts, "list", keys.decisions);
+  const proofs = new ProofCollector(etcd);
   return {
     readRetiredThrough: async (options) => (await readMark(etcd, options)).block,
 
@@ -27,12 +29,15 @@ export function retirementIn(etcd: Etcd): TallyRetirement {
     },
 
     retire: async (txIds, options) => {
-      await mapInFlight(op.chunksOf(txIds, IDS_PER_TXN), async (some) => {
+      const retireSome = async (some: readonly TxId[]): Promise<void> => {
         const reads = some.map((txId) => op.getRange(keys.violationsOf(txId), { keys_only: true }));
         const violations = await readEach(hosts, "read", reads, options);
         const success = some.map((txId, at) => removalOf(keys, txId, violations[at] ?? []));
         await hosts.write("purge", { success }, options);
-      });
+      };
+      await proofs.releasing(txIds, options, () =>
+        mapInFlight(op.chunksOf(txIds, IDS_PER_TXN), retireSome),
+      );
     },
 
     listDecided: async ({ after, limit }, options) => {

@@ -18,6 +18,7 @@ import { StoreError } from "@quorate/ports";
 import * as op from "../client/ops.ts";
 import { readEach, readRange, readRanges } from "../client/ranges.ts";
 import { refused } from "../client/store-error.ts";
+import { readVotes } from "../layout/read-votes.ts";
 import { type Etcd, ignore, readKeys } from "../layout/changes.ts";
 import { signerOf } from "../layout/keys.ts";
 import { readSignature, writeBatch } from "../layout/values.ts";
@@ -83,13 +84,25 @@ export function ledgerIn(etcd: Etcd): CheckpointExchange & PastVotes {
         },
       ),
     votesAt: async (txId, revision, options) => {
-      const at = (how: { revision?: number }) =>
-        readRange(hosts, "signing", op.getRange(keys.votesOf(txId), how), options);
-      const { kvs } = await at({ revision }).catch((error: unknown) => {
+      const at = async (how: { revision?: number }) => {
+        const read = await readRange(
+          hosts,
+          "signing",
+          op.getRange(keys.votesOf(txId), how),
+          options,
+        );
+        const votes = await readVotes(
+          etcd,
+          read.kvs,
+          String(how.revision ?? read.revision),
+          options,
+        );
+        return read.kvs.flatMap((kv) => votes.get(kv)?.vote ?? []);
+      };
+      return await at({ revision }).catch((error: unknown) => {
         if (error instanceof StoreError && error.retryable) throw error;
         return at({});
       });
-      return readKeys(etcd, "vote", kvs).map(({ vote }) => vote);
     },
     readRequest: async (options) => {
       const [kv] = (await readRange(hosts, "signing", op.get(keys.ledgerRequest), options)).kvs;

@@ -1,5 +1,5 @@
 import { VIOLATION_TYPES } from "@quorate/core";
-import type { BanRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
+import type { BanRow, PartRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
 
 import * as col from "../row.ts";
 import type { Queries } from "../session.ts";
@@ -49,6 +49,27 @@ export async function insertVotes(
     revision: col.bigintOf(row, "revision"),
     issuedAtMs: col.timeMsOf(row, "issued_at"),
   }));
+}
+
+// After the votes. A part is kept only if one of them is new, so there are never more parts than votes.
+const INSERT_PARTS = `
+  INSERT INTO frame_part (signature, part, revision)
+  SELECT new.* FROM ROWS FROM (unnest($1::bytea[]), jsonb_array_elements($2::jsonb), unnest($3::bigint[]))
+    AS new (signature, part, revision),
+    -- One lookup for each part, whatever the planner believes of the table.
+    LATERAL (
+      SELECT FROM jsonb_array_elements_text(part -> 'txIds') AS named (tx_id),
+        LATERAL (SELECT revision FROM vote_history
+          WHERE tx_id = named.tx_id AND node_id = part ->> 'nodeId' OFFSET 0) AS vote
+      WHERE vote.revision = new.revision LIMIT 1) AS needed`;
+
+export async function insertParts(tx: Queries, rows: readonly PartRow[]): Promise<void> {
+  if (rows.length === 0) return;
+  await tx.query("recording proofs of votes", INSERT_PARTS, [
+    ...col.columnsOf(rows, "signature"),
+    col.jsonListParameter(rows.map(({ partJson }) => partJson)),
+    rows.map(({ revision }) => revision),
+  ]);
 }
 
 const INSERT_VIOLATIONS = `

@@ -129,7 +129,7 @@ class HistoryTables {
       const old = this.#bans.get(row.peerId);
       const end = ({ epoch }: BanRow): number => epoch ?? Number.POSITIVE_INFINITY;
       if (old === undefined || end(row) > end(old)) this.#bans.set(row.peerId, row);
-    } else {
+    } else if (row.kind === "receipt") {
       const { nodeId, runStartedAtMs, sequence } = row.receipt;
       isAdded(this.#receipts, `${nodeId}/${runStartedAtMs}/${sequence}`, row);
     }

@@ -3,6 +3,7 @@ import { Client } from "pg";
 import { toEventSelector } from "viem";
 import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 import { readPrefix, readPrefixes } from "./etcd-gateway.ts";
+import { withOwnProofs } from "./frame-parts.ts";
 import { forksIn, readKeys } from "./log-files.ts";
 
 // Shares no code with the product: etcd by its JSON gateway, PostgreSQL by SQL of its own, the chain by JSON-RPC.
@@ -66,20 +67,23 @@ export async function readTally<Name extends string>(
 }
 
 export async function find(places: Places) {
+  // As of one revision: what is still being written would contradict itself.
+  const { proofs, ...tally } = await readTally(places, {
+    proofs: "proofs/",
+    statuses: "transaction_status/",
+    decisions: "decisions/",
+    // `txId/nodeId` to the document.
+    votes: "votes/",
+    // `txId/value` to the number.
+    counts: "vote_counts/",
+    records: "transactions/",
+    bans: "banned/",
+    // `txId/peerId/type` to the document.
+    violations: "violations/",
+  });
   return {
-    // As of one revision: what is still being written would contradict itself.
-    ...(await readTally(places, {
-      statuses: "transaction_status/",
-      decisions: "decisions/",
-      // `txId/nodeId` to the document.
-      votes: "votes/",
-      // `txId/value` to the number.
-      counts: "vote_counts/",
-      records: "transactions/",
-      bans: "banned/",
-      // `txId/peerId/type` to the document.
-      violations: "violations/",
-    })),
+    ...tally,
+    votes: withOwnProofs(tally.votes, proofs),
     logs: await readLogs(places),
     // Null with etcd. Else there is no database and no submitter's account.
     forks: places.logs && forksIn(places.logs),

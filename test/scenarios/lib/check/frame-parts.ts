@@ -23,3 +23,23 @@ export function readPart(part) {
   };
   return (n: number) => ({ nodeId, value: BigInt(part.values[n]), proof: () => proofAt(n) });
 }
+
+/** etcd's votes, each with a proof of its own. One whose shared proof is missing stays as it is. */
+export function withOwnProofs(
+  votes: ReadonlyMap<string, string>,
+  proofs: ReadonlyMap<string, string>,
+) {
+  const shared = new Map();
+  for (const [name, lines] of proofs)
+    for (const part of lines.split("\n").map((line) => JSON.parse(line))) {
+      const voteAt = readPart(part);
+      for (const [n, txId] of part.txIds.entries())
+        shared.set(`${name} ${txId}/${part.nodeId}`, voteAt(n));
+    }
+  return new Map(
+    Array.from(votes, ([place, text]) => {
+      const found = shared.get(`${/"proofs":"(\w+)"/.exec(text)?.[1]} ${place}`);
+      return [place, found ? JSON.stringify({ ...found.proof(), ...JSON.parse(text) }) : text];
+    }),
+  );
+}

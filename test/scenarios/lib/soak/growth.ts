@@ -36,7 +36,8 @@ export function leftoverKeys(
     const [section, ...parts] = key.split("/");
     // Receipts expire with their lease, after an hour.
     if (isFixed(key) || section === "receipts") return true;
-    if (section === "batches" || section === "signatures") return live.size > 0;
+    if (section === "batches" || section === "signatures" || section === "proofs")
+      return live.size > 0;
     if (["decisions", "violations"].includes(section) && aborts.has(parts[0])) return true;
     return parts.some((part) => live.has(part));
   };

@@ -1,0 +1,93 @@
+import {
+  formatPart,
+  isRecord,
+  type NodeId,
+  ok,
+  PART_VOTES_MIN,
+  parseJson,
+  parseTxId,
+  partsOfVerified,
+  readPart,
+  type SignedVote,
+  type TxId,
+  votesOfPart,
+} from "@quorate/core";
+import type { WatchOptions } from "@quorate/ports";
+
+// A vote's own Merkle path is most of its bytes. So votes that one Txn writes may share a key
+// `proofs/NAME`, which has one line of JSON for each frame among them. A vote then names that key in
+// place of its proof. Both must be of one revision, so that a watch and a read see the same votes.
+
+/** Ids whose votes share a key. To read one id, all of that key must be read. */
+export const IDS_PER_PROOFS = 16;
+/** Beyond these, votes keep their own proofs. They bound what a forged value costs its readers. */
+const VALUE_MAX = { bytes: 256 * 1_024, lines: 256 } as const;
+
+export const PROOFS_NAME = /^[0-9a-f]{24}$/;
+
+const linesOf = (votes: readonly SignedVote[]): string[] | undefined =>
+  partsOfVerified(votes)?.map(formatPart);
+
+/** The value of the key for these votes. Null if they should keep their own proofs. */
+export function writeProofs(votes: readonly SignedVote[]): string | null {
+  const lines = linesOf(votes) ?? [];
+  const isShorter = lines.length > 0 && votes.length >= PART_VOTES_MIN * lines.length;
+  const value = lines.join("\n");
+  return isShorter && lines.length <= VALUE_MAX.lines && value.length <= VALUE_MAX.bytes
+    ? value
+    : null;
+}
+
+interface Line {
+  readonly text: string;
+  readonly txIds: readonly unknown[];
+  /** Undefined until one is asked for. */
+  votes?: readonly SignedVote[];
+}
+
+/** The value of such a key. Total: anybody may have written it. It hashes only the lines that are asked for. */
+export class Proofs {
+  readonly #byNode = new Map<unknown, Line[]>();
+  readonly #expected: WatchOptions["expected"];
+
+  constructor(value: Buffer, expected?: WatchOptions["expected"]) {
+    this.#expected = expected;
+    if (value.length > VALUE_MAX.bytes) return;
+    for (const text of value.toString().split("\n", VALUE_MAX.lines)) {
+      const json = parseJson(text, "a part", ok);
+      const { nodeId, txIds } = json.ok && isRecord(json.value) ? json.value : {};
+      if (!Array.isArray(txIds) || txIds.length > IDS_PER_PROOFS) return;
+      const own = this.#byNode.get(nodeId) ?? [];
+      if (own.length < IDS_PER_PROOFS) this.#byNode.set(nodeId, [...own, { text, txIds }]);
+    }
+  }
+
+  /** All ids that it names. */
+  get txIds(): TxId[] {
+    const named = [...this.#byNode.values()].flat().flatMap(({ txIds }) => txIds);
+    return [...new Set(named)].flatMap((one) => {
+      const txId = parseTxId(one);
+      return txId.ok ? txId.value : [];
+    });
+  }
+
+  /** The vote with a proof of its own. It is not verified, unless it was expected. */
+  find(txId: TxId, nodeId: NodeId): SignedVote | undefined {
+    const line = this.#byNode.get(nodeId)?.find(({ txIds }) => txIds.includes(txId));
+    if (line === undefined) return undefined;
+    line.votes ??= this.#asExpected(line, nodeId) ?? open(line);
+    return line.votes[line.txIds.indexOf(txId)];
+  }
+
+  /** A node has mostly verified these votes already, and then needs no hash. */
+  #asExpected({ text, txIds }: Line, nodeId: NodeId): readonly SignedVote[] | undefined {
+    // Only a valid id is the key of an expected vote.
+    const heard = txIds.flatMap((txId) => this.#expected?.(txId as TxId, nodeId) ?? []);
+    return heard.length === txIds.length && linesOf(heard)?.join() === text ? heard : undefined;
+  }
+}
+
+function open({ text }: Line): readonly SignedVote[] {
+  const read = parseJson(text, "a part", readPart);
+  return read.ok ? votesOfPart(read.value.part) : [];
+}

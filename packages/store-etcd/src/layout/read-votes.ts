@@ -1,0 +1,56 @@
+import type { AbortOptions, Change } from "@quorate/ports";
+import type { IKeyValue, IRangeRequest } from "etcd3";
+import { chunksOf, get, textOf } from "../client/ops.ts";
+import { readRanges } from "../client/ranges.ts";
+import { hasCode } from "../client/store-error.ts";
+import { changeOf, type Etcd, ignore } from "./changes.ts";
+import { Proofs } from "./proofs.ts";
+import { proofsNamedBy } from "./vote-value.ts";
+
+export type StoredVote = Extract<Change, { readonly kind: "vote" }>;
+
+/** A forger can make each of them large. */
+const PROOFS_PER_READ = 20;
+
+/**
+ * What these keys of votes say, with the proofs that they name. Unreadable ones are logged and left out.
+ * @param revision at which they were read. Undefined if that was a moment ago
+ */
+export async function readVotes(
+  etcd: Etcd,
+  kvs: readonly IKeyValue[],
+  revision: string | undefined,
+  options?: AbortOptions,
+): Promise<ReadonlyMap<IKeyValue, StoredVote>> {
+  const { hosts, keys } = etcd;
+  const votes = new Map<IKeyValue, StoredVote>();
+  const take = (kv: IKeyValue, proofs?: Proofs): void => {
+    const change = changeOf(keys, kv, () => proofs);
+    if (change?.kind === "vote") votes.set(kv, change);
+    else ignore(etcd, kv, change?.kind === "unreadable" ? change.problem : "not a vote");
+  };
+  const byName = Map.groupBy(kvs, (kv) => proofsNamedBy(textOf(kv.value)));
+  for (const kv of byName.get(null) ?? []) take(kv);
+  const names = [...byName.keys()].filter((name) => name !== null);
+  for (const some of chunksOf(names, PROOFS_PER_READ)) {
+    const readAt = (how: IRangeRequest) =>
+      readRanges(
+        hosts,
+        "read",
+        some.map((name) => get(keys.proofs(name), how)),
+        options,
+      );
+    const { ranges } = await readAt(revision ? { revision } : {}).catch((error: unknown) => {
+      // The revision is compacted. Proofs never change, so the present ones will do.
+      if (hasCode(error, "CORRUPT")) return readAt({});
+      throw error;
+    });
+    for (const [at, name] of some.entries()) {
+      const stored = ranges[at]?.kvs[0];
+      const proofs = stored && new Proofs(stored.value);
+      for (const kv of byName.get(name) ?? [])
+        take(kv, kv.mod_revision === stored?.mod_revision ? proofs : undefined);
+    }
+  }
+  return votes;
+}

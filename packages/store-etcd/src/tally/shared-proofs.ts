@@ -1,0 +1,117 @@
+import { randomBytes } from "node:crypto";
+import { LIMITS, type TxId } from "@quorate/core";
+import type { AbortOptions, TxCommit } from "@quorate/ports";
+import { mapInFlight } from "../client/in-flight.ts";
+import { KeyPager } from "../client/key-pager.ts";
+import * as op from "../client/ops.ts";
+import { readEvenIfFull } from "../client/ranges.ts";
+import { hasCode } from "../client/store-error.ts";
+import type { Etcd } from "../layout/changes.ts";
+import { IDS_PER_PROOFS, Proofs, PROOFS_NAME, writeProofs } from "../layout/proofs.ts";
+import { proofsNamedBy } from "../layout/vote-value.ts";
+
+// The life of a key `proofs/NAME`. One Txn writes it, under a name that no other uses. So once no
+// vote names it, none ever will, and it can go without a guard.
+
+export interface PlannedProofs {
+  readonly name: string;
+  readonly value: string;
+  readonly txIds: readonly TxId[];
+}
+
+const RANGES_PER_READ = 100;
+const SWEPT_AT_ONCE = 4;
+
+const newName = (): string => randomBytes(12).toString("hex");
+
+/** The keys that the votes of one Txn share. */
+export function planProofs(commits: readonly TxCommit[]): PlannedProofs[] {
+  const voting = commits.map(({ writes }) => writes).filter(({ newVotes }) => newVotes.length > 0);
+  return op.chunksOf(voting, IDS_PER_PROOFS).flatMap((some) => {
+    const value = writeProofs(some.flatMap(({ newVotes }) => newVotes));
+    if (value === null) return [];
+    return { name: newName(), value, txIds: some.map(({ txId }) => txId) };
+  });
+}
+
+/** A plain deletion, which a full etcd takes too. */
+export async function removeProofs(
+  etcd: Etcd,
+  name: string,
+  options?: AbortOptions,
+): Promise<void> {
+  const key = op.keyBytes(etcd.keys.proofs(name));
+  await etcd.hosts.once("purge", (client, call) => client.kv.deleteRange({ key }, call), options);
+}
+
+/**
+ * Removes shared proofs after the last of their votes. A commit or a purge that fails half way leaves
+ * some behind, so each call also looks at a few of all the others.
+ */
+export class ProofCollector {
+  readonly #etcd: Etcd;
+  readonly #pager: KeyPager;
+  /** It begins anywhere, so that frequent restarts miss no names. */
+  #sweptThrough: Buffer | null;
+
+  constructor(etcd: Etcd) {
+    this.#etcd = etcd;
+    this.#pager = new KeyPager(etcd.hosts, "list", etcd.keys.allProofs);
+    this.#sweptThrough = op.keyBytes(etcd.keys.proofs(newName()));
+  }
+
+  /** Runs `removeVotes`, and then removes the proofs that only the votes on these ids had needed. */
+  async releasing<T>(
+    txIds: readonly TxId[],
+    options: AbortOptions | undefined,
+    removeVotes: () => Promise<T>,
+  ): Promise<T> {
+    const named = await this.#namedBy(txIds, options);
+    const result = await removeVotes();
+    await mapInFlight([...new Set([...named, ...(await this.#sweep(options))])], async (name) => {
+      if (!(await this.#isNeeded(name, options))) await removeProofs(this.#etcd, name, options);
+    });
+    return result;
+  }
+
+  /** The next few names. None while etcd is too full for a Txn. */
+  async #sweep(options?: AbortOptions): Promise<string[]> {
+    try {
+      const page = await this.#pager.read(this.#sweptThrough, SWEPT_AT_ONCE, options);
+      this.#sweptThrough = page.next;
+      const { length } = this.#etcd.keys.allProofs;
+      return page.kvs
+        .map(({ key }) => op.textOf(key).slice(length))
+        .filter((name) => PROOFS_NAME.test(name));
+    } catch (error) {
+      if (hasCode(error, "NO_SPACE")) return [];
+      throw error;
+    }
+  }
+
+  async #isNeeded(name: string, options?: AbortOptions): Promise<boolean> {
+    const { hosts, keys } = this.#etcd;
+    const [range] = await readEvenIfFull(hosts, [op.get(keys.proofs(name))], options);
+    const stored = range?.kvs[0];
+    if (stored === undefined) return false;
+    const txIds = new Proofs(stored.value).txIds.slice(0, IDS_PER_PROOFS);
+    return (await this.#namedBy(txIds, options)).has(name);
+  }
+
+  /** The proofs that the votes of these ids name. */
+  async #namedBy(txIds: readonly TxId[], options?: AbortOptions): Promise<ReadonlySet<string>> {
+    const { hosts, keys } = this.#etcd;
+    const names = new Set<string>();
+    for (const some of op.chunksOf(txIds, RANGES_PER_READ)) {
+      const reads = some.map((txId) =>
+        op.getRange(keys.votesOf(txId), { limit: LIMITS.trusteesMax }),
+      );
+      for (const { kvs } of await readEvenIfFull(hosts, reads, options))
+        for (const kv of kvs) {
+          const name = proofsNamedBy(op.textOf(kv.value));
+          if (name !== null) names.add(name);
+        }
+    }
+    return names;
+  }
+}
