@@ -78,7 +78,9 @@ describe("over IPv6", () => {
       await soon(() => readReadiness(url), 90_000).toEqual({ ready: true, reasons: "" });
     for (const name of NAMES) await clientOf(name).vote("tx-1", "42");
     const wait = { until: ["CONFIRMED"], timeoutMs: 60_000 } as const;
-    expect(await clientOf("anna").transaction("tx-1", wait)).toMatchObject({ status: "CONFIRMED" });
+    // Each node reads the contract itself, so one says CONFIRMED before the other.
+    for (const name of NAMES)
+      expect(await clientOf(name).transaction("tx-1", wait)).toMatchObject({ status: "CONFIRMED" });
   });
 
   test.each(NAMES)("the command line finds %s's API by the configuration", async (name) => {
