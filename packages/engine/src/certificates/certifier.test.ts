@@ -40,6 +40,7 @@ class Stage extends Tally {
   readonly recorded: string[] = [];
   counting: readonly Charter[] = [cluster.set];
   certified = 0;
+  isSenderBehind = false;
 
   /** Starts a process that leads. */
   async lead() {
@@ -56,6 +57,7 @@ class Stage extends Tally {
         batchSize: new BatchSize(BATCH_MAX),
         isPresent: () => this.trustees.isRunning,
         metrics: submitterMetrics(memoryMetrics()),
+        isSenderBehind: () => this.isSenderBehind,
         onCertified: () => void this.certified++,
         onRecorded: (txIds) => void this.recorded.push(...txIds),
       },
@@ -127,6 +129,15 @@ describe("queued results", () => {
     vi.spyOn(stage.submissions, "peekCertified").mockResolvedValue([]);
     await stage.pass(600);
     await expectState("CERTIFIED", "b");
+  });
+
+  test("are not asked for while the sender is behind", async () => {
+    stage.isSenderBehind = true;
+    await queue(names(BATCH_MAX), MINUTE_MS);
+    await expectState("QUEUED", ...names(BATCH_MAX));
+    stage.isSenderBehind = false;
+    await queue([]);
+    await expectState("CERTIFIED", ...names(BATCH_MAX));
   });
 
   test("do not wait for an endpoint that does not answer", async () => {

@@ -45,6 +45,11 @@ export interface CertifierDependencies
   readonly batchSize: BatchSize;
   /** Whether this node runs. */
   readonly isPresent: (peerId: PeerId) => boolean;
+  /**
+   * No more results are asked for while this holds, and its end must wake the certifier. Nodes take new
+   * ids as fast as they sign results, so a busy sender thereby slows the votes down.
+   */
+  readonly isSenderBehind?: () => boolean;
   /** Results may have a nonce now. */
   readonly onCertified: () => void;
   /** The contract holds queued results already. */
@@ -296,7 +301,7 @@ export class Certifier implements Running {
     const { submissions, batchSize, clock } = this.#deps;
     const { asked, busy } = this.#busy("results");
     const room = ASKED_MAX - asked;
-    if (room <= 0) {
+    if (room <= 0 || this.#deps.isSenderBehind?.() === true) {
       this.#gatherSinceMs = null;
       return;
     }

@@ -53,7 +53,12 @@ export interface BatchSenderDependencies
   readonly onRecorded: (txIds: readonly TxId[]) => void;
   /** Results are to be signed anew. */
   readonly onUncertified: () => void;
+  /** `isBehind` has ended. */
+  readonly onCaughtUp?: () => void;
 }
+
+/** So many batches without a pause show that they are certified faster than they are sent. */
+const BEHIND_BATCHES = 2;
 
 /** A reorg may take a record back: the contract is asked again after so long, in ms. */
 const RECORDED_MS = 60_000;
@@ -74,6 +79,7 @@ export class BatchSender {
   /** Batches of which the contract held everything when they were to be sent. */
   #recorded: ReadonlySet<Bytes32> = new Set();
   #recordedUntilMs = 0;
+  #sentInRow = 0;
 
   constructor(
     lease: SenderLease,
@@ -85,8 +91,23 @@ export class BatchSender {
     this.#deps = dependencies;
   }
 
+  /** Whether batches wait for this process. Never while they wait for the chain, or after a failure. */
+  get isBehind(): boolean {
+    return this.#sentInRow >= BEHIND_BATCHES;
+  }
+
   /** Sends batches until none is left or the window is full. */
   async sendCertified(options: Options): Promise<void> {
+    try {
+      await this.#sendAll(options);
+    } finally {
+      const wasBehind = this.isBehind;
+      this.#sentInRow = 0;
+      if (wasBehind) this.#deps.onCaughtUp?.();
+    }
+  }
+
+  async #sendAll(options: Options): Promise<void> {
     const { submissions, broadcaster, stages, metrics } = this.#deps;
     for (;;) {
       const live = await submissions.liveSlots(this.#lease, options);
@@ -100,6 +121,7 @@ export class BatchSender {
       if (slot.state === "RESERVED") continue;
       metrics.attempts.inc({ kind: "ORIGINAL" });
       await broadcaster.send(slot, options);
+      this.#sentInRow++;
       for (const item of slot.items) stages.reached(item.txId, "broadcast");
     }
   }
@@ -187,11 +209,11 @@ export class BatchSender {
         await this.#signAnew(next, options);
         continue;
       }
+      const prices = Promise.all([this.#estimate(delivery, options), chain.suggestFees(options)]);
+      // They are asked for meanwhile. Their failure matters only if the batch is to be sent.
+      prices.catch(() => {});
       if (await this.#isRecorded(next, options)) continue;
-      const [gasLimit, market] = await Promise.all([
-        this.#estimate(delivery, options),
-        chain.suggestFees(options),
-      ]);
+      const [gasLimit, market] = await prices;
       if (gasLimit !== null) return { id: next.id, delivery, gasLimit, market };
       await this.#signAnew(next, options);
     }

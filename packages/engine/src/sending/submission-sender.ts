@@ -27,6 +27,8 @@ export interface SenderDependencies
   readonly onProgress?: () => void;
   /** Results are to be signed anew. */
   readonly onUncertified: () => void;
+  /** `isBehind` has ended. */
+  readonly onCaughtUp?: () => void;
   /** The contract holds none of these at this final block. */
   readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
 }
@@ -50,6 +52,7 @@ export class SubmissionSender implements Running {
   readonly #deps: SenderDependencies;
   readonly #unfreezeAdvice: string;
   readonly #stages: StageClock;
+  readonly #batches: BatchSender;
   readonly #reconciler: SlotReconciler;
   readonly #settlement: Settlement;
   /** When the chain last showed that it goes on, or nothing waited for it. */
@@ -70,7 +73,7 @@ export class SubmissionSender implements Running {
     };
     this.#settlement = new Settlement(lease, shared);
     const broadcaster = new Broadcaster(lease, options, shared);
-    const batches = new BatchSender(lease, options, {
+    this.#batches = new BatchSender(lease, options, {
       ...shared,
       broadcaster,
       onRecorded: (txIds) => this.noteRecorded(txIds),
@@ -94,7 +97,7 @@ export class SubmissionSender implements Running {
       new Job({ name, everyMs: () => Math.min(everyMs, EVERY_MS), work }, dependencies);
     this.#jobs = {
       // The contract's records, a gas estimate, fees, the signer.
-      send: job("sending certified results", EVERY_MS, (o) => batches.sendCertified(o)),
+      send: job("sending certified results", EVERY_MS, (o) => this.#batches.sendCertified(o)),
       // The contract's records, the final block.
       settle: job("settling what the contract holds", EVERY_MS, (o) => this.#settlement.settle(o)),
       // Receipts and blocks.
@@ -116,6 +119,11 @@ export class SubmissionSender implements Running {
   /** Runs until aborted. Rejects with FencedError when another process leads. */
   async run(options: Options): Promise<void> {
     await runTogether(Object.values(this.#jobs), options);
+  }
+
+  /** Whether certified batches wait for this process, and not for the chain. */
+  get isBehind(): boolean {
+    return this.#batches.isBehind;
   }
 
   noteQueued(txIds: readonly TxId[]): void {

@@ -81,6 +81,8 @@ export class SenderWorld {
   readonly ends: unknown[] = [];
   /** What stands against the work of the newest sender. */
   problems: ReadableProblems = new ReadableProblems(this);
+  /** How often a sender has said that it is no longer behind. */
+  caughtUp = 0;
   readonly #senders: SubmissionSender[] = [];
 
   constructor() {
@@ -115,6 +117,7 @@ export class SenderWorld {
         recover: cluster.recover,
         onProgress: () => {},
         onUncertified: () => void this.certify(),
+        onCaughtUp: () => void this.caughtUp++,
         onUnrecorded: () => {},
       },
     );
@@ -122,6 +125,10 @@ export class SenderWorld {
     void this.certify();
     void sender.run(this).catch((error: unknown) => void this.ends.push(error));
     return lease;
+  }
+
+  get isBehind(): boolean {
+    return this.#senders.some((sender) => sender.isBehind);
   }
 
   resume(): void {
