@@ -17,12 +17,18 @@ const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
  * a double vote, the soak covers crashes, and submitter-gauges.test.ts an empty account.
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
+/** These wait for much of their time, and judge no speed. So they run beside the others. */
+const BESIDE = ["upgrade-trustees", "arbitrum", "load-balanced", "bridge"];
 
-/** A process has one order, so these need their own. */
-async function playWithTrustees(signal: AbortSignal): Promise<ScenarioResult[]> {
+/** Plays them in a process of its own, for a process has one order. */
+async function playApart(
+  names: readonly string[],
+  order: "etcd" | "trustees",
+  signal: AbortSignal,
+): Promise<ScenarioResult[]> {
   const main = ["--conditions=@quorate/source", join(import.meta.dirname, "main.ts")];
-  const { stdout } = spawn(process.execPath, [...main, ...WITH_TRUSTEES, "--short", "--json"], {
-    env: { ...process.env, SCENARIOS_ORDER: "trustees" },
+  const { stdout } = spawn(process.execPath, [...main, ...names, "--short", "--json"], {
+    env: { ...process.env, SCENARIOS_ORDER: order },
     stdio: ["ignore", "pipe", "inherit"],
     signal,
   });
@@ -36,15 +42,17 @@ let results: readonly ScenarioResult[];
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-scenarios-test-"));
   const signal = AbortSignal.timeout(RUN_MS_MAX - 10_000);
-  const withEtcd = await runScenarios({
-    scenarios: short.filter(({ scenario }) => !WITH_TRUSTEES.includes(scenario.name)),
-    directory,
-    short: true,
-    settings: {},
-    say,
-    signal,
-  });
-  results = [...withEtcd, ...(await playWithTrustees(signal))];
+  const apart = [...WITH_TRUSTEES, ...BESIDE];
+  const scenarios = short.filter(({ scenario }) => !apart.includes(scenario.name));
+  const playBeside = async () => [
+    ...(await playApart(WITH_TRUSTEES, "trustees", signal)),
+    ...(await playApart(BESIDE, "etcd", signal)),
+  ];
+  const lanes = await Promise.all([
+    runScenarios({ scenarios, directory, short: true, settings: {}, say, signal }),
+    playBeside(),
+  ]);
+  results = lanes.flat();
 }, RUN_MS_MAX);
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
