@@ -26,11 +26,32 @@ function fileBytes(directory: string): Map<string, number> {
   return sizes;
 }
 
+async function tableBytes({ cluster: { places } }: Stage): Promise<Map<string, number>> {
+  const rows = places.logs ? [] : await rowsOf<"name" | "bytes">(places, TABLES);
+  return new Map(rows.map(({ name, bytes }) => [name, Number(bytes)]));
+}
+
+/** Votes in full batches, as fast as they are taken. @returns how many ids */
+async function saturate(stage: Stage, ids: number, signal: AbortSignal): Promise<number> {
+  const surge = new Surge(stage.honest, signal);
+  while (surge.offered < ids && !signal.aborted) await surge.saturate(20_000);
+  return surge.offered;
+}
+
+/** Votes on one id at a time. @returns how many ids */
+async function trickle(stage: Stage, ids: number, rate: number): Promise<number> {
+  const load = stage.putLoad({ rate, prefix: "size" });
+  load.start();
+  await stage.rest((1_000 * ids) / rate);
+  load.endOffers();
+  return load.offered.length;
+}
+
 export const scenario: Scenario = {
   name: "size",
-  summary: `five saturated nodes with the ledger: bytes an id in each table and file, and no process above ${RESIDENT_MIB_MAX} MiB`,
+  summary: `five saturated nodes with the ledger: bytes an id in each table and file, and no process above ${RESIDENT_MIB_MAX} MiB; --set rate=1 votes on single ids instead`,
   short: false,
-  settings: { ids: 30_000 },
+  settings: { ids: 30_000, rate: 0 },
   minutesMax: 30,
   play: async (context) => {
     await context.servers({ etcdMembers: 1 });
@@ -40,12 +61,13 @@ export const scenario: Scenario = {
       ledger: true,
       submitterSettings: { leaseTtlSeconds: 60 },
     });
-    const { nodes, places } = stage.cluster;
+    const { nodes } = stage.cluster;
     const endWatch = watchPeakMemory(stage.cluster);
-    const surge = new Surge(stage.honest, context.signal);
-    while (surge.offered < context.settings.ids && !context.signal.aborted)
-      await surge.saturate(20_000);
-    const isConfirmed = () => stage.countBetween("confirmed", 0) >= surge.offered;
+    const empty = await tableBytes(stage);
+    const { ids, rate } = context.settings;
+    const offered =
+      rate === 0 ? await saturate(stage, ids, context.signal) : await trickle(stage, ids, rate);
+    const isConfirmed = () => stage.countBetween("confirmed", 0) >= offered;
     await stage.comes(isConfirmed, "the chain", { timeoutMs: 120_000 });
 
     const peaks = endWatch();
@@ -55,18 +77,19 @@ export const scenario: Scenario = {
       Object.fromEntries(
         Array.from(
           sizes,
-          ([name, bytes]) => [name, Math.round(bytes / surge.offered)] as const,
+          ([name, bytes]) => [name, Math.round(bytes / offered)] as const,
         ).filter(([, bytes]) => bytes >= SHOWN_BYTES_MIN),
       );
     // Stopping moves its write-ahead logs into their files.
     await nodes[0].stop();
-    const tables = places.logs ? null : await rowsOf<"name" | "bytes">(places, TABLES);
+    const tables = Array.from(await tableBytes(stage), ([name, bytes]): [string, number] => [
+      name,
+      bytes - (empty.get(name) ?? 0),
+    ]);
     const detail = {
-      ids: surge.offered,
+      ids: offered,
       "peak, MiB": Object.fromEntries(peaks.map(({ name, peakMiB }) => [name, peakMiB])),
-      ...(tables && {
-        "PostgreSQL, bytes an id": perId(tables.map(({ name, bytes }) => [name, Number(bytes)])),
-      }),
+      ...(tables.length > 0 && { "PostgreSQL, bytes an id": perId(tables) }),
       "a node, bytes an id": perId(fileBytes(dirname(nodes[0].configFile))),
     };
     return { problems: stage.problems, detail };
