@@ -1,3 +1,5 @@
+import { setImmediate } from "node:timers/promises";
+import { queryObjects } from "node:v8";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { concatBytes, equalBytes, hash, toBase64 } from "../bytes.ts";
@@ -110,6 +112,17 @@ test("the votes of an opened part verify together only if its signature is genui
   const forged = { ...part, votes: part.votes.with(1, { ...part.votes[1], value: 99n }) };
   const sizes = [part, forged].map((one) => verifyByFrame(votesOfPart(one), charters, verify).size);
   expect(sizes).toEqual([5, 0]);
+});
+
+test("a vote that is kept does not keep the others of its part", async () => {
+  const [part] = framePartsOf(frameOf(200), verify);
+  const open = () => votesOfPart({ ...part, signature: part.signature.slice() });
+  const [kept, other] = open().map((one, i) => (i === 0 ? one : new WeakRef(one)));
+  for (let i = 0; i < 20; i++) open();
+  await setImmediate();
+  // It collects all garbage first.
+  queryObjects(WeakRef);
+  expect([kept.vote.txId, other.deref()]).toEqual(["tx-0", undefined]);
 });
 
 test("a trustee can't sign another's vote inside its own part", () => {

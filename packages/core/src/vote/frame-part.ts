@@ -38,8 +38,24 @@ export interface FramePart {
 /** What is known of a part already: its root, or the function that has verified each of its votes. */
 const known = new WeakMap<FramePart, Uint8Array | Verify>();
 
-/** What `votesOfPart` has hashed, by the signature's array. `verifyByFrame` need not hash that again. */
-const openedWith = new WeakMap<Uint8Array, OpenedFrame>();
+/**
+ * What `votesOfPart` has hashed lately, by the signature's array. `verifyByFrame` need not hash that
+ * again. It is no WeakMap, for then one vote that is kept would keep all others of its part.
+ */
+const openedWith = new Map<Uint8Array, OpenedFrame>();
+let openedVotes = 0;
+/** More than one commit holds. */
+const OPENED_VOTES_MAX = 2_048;
+
+function noteOpened(opened: OpenedFrame): void {
+  openedVotes += opened.votes.length - (openedWith.get(opened.signature)?.votes.length ?? 0);
+  openedWith.set(opened.signature, opened);
+  for (const [signature, oldest] of openedWith) {
+    if (openedVotes <= OPENED_VOTES_MAX) return;
+    openedWith.delete(signature);
+    openedVotes -= oldest.votes.length;
+  }
+}
 
 const hashesIn = (text: string): Uint8Array[] | null => {
   const bytes = fromBase64(text);
@@ -185,7 +201,7 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
 /** Each vote with a proof of its own. None if the path does not fit. They are not verified. */
 export function votesOfPart(part: FramePart): SignedVote[] {
   const opened = openPart(part);
-  if (opened !== null) openedWith.set(opened.signature, opened);
+  if (opened !== null) noteOpened(opened);
   return [...(opened?.votes ?? [])];
 }
 
