@@ -28,9 +28,9 @@ const says =
 /** What keeps this process out until a person changes it. REFUSED is for single requests. */
 const keptOut = (when: Row[0], message: string): Row => [when, "UNAVAILABLE", false, message];
 
-/** etcd3 gives a stream's error no class. */
+/** etcd3 gives a stream's error no class. A proxy has its own limits, and words them a little differently. */
 const exceedsMessageSize = (error: Error): boolean =>
-  is(GRPCResourceExhastedError)(error) || says("Received message larger than max")(error);
+  is(GRPCResourceExhastedError)(error) || says("message larger than max")(error);
 
 const OLD_LOGIN = ["revision of auth store is old", "invalid auth token"];
 const WITHOUT_USERS = "authentication is not enabled";

@@ -23,12 +23,15 @@ async function catchUp(revisions) {
   const before = await messagesSent();
   const watched = new Watched(store, start);
   await watched.until(({ changes }) => changes.some(({ kind }) => kind === "vote"), "the vote");
+  const sent = (await messagesSent()) - before;
+  await cast("tx-after");
+  await watched.until(({ sets }) => sets.length > revisions + 1, "the next vote");
   await watched.stop();
   expect(watched.sets.map(({ revision }) => Number(revision - start))).toEqual(
-    Array.from({ length: revisions + 1 }, (_, i) => i + 1),
+    Array.from({ length: revisions + 2 }, (_, i) => i + 1),
   );
   expect(lines.filter(({ level }) => level === "warn")).toEqual([]);
-  return (await messagesSent()) - before;
+  return sent;
 }
 
 test("a watch that is behind does not make etcd cut its reply into fragments", async () => {

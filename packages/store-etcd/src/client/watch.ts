@@ -31,13 +31,15 @@ interface StreamRequest extends WatchRequest {
   /**
    * Whether etcd cuts large replies into fragments. A watch that is behind gets 1,000 revisions in
    * one reply. To cut that, etcd measures the fragment anew for each event, which takes it a hundred
-   * times as long as to send it whole. So only a reply that is too large is asked for in fragments.
+   * times as long as to send it whole. So only a reply that is too large is asked for in fragments,
+   * and that stream ends with it.
    */
   readonly fragment: boolean;
 }
 
 /** A large reply leaves the process's other work a turn after so many events. */
 const EVENTS_PER_TURN = 4_000;
+const ENDED = new Error("etcd ended the watch stream");
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 2_000;
 
@@ -68,8 +70,11 @@ export async function watchRevisions(
     const end = await follow(revisions, progress, onRevision);
     if (end === "stopped" || signal.aborted) return;
     if (end instanceof StoreError && end.code === "CORRUPT") throw end;
-    fragment = !fragment && isTooLarge(end);
-    if (fragment) continue;
+    const isSwitching: boolean = fragment
+      ? end === ENDED && progress.last > rest.after
+      : isTooLarge(end);
+    fragment = isSwitching && !fragment;
+    if (isSwitching) continue;
     if (!host.moved.aborted) host.failed(end);
     if (pace.isDue(end instanceof StoreError ? end.code : end.message, clock.monotonicMs()))
       logger.warn("etcd watch was interrupted and resumes", {
@@ -97,7 +102,7 @@ async function follow(
       } catch (error) {
         return storeErrorOf(error, "watch");
       }
-      if (item.done === true) return new Error("etcd ended the watch stream");
+      if (item.done === true) return ENDED;
       progress.backoffMs = BACKOFF_MS_MIN;
       const { revision, events } = item.value;
       if (revision <= progress.last) continue;
@@ -157,6 +162,7 @@ async function* streamRevisions(
       // Nothing happened up to here: so much less can be compacted away before a reconnect.
       else yield { revision: BigInt(response.header.revision), events: [] };
       open = null;
+      if (request.fragment) return;
     }
   } finally {
     stopTimer();

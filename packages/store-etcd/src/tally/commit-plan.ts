@@ -48,19 +48,19 @@ export type BanGuards = "shared" | "own";
 
 /**
  * @param index the commit's place in the caller's list
- * @param proofs the name of the key that has its votes' proofs, if they share one
+ * @param proofsName of the key that has its votes' proofs, if they share one
  */
 export function planCommit(
   keys: Keys,
   commit: TxCommit,
   index: number,
   banGuards: BanGuards = "own",
-  proofs?: string,
+  proofsName?: string,
 ): PlannedCommit {
   const { writes, removes = false } = commit;
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
-  const puts = putsOf(keys, writes, proofs);
+  const puts = putsOf(keys, writes, proofsName);
   const indexChange = indexChangeOf(writes, commit.version === 0n || removes);
   if (indexChange === "add") puts.push({ key: keys.open(txId), value: "" });
   const compare = guards(keys, commit, banGuards === "own" ? unbanned : []);
@@ -84,7 +84,7 @@ export function planCommit(
   );
   let sizeBytes = compare.length * (keys.root.length + 100);
   for (const { key, value } of puts) sizeBytes += key.length + value.length + ROW_OVERHEAD_BYTES;
-  if (proofs !== undefined) sizeBytes += SHARED_PROOF_BYTES_MAX * writes.newVotes.length;
+  if (proofsName !== undefined) sizeBytes += SHARED_PROOF_BYTES_MAX * writes.newVotes.length;
   const request = { compare, success: outer };
   return { index, txId, unbanned, request, ops, sizeBytes, alone: writes.bans.length > 0 };
 }
@@ -115,14 +115,14 @@ function guards(
   return compare;
 }
 
-function putsOf(keys: Keys, writes: TxCommit["writes"], proofs: string | undefined) {
+function putsOf(keys: Keys, writes: TxCommit["writes"], proofsName: string | undefined) {
   const { txId } = writes;
   const puts: { readonly key: string; readonly value: string }[] = [];
   const add = (key: string, value: string): void => void puts.push({ key, value });
   for (const vote of writes.newVotes)
     add(
       keys.vote(txId, vote.vote.nodeId),
-      proofs ? writeSharingVote(vote, proofs) : writeVote(vote, vote.peerId),
+      proofsName ? writeSharingVote(vote, proofsName) : writeVote(vote, vote.peerId),
     );
   for (const [value, count] of writes.counts) add(keys.voteCount(txId, value), String(count));
   // Written even when the word stays the same: its revision is what the next commit is guarded by.
