@@ -26,8 +26,8 @@ export interface WiringOptions {
 /** What the parts need, without what they give each other. */
 type Dependencies = Omit<ClaimsDependencies, "lease" | "onQueued"> &
   Omit<AbortReviewDependencies, "lease" | "onAborted"> &
-  Omit<CertifierDependencies, "isSenderBehind" | "onCertified" | "onRecorded"> &
-  Omit<SenderDependencies, "onCaughtUp" | "onUncertified" | "onUnrecorded"> &
+  Omit<CertifierDependencies, "onCertified" | "onRecorded"> &
+  Omit<SenderDependencies, "onSent" | "onPaused" | "onUncertified" | "onUnrecorded"> &
   ExpiredClaimsDependencies;
 
 export type SubmitterParts = ReturnType<typeof wireSubmitter>;
@@ -55,14 +55,14 @@ export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: 
   const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });
   const certifier: Certifier = new Certifier(lease, options.certifier, {
     ...deps,
-    isSenderBehind: () => sender.isBehind,
     onCertified: () => sender.resume(),
     onRecorded: (txIds) => sender.noteRecorded(txIds),
   });
-  const sender: SubmissionSender = new SubmissionSender(lease, options.sender, {
+  const sender = new SubmissionSender(lease, options.sender, {
     ...deps,
+    onSent: () => certifier.noteSent(),
+    onPaused: () => certifier.notePaused(),
     onUncertified: () => certifier.wake(),
-    onCaughtUp: () => certifier.wake(),
     onUnrecorded: (waiting, final) => expired.noteUnrecorded(waiting, final),
   });
   const expired = new ExpiredClaims(deps);

@@ -75,10 +75,9 @@ export const scenario: Scenario = {
       stage.expect(peakMiB <= RESIDENT_MIB_MAX, `${name} took ${peakMiB} MiB`);
     const perId = (sizes: Iterable<[string, number]>) =>
       Object.fromEntries(
-        Array.from(
-          sizes,
-          ([name, bytes]) => [name, Math.round(bytes / offered)] as const,
-        ).filter(([, bytes]) => bytes >= SHOWN_BYTES_MIN),
+        Array.from(sizes, ([name, bytes]) => [name, Math.round(bytes / offered)] as const).filter(
+          ([, bytes]) => bytes >= SHOWN_BYTES_MIN,
+        ),
       );
     // Stopping moves its write-ahead logs into their files.
     await nodes[0].stop();

@@ -40,7 +40,6 @@ class Stage extends Tally {
   readonly recorded: string[] = [];
   counting: readonly Charter[] = [cluster.set];
   certified = 0;
-  isSenderBehind = false;
 
   /** Starts a process that leads. */
   async lead() {
@@ -57,7 +56,6 @@ class Stage extends Tally {
         batchSize: new BatchSize(BATCH_MAX),
         isPresent: () => this.trustees.isRunning,
         metrics: submitterMetrics(memoryMetrics()),
-        isSenderBehind: () => this.isSenderBehind,
         onCertified: () => void this.certified++,
         onRecorded: (txIds) => void this.recorded.push(...txIds),
       },
@@ -131,13 +129,16 @@ describe("queued results", () => {
     await expectState("CERTIFIED", "b");
   });
 
-  test("are not asked for while the sender is behind", async () => {
-    stage.isSenderBehind = true;
-    await queue(names(BATCH_MAX), MINUTE_MS);
-    await expectState("QUEUED", ...names(BATCH_MAX));
-    stage.isSenderBehind = false;
-    await queue([]);
-    await expectState("CERTIFIED", ...names(BATCH_MAX));
+  test("are asked for at the sender's pace while it sends, and all at once when it pauses", async () => {
+    leader.certifier.noteSent();
+    await queue(names(5 * BATCH_MAX), MINUTE_MS);
+    expect(stage.certified).toBe(1);
+    leader.certifier.noteSent();
+    await stage.pass(100);
+    expect(stage.certified).toBe(2);
+    leader.certifier.notePaused();
+    await stage.pass(100);
+    expect(stage.certified).toBe(5);
   });
 
   test("do not wait for an endpoint that does not answer", async () => {

@@ -45,11 +45,6 @@ export interface CertifierDependencies
   readonly batchSize: BatchSize;
   /** Whether this node runs. */
   readonly isPresent: (peerId: PeerId) => boolean;
-  /**
-   * No more results are asked for while this holds, and its end must wake the certifier. Nodes take new
-   * ids as fast as they sign results, so a busy sender thereby slows the votes down.
-   */
-  readonly isSenderBehind?: () => boolean;
   /** Results may have a nonce now. */
   readonly onCertified: () => void;
   /** The contract holds queued results already. */
@@ -111,6 +106,8 @@ export class Certifier implements Running {
   #gatherMs = 0;
   #roundAtMs = Number.NEGATIVE_INFINITY;
   #certifiedAtMs = Number.NEGATIVE_INFINITY;
+  /** Batches of results that may be asked for. Unlimited unless the sender is at work. */
+  #allowance = Number.POSITIVE_INFINITY;
 
   constructor(lease: SenderLease, options: CertifierOptions, dependencies: CertifierDependencies) {
     this.#lease = lease;
@@ -132,6 +129,22 @@ export class Certifier implements Running {
   /** There is something new in the queue, or among the aborted. */
   wake(): void {
     this.#jobs.ask.wake();
+  }
+
+  /**
+   * While the sender sends one batch after another, each allows one more to be asked for. Nodes take new
+   * ids as fast as they sign results, so the votes keep the sender's pace. To stop asking would not do:
+   * nodes would soon take the submitter for absent, and take all votes.
+   */
+  noteSent(): void {
+    this.#allowance = Number.isFinite(this.#allowance) ? this.#allowance + 1 : 1;
+    this.wake();
+  }
+
+  /** The sender waits for batches or for the chain. Neither is a reason to hold signatures back. */
+  notePaused(): void {
+    this.#allowance = Number.POSITIVE_INFINITY;
+    this.wake();
   }
 
   onChanges({ changes }: ChangeSet): void {
@@ -300,8 +313,8 @@ export class Certifier implements Running {
   async #askResults({ fingerprint }: Charter, options: Options): Promise<void> {
     const { submissions, batchSize, clock } = this.#deps;
     const { asked, busy } = this.#busy("results");
-    const room = ASKED_MAX - asked;
-    if (room <= 0 || this.#deps.isSenderBehind?.() === true) {
+    const room = Math.min(ASKED_MAX - asked, this.#allowance);
+    if (room <= 0) {
       this.#gatherSinceMs = null;
       return;
     }
@@ -335,8 +348,9 @@ export class Certifier implements Running {
     const recorded = await this.#recorded.recordedAmong(txIds, options);
     this.#putOffFor(REFUSED_MS, recorded, false);
     const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
-    if (unrecorded.length > 0)
-      await this.#askFor({ kind: "results", charter, items: unrecorded }, options);
+    if (unrecorded.length === 0) return;
+    this.#allowance = Math.max(0, this.#allowance - 1);
+    await this.#askFor({ kind: "results", charter, items: unrecorded }, options);
   }
 
   async #askAborts({ fingerprint }: Charter, options: Options): Promise<void> {

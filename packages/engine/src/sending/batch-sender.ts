@@ -53,12 +53,11 @@ export interface BatchSenderDependencies
   readonly onRecorded: (txIds: readonly TxId[]) => void;
   /** Results are to be signed anew. */
   readonly onUncertified: () => void;
-  /** `isBehind` has ended. */
-  readonly onCaughtUp?: () => void;
+  /** It has sent a batch, and looks for the next. */
+  readonly onSent?: () => void;
+  /** It has stopped after one or more batches: none is left, the window is full, or a call has failed. */
+  readonly onPaused?: () => void;
 }
-
-/** So many batches without a pause show that they are certified faster than they are sent. */
-const BEHIND_BATCHES = 2;
 
 /** A reorg may take a record back: the contract is asked again after so long, in ms. */
 const RECORDED_MS = 60_000;
@@ -79,7 +78,7 @@ export class BatchSender {
   /** Batches of which the contract held everything when they were to be sent. */
   #recorded: ReadonlySet<Bytes32> = new Set();
   #recordedUntilMs = 0;
-  #sentInRow = 0;
+  #hasSent = false;
 
   constructor(
     lease: SenderLease,
@@ -91,19 +90,13 @@ export class BatchSender {
     this.#deps = dependencies;
   }
 
-  /** Whether batches wait for this process. Never while they wait for the chain, or after a failure. */
-  get isBehind(): boolean {
-    return this.#sentInRow >= BEHIND_BATCHES;
-  }
-
   /** Sends batches until none is left or the window is full. */
   async sendCertified(options: Options): Promise<void> {
     try {
       await this.#sendAll(options);
     } finally {
-      const wasBehind = this.isBehind;
-      this.#sentInRow = 0;
-      if (wasBehind) this.#deps.onCaughtUp?.();
+      if (this.#hasSent) this.#deps.onPaused?.();
+      this.#hasSent = false;
     }
   }
 
@@ -121,7 +114,8 @@ export class BatchSender {
       if (slot.state === "RESERVED") continue;
       metrics.attempts.inc({ kind: "ORIGINAL" });
       await broadcaster.send(slot, options);
-      this.#sentInRow++;
+      this.#hasSent = true;
+      this.#deps.onSent?.();
       for (const item of slot.items) stages.reached(item.txId, "broadcast");
     }
   }
@@ -210,9 +204,12 @@ export class BatchSender {
         continue;
       }
       const prices = Promise.all([this.#estimate(delivery, options), chain.suggestFees(options)]);
-      // They are asked for meanwhile. Their failure matters only if the batch is to be sent.
-      prices.catch(() => {});
-      if (await this.#isRecorded(next, options)) continue;
+      // Their failure matters only if the batch is to be sent.
+      const [isRecorded] = await Promise.all([
+        this.#isRecorded(next, options),
+        prices.catch(() => {}),
+      ]);
+      if (isRecorded) continue;
       const [gasLimit, market] = await prices;
       if (gasLimit !== null) return { id: next.id, delivery, gasLimit, market };
       await this.#signAnew(next, options);

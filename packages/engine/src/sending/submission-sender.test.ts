@@ -84,25 +84,19 @@ describe("sending", () => {
     await world.expectPaid(6, names(10));
   });
 
-  test("it is behind while batches wait for it, and not while they wait for the chain", async () => {
-    const atSend: boolean[] = [];
-    world.chainFault = (operation) => {
-      if (operation === "send") atSend.push(world.isBehind);
-      return null;
-    };
+  test("it tells of each batch, and once of its pause at a full window", async () => {
     await world.queue(...names(10));
-    await world.expectStates(0, { [names(10)[9]]: "CERTIFIED" });
-    expect([atSend, world.isBehind, world.caughtUp]).toEqual([[false, false, true], false, 1]);
+    await world.emptyHeads(2);
+    expect(world.pace).toEqual(["sent", "sent", "sent", "paused"]);
   });
 
-  test("a failure ends its being behind", async () => {
+  test("a failure is a pause too", async () => {
     const assign = world.submissions.assign.bind(world.submissions);
     vi.spyOn(world.submissions, "assign")
       .mockImplementationOnce(assign)
-      .mockImplementationOnce(assign)
       .mockRejectedValue(new Error("away"));
     await world.queue(...names(10));
-    expect([world.chain.sent.length, world.isBehind, world.caughtUp]).toEqual([2, false, 1]);
+    expect(world.pace).toEqual(["sent", "paused"]);
   });
 
   test("without money nothing is signed, and it goes on when there is some", async () => {

@@ -27,8 +27,10 @@ export interface SenderDependencies
   readonly onProgress?: () => void;
   /** Results are to be signed anew. */
   readonly onUncertified: () => void;
-  /** `isBehind` has ended. */
-  readonly onCaughtUp?: () => void;
+  /** It has sent a batch, and looks for the next. */
+  readonly onSent?: () => void;
+  /** It has stopped after one or more batches: none is left, the window is full, or a call has failed. */
+  readonly onPaused?: () => void;
   /** The contract holds none of these at this final block. */
   readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
 }
@@ -52,7 +54,6 @@ export class SubmissionSender implements Running {
   readonly #deps: SenderDependencies;
   readonly #unfreezeAdvice: string;
   readonly #stages: StageClock;
-  readonly #batches: BatchSender;
   readonly #reconciler: SlotReconciler;
   readonly #settlement: Settlement;
   /** When the chain last showed that it goes on, or nothing waited for it. */
@@ -73,7 +74,7 @@ export class SubmissionSender implements Running {
     };
     this.#settlement = new Settlement(lease, shared);
     const broadcaster = new Broadcaster(lease, options, shared);
-    this.#batches = new BatchSender(lease, options, {
+    const batches = new BatchSender(lease, options, {
       ...shared,
       broadcaster,
       onRecorded: (txIds) => this.noteRecorded(txIds),
@@ -97,7 +98,7 @@ export class SubmissionSender implements Running {
       new Job({ name, everyMs: () => Math.min(everyMs, EVERY_MS), work }, dependencies);
     this.#jobs = {
       // The contract's records, a gas estimate, fees, the signer.
-      send: job("sending certified results", EVERY_MS, (o) => this.#batches.sendCertified(o)),
+      send: job("sending certified results", EVERY_MS, (o) => batches.sendCertified(o)),
       // The contract's records, the final block.
       settle: job("settling what the contract holds", EVERY_MS, (o) => this.#settlement.settle(o)),
       // Receipts and blocks.
@@ -119,11 +120,6 @@ export class SubmissionSender implements Running {
   /** Runs until aborted. Rejects with FencedError when another process leads. */
   async run(options: Options): Promise<void> {
     await runTogether(Object.values(this.#jobs), options);
-  }
-
-  /** Whether certified batches wait for this process, and not for the chain. */
-  get isBehind(): boolean {
-    return this.#batches.isBehind;
   }
 
   noteQueued(txIds: readonly TxId[]): void {

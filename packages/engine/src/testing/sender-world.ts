@@ -81,8 +81,8 @@ export class SenderWorld {
   readonly ends: unknown[] = [];
   /** What stands against the work of the newest sender. */
   problems: ReadableProblems = new ReadableProblems(this);
-  /** How often a sender has said that it is no longer behind. */
-  caughtUp = 0;
+  /** What senders have told the certifier of their pace. */
+  readonly pace: ("sent" | "paused")[] = [];
   readonly #senders: SubmissionSender[] = [];
 
   constructor() {
@@ -117,7 +117,8 @@ export class SenderWorld {
         recover: cluster.recover,
         onProgress: () => {},
         onUncertified: () => void this.certify(),
-        onCaughtUp: () => void this.caughtUp++,
+        onSent: () => void this.pace.push("sent"),
+        onPaused: () => void this.pace.push("paused"),
         onUnrecorded: () => {},
       },
     );
@@ -125,10 +126,6 @@ export class SenderWorld {
     void this.certify();
     void sender.run(this).catch((error: unknown) => void this.ends.push(error));
     return lease;
-  }
-
-  get isBehind(): boolean {
-    return this.#senders.some((sender) => sender.isBehind);
   }
 
   resume(): void {
