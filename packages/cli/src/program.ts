@@ -61,7 +61,7 @@ const MODULES = [
     ban: "end a ban",
   }),
   words(() => import("./commands/log/log.ts"), {
-    log: "show who can sign the trustees' log, and restart it after lost disks",
+    log: "show who can sign the trustees' log, and restart it after lost blocks",
   }),
   words(() => import("./commands/submissions/certificate.ts"), {
     certificate: "export the trustees' signatures on a transaction's outcome",
