@@ -12,7 +12,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
   return {
     votes: factory.counter({
       name: "trustee_votes_total",
-      help: "Recorded votes of each trustee, as this node saw them in etcd's change stream.",
+      help: "Recorded votes of each trustee, as this node saw them in the tally.",
       labels,
     }),
     lateVotes: factory.counter({

@@ -78,7 +78,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     recordLatency: factory.histogram({
       name: "vote_record_seconds",
-      help: "From a vote's reception to its record in etcd, for votes this node wrote.",
+      help: "From a vote's reception to its record in the tally, for votes this node wrote.",
       buckets: SECONDS,
     }),
     banLatency: factory.histogram({
