@@ -186,7 +186,7 @@ test("the manual's contract pays a confirmed invoice once", async () => {
   const to = `0x${"17".repeat(20)}`;
   const fields = parseAbiParameters("uint256, address, address, uint256");
   const hash = keccak256(encodeAbiParameters(fields, [wallet.chainId, invoices.address, to, 5n]));
-  await mockContract.write("setResult", "pay", "invoice-0", BigInt(hash));
+  await mockContract.write("setResult", "billing", "invoice-0", BigInt(hash));
   await expect(invoices.read("pay", 0n, to, 6n)).rejects.toThrow("WrongValue");
   await invoices.write("pay", 0n, to, 5n);
   await expect(invoices.read("pay", 0n, to, 5n)).rejects.toThrow("AlreadySpent");
