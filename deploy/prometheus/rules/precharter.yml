@@ -195,7 +195,7 @@ groups:
           severity: warning
         annotations:
           summary: "A deadline passed in an outage"
-          description: "So many trustees were absent at once, or the tally so troubled, that nobody was blamed."
+          description: "Fewer than t trustees had voted by a deadline, or the tally could not be written. No silence was recorded."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: ReceiptsLost
         expr: sum(increase(receipts_lost_total[10m])) > 0

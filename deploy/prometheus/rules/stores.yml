@@ -62,7 +62,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "No backup within 26 hours, or nobody can tell"
+          summary: "No backup within 26 hours, or its time can't be read"
           description: "The newest backup that PostgreSQL knows of was taken {{ $value | humanizeDuration }} ago; more than 20000 days mean never, NaN that no submitter can read it."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LastBackupTooOld"
       - alert: StoreTampered

@@ -42,7 +42,7 @@ export const transaction = z.object({
   status: txStatus,
   settled: flag,
   final: flag.describe(
-    "Nobody can change it any more: two endpoints show this node the value in the contract at a final block, or enough trustees have signed the abort.",
+    "The outcome can't change any more: two endpoints show this node the value in the contract at a final block, or enough trustees have signed the abort.",
   ),
   archived: flag.describe("Its votes are in history only."),
   value: value.nullable(),

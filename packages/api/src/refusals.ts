@@ -124,7 +124,7 @@ const VOTES = {
 } as const satisfies Record<string, Row>;
 
 const NODE = {
-  TX_UNKNOWN: { status: 404, message: "nobody has voted on {txId}" },
+  TX_UNKNOWN: { status: 404, message: "no trustee has voted on {txId}" },
   EVIDENCE_UNKNOWN: { status: 404, message: "no violation {id} is recorded" },
   NO_SUBMITTER: { status: 404, message: "no submitter is configured here" },
   TX_ABORTED: {

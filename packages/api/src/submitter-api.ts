@@ -89,7 +89,7 @@ export const SUBMITTER_API = {
     certificate: {
       ...READ,
       path: "/v1/submissions/:txId/certificate",
-      summary: "What trustees have signed about it: anybody may bring a result to the contract",
+      summary: "What trustees have signed about it: any account may bring a result to the contract",
       params,
       answer: answers.certificate,
       refusals: ["NOT_CERTIFIED", ...POSTGRES_REFUSALS],

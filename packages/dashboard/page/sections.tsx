@@ -85,7 +85,7 @@ export function Transactions(props: {
       <Table
         kind="feed"
         rows={transactions}
-        empty={filter === "" ? "Nobody has voted yet." : "None of the newest is like that."}
+        empty={filter === "" ? "No trustee has voted yet." : "No recent transaction matches."}
         attributesOf={({ txId }, index) => ({
           key: txId,
           class: index === selected ? "selected" : "",

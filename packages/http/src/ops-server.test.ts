@@ -154,7 +154,10 @@ test("a route of a contract sees checked requests only, and its refusal is sent 
     const response = await app.inject({ url: `/v1/transactions${query}`, headers });
     return [response.statusCode, response.json<ErrorBody>().error];
   };
-  expect(await ask("")).toEqual([404, { code: "TX_UNKNOWN", message: "nobody has voted on 50" }]);
+  expect(await ask("")).toEqual([
+    404,
+    { code: "TX_UNKNOWN", message: "no trustee has voted on 50" },
+  ]);
   expect(await ask("?limit=201")).toEqual([
     400,
     { code: "QUERY_INVALID", message: "limit must be a whole number from 1 to 200" },

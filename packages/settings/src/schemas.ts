@@ -140,7 +140,7 @@ const etcd = z.strictObject({
   requestTimeoutMs: ms(60_000).default(5_000).meta({ help: "one request" }),
   dialTimeoutMs: ms(60_000).default(5_000).meta({ help: "the first connection" }),
   quotaBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
-    help: "the members' --quota-backend-bytes, which etcd tells nobody: above a share of it the submitter purges early. If unset, it is estimated",
+    help: "the members' --quota-backend-bytes, which etcd does not report: above a share of it the submitter purges early. If unset, it is estimated",
   }),
   ...access,
 });

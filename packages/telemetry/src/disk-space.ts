@@ -7,7 +7,7 @@ export function diskMetrics(factory: MetricsFactory) {
   return {
     free: factory.gauge({
       name: "disk_free_bytes",
-      help: "What this process may still write to the file system of one of its data directories; not a number while nobody can tell.",
+      help: "What this process may still write to the file system of one of its data directories; not a number while it can't be measured.",
       labels: ["volume"],
     }),
     size: factory.gauge({

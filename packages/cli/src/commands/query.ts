@@ -20,7 +20,7 @@ const submitterOf = (client: NodeClient) =>
 /** A vote that is signed and not recorded binds its trustee all the same. */
 async function whyUnknown(client: NodeClient, txId: string): Promise<string> {
   const waiting = (await client.status().catch(() => null))?.pendingVotes ?? 0;
-  if (waiting === 0) return `nobody has voted on ${txId}`;
+  if (waiting === 0) return `no trustee has voted on ${txId}`;
   return `no vote on ${txId} is recorded, but some may be among the ${waiting} that wait at this node: see "quorate status"`;
 }
 

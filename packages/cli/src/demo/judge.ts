@@ -34,7 +34,7 @@ export function deviations(expected: Expectation, found: Evidence): readonly str
 
 export function canonical(value: unknown): string {
   if (Array.isArray(value))
-    return value.length === 0 ? "nobody or none" : value.map(String).toSorted().join(", ");
+    return value.length === 0 ? "none" : value.map(String).toSorted().join(", ");
   if (typeof value === "object" && value !== null)
     return Object.entries(value)
       .toSorted(([a], [b]) => (a < b ? -1 : 1))

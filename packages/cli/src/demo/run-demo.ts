@@ -132,7 +132,7 @@ function renderResults(results: readonly ScenarioResult[], style: Style): string
       result.name,
       result.status ?? "-",
       shortenHashes(result.onChainValue ?? "nothing"),
-      result.banned.join(", ") || "nobody",
+      result.banned.join(", ") || "none",
       result.violations.join(", ") || "none",
       shortenHashes(canonical(result.votes)),
       result.postgres === null

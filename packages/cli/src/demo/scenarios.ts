@@ -88,7 +88,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ...HONEST,
     name: "consensus",
     title: "all five agree",
-    expected: { ...PAID, votes: { "1": 5 }, words: "value 1 on the chain, nobody banned" },
+    expected: { ...PAID, votes: { "1": 5 }, words: "value 1 on the chain, no trustee banned" },
     act: (stage) => castAll(stage, [...FOUR, LAST], "1"),
   },
   {
@@ -166,7 +166,7 @@ export const SCENARIOS: readonly Scenario[] = [
       ...PAID,
       violations: ["SILENT_FAILURE"],
       votes: { "1": 4 },
-      words: "value 1 on the chain; after the deadline the silence is recorded, nobody banned",
+      words: "value 1 on the chain; after the deadline the silence is recorded, no trustee banned",
     },
     act: (stage) => castAll(stage, FOUR, "1"),
   },
@@ -179,7 +179,7 @@ export const SCENARIOS: readonly Scenario[] = [
       ...ABORTED,
       reason: "SPLIT_VOTE",
       votes: { "1": 2, "2": 2, "3": 1 },
-      words: "aborted as soon as no value can win; nobody banned, for there is no majority",
+      words: "aborted as soon as no value can win; no trustee banned, because there is no majority",
     },
     act: async (stage) => {
       await castAll(stage, FOUR.slice(0, 2), "1");

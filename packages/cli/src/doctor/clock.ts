@@ -38,7 +38,7 @@ export function checkClock(readings: readonly ClockReading[]): DoctorCheck {
   const { ok, warn, fail, skip } = verdicts("clock");
   const sorted = readings.map(({ offsetMs }) => offsetMs).toSorted((a, b) => a - b);
   const middle = sorted[Math.floor((sorted.length - 1) / 2)];
-  if (middle === undefined) return skip("nobody answers whose clock it could be compared with");
+  if (middle === undefined) return skip("no other clock could be read for comparison");
   const off = Math.abs(middle);
   const said = `${seconds(off)} s ${middle > 0 ? "behind" : "ahead of"} ${readings.length === 1 ? (readings[0]?.source ?? "") : `the others (${readings.length} asked)`}`;
   const { clockSkewRejectedMs: rejectedMs, clockSkewToleratedMs: toleratedMs } = LIMITS;

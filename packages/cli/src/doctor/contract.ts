@@ -25,7 +25,7 @@ export async function checkContract(
   const held = await probe((signal) => chain.charterAt(first.epoch, "latest", { signal }));
   if (expected !== contractAddress && held.ok && held.value === first.fingerprint)
     return fail(
-      `another version of Quorate has deployed ${contractAddress}, or somebody who altered the contract`,
+      `another version of Quorate has deployed ${contractAddress}, or its code was altered before the deployment`,
       "go on with the version that deployed it, or begin a new cluster: quorate cluster create. A new contract knows no earlier result",
     );
   if (expected !== contractAddress)

@@ -62,7 +62,7 @@ function checkLeader(leader: Probe<string | null>): DoctorCheck {
   if (!leader.ok) return skip(leader.problem);
   if (leader.value !== null) return ok(`${leader.value} leads`);
   return warn(
-    "nobody leads, so nothing is sent",
+    "no submitter leads, so nothing is sent",
     "start a submitter: quorate submitter --config FILE",
   );
 }

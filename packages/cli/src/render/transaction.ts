@@ -49,7 +49,7 @@ export function renderTransaction(
     ["opened", tx.openedAt],
     ["deadline", isLone(tx) ? "none yet: it waits for more votes" : tx.deadlineAt],
     ["unanimous", tx.unanimous ? "yes" : "no"],
-    ["absent", lists === null ? null : lists === "" ? "nobody" : lists],
+    ["absent", lists === null ? null : lists === "" ? "none" : lists],
     [
       submitter?.byTrustees ? "delivery" : "submitter",
       submitter === null ? null : paintHealth(submitter, style),

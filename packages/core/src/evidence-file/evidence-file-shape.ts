@@ -53,7 +53,7 @@ export function readCanonical(bytes: Uint8Array): Result<EvidenceFile, string> {
   // Doubled keys, spaces, other spellings of a number, text or time: all of it shows here.
   return canonicalText(file.value) === text
     ? file
-    : err("the file is not in canonical form: somebody has changed or reformatted it");
+    : err("the file is not in canonical form: it was changed or reformatted");
 }
 
 function asciiOf(bytes: Uint8Array): string | null {

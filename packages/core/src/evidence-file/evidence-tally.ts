@@ -85,11 +85,11 @@ export function silenceFinding(
   if (evidence.openedAtMs !== record.openedAtMs || evidence.deadlineAtMs !== record.deadlineAtMs)
     return err("the evidence and the decision record differ in the transaction's times");
   if (record.excluded.includes(nodeId))
-    return err(`${nodeId} was banned when ${txId} opened, and nobody waited for its vote`);
+    return err(`${nodeId} was banned when ${txId} opened, so its vote was not expected`);
   if (absent === null || !absent.includes(nodeId))
     return err(`the decision record does not name ${nodeId} as absent`);
   if (absent.length > set.trustees.length - set.threshold)
-    return err(`${absent.length} trustees were absent: an outage is held against nobody`);
+    return err(`${absent.length} trustees were absent: an outage is held against no trustee`);
   if (evidence.voted.some((voter) => absent.some((name) => name === voter)))
     return err("a trustee is named both as a voter and as absent");
   const voters = new Set(evidence.voted);

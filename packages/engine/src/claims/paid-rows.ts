@@ -40,7 +40,7 @@ export class PaidRows {
     // Rows that were noted during the reads have not been compared yet.
     const unpaid = all.filter(({ txId }) => this.#open.has(txId));
     const first = unpaid[0]?.txId;
-    const text = `PostgreSQL says that ${unpaid.length} results are final which the contract does not hold, ${first} among them: they are not recorded. Somebody has written to the database`;
+    const text = `PostgreSQL says that ${unpaid.length} results are final which the contract does not hold, ${first} among them: they are not recorded. Another client has written to the database`;
     problems.set("unpaid", first === undefined ? null : text);
     if (first !== undefined && this.#pace.isDue("unpaid", clock.monotonicMs()))
       logger.error("a result is final in PostgreSQL, but the contract does not hold it", {

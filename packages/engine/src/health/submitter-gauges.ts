@@ -40,11 +40,11 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
     }),
     endpointsUp: factory.gauge({
       name: "chain_endpoints_up",
-      help: "RPC endpoints that answered the last look and are on the right chain.",
+      help: "RPC endpoints that answered the last probe and are on the right chain.",
     }),
     postgresUp: factory.gauge({
       name: "postgres_up",
-      help: "1 when PostgreSQL answered the last look, 0 when it did not.",
+      help: "1 when PostgreSQL answered the last probe, 0 when it did not.",
     }),
     lastBackup: factory.gauge({
       name: "backup_last_success_timestamp_seconds",
@@ -52,7 +52,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
     }),
     failures: factory.counter({
       name: "submitter_watch_failures_total",
-      help: "Looks that failed, by what was looked at.",
+      help: "Probes that failed, by their target.",
       ...oneLabel("what", WATCHED),
     }),
   };

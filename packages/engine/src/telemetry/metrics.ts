@@ -57,7 +57,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     outages: factory.counter({
       name: "outage_judgements_total",
-      help: "Deadlines at which so many were absent, or the tally so troubled, that nobody was blamed.",
+      help: "Deadlines that counted as an outage and recorded no silence: fewer than t trustees had voted, or the tally could not be written.",
     }),
     banTampering: factory.counter({
       name: "bans_tampered_total",
@@ -118,13 +118,13 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     latency: factory.histogram({
       name: "submission_latency_seconds",
-      help: "From the queue to broadcast, inclusion and finality, each by itself.",
+      help: "From the queue to broadcast, inclusion and finality, one series for each.",
       ...oneLabel("stage", ["broadcast", "included", "finalized"]),
       buckets: [...SECONDS, 60, 120, 300, 900],
     }),
     claims: factory.counter({
       name: "submission_claims_total",
-      help: "Decided transactions looked at by the submitter, by outcome.",
+      help: "Decided transactions that the submitter has checked, by outcome.",
       ...oneLabel("outcome", [
         "claim",
         "overtaken",
@@ -188,7 +188,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     peerReputation: factory.gauge({
       name: "peer_reputation",
-      help: "Score of each trustee, from 1 (spotless) to 0. It bans nobody. Only the leading projector's process has it.",
+      help: "Score of each trustee, from 1 (spotless) to 0. It bans no trustee. Only the leading projector's process has it.",
       labels: ["node"],
     }),
   };

@@ -63,7 +63,7 @@ it("five trustees make a cluster, and change it only together", async () => {
 
   // The contract has it at once, and everybody else when that block is final.
   await expect.poll(async () => (await as("emil", "trustee", "list")).stdout).toContain("frida");
-  expect(await as("cleo", "approve", rival)).toEqual(failure(1, "nobody proposes"));
+  expect(await as("cleo", "approve", rival)).toEqual(failure(1, "no open proposal"));
   expect((await as("cleo", "approve", gone)).code).toBe(1);
   expect(await as("cleo", "approve", hash)).toEqual(failure(1, "came into force already"));
 });

@@ -46,7 +46,7 @@ export const verifyFiles = command({
     "quorate evidence verify old.evidence.json --cluster old-cluster/cluster.json",
     "quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'",
   ],
-  notes: `Nobody vouches for the charter inside a file. Without one to compare with, the answer names the
+  notes: `The charter inside a file may be made up. Without one to compare with, the answer names the
 fingerprint under which it holds; with --charter every charter of the file must be one that you
 named. Exit code 0: every file is good, 1: one is not.`,
   run: async ({ files, charter, setFingerprint, cluster }, out) => {

@@ -75,7 +75,7 @@ export async function findProposal(hash: string, cluster: ClusterAccess): Promis
   const charter = (found ?? old)?.charter;
   if (charter !== undefined) checkOpen(charter, cluster);
   if (found !== undefined) return found;
-  throw new CliError(`nobody proposes ${fingerprint} now; see ${COMMAND} proposals`);
+  throw new CliError(`no open proposal has the hash ${fingerprint}; see ${COMMAND} proposals`);
 }
 
 /** @throws CliError when it can't come into force any more */

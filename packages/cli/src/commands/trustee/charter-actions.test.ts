@@ -275,7 +275,7 @@ describe("proposals", () => {
   it("are named by the whole hash", async () => {
     const hash = await propose(ADD_FRIDA);
     await expect(approve("ben", hash.slice(0, 12))).rejects.toMatchObject({ exitCode: 2 });
-    await expect(approve("ben", `0x${"1".repeat(64)}`)).rejects.toThrow("nobody proposes");
+    await expect(approve("ben", `0x${"1".repeat(64)}`)).rejects.toThrow("no open proposal");
     await expect(approve("ben", first.fingerprint)).rejects.toThrow("came into force already");
   });
 });
