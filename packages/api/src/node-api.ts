@@ -104,7 +104,8 @@ export const NODE_API = {
     certificate: {
       ...READ,
       path: "/v1/transactions/:txId/certificate",
-      summary: "Ask the trustees to sign its outcome: any account may bring a result to the contract",
+      summary:
+        "Ask the trustees to sign its outcome: any account may bring a result to the contract",
       description:
         "Only where the trustees order the votes. Else the submitter has the certificates.",
       costly: true,
