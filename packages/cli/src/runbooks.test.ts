@@ -1,6 +1,7 @@
 import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { nodeSchema, settingsOf, submitterSchema } from "@quorate/settings";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
 import { appInvocation } from "./commands/app.ts";
@@ -86,10 +87,26 @@ describe("a runbook", () => {
   });
 });
 
+const APP_SETTINGS = { node: settingsOf(nodeSchema), submitter: settingsOf(submitterSchema) };
+
+/** `quorate node` and `quorate submitter` take their flags from their settings. */
+function problemOfApp(sentence: string, app: keyof typeof APP_SETTINGS): string | null {
+  const settings = APP_SETTINGS[app];
+  const flags = ["config", "set", "help", "version", ...settings.map(({ flag }) => flag)];
+  const [line = ""] = sentence.split(/[;|)]|, /);
+  for (const [, flag] of line.matchAll(/ \[?--([a-z-]+)/g))
+    if (!flags.includes(flag)) return `${sentence}: no --${flag}`;
+  for (const [, key] of line.matchAll(/ --set ([a-z][\w.]*)=/g))
+    if (!settings.some(({ path }) => path === key)) return `${sentence}: no setting ${key}`;
+  return null;
+}
+
 /** Why a command that a sentence names is none of ours. Where it ends is a guess, so that its arguments are not looked at. */
 function problemWithin(sentence: string): string | null {
   const words = sentence.split(/\s+/).slice(1);
-  if (appInvocation(words.map((word) => word.replace(/\W+$/, ""))) !== null) return null;
+  const bare = words.map((word) => word.replace(/\W+$/, ""));
+  if (appInvocation(bare) !== null)
+    return problemOfApp(sentence, bare[0] === "node" ? "node" : "submitter");
   let command: Command = program;
   let hasFlags = false;
   for (const word of words) {
@@ -106,6 +123,26 @@ function problemWithin(sentence: string): string | null {
   return null;
 }
 
+const CODE = /```[^]*?```|`[^`]+`/g;
+const isSpan = (code: string): boolean => !code.startsWith("```");
+
+/** Puts each code span on one line. Code blocks keep their lines. */
+const unwrapped = (page: string): string =>
+  page.replaceAll(CODE, (code) => (isSpan(code) ? code.replaceAll(/\n */g, " ") : code));
+
+/** The code spans that begin with one of our commands, such as `cluster upgrade`, each with `quorate` before it. */
+function unprefixedIn(page: string): readonly string[] {
+  // MIGRATE's table of exceptions names flags that are gone. `test/release/surface.test.ts` checks it.
+  const current = unwrapped(page).replace(/\n### Exceptions\n[^]*?(?=\n#|$)/, "");
+  // A span that begins with `node` runs Node itself.
+  const names = program.commands.map((one) => one.name()).filter((name) => name !== "node");
+  return (current.match(CODE) ?? [])
+    .filter(isSpan)
+    .map((span) => span.slice(1, -1))
+    .filter((code) => names.some((name) => code.startsWith(`${name} `)))
+    .map((code) => `quorate ${code}`);
+}
+
 describe("messages, help and pages", () => {
   const patterns = ["packages/*/{src,page}", "docs", "deploy"].map(
     (top) => `${top}/**/*.{ts,md,yml,sh,service}`,
@@ -116,13 +153,17 @@ describe("messages, help and pages", () => {
     Array.from(
       text
         .replaceAll(/npm run (-s )?quorate --|\$\{COMMAND\}/g, "quorate")
+        .replaceAll(/npm run (-s )?demo -- /g, "quorate demo ")
         .replaceAll(/ \\\n\s*/g, " ")
         .matchAll(/(?<![\w/@-])quorate [a-z][^\n`"]*/g),
       ([line]) => line.replace(/\s+#.*|\s{3,}.*/, ""),
     );
-  const named = [...files, ...pages].flatMap((name) =>
-    namedIn(readFileSync(join(ROOT, name), "utf8")).map((line) => ({ name, line })),
-  );
+  const namedInPage = (page: string) => [...namedIn(unwrapped(page)), ...unprefixedIn(page)];
+  const named = [...files, ...pages].flatMap((name) => {
+    const text = readFileSync(join(ROOT, name), "utf8");
+    const lines = name.endsWith(".md") ? namedInPage(text) : namedIn(text);
+    return lines.map((line) => ({ name, line }));
+  });
 
   it("name no command or option that there is not", () => {
     expect(named.length).toBeGreaterThan(200);
@@ -134,5 +175,17 @@ describe("messages, help and pages", () => {
   it("are read past a list of URLs, and onto a continued line", () => {
     const [line = ""] = namedIn("quorate cluster create --rpc http://a,http://b \\\n  --gone");
     expect(problemWithin(line)).toMatch(/no --gone$/);
+  });
+
+  it.each([
+    ["on a span's next line", "`quorate audit URL\n  --gone`", "no --gone"],
+    ["without the prefix", "run `cluster upgrad` first", "no command upgrad"],
+    ["in a flag without the prefix", "`dev up --keep --gone`", "no --gone"],
+    ["of the demo's script", "`npm\nrun demo -- --gone`", "no --gone"],
+    ["of the node", "`quorate node --config a.json --postgres URL`", "no --postgres"],
+    ["of the submitter", "`quorate submitter --postgres URL --listen A`", "no --listen"],
+    ["in a setting", "`quorate node --set api.port=1 --set api.gone=1`", "no setting api.gone"],
+  ])("would be caught with a mistake %s", (_where, page, problem) => {
+    expect(namedInPage(page).map(problemWithin)).toEqual([expect.stringContaining(problem)]);
   });
 });
