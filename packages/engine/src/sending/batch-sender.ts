@@ -223,7 +223,7 @@ export class BatchSender {
     throwIfFenced(await submissions.uncertify(this.#lease, batch, options));
     if (certificate === null)
       logger.error(
-        "a certificate in PostgreSQL can't be read: somebody else wrote it; find out who has the password. Its results are signed anew",
+        "a certificate in PostgreSQL can't be read: no submitter wrote it; find out who has the password. Its results are signed anew",
         { batch },
       );
     else

@@ -157,7 +157,7 @@ export class Repricer {
     for (const nonce of due) {
       const mayStillWait = nowMs - (this.#gapSinceMs.get(nonce) ?? 0) < this.#options.cancelAfterMs;
       if (nonce < agreed || (nonce < pooled && mayStillWait)) continue;
-      logger.warn("a nonce that nobody uses is filled", { nonce: nonce.toString() });
+      logger.warn("an unused nonce is filled", { nonce: nonce.toString() });
       const signed = await signing.empty(nonce, gasLimit, fees, options);
       await this.#storeAndSend(nonce, "GAPFILL", signed, options);
     }

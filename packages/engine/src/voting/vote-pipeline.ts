@@ -424,7 +424,7 @@ export class VotePipeline implements VoteRecorder {
     }
     if (judged && decision.outage && decision.writes !== null) {
       metrics.outages.inc({});
-      this.#deps.logger.error("too many are absent at once, which is held against nobody", {
+      this.#deps.logger.error("too many are absent at once, so no trustee is blamed", {
         txId: tx.txId,
         absent: decision.writes.record?.absent ?? [],
       });

@@ -45,10 +45,11 @@ export async function readRanges(
   };
   for (const { request_range: range = {} } of reads)
     ranges.push(await inParts(ask, range, emptied));
-  hosts.logger.warn(
-    "somebody has written more to etcd than can be read at once: large values are ignored",
-    { operation, count: emptied.length, keys: emptied.slice(0, NAMED_MAX) },
-  );
+  hosts.logger.warn("etcd holds more than can be read at once: large values are ignored", {
+    operation,
+    count: emptied.length,
+    keys: emptied.slice(0, NAMED_MAX),
+  });
   return { ranges, revision: revision ?? "0" };
 }
 

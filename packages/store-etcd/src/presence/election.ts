@@ -51,7 +51,7 @@ export async function campaign<T>(
       signal.throwIfAborted();
       if (!(error instanceof StoreError) || !error.retryable) throw error;
       if (pace.isDue(error.code, clock.monotonicMs()))
-        logger.warn("nobody can be elected, standing again", { name, error: error.message });
+        logger.warn("no leader can be elected, standing again", { name, error: error.message });
       await clock.sleep(waitMs, { signal });
       continue;
     }
