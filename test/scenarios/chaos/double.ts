@@ -39,12 +39,15 @@ async function runDouble(scene: Scene, how: "found" | "unnoticed"): Promise<void
   const ballots = [{ ...first, url: `http://127.0.0.1:${port}` }];
   const client = context.load(cluster, { ballots, rate: 0 });
   client.start();
-  scene.load.offer(how);
+  // The others vote on it later. Without its journal the double would refuse an id that is on the chain.
+  const fresh = scene.load.offer(how, []);
   for (const tx of scene.load.offered) client.cast(tx, [first.name]);
   if (how === "unnoticed") {
     await scene.comes(() => client.accepted.has(`${how}/${first.name}`), "the double's vote");
     await first.resume();
   }
+  const names = cluster.nodes.map(({ name }) => name);
+  scene.load.cast(fresh, names);
   await scene.comes(() => second.exit() !== null, `the ${how} double to end`);
   await client.stop();
   const log = await readFile(logFile, "utf8");
