@@ -65,16 +65,14 @@ export async function watchRevisions(
   while (!signal.aborted) {
     const host = hosts.stream();
     const ended = AbortSignal.any([signal, host.moved]);
-    const rest = { ...request, after: progress.last, signal: ended, fragment };
+    const rest: StreamRequest = { ...request, after: progress.last, signal: ended, fragment };
     const revisions = streamRevisions(etcd, host.client, rest);
     const end = await follow(revisions, progress, onRevision);
     if (end === "stopped" || signal.aborted) return;
     if (end instanceof StoreError && end.code === "CORRUPT") throw end;
-    const isSwitching: boolean = fragment
-      ? end === ENDED && progress.last > rest.after
-      : isTooLarge(end);
-    fragment = isSwitching && !fragment;
-    if (isSwitching) continue;
+    const hasTakenFragments: boolean = fragment && end === ENDED && progress.last > rest.after;
+    fragment = !fragment && isTooLarge(end);
+    if (fragment || hasTakenFragments) continue;
     if (!host.moved.aborted) host.failed(end);
     if (pace.isDue(end instanceof StoreError ? end.code : end.message, clock.monotonicMs()))
       logger.warn("etcd watch was interrupted and resumes", {
