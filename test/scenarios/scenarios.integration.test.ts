@@ -17,7 +17,7 @@ const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
  * a double vote, the soak covers crashes, and submitter-gauges.test.ts an empty account.
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
-/** These wait for much of their time, and judge no speed. So they run beside the others. */
+/** These judge no speed, so they may run beside the others. */
 const BESIDE = ["upgrade-trustees", "arbitrum", "load-balanced", "bridge"];
 
 /** Plays them in a process of its own, for a process has one order. */
