@@ -116,26 +116,12 @@ export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   api: "none",
 };
 
-const BELOW = ["util", "telemetry", "tally", "contract"];
-const SHARED = [...BELOW, "dependencies"];
-
-/** Which other folders each folder of the engine may import. */
+/** Which other folders each folder of the engine may import. A folder is named by who runs it. */
 export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
-  util: [],
-  receipts: ["util"],
-  telemetry: ["util"],
-  tally: ["util"],
-  contract: ["util", "tally"],
-  health: ["util", "tally"],
-  dependencies: BELOW,
-  byzantine: [...SHARED, "receipts"],
-  // A vote's way to etcd.
-  voting: [...SHARED, "receipts", "byzantine"],
-  // A value's way to the chain, and into history.
-  claims: [...SHARED, "byzantine"],
-  certificates: [...SHARED, "byzantine"],
-  sending: [...SHARED, "certificates"],
-  retirement: [...SHARED, "receipts", "health"],
-  history: [...SHARED, "byzantine", "retirement"],
-  ledger: [...SHARED, "health", "history"],
+  shared: [],
+  // It guards a trustee's key, so it may not lean on the code that asks for signatures.
+  trustee: ["shared"],
+  etcd: ["shared", "trustee"],
+  delivery: ["shared"],
+  submitter: ["shared", "delivery"],
 };

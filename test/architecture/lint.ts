@@ -49,6 +49,18 @@ function restricted(name: string, files: string, folders: readonly string[] = ["
   return { files: [`**/${own}/src/${files}`], rules };
 }
 
+/** Restricts a package's folders, and the folders directly in them. Deeper files may import none. */
+function foldersOf(name: string, rules: Readonly<Record<string, readonly string[]>>) {
+  return Object.entries(rules).flatMap(([folder, allowed]) => {
+    const others = allowed.map((one) => `${one}/**`);
+    const ownSteps = ["*", "[a-z]*/*"];
+    return [
+      restricted(name, `${folder}/*`, others),
+      restricted(name, `${folder}/*/*`, [...ownSteps, ...others.map((one) => `../${one}`)]),
+    ];
+  });
+}
+
 /** With these, a package has no way to import that `no-restricted-imports` does not see. */
 const PLAIN_IMPORTS = {
   "import/no-cycle": ["error", { ignoreTypes: false }],
@@ -68,10 +80,7 @@ const config = () => ({
     ...Object.keys(LAYERS).map((name) => restricted(name, "**")),
     // The files at the engine's top wire its folders together. A folder without a rule may use none.
     restricted("engine", "*/**/*.ts", []),
-    ...Object.entries(ENGINE_FOLDERS).map(([folder, allowed]) => {
-      const globs = allowed.map((one) => `${one}/*`);
-      return restricted("engine", `${folder}/**`, globs);
-    }),
+    ...foldersOf("engine", ENGINE_FOLDERS),
     ...Object.keys(LAYERS).map((name) => restricted(name, "**/testing/**")),
     restricted("dashboard", BUILD),
     {

@@ -21,7 +21,7 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { expect, onTestFinished, vi } from "vitest";
-import { EtcdOrdering } from "../../packages/engine/src/etcd-ordering.ts";
+import { EtcdOrdering } from "../../packages/engine/src/etcd/etcd-ordering.ts";
 import { FINALIZED } from "../../packages/engine/src/testing/fixtures.ts";
 import { MemoryLinks } from "./memory-links.ts";
 import { memoryStorage } from "./memory-storage.ts";

@@ -1,32 +1,35 @@
 export {
   bansInForce,
   everyCharter,
-} from "./byzantine/verify-violation.ts";
-export { nodeMetrics, submitterMetrics } from "./telemetry/metrics.ts";
-export type { Standing } from "./certificates/confirmations.ts";
-export { drainTrustee } from "./contract/drain-trustee.ts";
-export { type CollectorDependencies, GarbageCollector } from "./history/garbage-collector.ts";
-export { garbageMetrics } from "./history/garbage-metrics.ts";
-export { overriding } from "./util/port-overrides.ts";
-export { Projector } from "./history/projector.ts";
-export { ReceiptBook, receiptMetrics } from "./receipts/receipt-book.ts";
-export type { CastOutcome } from "./receipts/refusal.ts";
-export { rendezvousRank } from "./voting/rendezvous.ts";
-export { SubmitterGauges, submitterWatchMetrics } from "./health/submitter-gauges.ts";
+} from "./shared/evidence/verify-violation.ts";
+export { nodeMetrics, submitterMetrics } from "./shared/monitoring/metrics.ts";
+export type { Standing } from "./trustee/outcomes/confirmations.ts";
+export { drainTrustee } from "./shared/contract/drain-trustee.ts";
+export {
+  type CollectorDependencies,
+  GarbageCollector,
+} from "./submitter/history/garbage-collector.ts";
+export { garbageMetrics } from "./submitter/history/garbage-metrics.ts";
+export { overriding } from "./shared/util/port-overrides.ts";
+export { Projector } from "./submitter/history/projector.ts";
+export { ReceiptBook, receiptMetrics } from "./trustee/receipts/receipt-book.ts";
+export type { CastOutcome } from "./trustee/receipts/refusal.ts";
+export { rendezvousRank } from "./trustee/voting/rendezvous.ts";
+export { SubmitterGauges, submitterWatchMetrics } from "./submitter/submitter-gauges.ts";
 export { type SubmitterDependencies, SubmitterService } from "./submitter-service.ts";
-export { fillOpenIndex, isIndexFilled } from "./tally/open-index.ts";
-export { TallyView } from "./tally/tally-view.ts";
-export { TrustedCharters } from "./contract/trusted-charters.ts";
-export { trusteeMetrics } from "./health/trustee-metrics.ts";
+export { fillOpenIndex, isIndexFilled } from "./shared/tally/open-index.ts";
+export { TallyView } from "./shared/tally/tally-view.ts";
+export { TrustedCharters } from "./shared/contract/trusted-charters.ts";
+export { trusteeMetrics } from "./trustee/monitoring/trustee-metrics.ts";
 export type { NodeStore, OrderingPorts } from "./wire-ordering.ts";
 export type { Order, OrderedNode, Recorder } from "./released-order.ts";
 export { TrusteeNode } from "./trustee-node.ts";
-export { recoverOnce, verifyOnce } from "./util/verify-once.ts";
-export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";
-export { Retirer } from "./retirement/retirer.ts";
-export { deliveryMetrics } from "./telemetry/delivery-metrics.ts";
-export { logMetrics } from "./telemetry/log-metrics.ts";
-export { NodeCourier } from "./sending/node-courier.ts";
+export { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
+export { signFormats, verifiedFormats } from "./shared/tally/announced-formats.ts";
+export { Retirer } from "./submitter/history/retirer.ts";
+export { deliveryMetrics } from "./delivery/delivery-metrics.ts";
+export { logMetrics } from "./trustee/monitoring/log-metrics.ts";
+export { NodeCourier } from "./delivery/node-courier.ts";
 
 // Release 0.1.0 had these here. New code imports them from their own package.
 export { checkOf, Job, News, Problems, runTogether } from "@quorate/runtime";

@@ -7,9 +7,9 @@ import type {
   RecorderHooks,
   VoteRecorder,
 } from "@quorate/ports";
-import type { CommittedFeed } from "./tally/committed-feed.ts";
-import type { NodeMetrics } from "./telemetry/metrics.ts";
-import { overriding } from "./util/port-overrides.ts";
+import type { CommittedFeed } from "./trustee/tally/committed-feed.ts";
+import type { NodeMetrics } from "./shared/monitoring/metrics.ts";
+import { overriding } from "./shared/util/port-overrides.ts";
 
 // What release 0.1.0 offered to a caller's ordering, beyond the port. New code uses `Ordering`.
 

@@ -14,7 +14,7 @@ import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS } from "./testing/fixtures.ts";
 import { ETHER, GWEI } from "./testing/sender-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TestTrustees } from "./testing/test-trustees.ts";
-import { overriding } from "./util/port-overrides.ts";
+import { overriding } from "./shared/util/port-overrides.ts";
 
 const OUTAGE_MS = 10 * MINUTE_MS;
 const BLOCK_MS = 4_000;

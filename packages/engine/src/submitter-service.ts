@@ -13,36 +13,37 @@ import type {
   Tracer,
 } from "@quorate/ports";
 import { Job, NEEDS, Problems, runTogether, untilDone } from "@quorate/runtime";
-import type { Options, SubmitterUses } from "./dependencies/uses.ts";
-import { BatchSize } from "./certificates/batch-size.ts";
-import { type SubmitterMetrics, submitterMetrics } from "./telemetry/metrics.ts";
-import { readChangedConfig } from "./contract/changed-config.ts";
-import { unfinishedSweep } from "./claims/unfinished-sweep.ts";
-import { pagesOf } from "./tally/open-index.ts";
-import { Finality } from "./sending/finality.ts";
-import { leadAccount, refreshAccount } from "./sending/account.ts";
-import { Muted } from "./byzantine/muted.ts";
-import { recoverOnce, verifyOnce } from "./util/verify-once.ts";
-import { overriding } from "./util/port-overrides.ts";
+import type { SubmitterUses } from "./delivery/uses.ts";
+import type { Options } from "./shared/uses.ts";
+import { BatchSize } from "./delivery/certifying/batch-size.ts";
+import { type SubmitterMetrics, submitterMetrics } from "./shared/monitoring/metrics.ts";
+import { readChangedConfig } from "./shared/contract/changed-config.ts";
+import { unfinishedSweep } from "./submitter/claims/unfinished-sweep.ts";
+import { pagesOf } from "./shared/tally/open-index.ts";
+import { Finality } from "./delivery/sending/finality.ts";
+import { leadAccount, refreshAccount } from "./delivery/sending/account.ts";
+import { Muted } from "./shared/evidence/muted.ts";
+import { recoverOnce, verifyOnce } from "./shared/util/verify-once.ts";
+import { overriding } from "./shared/util/port-overrides.ts";
 import {
   LedgerWriter,
   type WriterDependencies,
   type WriterOptions,
-} from "./ledger/ledger-writer.ts";
-import { AbortReplay, type AbortReplayDependencies } from "./certificates/abort-replay.ts";
-import { Projector } from "./history/projector.ts";
-import { SharedWatch } from "./history/shared-watch.ts";
-import { type Check, checkOf } from "./health/readiness.ts";
-import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
-import type { Retirer } from "./retirement/retirer.ts";
-import { SeenVotes } from "./byzantine/seen-votes.ts";
-import { StoreProbe } from "./health/store-probe.ts";
-import { SubmissionSpans, withSpans } from "./telemetry/submission-spans.ts";
-import { VoteEvictor } from "./contract/vote-evictor.ts";
-import { TallyView } from "./tally/tally-view.ts";
-import { withVerifiedVotes } from "./tally/verified-changes.ts";
-import type { TrustedCharters } from "./contract/trusted-charters.ts";
-import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
+} from "./submitter/ledger/ledger-writer.ts";
+import { AbortReplay, type AbortReplayDependencies } from "./submitter/abort-replay.ts";
+import { Projector } from "./submitter/history/projector.ts";
+import { SharedWatch } from "./submitter/history/shared-watch.ts";
+import { type Check, checkOf } from "./shared/monitoring/readiness.ts";
+import { ReputationKeeper } from "./submitter/reputation-keeper.ts";
+import type { Retirer } from "./submitter/history/retirer.ts";
+import { SeenVotes } from "./shared/evidence/seen-votes.ts";
+import { StoreProbe } from "./shared/monitoring/store-probe.ts";
+import { SubmissionSpans, withSpans } from "./delivery/submission-spans.ts";
+import { VoteEvictor } from "./submitter/vote-evictor.ts";
+import { TallyView } from "./shared/tally/tally-view.ts";
+import { withVerifiedVotes } from "./submitter/verified-changes.ts";
+import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
+import { withVerifiedViolations } from "./shared/evidence/verified-violations.ts";
 import { type SubmitterParts, type WiringOptions, wireSubmitter } from "./wire-submitter.ts";
 
 export interface SubmitterOptions extends WiringOptions {

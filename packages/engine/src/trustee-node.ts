@@ -16,32 +16,32 @@ import {
   type VoteJournal,
   type VoteSigner,
 } from "@quorate/ports";
-import type { NodeUses } from "./dependencies/uses.ts";
-import { Absences } from "./byzantine/absences.ts";
-import { Announcer } from "./voting/announcer.ts";
-import { Authors } from "./voting/authors.ts";
-import { ByzantineResponse } from "./byzantine/byzantine-response.ts";
-import { type NodeMetrics, nodeMetrics } from "./telemetry/metrics.ts";
-import { readChangedConfig } from "./contract/changed-config.ts";
-import { NO_OLD_IDS, type OpenOldIds, oldIdsOf } from "./contract/old-ids.ts";
-import { CommittedFeed } from "./tally/committed-feed.ts";
-import { Confirmations, type Standing } from "./certificates/confirmations.ts";
-import { Cosigner } from "./certificates/cosigner.ts";
-import { MissedAborts, type RequestAborts } from "./certificates/missed-aborts.ts";
-import type { Membership } from "./health/membership.ts";
-import type { Witness } from "./ledger/witness.ts";
-import { Muted } from "./byzantine/muted.ts";
-import { EarlierIds } from "./voting/earlier-ids.ts";
-import { type Check, readinessOf } from "./health/readiness.ts";
-import { ReceiptBook } from "./receipts/receipt-book.ts";
-import { type CastOutcome, refusalByNetwork } from "./receipts/refusal.ts";
-import type { RetiredIds } from "./retirement/retired-ids.ts";
-import { FinishedIds } from "./tally/finished-ids.ts";
-import { TallyView } from "./tally/tally-view.ts";
-import type { TrustedCharters } from "./contract/trusted-charters.ts";
-import { TrusteeBoard } from "./health/trustee-metrics.ts";
-import { VoteSpans } from "./telemetry/vote-spans.ts";
-import { verifyOnce } from "./util/verify-once.ts";
+import type { NodeUses } from "./trustee/uses.ts";
+import { Absences } from "./trustee/byzantine/absences.ts";
+import { Announcer } from "./trustee/voting/announcer.ts";
+import { Authors } from "./trustee/voting/authors.ts";
+import { ByzantineResponse } from "./trustee/byzantine/byzantine-response.ts";
+import { type NodeMetrics, nodeMetrics } from "./shared/monitoring/metrics.ts";
+import { readChangedConfig } from "./shared/contract/changed-config.ts";
+import { NO_OLD_IDS, type OpenOldIds, oldIdsOf } from "./trustee/voting/old-ids.ts";
+import { CommittedFeed } from "./trustee/tally/committed-feed.ts";
+import { Confirmations, type Standing } from "./trustee/outcomes/confirmations.ts";
+import { Cosigner } from "./trustee/outcomes/cosigner.ts";
+import { MissedAborts, type RequestAborts } from "./trustee/outcomes/missed-aborts.ts";
+import type { Membership } from "./shared/monitoring/membership.ts";
+import type { Witness } from "./etcd/witness.ts";
+import { Muted } from "./shared/evidence/muted.ts";
+import { EarlierIds } from "./trustee/voting/earlier-ids.ts";
+import { type Check, readinessOf } from "./shared/monitoring/readiness.ts";
+import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
+import { type CastOutcome, refusalByNetwork } from "./trustee/receipts/refusal.ts";
+import type { RetiredIds } from "./etcd/retirement/retired-ids.ts";
+import { FinishedIds } from "./trustee/tally/finished-ids.ts";
+import { TallyView } from "./shared/tally/tally-view.ts";
+import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
+import { TrusteeBoard } from "./trustee/monitoring/trustee-metrics.ts";
+import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
+import { verifyOnce } from "./shared/util/verify-once.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 import {
   type OrderingOptions,

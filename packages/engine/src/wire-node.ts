@@ -1,17 +1,17 @@
 import type { NodeId, RefusedByRules, TxId, VerifiedVote } from "@quorate/core";
 import type { AccusationJournal, NodeTally, RecorderHooks, VoteRecorder } from "@quorate/ports";
-import type { Absences } from "./byzantine/absences.ts";
-import { type AccusationDependencies, Accusations } from "./byzantine/accusations.ts";
-import { Admission, type AdmissionDependencies } from "./voting/admission.ts";
-import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-monitor.ts";
-import { Intake } from "./voting/intake.ts";
-import { LoneTransactions } from "./voting/lone-transactions.ts";
-import { type CastOutcome, refusalByRules } from "./receipts/refusal.ts";
+import type { Absences } from "./trustee/byzantine/absences.ts";
+import { type AccusationDependencies, Accusations } from "./trustee/byzantine/accusations.ts";
+import { Admission, type AdmissionDependencies } from "./trustee/voting/admission.ts";
+import { type DeadlineDependencies, DeadlineMonitor } from "./trustee/voting/deadline-monitor.ts";
+import { Intake } from "./trustee/voting/intake.ts";
+import { LoneTransactions } from "./trustee/voting/lone-transactions.ts";
+import { type CastOutcome, refusalByRules } from "./trustee/receipts/refusal.ts";
 import {
   type PublisherDependencies,
   type PublisherOptions,
   VotePublisher,
-} from "./voting/vote-publisher.ts";
+} from "./trustee/voting/vote-publisher.ts";
 
 export interface WiringOptions {
   readonly nodeId: NodeId;

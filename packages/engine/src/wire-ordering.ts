@@ -8,16 +8,19 @@ import type {
   SignatureAnswers,
   TallyStore,
 } from "@quorate/ports";
-import { withVerifiedReads, withVerifiedViolations } from "./byzantine/verified-violations.ts";
-import type { ConfirmationOptions } from "./certificates/confirmations.ts";
-import { EtcdOrdering, type EtcdOrderingDependencies } from "./etcd-ordering.ts";
-import { Witness, type WitnessDependencies, type WitnessPorts } from "./ledger/witness.ts";
+import {
+  withVerifiedReads,
+  withVerifiedViolations,
+} from "./shared/evidence/verified-violations.ts";
+import type { ConfirmationOptions } from "./trustee/outcomes/confirmations.ts";
+import { EtcdOrdering, type EtcdOrderingDependencies } from "./etcd/etcd-ordering.ts";
+import { Witness, type WitnessDependencies, type WitnessPorts } from "./etcd/witness.ts";
 import { type Order, withReleasedCalls } from "./released-order.ts";
-import { RetiredIds, type RetiredIdsDependencies } from "./retirement/retired-ids.ts";
-import type { SpentPorts } from "./retirement/spent-keys.ts";
-import type { NodeMetrics } from "./telemetry/metrics.ts";
-import { overriding } from "./util/port-overrides.ts";
-import type { PipelineOptions } from "./voting/vote-pipeline-options.ts";
+import { RetiredIds, type RetiredIdsDependencies } from "./etcd/retirement/retired-ids.ts";
+import type { SpentPorts } from "./etcd/retirement/spent-keys.ts";
+import type { NodeMetrics } from "./shared/monitoring/metrics.ts";
+import { overriding } from "./shared/util/port-overrides.ts";
+import type { PipelineOptions } from "./etcd/pipeline/vote-pipeline-options.ts";
 
 /** etcd, as a node uses it. */
 export type NodeStore = TallyStore & SignatureAnswers;

@@ -1,21 +1,24 @@
 import type { SenderLease } from "@quorate/ports";
-import { AbortReview, type AbortReviewDependencies } from "./claims/abort-review.ts";
+import { AbortReview, type AbortReviewDependencies } from "./submitter/claims/abort-review.ts";
 import {
   Certifier,
   type CertifierDependencies,
   type CertifierOptions,
-} from "./certificates/certifier.ts";
-import { ExpiredClaims, type ExpiredClaimsDependencies } from "./claims/expired-claims.ts";
+} from "./delivery/certifying/certifier.ts";
+import {
+  ExpiredClaims,
+  type ExpiredClaimsDependencies,
+} from "./submitter/claims/expired-claims.ts";
 import {
   type ClaimsDependencies,
   type ClaimsOptions,
   SubmissionClaims,
-} from "./claims/submission-claims.ts";
+} from "./submitter/claims/submission-claims.ts";
 import {
   type SenderDependencies,
   type SenderOptions,
   SubmissionSender,
-} from "./sending/submission-sender.ts";
+} from "./delivery/sending/submission-sender.ts";
 
 export interface WiringOptions {
   readonly claims: ClaimsOptions;

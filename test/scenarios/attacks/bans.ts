@@ -83,7 +83,7 @@ export const scenarios = [
     without: [
       {
         rule: "a banned trustee is not heard on ids that came after its ban",
-        module: "engine/src/byzantine/muted.ts",
+        module: "engine/src/shared/evidence/muted.ts",
         text: "muted.set(name, ban.grade);",
         instead: "{}",
       },
@@ -127,7 +127,7 @@ export const scenarios = [
     without: [
       {
         rule: "a node keeps verified bans on its own disk",
-        module: "engine/src/byzantine/byzantine-response.ts",
+        module: "engine/src/trustee/byzantine/byzantine-response.ts",
         text: `bans.append({ kind: "violation", entry });`,
         instead: "{}",
       },
@@ -173,7 +173,7 @@ export const scenarios = [
     without: [
       {
         rule: "the journal is completed from etcd at each start",
-        module: "engine/src/voting/own-votes.ts",
+        module: "engine/src/trustee/voting/own-votes.ts",
         text: "if (unknown.length === 0) return;",
         instead: "return;",
       },
@@ -217,7 +217,7 @@ export const scenarios = [
     without: [
       {
         rule: "a ban or violation counts only if its evidence verifies",
-        module: "engine/src/byzantine/verify-violation.ts",
+        module: "engine/src/shared/evidence/verify-violation.ts",
         text: "return found.ok && found.value.peerId === peerId && found.value.txId === txId;",
         instead: "return true;",
       },
@@ -254,7 +254,7 @@ export const scenarios = [
     without: [
       {
         rule: "a node remembers by itself what it has signed",
-        module: "engine/src/voting/vote-publisher.ts",
+        module: "engine/src/trustee/voting/vote-publisher.ts",
         text: "(earlier ?? recorded)?.value",
         instead: "recorded?.value",
       },
@@ -290,7 +290,7 @@ export const scenarios = [
     without: [
       {
         rule: "evidence is held against the charters that a node has verified",
-        module: "engine/src/contract/trusted-charters.ts",
+        module: "engine/src/shared/contract/trusted-charters.ts",
         text: "signed: this.#known,",
         instead: "signed: arguments[0].signed,",
       },

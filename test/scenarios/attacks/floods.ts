@@ -58,7 +58,7 @@ export const scenarios = [
     without: [
       {
         rule: "a trustee may have opened only so many lone ids",
-        module: "engine/src/voting/lone-transactions.ts",
+        module: "engine/src/trustee/voting/lone-transactions.ts",
         text: "if (this.#hasRoom(nodeId) || this.isOpen(txId)) return true;",
         instead: "return true;",
       },
@@ -90,7 +90,7 @@ export const scenarios = [
     without: [
       {
         rule: "a vote that repeats id, voter and value is a duplicate before any hashing",
-        module: "engine/src/voting/admission.ts",
+        module: "engine/src/trustee/voting/admission.ts",
         text: "#isRepeated(vote: Vote): boolean {",
         instead: "#isRepeated(vote: Vote): boolean { return false;",
       },

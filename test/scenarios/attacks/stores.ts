@@ -26,7 +26,7 @@ const SECOND_EPOCH = unwrap(parseEpoch(2));
 
 const ONLY_CLAIMED: Defence = {
   rule: "a trustee signs only what is claimed",
-  module: "engine/src/certificates/cosigner.ts",
+  module: "engine/src/trustee/outcomes/cosigner.ts",
   text: "if (snapshot?.claim !== value) return err(`${txId} is not claimed for this value`);",
   instead: "",
 };
@@ -41,7 +41,7 @@ export const scenarios = [
     without: [
       {
         rule: "a trustee verifies the votes for which it signs",
-        module: "engine/src/certificates/cosigner.ts",
+        module: "engine/src/trustee/outcomes/cosigner.ts",
         text: "if (votedUnder(snapshot, value, counting, verify) === null)",
         instead: "if (votedUnder(snapshot, value, counting, () => true) === null)",
       },
@@ -85,7 +85,7 @@ export const scenarios = [
     without: [
       {
         rule: "CONFIRMED is what this node has read in the contract",
-        module: "engine/src/certificates/confirmations.ts",
+        module: "engine/src/trustee/outcomes/confirmations.ts",
         text: `status === "CONFIRMED" ? "SUBMITTED" : status`,
         instead: "status",
       },
@@ -106,7 +106,7 @@ export const scenarios = [
       ONLY_CLAIMED,
       {
         rule: "a trustee signs only what t trustees have voted",
-        module: "engine/src/certificates/cosigner.ts",
+        module: "engine/src/trustee/outcomes/cosigner.ts",
         text: "if (votedUnder(snapshot, value, counting, verify) === null)",
         instead: "if (false)",
       },
@@ -146,7 +146,7 @@ export const scenarios = [
     without: [
       {
         rule: "who has signed an abort signs no result",
-        module: "engine/src/certificates/cosigner.ts",
+        module: "engine/src/trustee/outcomes/cosigner.ts",
         text: "const { journal, verify } = this.#deps;",
         instead: `
         const { verify } = this.#deps;
@@ -158,7 +158,7 @@ export const scenarios = [
       },
       {
         rule: "nor does it when the others have signed one meanwhile",
-        module: "engine/src/certificates/cosigner.ts",
+        module: "engine/src/trustee/outcomes/cosigner.ts",
         text: `if (batch.kind === "results" && aborted.length > 0) return "it is aborted meanwhile";`,
         instead: "",
       },
@@ -195,7 +195,7 @@ export const scenarios = [
     without: [
       {
         rule: "a node compares the vote in its place with the one that it signed",
-        module: "engine/src/voting/vote-pipeline.ts",
+        module: "engine/src/etcd/pipeline/vote-pipeline.ts",
         text: "(!isAwaited || isSameVote(stored, vote))",
         instead: "true",
       },
@@ -223,7 +223,7 @@ export const scenarios = [
     without: [
       {
         rule: "each node counts the deadline by its own clock and the charter, whatever the record says",
-        module: "engine/src/voting/deadline-monitor.ts",
+        module: "engine/src/trustee/voting/deadline-monitor.ts",
         text: "else if (!this.#open.has(txId)) this.#startClock(txId);",
         instead: `else {
         this.#startClock(txId);
@@ -260,7 +260,7 @@ export const scenarios = [
     without: [
       {
         rule: "the contract says which charter is in force, and no store",
-        module: "engine/src/contract/trusted-charters.ts",
+        module: "engine/src/shared/contract/trusted-charters.ts",
         text: "    if (epoch > look.epoch) return null;\n",
         instead: `
         const claimed = await this.#deps.store.readConfig({ ...options, known: this.#known });
@@ -271,7 +271,7 @@ export const scenarios = [
       },
       {
         rule: "trustees of the charter before have signed the next one",
-        module: "engine/src/contract/trusted-charters.ts",
+        module: "engine/src/shared/contract/trusted-charters.ts",
         text: "one.charter.fingerprint === held && checkSuccessor(current, one, domain, recover).ok",
         instead: "one.charter.fingerprint === held",
       },
@@ -300,7 +300,7 @@ export const scenarios = [
     without: [
       {
         rule: "the contract says which charter is in force, and no store",
-        module: "engine/src/contract/trusted-charters.ts",
+        module: "engine/src/shared/contract/trusted-charters.ts",
         text: "    if (epoch > look.epoch) return null;\n",
         instead: `
         const { store, chain, recover } = this.#deps;

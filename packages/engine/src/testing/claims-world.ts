@@ -7,15 +7,15 @@ import {
   type TestCluster,
   valueOf,
 } from "@quorate/testkit";
-import { Muted } from "../byzantine/muted.ts";
-import { SeenVotes } from "../byzantine/seen-votes.ts";
-import { recordOf } from "../byzantine/votes-say.ts";
-import { AbortReview } from "../claims/abort-review.ts";
-import { ExpiredClaims } from "../claims/expired-claims.ts";
-import { SubmissionClaims } from "../claims/submission-claims.ts";
-import { TallyView } from "../tally/tally-view.ts";
-import { submitterMetrics } from "../telemetry/metrics.ts";
-import { SubmissionSpans } from "../telemetry/submission-spans.ts";
+import { Muted } from "../shared/evidence/muted.ts";
+import { SeenVotes } from "../shared/evidence/seen-votes.ts";
+import { recordOf } from "../shared/evidence/votes-say.ts";
+import { AbortReview } from "../submitter/claims/abort-review.ts";
+import { ExpiredClaims } from "../submitter/claims/expired-claims.ts";
+import { SubmissionClaims } from "../submitter/claims/submission-claims.ts";
+import { TallyView } from "../shared/tally/tally-view.ts";
+import { submitterMetrics } from "../shared/monitoring/metrics.ts";
+import { SubmissionSpans } from "../delivery/submission-spans.ts";
 import { ADDRESS, type DatabaseFault, submissionsOf, testScope, tx, votesOf } from "./fixtures.ts";
 import { World } from "./node-world.ts";
 import { ReadableProblems } from "./readable-problems.ts";

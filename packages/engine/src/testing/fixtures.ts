@@ -28,13 +28,13 @@ import {
   vote,
 } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
-import { provenOffence } from "../byzantine/verify-violation.ts";
+import { provenOffence } from "../shared/evidence/verify-violation.ts";
 import {
   type TrustDependencies,
   TrustedCharters,
   type TrustOptions,
-} from "../contract/trusted-charters.ts";
-import { nodeMetrics } from "../telemetry/metrics.ts";
+} from "../shared/contract/trusted-charters.ts";
+import { nodeMetrics } from "../shared/monitoring/metrics.ts";
 
 export const CLUSTER: TestCluster = testCluster({ trustees: 5, threshold: 4 });
 export const ADDRESS = unwrap(parseEvmAddress(`0x${"aa".repeat(20)}`));

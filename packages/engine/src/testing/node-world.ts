@@ -21,15 +21,15 @@ import {
   vote,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
-import { Accusations } from "../byzantine/accusations.ts";
-import { Muted } from "../byzantine/muted.ts";
-import { TallyView } from "../tally/tally-view.ts";
-import { nodeMetrics } from "../telemetry/metrics.ts";
-import { VoteSpans } from "../telemetry/vote-spans.ts";
-import { type DeadlineDependencies, DeadlineMonitor } from "../voting/deadline-monitor.ts";
-import { rendezvousRank } from "../voting/rendezvous.ts";
-import type { PipelineOptions } from "../voting/vote-pipeline-options.ts";
-import { VotePipeline } from "../voting/vote-pipeline.ts";
+import { Accusations } from "../trustee/byzantine/accusations.ts";
+import { Muted } from "../shared/evidence/muted.ts";
+import { TallyView } from "../shared/tally/tally-view.ts";
+import { nodeMetrics } from "../shared/monitoring/metrics.ts";
+import { VoteSpans } from "../trustee/monitoring/vote-spans.ts";
+import { type DeadlineDependencies, DeadlineMonitor } from "../trustee/voting/deadline-monitor.ts";
+import { rendezvousRank } from "../trustee/voting/rendezvous.ts";
+import type { PipelineOptions } from "../etcd/pipeline/vote-pipeline-options.ts";
+import { VotePipeline } from "../etcd/pipeline/vote-pipeline.ts";
 import { faultAt, tx, votesOf } from "./fixtures.ts";
 import { Tally, type TallyFaults } from "./tally.ts";
 

@@ -20,10 +20,10 @@ import {
   type TestCluster,
 } from "@quorate/testkit";
 import { expect } from "vitest";
-import { BatchSize } from "../certificates/batch-size.ts";
-import { Finality } from "../sending/finality.ts";
-import { type SenderOptions, SubmissionSender } from "../sending/submission-sender.ts";
-import { submitterMetrics } from "../telemetry/metrics.ts";
+import { BatchSize } from "../delivery/certifying/batch-size.ts";
+import { Finality } from "../delivery/sending/finality.ts";
+import { type SenderOptions, SubmissionSender } from "../delivery/sending/submission-sender.ts";
+import { submitterMetrics } from "../shared/monitoring/metrics.ts";
 import {
   ADDRESS,
   type DatabaseFault,

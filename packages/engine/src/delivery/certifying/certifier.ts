@@ -1,0 +1,424 @@
+import {
+  type Batch,
+  batchIdOf,
+  type Bytes32,
+  type Charter,
+  type EvmAddress,
+  LIMITS,
+  orderSignatures,
+  type PeerId,
+  type ResultItem,
+  type Signature,
+  signaturesNeeded,
+  signingDigest,
+  type TxId,
+  txIdsOf,
+} from "@quorate/core";
+import type {
+  Chain,
+  ChangeSet,
+  SenderLease,
+  SignatureExchange,
+  SubmissionStore,
+} from "@quorate/ports";
+import { Job, type Running, runTogether, throwIfFenced } from "@quorate/runtime";
+import type { SubmitterUses } from "../uses.ts";
+import type { Options } from "../../shared/uses.ts";
+import type { BatchSize } from "./batch-size.ts";
+import { RecordedCheck } from "./recorded-check.ts";
+
+export interface CertifierOptions {
+  /** How long queued results gather before trustees are asked, in ms. */
+  readonly batchWindowMs: number;
+}
+
+export type CertifierExchange = Pick<SignatureExchange, "ask" | "asked" | "withdraw">;
+export type CertifierQueue = Pick<
+  SubmissionStore,
+  "peekQueued" | "peekCertified" | "peekAborted" | "certify"
+>;
+
+export interface CertifierDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "problems" | "charters"> {
+  readonly exchange: CertifierExchange;
+  readonly chain: Pick<Chain, "domain" | "recordsOf">;
+  readonly submissions: CertifierQueue;
+  readonly batchSize: BatchSize;
+  /** Whether this node runs. */
+  readonly isPresent: (peerId: PeerId) => boolean;
+  /** Results may have a nonce now. */
+  readonly onCertified: () => void;
+  /** The contract holds queued results already. */
+  readonly onRecorded: (txIds: readonly TxId[]) => void;
+}
+
+/** A batch that is before the trustees. It never changes: what comes later is in another one. */
+interface Asked {
+  readonly id: Bytes32;
+  readonly batch: Batch;
+  /** Null when no charter that counts is named. */
+  readonly charter: Charter | null;
+  /** By trustees of that charter. The first ones, which make the certificate, are verified. */
+  readonly signatures: Map<EvmAddress, Signature>;
+  /** When it is late, by the monotonic clock. */
+  dueMs: number;
+  isLate: boolean;
+  /** Its certificate is stored. It stays before the trustees for a while, so that those who come later sign it too. */
+  isStored: boolean;
+}
+
+/** A job that gets no news runs so often, in ms. */
+const EVERY_MS = 10_000;
+const SOON_MS = 50;
+/** So much of the time since the last round counts towards the window. By default an idle certifier thus asks at once. */
+const PAUSE_COUNTS_MS = 100;
+/** Trustees that run sign within so long, in ms. */
+const PATIENCE_MS = 10_000;
+/** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
+const REFUSED_MS = 60_000;
+/** How long results wait for company while others are being signed or just were, and while others wait for a nonce, in ms. */
+const GATHER_MS = { signing: 500, sending: 5_000 } as const;
+/** Batches of one kind at once. */
+const ASKED_MAX = 8;
+/** How long a batch stays for those who have not signed once its certificate is stored, in ms, and how many do at once. */
+const STORED_MS = 60_000;
+const STORED_MAX = 16;
+
+/**
+ * Gets trustees' signatures for queued results and for aborted ids, and stores them with what they are for. Only then is a
+ * result given a nonce. A submitter's requests stand in etcd, so a new leader goes on with it.
+ *
+ * A batch is signed as a whole. When enough trustees run and do not sign, something in it is not as they see it: it is asked
+ * for again in halves, until what is right is signed and what is not is alone.
+ */
+export class Certifier implements Running {
+  readonly #options: CertifierOptions;
+  readonly #deps: CertifierDependencies;
+  readonly #lease: SenderLease;
+  readonly #recorded: RecordedCheck;
+  readonly #jobs: Readonly<Record<"ask" | "store", Job>>;
+  readonly #asked = new Map<Bytes32, Asked>();
+  /** What is not to be asked for before a time, and whether trustees did not sign it. */
+  readonly #putOff = new Map<TxId, { readonly untilMs: number; readonly isRefused: boolean }>();
+  /** False while etcd may hold batches that are not in `#asked`, or lack some that are. */
+  #isInStep = false;
+  /** Since when results wait for company. */
+  #gatherSinceMs: number | null = null;
+  #gatherMs = 0;
+  #roundAtMs = Number.NEGATIVE_INFINITY;
+  #certifiedAtMs = Number.NEGATIVE_INFINITY;
+  /** Batches of results that may be asked for. Unlimited unless the sender is at work. */
+  #allowance = Number.POSITIVE_INFINITY;
+
+  constructor(lease: SenderLease, options: CertifierOptions, dependencies: CertifierDependencies) {
+    this.#lease = lease;
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#recorded = new RecordedCheck(dependencies);
+    const ask = { name: "asking trustees for signatures", everyMs: () => this.#untilDueMs() };
+    const store = { name: "storing certificates", everyMs: () => EVERY_MS };
+    this.#jobs = {
+      ask: new Job({ ...ask, work: (call) => this.#ask(call) }, dependencies),
+      store: new Job({ ...store, work: (call) => this.#store(call) }, dependencies),
+    };
+  }
+
+  async run(options: Options): Promise<void> {
+    await runTogether(Object.values(this.#jobs), options);
+  }
+
+  /** There is something new in the queue, or among the aborted. */
+  wake(): void {
+    this.#jobs.ask.wake();
+  }
+
+  /**
+   * While the sender sends one batch after another, each allows one more to be asked for. Nodes take new
+   * ids as fast as they sign results, so the votes keep the sender's pace. To stop asking would not do:
+   * nodes would soon take the submitter for absent, and take all votes.
+   */
+  noteSent(): void {
+    this.#allowance = Number.isFinite(this.#allowance) ? this.#allowance + 1 : 1;
+    this.wake();
+  }
+
+  /** The sender waits for batches or for the chain. Neither is a reason to hold signatures back. */
+  notePaused(): void {
+    this.#allowance = Number.POSITIVE_INFINITY;
+    this.wake();
+  }
+
+  onChanges({ changes }: ChangeSet): void {
+    for (const change of changes) {
+      if (change.kind === "signature")
+        this.#noteSignature(change.batchId, change.signer, change.signature);
+      else if (change.kind === "presence") this.#jobs.ask.wake();
+      // Somebody else took it back.
+      else if (change.kind === "batch" && change.batch === null && this.#asked.delete(change.id))
+        this.#jobs.ask.wake();
+    }
+  }
+
+  /** Takes signatures that came by another way than the change stream. */
+  noteSignatures(id: Bytes32, signatures: ReadonlyMap<EvmAddress, Signature>): void {
+    for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
+  }
+
+  #untilDueMs(): number {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const dueMs = [...this.#asked.values()].map((asked) => asked.dueMs);
+    // The long wait ends early when the sender has caught up, so it is reviewed.
+    if (this.#gatherSinceMs !== null)
+      dueMs.push(this.#gatherSinceMs + this.#gatherMs, nowMs + GATHER_MS.signing);
+    return Math.max(SOON_MS, Math.min(EVERY_MS, ...dueMs.map((ms) => ms - nowMs)));
+  }
+
+  #take(id: Bytes32, batch: Batch): Asked {
+    const { charters, clock } = this.#deps;
+    const named = charters.counting().find(({ fingerprint }) => fingerprint === batch.charter);
+    const charter = named !== undefined && batchIdOf(batch, named.clusterId) === id ? named : null;
+    const dueMs = clock.monotonicMs() + PATIENCE_MS;
+    const isLate = txIdsOf(batch).some((txId) => this.#putOff.get(txId)?.isRefused);
+    const asked = { id, batch, charter, signatures: new Map(), dueMs, isLate, isStored: false };
+    this.#asked.set(id, asked);
+    return asked;
+  }
+
+  #noteSignature(id: Bytes32, signer: EvmAddress, signature: Signature): void {
+    const { chain, recover, logger } = this.#deps;
+    const asked = this.#asked.get(id);
+    if (asked === undefined || asked.signatures.has(signer)) return;
+    if (asked.charter?.signers.includes(signer) !== true) return;
+    // A recovery takes 4 ms. A surplus signature is not stored: it only ends the wait for its trustee.
+    const isSurplus = asked.batch.kind === "results" && isSigned(asked);
+    if (!isSurplus && recover(signingDigest(id, chain.domain), signature) !== signer) {
+      logger.warn("a signature in etcd is not by the trustee in whose name it stands", { signer });
+      return;
+    }
+    asked.signatures.set(signer, signature);
+    if (isSigned(asked)) this.#jobs.store.wake();
+  }
+
+  async #store(options: Options): Promise<void> {
+    const { submissions, metrics, clock, onCertified } = this.#deps;
+    const signed = [...this.#asked.values()].filter((asked) => !asked.isStored && isSigned(asked));
+    for (const asked of signed) {
+      const { batch, signatures, charter } = asked;
+      if (charter === null) continue;
+      // No more than are needed: the contract is paid for each.
+      const some = [...signatures].slice(0, signaturesNeeded(batch.kind, charter));
+      const certificate = { batch, signatures: orderSignatures(new Map(some)) };
+      throwIfFenced(await submissions.certify(this.#lease, certificate, options));
+      asked.isStored = true;
+      asked.isLate = false;
+      this.#certifiedAtMs = clock.monotonicMs();
+      asked.dueMs = this.#certifiedAtMs + STORED_MS;
+      metrics.certificates.inc({ kind: batch.kind });
+      if (batch.kind === "results") onCertified();
+    }
+    await this.#withdrawStored(options);
+    if (signed.length > 0) this.#jobs.ask.wake();
+  }
+
+  /** Takes back what all have signed, or what has stayed long enough for the others. */
+  async #withdrawStored(options: Options): Promise<void> {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const stored = [...this.#asked.values()].filter(({ isStored }) => isStored);
+    const isOver = ({ charter, signatures, dueMs }: Asked): boolean =>
+      signatures.size === charter?.signers.length || dueMs <= nowMs;
+    const surplus = stored.slice(0, Math.max(0, stored.length - STORED_MAX));
+    await this.#withdraw([...new Set([...surplus, ...stored.filter(isOver)])], options);
+  }
+
+  async #withdraw(asked: readonly Asked[], options: Options): Promise<void> {
+    if (asked.length === 0) return;
+    const ids = asked.map(({ id }) => id);
+    await this.#deps.exchange.withdraw(ids, options);
+    for (const id of ids) this.#asked.delete(id);
+  }
+
+  async #ask(options: Options): Promise<void> {
+    const { clock, charters } = this.#deps;
+    const pausedMs = Math.min(clock.monotonicMs() - this.#roundAtMs, PAUSE_COUNTS_MS);
+    const windowMs = this.#options.batchWindowMs - pausedMs;
+    if (windowMs > 0) await clock.sleep(windowMs, options);
+    const nowMs = clock.monotonicMs();
+    this.#roundAtMs = nowMs;
+    // The stream may have brought a signature before its batch was known here.
+    if ([...this.#asked.values()].some(({ dueMs }) => dueMs <= nowMs)) this.#isInStep = false;
+    if (!this.#isInStep) await this.#readAsked(options);
+    const [charter] = charters.counting();
+    if (charter === undefined) return;
+    await this.#withdrawStored(options);
+    await this.#reviewLate(charter, options);
+    await this.#askResults(charter, options);
+    await this.#askAborts(charter, options);
+    for (const [txId, { untilMs }] of this.#putOff) if (untilMs <= nowMs) this.#putOff.delete(txId);
+    this.#report();
+  }
+
+  async #readAsked(options: Options): Promise<void> {
+    this.#isInStep = true;
+    const stored = await this.#deps.exchange.asked(options).catch((error: unknown) => {
+      this.#isInStep = false;
+      throw error;
+    });
+    const ids = new Set(stored.map(({ id }) => id));
+    for (const id of this.#asked.keys()) if (!ids.has(id)) this.#asked.delete(id);
+    for (const { id, batch, signatures } of stored) {
+      if (!this.#asked.has(id)) this.#take(id, batch);
+      this.noteSignatures(id, signatures);
+    }
+  }
+
+  /** Takes back what can't be signed as it is, and asks for it in another way. */
+  async #reviewLate(current: Charter, options: Options): Promise<void> {
+    const { clock, charters, isPresent, logger } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    const counting = new Set(charters.counting().map(({ fingerprint }) => fingerprint));
+    const present = current.trustees.filter(({ peerId }) => isPresent(peerId)).length;
+    const back: Asked[] = [];
+    const otherwise: Batch[] = [];
+    for (const asked of this.#asked.values()) {
+      const { batch, charter } = asked;
+      const isVoid = charter === null || !counting.has(batch.charter);
+      if (isVoid) back.push(asked);
+      if (isVoid || asked.isStored || asked.dueMs > nowMs) continue;
+      asked.dueMs = nowMs + PATIENCE_MS;
+      if (isSigned(asked)) continue;
+      asked.isLate = true;
+      const txIds = txIdsOf(batch);
+      // Who has left with the charter before may not answer any more.
+      if (batch.charter !== current.fingerprint) back.push(asked);
+      // While too few run there is nothing wrong with the batch.
+      else if (present >= signaturesNeeded(batch.kind, current)) {
+        back.push(asked);
+        const half = Math.ceil(txIds.length / 2);
+        if (txIds.length > 1) otherwise.push(partOf(batch, 0, half), partOf(batch, half));
+        else this.#putOffFor(REFUSED_MS, txIds, true);
+        // What was voted under the charter before newcomers do not sign, and that one may need fewer.
+        const [, before] = charters.counting();
+        if (txIds.length === 1 && batch.kind === "results" && before !== undefined)
+          otherwise.push({ ...batch, charter: before.fingerprint });
+        if (txIds.length === 1)
+          logger.error("trustees run and do not sign the stored outcome of a transaction", {
+            txIds,
+            kind: batch.kind,
+          });
+      }
+    }
+    await this.#withdraw(back, options);
+    for (const next of otherwise) await this.#askFor(next, options);
+  }
+
+  async #askResults({ fingerprint }: Charter, options: Options): Promise<void> {
+    const { submissions, batchSize, clock } = this.#deps;
+    const { asked, busy } = this.#busy("results");
+    const room = Math.min(ASKED_MAX - asked, this.#allowance);
+    if (room <= 0) {
+      this.#gatherSinceMs = null;
+      return;
+    }
+    const limit = busy.size + room * batchSize.max;
+    const queued = await submissions.peekQueued(this.#lease, limit, options);
+    const free = queued.filter(({ txId }) => !busy.has(txId));
+    let at = 0;
+    for (; at + batchSize.max <= free.length && at < room * batchSize.max; at += batchSize.max)
+      await this.#askUnrecorded(fingerprint, free.slice(at, at + batchSize.max), options);
+    const rest = free.slice(at, at + batchSize.max);
+    if (rest.length === 0 || at > 0) this.#gatherSinceMs = null;
+    if (rest.length === 0 || at >= room * batchSize.max) return;
+    // Each batch is a transaction of its own: small ones wait for company while there is no hurry.
+    const isSending = (await submissions.peekCertified(this.#lease, 1, options)).length > 0;
+    const isBusy =
+      asked > 0 || at > 0 || clock.monotonicMs() - this.#certifiedAtMs < GATHER_MS.signing;
+    this.#gatherMs = isSending ? GATHER_MS.sending : isBusy ? GATHER_MS.signing : 0;
+    this.#gatherSinceMs ??= clock.monotonicMs();
+    if (clock.monotonicMs() - this.#gatherSinceMs < this.#gatherMs) return;
+    this.#gatherSinceMs = null;
+    await this.#askUnrecorded(fingerprint, rest, options);
+  }
+
+  /** Asks for what the contract does not hold already. */
+  async #askUnrecorded(
+    charter: Bytes32,
+    items: readonly ResultItem[],
+    options: Options,
+  ): Promise<void> {
+    const txIds = items.map(({ txId }) => txId);
+    const recorded = await this.#recorded.recordedAmong(txIds, options);
+    this.#putOffFor(REFUSED_MS, recorded, false);
+    const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
+    if (unrecorded.length === 0) return;
+    this.#allowance = Math.max(0, this.#allowance - 1);
+    await this.#askFor({ kind: "results", charter, items: unrecorded }, options);
+  }
+
+  async #askAborts({ fingerprint }: Charter, options: Options): Promise<void> {
+    const { asked, busy } = this.#busy("aborts");
+    if (asked >= ASKED_MAX) return;
+    const limit = busy.size + LIMITS.chainBatchMax;
+    const aborted = await this.#deps.submissions.peekAborted(limit, options);
+    const txIds = aborted.filter((txId) => !busy.has(txId)).slice(0, LIMITS.chainBatchMax);
+    if (txIds.length > 0)
+      await this.#askFor({ kind: "aborts", charter: fingerprint, txIds }, options);
+  }
+
+  /** Batches of the kind that are before the trustees, and what is not to be asked for now. */
+  #busy(kind: Batch["kind"]): { readonly asked: number; readonly busy: ReadonlySet<TxId> } {
+    const batches = [...this.#asked.values()].filter(
+      ({ batch, isStored }) => batch.kind === kind && !isStored,
+    );
+    const txIds = batches.flatMap(({ batch }) => txIdsOf(batch));
+    const nowMs = this.#deps.clock.monotonicMs();
+    const putOff = [...this.#putOff].flatMap(([txId, { untilMs }]) =>
+      untilMs > nowMs ? [txId] : [],
+    );
+    return { asked: batches.length, busy: new Set([...txIds, ...putOff]) };
+  }
+
+  #putOffFor(ms: number, txIds: readonly TxId[], isRefused: boolean): void {
+    const untilMs = this.#deps.clock.monotonicMs() + ms;
+    for (const txId of txIds) this.#putOff.set(txId, { untilMs, isRefused });
+  }
+
+  async #askFor(batch: Batch, options: Options): Promise<void> {
+    const { charters, exchange } = this.#deps;
+    const [charter] = charters.counting();
+    if (charter === undefined) return;
+    const id = batchIdOf(batch, charter.clusterId);
+    const before = this.#asked.get(id);
+    // To be stored again: its results have come back.
+    if (before?.isStored === true) {
+      before.isStored = false;
+      this.#jobs.store.wake();
+      return;
+    }
+    // Known before it is written: the first signature may be here before the answer.
+    this.#take(id, batch);
+    try {
+      await exchange.ask(batch, options);
+    } catch (error) {
+      this.#isInStep = false;
+      throw error;
+    }
+  }
+
+  #report(): void {
+    const late = [...this.#asked.values()].filter(({ isLate }) => isLate);
+    const refused = [...this.#putOff.values()].filter(({ isRefused }) => isRefused);
+    const count = late.reduce((sum, { batch }) => sum + txIdsOf(batch).length, refused.length);
+    const words = `${count} transactions wait for trustees' signatures: too few trustees run, or they do not see the same outcomes`;
+    this.#deps.problems.set("signatures", count === 0 ? null : words);
+  }
+}
+
+function isSigned({ batch, charter, signatures }: Asked): boolean {
+  return charter !== null && signatures.size >= signaturesNeeded(batch.kind, charter);
+}
+
+function partOf(batch: Batch, from: number, to?: number): Batch {
+  return batch.kind === "results"
+    ? { ...batch, items: batch.items.slice(from, to) }
+    : { ...batch, txIds: batch.txIds.slice(from, to) };
+}

@@ -1,0 +1,63 @@
+import type { TxId } from "@quorate/core";
+import type { Chain, Clock } from "@quorate/ports";
+import { newestRecords } from "../../shared/contract/recent-records.ts";
+import type { Options } from "../../shared/uses.ts";
+
+export interface RecordedCheckDependencies {
+  readonly clock: Clock;
+  readonly chain: Pick<Chain, "recordsOf">;
+  /** Also called for an answer that comes too late. */
+  readonly onRecorded: (txIds: readonly TxId[]) => void;
+}
+
+/**
+ * How long a batch waits for the contract's answer. The long wait exceeds a request's default timeout,
+ * because a new leader may be too busy to read an answer for many seconds.
+ */
+const WAIT_MS = { usual: 250, whileLikely: 30_000 } as const;
+/** Recorded results are likely for so long after a start, which may follow a restore, and after a find. */
+const LIKELY_MS = 60_000;
+
+/**
+ * Finds queued results that the contract holds already. In a batch with new ones they would be paid
+ * for again. An endpoint that does not answer delays only the first batch.
+ */
+export class RecordedCheck {
+  readonly #deps: RecordedCheckDependencies;
+  #likelyUntilMs: number;
+  #isAnswering = true;
+
+  constructor(dependencies: RecordedCheckDependencies) {
+    this.#deps = dependencies;
+    this.#likelyUntilMs = dependencies.clock.monotonicMs() + LIKELY_MS;
+  }
+
+  /** @returns none if the endpoints fail or are late */
+  async recordedAmong(txIds: readonly TxId[], options: Options): Promise<readonly TxId[]> {
+    const { clock } = this.#deps;
+    const isWorthWaiting = this.#isAnswering && clock.monotonicMs() < this.#likelyUntilMs;
+    const answer = Promise.withResolvers<readonly TxId[]>();
+    const giveUp = (): void => answer.resolve([]);
+    const cancel = clock.schedule(isWorthWaiting ? WAIT_MS.whileLikely : WAIT_MS.usual, giveUp);
+    this.#read(txIds, options).then(answer.resolve, giveUp);
+    const recorded = await answer.promise;
+    cancel();
+    options.signal.throwIfAborted();
+    return recorded;
+  }
+
+  async #read(txIds: readonly TxId[], options: Options): Promise<readonly TxId[]> {
+    const { chain, clock, onRecorded } = this.#deps;
+    const startMs = clock.monotonicMs();
+    this.#isAnswering = false;
+    const read = (): ReturnType<typeof newestRecords> => newestRecords(chain, txIds, options);
+    const records = await read().catch(read);
+    this.#isAnswering = clock.monotonicMs() - startMs < WAIT_MS.whileLikely;
+    const found = txIds.filter((_, i) => records[i]);
+    if (found.length > 0) {
+      this.#likelyUntilMs = clock.monotonicMs() + LIKELY_MS;
+      onRecorded(found);
+    }
+    return found;
+  }
+}

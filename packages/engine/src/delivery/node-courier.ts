@@ -1,0 +1,300 @@
+import type { ClusterId, PeerId, TxId } from "@quorate/core";
+import {
+  type Courier,
+  type CourierCheck,
+  type EndpointReport,
+  type FinalityMode,
+  type MetricsFactory,
+  type OpenOutcomes,
+  type OwnSenderStore,
+  type SenderLease,
+  type SenderStore,
+  type SignatureRequests,
+  SignerError,
+} from "@quorate/ports";
+import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/runtime";
+import { BatchSize } from "./certifying/batch-size.ts";
+import { Certifier, type CertifierOptions, type CertifierQueue } from "./certifying/certifier.ts";
+import type { SubmitterUses } from "./uses.ts";
+import type { Options } from "../shared/uses.ts";
+import { leadAccount, refreshAccount } from "./sending/account.ts";
+import { Finality } from "./sending/finality.ts";
+import { type SenderOptions, SubmissionSender } from "./sending/submission-sender.ts";
+import { type DeliveryMetrics, deliveryMetrics } from "./delivery-metrics.ts";
+import { LeastCost } from "../shared/util/least-cost.ts";
+import { submitterMetrics } from "../shared/monitoring/metrics.ts";
+import { recoverOnce } from "../shared/util/verify-once.ts";
+import { queueDueResults } from "./queue-due.ts";
+import { RequestedBatches } from "./requested-batches.ts";
+
+export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
+  readonly clusterId: ClusterId;
+  readonly finality: FinalityMode;
+  /** Results in one chain transaction. */
+  readonly batchMax: number;
+  /** False leaves results to the other trustees. Aborts are certified all the same. */
+  readonly delivers: boolean;
+  readonly resetAdvice: string;
+}
+
+export interface NodeCourierDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer" | "charters"> {
+  readonly metrics: MetricsFactory;
+  readonly outcomes: OpenOutcomes;
+  readonly requests: SignatureRequests;
+  /** Called again for as long as it throws. Votes go on meanwhile. */
+  readonly openStore: () => OwnSenderStore;
+  readonly isPresent: (peerId: PeerId) => boolean;
+  /** Makes the node watch the contract for this result. */
+  readonly watchResult: (txId: TxId) => void;
+  /** Rejects unless the paying key can sign now. */
+  readonly probeSigner?: ((options: Options) => Promise<void>) | undefined;
+  /** Told of each new block. */
+  readonly onHead?: () => void;
+}
+
+/** Between two looks for due outcomes, while any is open. */
+const TURN_POLL_MS = 250;
+const CHECK_MS = 10_000;
+/** Open results given back to the node's watch at each check. It holds four times as many. */
+const WATCH_PAGE = 5_000;
+const WEI_PER_ETHER = 1e18;
+const CHECKS = ["delivery", "chain endpoint", "account"] as const;
+
+/** For the submitter's metrics that mean nothing in a node, such as those of its election. */
+const UNEXPORTED: MetricsFactory = {
+  counter: () => ({ inc: () => {} }),
+  gauge: () => ({ set: () => {} }),
+  histogram: () => ({ observe: () => {} }),
+};
+
+/**
+ * Runs the submitter's certifier and sender inside a node, for the trustees' order.
+ *
+ *     due result → store ─┐
+ *                         ├→ certifier → sender → chain
+ *     due abort ──────────┘
+ */
+export class NodeCourier implements Courier {
+  readonly #options: NodeCourierOptions;
+  readonly #deps: Omit<NodeCourierDependencies, "metrics"> &
+    SubmitterUses<"problems" | "metrics" | "clusterId">;
+  readonly #metrics: DeliveryMetrics;
+  readonly #leastCost: LeastCost;
+  /** The store is open, and the sender is not frozen. */
+  #isSending = false;
+  /** An endpoint answers, and the account has money. */
+  #canPay = false;
+  #canSign = true;
+  /** Both do nothing until the store is open and the account's nonce is known. */
+  #onOutcome = (): void => {};
+  #onHead = (): void => {};
+
+  constructor(options: NodeCourierOptions, dependencies: NodeCourierDependencies) {
+    this.#options = options;
+    this.#metrics = deliveryMetrics(dependencies.metrics);
+    this.#metrics.balance.set({}, Number.NaN);
+    this.#leastCost = new LeastCost(dependencies);
+    this.#deps = {
+      ...dependencies,
+      clusterId: options.clusterId,
+      recover: recoverOnce(dependencies.recover),
+      problems: new Problems(dependencies),
+      metrics: { ...submitterMetrics(UNEXPORTED), ...this.#metrics.sender },
+    };
+  }
+
+  async run(options: Options): Promise<void> {
+    const { chain, outcomes, watchResult } = this.#deps;
+    outcomes.noteAbility(this.#options.delivers);
+    const onHead = (): void => {
+      this.#onHead();
+      this.#deps.onHead?.();
+    };
+    const parts: Running[] = [
+      this.#job("delivering", (call) => this.#deliver(call)),
+      this.#job("checking the endpoints", (call) => this.#checkEndpoints(call)),
+      // This also finds the endpoints that lag, which all reads then avoid.
+      this.#job("watching heads", (call) => chain.watchHeads(onHead, call)),
+      // The node's watch is bounded. It drops the oldest results during a long outage of the chain.
+      this.#job("watching open results", async () => {
+        for (const txId of outcomes.nextUnconfirmed(WATCH_PAGE)) watchResult(txId);
+      }),
+    ];
+    await runTogether(parts, options);
+  }
+
+  wake(): void {
+    this.#onOutcome();
+  }
+
+  checks(): readonly CourierCheck[] {
+    const byCheck = Map.groupBy(this.#deps.problems.all, ({ name }) => {
+      if (name === "balance") return "account";
+      return name === "chain endpoint" ? name : "delivery";
+    });
+    return CHECKS.map((name) => {
+      const texts = byCheck.get(name)?.map(({ text }) => text);
+      return { name, ok: !texts, detail: texts?.join("; ") ?? "nothing fails", advisory: true };
+    });
+  }
+
+  async #deliver(options: Options): Promise<void> {
+    const { chain, signer, openStore, problems } = this.#deps;
+    const submissions = openStore();
+    problems.noteTask("delivering", null);
+    try {
+      const payer = { chainId: chain.chainId, address: signer.address };
+      const account = { ...this.#deps, submissions, reported: { used: 0n }, isKeyShared: true };
+      const lead = (call: Options): Promise<SenderLease> => leadAccount(payer, account, call);
+      const lease = await untilDone("reading the account's nonce", lead, this.#deps, options);
+      const refresh = (call: Options): Promise<void> => refreshAccount(lease, account, call);
+      await this.#runParts(lease, submissions, refresh, options);
+    } finally {
+      this.#isSending = false;
+      await submissions.close();
+    }
+  }
+
+  async #runParts(
+    lease: SenderLease,
+    submissions: OwnSenderStore,
+    refreshNonce: (call: Options) => Promise<void>,
+    options: Options,
+  ): Promise<void> {
+    const { clusterId, delivers, batchMax, finality } = this.#options;
+    const { chain, outcomes, requests } = this.#deps;
+    const shared = {
+      ...this.#deps,
+      submissions,
+      batchSize: new BatchSize(batchMax),
+      isKeyShared: true,
+    };
+    const exchange = new RequestedBatches(clusterId, requests, (id, signatures) =>
+      certifier.noteSignatures(id, signatures),
+    );
+    const certifier: Certifier = new Certifier(lease, this.#options, {
+      ...shared,
+      exchange,
+      submissions: certifierQueue(submissions, outcomes),
+      onCertified: () => sender.resume(),
+      onRecorded: (txIds) => sender.noteRecorded(txIds),
+    });
+    const wakeCertifier = (): void => certifier.wake();
+    const sender = new SubmissionSender(lease, this.#options, {
+      ...shared,
+      finality: new Finality(finality, lease.address, chain),
+      onUncertified: wakeCertifier,
+    });
+    const onQueued = (txIds: readonly TxId[]): void => {
+      sender.noteQueued(txIds);
+      wakeCertifier();
+    };
+    const takeDue = async (call: Options): Promise<void> => {
+      if (outcomes.dueAborts(1).length > 0) wakeCertifier();
+      if (!delivers || outcomes.dueResults(1).length === 0) return;
+      // A command of the trustee may just have paid with this key. `account` reports a failure.
+      await refreshNonce(call).catch(() => {});
+      await queueDueResults(lease, { ...shared, onQueued }, call);
+      // Each round asks the chain, so results that follow closely gather for the next.
+      await this.#deps.clock.sleep(TURN_POLL_MS, call);
+    };
+    const everyMs = (): number | null => (outcomes.isEmpty ? null : TURN_POLL_MS);
+    const turn = new Job({ name: "queueing due results", everyMs, work: takeDue }, this.#deps);
+    const account = this.#job("reading the account's nonce", refreshNonce);
+    const review = this.#job("reading the queue", (call) =>
+      this.#reviewStore(lease, submissions, call),
+    );
+    this.#onOutcome = () => turn.wake();
+    this.#onHead = () => sender.noteHead();
+    const paying = delivers ? [sender, account, review] : [];
+    await runTogether([turn, certifier, ...paying], options).finally(() => exchange.withdraw());
+  }
+
+  /** Confirmations need two endpoints that agree, so each one that fails or lags is named. */
+  async #checkEndpoints(options: Options): Promise<void> {
+    const { chain, signer, problems, outcomes } = this.#deps;
+    const reports = await chain.endpointReports(signer.address, this.#options.finality, options);
+    if (reports.every(({ head }) => head === null)) outcomes.restartTurns();
+    const faults = reports.flatMap(({ endpoint, problem }) => {
+      if (problem === null) return [];
+      return problem.includes(endpoint) ? problem : `${endpoint}: ${problem}`;
+    });
+    const text = `${faults.length} of ${reports.length} can't be used: ${faults.join("; ")}`;
+    problems.set("endpoints", faults.length === 0 ? null : text, "chain endpoint");
+    if (!this.#options.delivers) return;
+    await this.#checkSigner(options);
+    await this.#checkBalance(reports, options);
+  }
+
+  /** A trustee that seldom delivers would else find out when it has to step in. */
+  async #checkSigner(options: Options): Promise<void> {
+    const { probeSigner, problems } = this.#deps;
+    const problem = await probeSigner?.(options).catch((error: unknown) => {
+      if (!(error instanceof SignerError)) throw error;
+      return `the paying key can't sign: ${error.message}`;
+    });
+    this.#canSign = problem === undefined;
+    problems.set("paying key", problem ?? null);
+  }
+
+  /** A trustee must learn of an empty account before its turn comes. */
+  async #checkBalance(reports: readonly EndpointReport[], options: Options): Promise<void> {
+    const { signer, problems } = this.#deps;
+    const [leastWei] = reports
+      .flatMap(({ problem, balanceWei }) => (problem === null ? (balanceWei ?? []) : []))
+      .sort((a, b) => Number(a - b));
+    this.#metrics.balance.set({}, Number(leastWei) / WEI_PER_ETHER);
+    const costWei = leastWei === undefined ? null : await this.#leastCost.readWei(options);
+    const isKnown = leastWei !== undefined && costWei !== null;
+    this.#canPay = isKnown && leastWei >= costWei;
+    this.#reportAbility();
+    if (!isKnown) return;
+    this.#deps.outcomes.noteAbility(this.#canPay && this.#canSign);
+    const text = `the paying account holds ${leastWei} wei, which pays for no transaction: fund ${signer.address}`;
+    problems.set("balance", this.#canPay ? null : text);
+  }
+
+  #reportAbility(): void {
+    this.#metrics.able.set({}, this.#isSending && this.#canPay && this.#canSign ? 1 : 0);
+  }
+
+  async #reviewStore(lease: SenderLease, store: OwnSenderStore, options: Options): Promise<void> {
+    this.#isSending = (await store.senderState(lease, options))?.frozen === null;
+    this.#reportAbility();
+    await this.#checkQuarantine(store, options);
+    await store.prune(options);
+  }
+
+  async #checkQuarantine(store: SenderStore, options: Options): Promise<void> {
+    const page = await store.list({ states: ["QUARANTINED"], after: null, limit: 1 }, options);
+    const [first] = page.submissions;
+    const advice = `When the cause is fixed, ${this.#options.resetAdvice}`;
+    const text = first && `${first.txId} is quarantined: ${first.reason}. ${advice}`;
+    this.#deps.problems.set("quarantine", text ?? null);
+    this.#metrics.quarantined.set({}, first ? 1 : 0);
+  }
+
+  #job(name: string, work: (options: Options) => Promise<void>): Job {
+    return new Job({ name, everyMs: () => CHECK_MS, work }, this.#deps);
+  }
+}
+
+/** Results wait in the store. Aborts wait in the log, and each node's journal notes their certificates. */
+function certifierQueue(store: OwnSenderStore, outcomes: OpenOutcomes): CertifierQueue {
+  return {
+    peekQueued: async (sender, limit, call) => {
+      const queued = await store.peekQueued(sender, limit, call);
+      const expired = queued.map(({ txId }) => txId).filter((txId) => outcomes.hasExpired(txId));
+      if (expired.length > 0) await store.abortQueued(expired, "its claim has expired", call);
+      return queued.filter(({ txId }) => !expired.includes(txId));
+    },
+    peekCertified: (sender, limit, call) => store.peekCertified(sender, limit, call),
+    peekAborted: async (limit) => outcomes.dueAborts(limit),
+    certify: async (lease, certificate, call) => {
+      if (certificate.batch.kind === "results") return store.certify(lease, certificate, call);
+      outcomes.markHandled(certificate.batch.txIds);
+      return "done";
+    },
+  };
+}

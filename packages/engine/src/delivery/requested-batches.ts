@@ -1,0 +1,44 @@
+import { type Batch, batchIdOf, type Bytes32, type ClusterId } from "@quorate/core";
+import type { AskedBatch, BatchSignatures, SignatureRequests } from "@quorate/ports";
+import type { CertifierExchange } from "./certifying/certifier.ts";
+
+type OnSigned = (id: Bytes32, signatures: BatchSignatures) => void;
+
+/** The certifier's batches in a node's memory, where the submitter has them in etcd. */
+export class RequestedBatches implements CertifierExchange {
+  readonly #clusterId: ClusterId;
+  readonly #requests: SignatureRequests;
+  readonly #onSigned: OnSigned;
+  readonly #batches = new Map<Bytes32, AskedBatch>();
+  readonly #withdrawals = new Map<Bytes32, () => void>();
+
+  constructor(clusterId: ClusterId, requests: SignatureRequests, onSigned: OnSigned) {
+    this.#clusterId = clusterId;
+    this.#requests = requests;
+    this.#onSigned = onSigned;
+  }
+
+  async ask(batch: Batch): Promise<void> {
+    const id = batchIdOf(batch, this.#clusterId);
+    if (this.#batches.has(id)) return;
+    this.#batches.set(id, { id, batch, signatures: new Map() });
+    const withdraw = this.#requests.request(batch, (signatures) => {
+      this.#batches.set(id, { id, batch, signatures });
+      this.#onSigned(id, signatures);
+    });
+    this.#withdrawals.set(id, withdraw);
+  }
+
+  async asked(): Promise<readonly AskedBatch[]> {
+    return [...this.#batches.values()];
+  }
+
+  /** @param ids default: all */
+  async withdraw(ids: readonly Bytes32[] = [...this.#batches.keys()]): Promise<void> {
+    for (const id of ids) {
+      this.#withdrawals.get(id)?.();
+      this.#withdrawals.delete(id);
+      this.#batches.delete(id);
+    }
+  }
+}

@@ -1,0 +1,124 @@
+import { ChainError } from "@quorate/ports";
+import { beforeEach, describe, expect, test } from "vitest";
+import { ADDRESS, faultAt, FINALIZED, HOUR_MS, names, SEVEN, tx } from "../../testing/fixtures.ts";
+import { SenderWorld } from "../../testing/sender-world.ts";
+
+let world: SenderWorld;
+
+beforeEach(() => {
+  world = new SenderWorld();
+});
+
+describe("on a chain whose endpoints have no state of final blocks", () => {
+  const FINAL_DEPTH = 60;
+
+  beforeEach(async () => {
+    world.finality = { kind: "confirmations", blocks: FINAL_DEPTH };
+    world.chain.terms.stateBlocks = 30;
+    world.chain.mine(100);
+    await world.start();
+  });
+
+  test("a nonce that a stranger took is given up when that is final, and not before", async () => {
+    await world.queueUnsent("a");
+    world.chain.takeNonce(ADDRESS);
+    await world.heads(FINAL_DEPTH - 1);
+    expect(await world.nonces()).toEqual([0n]);
+    await world.expectPaid(2 * FINAL_DEPTH);
+    expect(world.problems.text).toBeNull();
+  });
+
+  test("a stranger's transaction that a reorg takes back costs the nonce nothing", async () => {
+    await world.queueUnsent("a");
+    world.chain.takeNonce(ADDRESS);
+    await world.heads(20);
+    world.chain.reorg(25);
+    await world.expectPaid(FINAL_DEPTH + 10);
+    expect(await world.slotsOf()).toMatchObject([{ nonce: 0n, state: "FINALIZED_OK" }]);
+  });
+
+  // Null: the block's own number. The others are those of a chain below, far behind and far ahead.
+  test.each([null, 5n, 10n ** 9n])(
+    "a queued result that the contract holds already is settled once that is final (block number %s)",
+    async (blockBelow) => {
+      world.chain.terms.blockBelow = blockBelow;
+      world.chain.plant(tx("a"), SEVEN);
+      await world.queue("a");
+      await world.expectStates(FINAL_DEPTH - 2, "CERTIFIED");
+      await world.expectStates(45, "FINALIZED");
+      expect(world.chain.sent).toEqual([]);
+    },
+  );
+});
+
+describe("a final block that leaves the chain", () => {
+  const frozen = async () => (await world.submissions.senderState(world.sender))?.frozen?.reason;
+
+  beforeEach(async () => {
+    await world.start();
+    world.chain.mine(10);
+    await world.queue("a", ...names(7));
+    await world.expectPaid(3);
+  });
+
+  test.each([0, 1])("freezes the sender, though storing that fails %i times", async (failures) => {
+    let freezes = 0;
+    world.storeFault = (operation, when) => {
+      if (operation === "freeze" && when === "before" && freezes++ < failures) throw new Error();
+    };
+    world.chain.reorg(4);
+    await world.emptyHeads(5 + 3 * failures);
+    expect(freezes).toBeGreaterThan(failures);
+    expect(await frozen()).toContain("is no longer on the chain");
+  });
+
+  test("by the word of one lying endpoint freezes nothing", async () => {
+    world.chainFault = () => ({ disagree: true });
+    await world.heads(5);
+    expect(await frozen()).toBeUndefined();
+  });
+});
+
+describe("what a chain owes", () => {
+  test("a final block: that it names none is said within a minute, with the setting to change", async () => {
+    world.finality = FINALIZED;
+    await world.start();
+    await world.queue("a");
+    await world.heads(30);
+    expect(world.problems.text).toBeNull();
+    await world.heads(30);
+    expect(world.problems.text).toContain("set chain.finality to a number of confirmations");
+  });
+
+  test("a new block while something waits for one, and none while nothing does", async () => {
+    await world.start();
+    await world.heads(1);
+    await world.clock.advance(HOUR_MS);
+    expect(world.problems.text).toBeNull();
+    await world.queue("a");
+    await world.clock.advance(30_000);
+    expect(world.problems.text).toBeNull();
+    await world.clock.advance(30_000);
+    expect(world.problems.text).toContain("name no new block");
+    await world.expectPaid(3);
+    expect(world.problems.text).toBeNull();
+  });
+
+  const away = new ChainError("RPC_ERROR", "rpc.example: HTTP 401", { retryable: true });
+  test.each([
+    ["all reads", () => void (world.chainFault = faultAt("read", { fail: true }))],
+    ["the newest block alone", () => void (world.chain.head = () => Promise.reject(away))],
+  ])("nothing while %s fail: that is said, and no advice about finality", async (_what, fail) => {
+    await world.start();
+    await world.queue("a");
+    let texts = "";
+    fail();
+    for (let i = 0; i < 64; i++) {
+      if (i === 60) world.chainFault = () => null;
+      await world.clock.advance(5_000);
+      texts += world.problems.text;
+    }
+    expect(texts).toContain("ask the provider, or add another endpoint");
+    expect(texts).not.toContain("chain.finality");
+  });
+});

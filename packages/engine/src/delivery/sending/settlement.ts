@@ -1,0 +1,88 @@
+import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
+import type { SenderLease, Submission, SenderStore } from "@quorate/ports";
+import { throwIfFenced } from "@quorate/runtime";
+import type { SubmitterUses } from "../uses.ts";
+import type { Options } from "../../shared/uses.ts";
+import type { Finality } from "./finality.ts";
+import type { StageClock } from "./stage-clock.ts";
+
+export interface SettlementDependencies extends SubmitterUses<"clock" | "logger" | "metrics"> {
+  readonly submissions: Pick<SenderStore, "list" | "markAlreadyRecorded" | "quarantine">;
+  readonly finality: Finality;
+  readonly stages: StageClock;
+  /** Results are final. */
+  readonly onProgress?: () => void;
+  /** The contract holds none of these at this final block. */
+  readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
+}
+
+/** What waits for longer may have been delivered by somebody else, in ms. What is mined is followed by its receipt. */
+const LATE_MS = 30_000;
+/** So many pages are looked through at once; the next time goes on from there. */
+const PAGES_AT_ONCE = 5;
+
+/**
+ * Ends submissions that the contract holds at a final block, whoever brought them there and whatever became of their nonces:
+ * anybody may deliver a certificate.
+ */
+export class Settlement {
+  readonly #deps: SettlementDependencies;
+  readonly #lease: SenderLease;
+  /** Seen in the contract before it was final. */
+  readonly #recorded = new Set<TxId>();
+  #after: string | null = null;
+
+  constructor(lease: SenderLease, dependencies: SettlementDependencies) {
+    this.#lease = lease;
+    this.#deps = dependencies;
+  }
+
+  /** The contract holds these at its newest block. */
+  noteRecorded(txIds: readonly TxId[]): void {
+    for (const txId of txIds) this.#recorded.add(txId);
+  }
+
+  async settle(options: Options): Promise<void> {
+    const { submissions, clock } = this.#deps;
+    for (let pages = 0; pages < PAGES_AT_ONCE; pages++) {
+      const page = { states: WAITING_STATES, after: this.#after, limit: LIMITS.chainBatchMax };
+      const { submissions: waiting, next } = await submissions.list(page, options);
+      const lateMs = clock.nowMs() - LATE_MS;
+      const due = waiting.filter((s) => s.queuedAtMs <= lateMs || this.#recorded.has(s.txId));
+      await this.#settleAmong(due, options);
+      this.#after = next;
+      if (next === null) return;
+    }
+  }
+
+  async #settleAmong(waiting: readonly Submission[], options: Options): Promise<void> {
+    const { submissions, finality, stages, metrics, logger, onProgress, onUnrecorded } = this.#deps;
+    if (waiting.length === 0) return;
+    const final = await finality.refresh(options);
+    if (final === null) return;
+    const txIds = waiting.map(({ txId }) => txId);
+    const records = await finality.records.recordsOf(txIds, final, options);
+    const unrecorded = waiting.filter((_, i) => (records[i] ?? null) === null);
+    onUnrecorded?.(unrecorded, final.number);
+    for (const [i, { txId, value }] of waiting.entries()) {
+      const record = records[i] ?? null;
+      if (record === null || record.blockNumber > final.number) continue;
+      const { blockNumber } = record;
+      const same = record.value === value;
+      const reason = `the contract holds ${record.value} since block ${blockNumber}`;
+      throwIfFenced(
+        same
+          ? await submissions.markAlreadyRecorded(this.#lease, txId, blockNumber, options)
+          : await submissions.quarantine(this.#lease, txId, reason, options),
+      );
+      this.#recorded.delete(txId);
+      metrics.submissions.inc({ outcome: same ? "finalized" : "quarantined" });
+      if (same) stages.reached(txId, "finalized");
+      else {
+        stages.forget(txId);
+        logger.error("the contract holds another value for a queued result", { txId, reason });
+      }
+      onProgress?.();
+    }
+  }
+}

@@ -1,0 +1,251 @@
+import {
+  carriesBatch,
+  type ResultItem,
+  recordKeyOf,
+  type SlotState,
+  type TxId,
+} from "@quorate/core";
+import type {
+  BlockRef,
+  Chain,
+  ChainReceipt,
+  ChainSigner,
+  FinalizedItem,
+  SenderLease,
+  Slot,
+  SenderStore,
+} from "@quorate/ports";
+import { eachAlone, throwIfFenced } from "@quorate/runtime";
+import type { SubmitterUses } from "../uses.ts";
+import type { Options } from "../../shared/uses.ts";
+import type { Finality } from "./finality.ts";
+import type { StageClock } from "./stage-clock.ts";
+
+export interface ReconcilerOptions {
+  /** How often a result goes again after a transaction that failed, before a person must look. */
+  readonly requeuesMax: number;
+}
+
+export interface ReconcilerDependencies extends SubmitterUses<"logger" | "metrics" | "clusterId"> {
+  readonly chain: Pick<Chain, "receipt" | "blockAt" | "transactionCount">;
+  readonly signer: Pick<ChainSigner, "address">;
+  readonly submissions: Pick<
+    SenderStore,
+    "liveSlots" | "markIncluded" | "markReorged" | "markFinalized"
+  >;
+  readonly finality: Finality;
+  readonly stages: StageClock;
+  /** A nonce is in a block, or final: there is room for another, or something to confirm or to send again. */
+  readonly onProgress: () => void;
+  /** The block of this nonce's transaction left the chain. */
+  readonly onReorged: (nonce: bigint) => void;
+}
+
+type Inclusion = Pick<ChainReceipt, "hash" | "blockNumber" | "blockHash">;
+
+/** What one look at the chain tells of many nonces. */
+interface SharedReads {
+  readonly blockAt: (number: bigint) => Promise<BlockRef | null>;
+  /** Nonces that the account has used at the head, by one endpoint. */
+  readonly count: (at: "latest") => Promise<bigint>;
+}
+
+/**
+ * Moves nonces by what is on the chain, and by nothing else: receipts in canonical blocks, counts, and the contract's own
+ * records. What decides for good is taken only from endpoints that agree.
+ */
+export class SlotReconciler {
+  readonly #options: ReconcilerOptions;
+  readonly #deps: ReconcilerDependencies;
+  readonly #lease: SenderLease;
+  #live = 0;
+
+  constructor(
+    lease: SenderLease,
+    options: ReconcilerOptions,
+    dependencies: ReconcilerDependencies,
+  ) {
+    this.#lease = lease;
+    this.#options = options;
+    this.#deps = dependencies;
+  }
+
+  /** Nonces that were not final when last looked at. */
+  get live(): number {
+    return this.#live;
+  }
+
+  /** Reads how each live nonce stands, and moves it there. One that can't be read holds up no other. */
+  async refreshStatus(options: Options): Promise<void> {
+    const { submissions, chain, signer } = this.#deps;
+    const slots = await submissions.liveSlots(this.#lease, options);
+    this.#live = slots.length;
+    const shared: SharedReads = {
+      blockAt: once((number) => chain.blockAt(number, options)),
+      count: once((at) => chain.transactionCount(signer.address, at, options)),
+    };
+    await eachAlone(slots, async (slot) => {
+      const { included } = slot;
+      const block = included === null ? null : await shared.blockAt(included.blockNumber);
+      // While its block stands, the receipt is read again only when it is to be final.
+      const stands = block !== null && block.hash === included?.blockHash;
+      const found = stands ? included : await this.#findReceipt(slot, options);
+      if (found === null) await this.#noteAbsent(slot, shared, options);
+      else await this.#noteIncluded(slot, found, shared, options);
+    });
+  }
+
+  async #findReceipt(
+    slot: Slot,
+    options: Options & { readonly agreed?: boolean },
+  ): Promise<ChainReceipt | null> {
+    for (const attempt of slot.attempts.toReversed()) {
+      const receipt = await this.#deps.chain.receipt(attempt.hash, options);
+      if (receipt !== null) return receipt;
+    }
+    return null;
+  }
+
+  async #noteIncluded(
+    slot: Slot,
+    found: Inclusion & Partial<ChainReceipt>,
+    shared: SharedReads,
+    options: Options,
+  ): Promise<void> {
+    const { submissions, stages, chain, finality, onProgress } = this.#deps;
+    const { hash, blockNumber, blockHash, status } = found;
+    if (
+      status !== undefined &&
+      (slot.included?.hash !== hash || slot.included.blockHash !== blockHash)
+    ) {
+      const inclusion = { hash, blockNumber, blockHash, status };
+      throwIfFenced(await submissions.markIncluded(this.#lease, slot.nonce, inclusion, options));
+      for (const item of slot.items) stages.reached(item.txId, "included");
+      onProgress();
+    }
+    const final = finality.block;
+    if (final === null || blockNumber > final.number) return;
+    // Once more, from endpoints that agree: only then is it for good.
+    const receipt = await chain.receipt(hash, { ...options, agreed: true });
+    if (receipt === null) await this.#noteAbsent({ ...slot, state: "INCLUDED" }, shared, options);
+    else if (receipt.blockNumber <= final.number)
+      await this.#finalize(slot, receipt, final, options);
+  }
+
+  /** No transaction of this nonce is in a block that we were told of: it waits, or a stranger's has the nonce. */
+  async #noteAbsent(slot: Slot, shared: SharedReads, options: Options): Promise<void> {
+    const { submissions, finality, onReorged, logger } = this.#deps;
+    const { nonce, items } = slot;
+    if (slot.state === "INCLUDED") {
+      const reason = "its block left the chain";
+      throwIfFenced(await submissions.markReorged(this.#lease, nonce, reason, options));
+      onReorged(nonce);
+    }
+    const final = finality.block;
+    if (final === null || (await shared.count("latest")) <= nonce) return;
+    if ((await finality.usedNonces(final, options)) <= nonce) return;
+    // Read anew: what was mined was stored before it was sent. And a receipt says more than a count.
+    const live = await submissions.liveSlots(this.#lease, options);
+    const now = live.find((other) => other.nonce === nonce);
+    if (now === undefined) return;
+    if ((await this.#findReceipt(now, { ...options, agreed: true })) !== null) return;
+    const judged = await this.#judgeByContract(items, final, options);
+    if (judged === null) return;
+    await this.#end(slot, "FINALIZED_FOREIGN", final.number, [...judged.values()], options);
+    this.#deps.metrics.foreignNonces.inc({});
+    logger.error("another transaction used the submitter's nonce", {
+      nonce: nonce.toString(),
+      items: items.length,
+    });
+  }
+
+  async #finalize(
+    slot: Slot,
+    receipt: ChainReceipt,
+    final: BlockRef,
+    options: Options,
+  ): Promise<void> {
+    const { clusterId, logger } = this.#deps;
+    const kind = slot.attempts.find((a) => a.hash === receipt.hash)?.kind;
+    const succeeded =
+      kind === undefined || carriesBatch(kind) ? "FINALIZED_OK" : "FINALIZED_CANCEL";
+    const state = receipt.status === "reverted" ? "FINALIZED_REVERTED" : succeeded;
+    const events = new Map(receipt.events.map((event) => [event.key, event]));
+    const eventOf = (txId: TxId) => events.get(recordKeyOf(clusterId, txId));
+    const unsaid = slot.items.filter(({ txId }) => eventOf(txId) === undefined);
+    const judged = await this.#judgeByContract(unsaid, final, options);
+    if (judged === null) return;
+    const items = slot.items.map(({ txId, value }): FinalizedItem => {
+      const event = eventOf(txId);
+      if (event === undefined) return judged.get(txId) ?? { txId, outcome: "again", txHash: null };
+      if (event.value !== value) return { txId, outcome: "quarantine", txHash: null };
+      // What counts is the value that stands in the contract: anybody may have delivered it before.
+      const txHash = event.kind === "recorded" ? receipt.hash : null;
+      return { txId, outcome: "finalized", txHash };
+    });
+    await this.#end(slot, state, receipt.blockNumber, items, options);
+    logger.info("chain transaction final", {
+      nonce: slot.nonce.toString(),
+      hash: receipt.hash,
+      block: receipt.blockNumber.toString(),
+      state,
+    });
+  }
+
+  /**
+   * What the contract itself holds decides: a result goes again only when it holds nothing.
+   * @returns null while one of them is recorded in a block that is not final
+   */
+  async #judgeByContract(
+    items: readonly ResultItem[],
+    final: BlockRef,
+    options: Options,
+  ): Promise<ReadonlyMap<ResultItem["txId"], FinalizedItem> | null> {
+    const txIds = items.map(({ txId }) => txId);
+    const records = await this.#deps.finality.records.recordsOf(txIds, final, options);
+    if (records.some((record) => record !== null && record.blockNumber > final.number)) return null;
+    return new Map(
+      items.map(({ txId, value }, i) => {
+        const record = records[i] ?? null;
+        const outcome =
+          record === null ? "again" : record.value === value ? "finalized" : "quarantine";
+        return [txId, { txId, outcome, txHash: null }];
+      }),
+    );
+  }
+
+  async #end(
+    slot: Slot,
+    state: Exclude<SlotState, "RESERVED" | "SIGNED" | "INCLUDED">,
+    blockNumber: bigint,
+    items: readonly FinalizedItem[],
+    options: Options,
+  ): Promise<void> {
+    const { submissions, metrics, stages, logger, onProgress } = this.#deps;
+    // What was cancelled, or lost its nonce to a stranger, is not the results' fault.
+    const blameless = state === "FINALIZED_CANCEL" || state === "FINALIZED_FOREIGN";
+    const requeuesMax = blameless ? null : this.#options.requeuesMax;
+    const final = { state, blockNumber, items, requeuesMax };
+    throwIfFenced(await submissions.markFinalized(this.#lease, slot.nonce, final, options));
+    for (const { txId, outcome } of items) {
+      if (outcome === "again") continue;
+      metrics.submissions.inc({ outcome: outcome === "finalized" ? "finalized" : "quarantined" });
+      if (outcome === "finalized") stages.reached(txId, "finalized");
+      else {
+        stages.forget(txId);
+        logger.error("the chain holds another value for this transaction", { txId });
+      }
+    }
+    onProgress();
+  }
+}
+
+/** The same answer for the same argument, asked for once. */
+function once<A, T>(ask: (argument: A) => Promise<T>): (argument: A) => Promise<T> {
+  const answers = new Map<A, Promise<T>>();
+  return (argument) => {
+    const answer = answers.get(argument) ?? ask(argument);
+    answers.set(argument, answer);
+    return answer;
+  };
+}

@@ -1,0 +1,189 @@
+import type { TxId } from "@quorate/core";
+import type { BlockRef, SenderLease, SenderStore, Submission } from "@quorate/ports";
+import { Job, type Running, runTogether } from "@quorate/runtime";
+import type { SubmitterUses } from "../uses.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
+import type { BatchSize } from "../certifying/batch-size.ts";
+import { Broadcaster } from "./broadcaster.ts";
+import type { Finality } from "./finality.ts";
+import { Repricer, type RepricerOptions } from "./repricer.ts";
+import { Settlement } from "./settlement.ts";
+import { type ReconcilerOptions, SlotReconciler } from "./slot-reconciler.ts";
+import { SlotSigning } from "./slot-signing.ts";
+import { StageClock } from "./stage-clock.ts";
+
+export interface SenderOptions extends BatchSenderOptions, RepricerOptions, ReconcilerOptions {
+  /** A transaction that is in no block is sent again after so long, in ms. */
+  readonly resendMs: number;
+}
+
+export interface SenderDependencies
+  extends Uses<"clock" | "logger" | "recover" | "chain">,
+    SubmitterUses<"metrics" | "problems" | "clusterId" | "signer" | "charters" | "spans"> {
+  readonly submissions: SenderStore;
+  readonly finality: Finality;
+  readonly batchSize: BatchSize;
+  /** Results may be final. */
+  readonly onProgress?: () => void;
+  /** Results are to be signed anew. */
+  readonly onUncertified: () => void;
+  /** It has sent a batch, and looks for the next. */
+  readonly onSent?: () => void;
+  /** It has stopped after one or more batches: none is left, the window is full, or a call has failed. */
+  readonly onPaused?: () => void;
+  /** The contract holds none of these at this final block. */
+  readonly onUnrecorded?: (waiting: readonly Submission[], final: bigint) => void;
+}
+
+/** A job that gets no news runs so often, in ms. */
+const EVERY_MS = 10_000;
+/** What a chain owes to transactions that wait for it: a new block in so long, and a final block at all. */
+const PATIENCE_MS = 45_000;
+
+/**
+ * Puts certified results on the chain and follows them until they are final. The order is the safety (R9): signed bytes are
+ * committed together with their nonce, read back, and only then sent; receipts, counts and the contract's records move
+ * state, an endpoint's words never do.
+ */
+export class SubmissionSender implements Running {
+  /** Each runs by itself and fails alone. All need the database; what else they need of the world is said at each. */
+  readonly #jobs: Readonly<
+    Record<"send" | "settle" | "follow" | "finality" | "resend" | "replace" | "fill", Job>
+  >;
+  readonly #lease: SenderLease;
+  readonly #deps: SenderDependencies;
+  readonly #unfreezeAdvice: string;
+  readonly #stages: StageClock;
+  readonly #reconciler: SlotReconciler;
+  readonly #settlement: Settlement;
+  /** When the chain last showed that it goes on, or nothing waited for it. */
+  readonly #seenMs: { head: number; final: number };
+
+  constructor(lease: SenderLease, options: SenderOptions, dependencies: SenderDependencies) {
+    const { chain, signer, clock } = dependencies;
+    const nowMs = clock.monotonicMs();
+    this.#lease = lease;
+    this.#unfreezeAdvice = options.resetAdvice ?? "unfreeze with: quorate submissions unfreeze";
+    this.#deps = dependencies;
+    this.#seenMs = { head: nowMs, final: nowMs };
+    this.#stages = new StageClock(dependencies);
+    const shared = {
+      ...dependencies,
+      stages: this.#stages,
+      signing: new SlotSigning(chain, signer),
+    };
+    this.#settlement = new Settlement(lease, shared);
+    const broadcaster = new Broadcaster(lease, options, shared);
+    const batches = new BatchSender(lease, options, {
+      ...shared,
+      broadcaster,
+      onRecorded: (txIds) => this.noteRecorded(txIds),
+    });
+    const repricer = new Repricer(lease, options, { ...shared, broadcaster });
+    this.#reconciler = new SlotReconciler(lease, options, {
+      ...shared,
+      onReorged: (nonce) => {
+        broadcaster.forget(nonce);
+        this.#jobs.resend.wake();
+      },
+      onProgress: () => {
+        // There may be room in the window, or a batch that goes again.
+        this.#jobs.send.wake();
+        dependencies.onProgress?.();
+      },
+    });
+    const { resendMs, bumpAfterMs } = options;
+    const soonMs = Math.min(EVERY_MS / 2, bumpAfterMs / 4);
+    const job = (name: string, everyMs: number, work: (options: Options) => Promise<void>): Job =>
+      new Job({ name, everyMs: () => Math.min(everyMs, EVERY_MS), work }, dependencies);
+    this.#jobs = {
+      // The contract's records, a gas estimate, fees, the signer.
+      send: job("sending certified results", EVERY_MS, (o) => batches.sendCertified(o)),
+      // The contract's records, the final block.
+      settle: job("settling what the contract holds", EVERY_MS, (o) => this.#settlement.settle(o)),
+      // Receipts and blocks.
+      follow: job("reading receipts", EVERY_MS, async (o) => {
+        const { live } = this.#reconciler;
+        await this.#reconciler.refreshStatus(o);
+        if (live === 0 && this.#reconciler.live > 0) this.#jobs.finality.wake();
+      }),
+      // The final block.
+      finality: job("reading the final block", EVERY_MS, (o) => this.#followFinality(o)),
+      // Nothing but endpoints that take it.
+      resend: job("sending again", resendMs, (o) => broadcaster.resend(o)),
+      // The account's count, fees, the signer.
+      replace: job("replacing what is stuck", soonMs, (o) => repricer.replaceStuck(o)),
+      fill: job("filling unused nonces", soonMs, (o) => repricer.fillGaps(o)),
+    };
+  }
+
+  /** Runs until aborted. Rejects with FencedError when another process leads. */
+  async run(options: Options): Promise<void> {
+    await runTogether(Object.values(this.#jobs), options);
+  }
+
+  noteQueued(txIds: readonly TxId[]): void {
+    this.#stages.queued(txIds);
+  }
+
+  /** The contract holds these at its newest block. */
+  noteRecorded(txIds: readonly TxId[]): void {
+    this.#settlement.noteRecorded(txIds);
+    this.#jobs.settle.wake();
+  }
+
+  /** A batch may have a nonce now: it was certified, or the sender is no longer frozen. */
+  resume(): void {
+    this.#jobs.send.wake();
+  }
+
+  noteHead(): void {
+    this.#seenMs.head = this.#deps.clock.monotonicMs();
+    this.#jobs.follow.wake();
+    this.#jobs.finality.wake();
+  }
+
+  async #followFinality(options: Options): Promise<void> {
+    const { finality, submissions, logger } = this.#deps;
+    // A chain may make blocks for transactions only: while nothing waits it owes nothing.
+    if (this.#reconciler.live === 0) return this.#judgeChain(null);
+    const before = finality.block;
+    let final: BlockRef | null;
+    try {
+      final = await finality.refresh(options);
+      if (this.#isLate("head")) await this.#deps.chain.head(options);
+    } catch (error) {
+      // Endpoints that fail say nothing about the chain. Advice about its finality would be wrong now.
+      this.#judgeChain(null);
+      throw error;
+    }
+    this.#judgeChain({ final });
+    if (final?.hash !== before?.hash) this.#jobs.follow.wake();
+    const broken = await finality.findBroken(options);
+    if (broken === null) return;
+    logger.error("finality was broken; the sender is frozen", { broken });
+    const reason = `${broken}: results that were confirmed may be gone; look, and ${this.#unfreezeAdvice}`;
+    await submissions.freeze(this.#lease, reason, options);
+    finality.noteBroken();
+  }
+
+  #isLate(what: "head" | "final"): boolean {
+    return this.#deps.clock.monotonicMs() - this.#seenMs[what] > PATIENCE_MS;
+  }
+
+  /** @param answer what endpoints say is final; null when they fail, or when nothing waits */
+  #judgeChain(answer: { readonly final: BlockRef | null } | null): void {
+    const { clock, problems } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    if (answer === null) this.#seenMs.head = nowMs;
+    if (answer === null || answer.final !== null) this.#seenMs.final = nowMs;
+    const still = `${this.#reconciler.live} transactions wait, and the endpoints answer, but name no new block: the chain stands still. If it makes blocks for transactions only, set chain.finality to 0 confirmations`;
+    problems.set("head", this.#isLate("head") ? still : null);
+    const endless =
+      "the endpoints answer, but name no final block, so nothing can be confirmed: set chain.finality to a number of confirmations";
+    // Nothing new is final either while the chain stands still.
+    const isEndless = this.#isLate("final") && !this.#isLate("head");
+    problems.set("no final block", isEndless ? endless : null);
+  }
+}

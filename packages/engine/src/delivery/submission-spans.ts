@@ -1,0 +1,156 @@
+import type { TxId } from "@quorate/core";
+import type {
+  Attempt,
+  Clock,
+  Slot,
+  SpanAttributes,
+  SpanName,
+  SubmissionStore,
+  TakeRefusal,
+  Tracer,
+} from "@quorate/ports";
+import { overriding } from "../shared/util/port-overrides.ts";
+
+/** How the claim in etcd, which is this system's lock, came out. */
+export type LockOutcome = "claimed" | "conflict" | "unbacked" | "dissent" | "unknown";
+
+/** Which of a submission's writes it was. */
+export type PersistStep = "queue" | "nonce" | "final" | "confirmed";
+
+export type PersistOutcome =
+  | "written"
+  /** Whether it was written is not known. */
+  | "failed"
+  /** This process leads no more. */
+  | "fenced";
+
+/**
+ * The spans of submissions. Their parents are known spans, so any submitter can go on with a transaction's trace.
+ *
+ * Made only where tracing is on. For a transaction that is not traced, nothing is allocated.
+ */
+export class SubmissionSpans {
+  readonly #deps: { readonly tracer: Tracer; readonly clock: Clock };
+
+  constructor(dependencies: { readonly tracer: Tracer; readonly clock: Clock }) {
+    this.#deps = dependencies;
+  }
+
+  /** When something begins that may become a span. */
+  now(): number {
+    return this.#deps.clock.monotonicMs();
+  }
+
+  /** A claim was decided on and, unless the votes do not support it, tried in etcd. */
+  locked(txId: TxId, startMs: number, outcome: LockOutcome): void {
+    const { tracer } = this.#deps;
+    if (!tracer.samples(txId)) return;
+    const span = tracer.start("submission.lock", {
+      parent: "threshold",
+      knownAs: outcome === "claimed" ? "claim" : undefined,
+      startMs,
+      attributes: { "quorate.tx_id": txId },
+    });
+    span.end(this.now(), { "quorate.outcome": outcome }, outcome === "unknown");
+  }
+
+  /** A slot's newest attempt was handed to the chain's endpoints. */
+  submitted(slot: Slot, attempt: Attempt, startMs: number, outcome: string): void {
+    this.#each("submission.submit", idsOf(slot.items), startMs, {
+      "quorate.outcome": outcome,
+      "quorate.step": attempt.kind.toLowerCase(),
+      "quorate.nonce": slot.nonce.toString(),
+      "quorate.chain_tx": attempt.hash,
+      "quorate.batch": slot.items.length,
+    });
+  }
+
+  /** Something about submissions was written to PostgreSQL, or was not. */
+  persisted(
+    step: PersistStep,
+    txIds: readonly TxId[],
+    startMs: number,
+    outcome: PersistOutcome,
+    more: SpanAttributes = {},
+  ): void {
+    this.#each("submission.persist", txIds, startMs, {
+      "quorate.step": step,
+      "quorate.outcome": outcome,
+      "quorate.batch": txIds.length,
+      ...more,
+    });
+  }
+
+  #each(name: SpanName, txIds: readonly TxId[], startMs: number, attributes: SpanAttributes): void {
+    const endMs = this.now();
+    for (const txId of txIds) {
+      if (!this.#deps.tracer.samples(txId)) continue;
+      const span = this.#deps.tracer.start(name, {
+        parent: "claim",
+        startMs,
+        attributes: { "quorate.tx_id": txId, ...attributes },
+      });
+      span.end(endMs, {}, attributes["quorate.outcome"] === "failed");
+    }
+  }
+}
+
+/** The same store, whose writes on the way from the queue to finality are `submission.persist` spans. */
+export function withSpans(store: SubmissionStore, spans: SubmissionSpans): SubmissionStore {
+  async function timed<T>(
+    step: PersistStep,
+    call: () => Promise<T>,
+    asked: readonly TxId[],
+    look: (result: T) => Persisted = () => ({ txIds: asked }),
+  ): Promise<T> {
+    const startMs = spans.now();
+    try {
+      const result = await call();
+      const { txIds, outcome = "written", more = {} } = look(result);
+      spans.persisted(step, txIds, startMs, outcome, more);
+      return result;
+    } catch (error) {
+      spans.persisted(step, asked, startMs, "failed");
+      throw error;
+    }
+  }
+  return overriding(store, {
+    enqueue: (rows, sender, options) =>
+      timed("queue", () => store.enqueue(rows, sender, options), idsOf(rows)),
+    assign: (lease, request, options) =>
+      timed("nonce", () => store.assign(lease, request, options), [], taken),
+    reserve: (lease, request, options) =>
+      timed("nonce", () => store.reserve(lease, request, options), [], taken),
+    markFinalized: (lease, nonce, final, options) =>
+      timed(
+        "final",
+        () => store.markFinalized(lease, nonce, final, options),
+        idsOf(final.items),
+        (outcome) => ({
+          txIds: idsOf(final.items),
+          outcome: outcome === "done" ? "written" : "fenced",
+          more: { "quorate.nonce": nonce.toString() },
+        }),
+      ),
+    markConfirmed: (txIds, options) =>
+      timed("confirmed", () => store.markConfirmed(txIds, options), txIds),
+  });
+}
+
+interface Persisted {
+  readonly txIds: readonly TxId[];
+  readonly outcome?: PersistOutcome;
+  readonly more?: SpanAttributes;
+}
+
+const idsOf = (items: readonly { readonly txId: TxId }[]): readonly TxId[] =>
+  items.map(({ txId }) => txId);
+
+/** Asked for by the batch's name: what it holds is in the slot. */
+function taken(
+  result: { readonly kind: "assigned" | "reserved"; readonly slot: Slot } | TakeRefusal,
+): Persisted {
+  if (!("slot" in result)) return { txIds: [] };
+  const { items, nonce } = result.slot;
+  return { txIds: idsOf(items), more: { "quorate.nonce": nonce.toString() } };
+}

@@ -1,0 +1,22 @@
+import type { ClusterId } from "@quorate/core";
+import type { AuditLog, ChainSigner, SenderLease, SubmissionStore } from "@quorate/ports";
+import type { Problems } from "@quorate/runtime";
+import type { TrustedCharters } from "../shared/contract/trusted-charters.ts";
+import type { SubmitterMetrics } from "../shared/monitoring/metrics.ts";
+import type { Common } from "../shared/uses.ts";
+import type { SubmissionSpans } from "./submission-spans.ts";
+
+interface OfSubmitter extends Common {
+  readonly metrics: SubmitterMetrics;
+  readonly problems: Problems;
+  readonly clusterId: ClusterId;
+  readonly signer: ChainSigner;
+  readonly submissions: SubmissionStore;
+  readonly lease: SenderLease;
+  readonly audit: AuditLog;
+  readonly charters: Pick<TrustedCharters, "counting">;
+  readonly spans?: SubmissionSpans | undefined;
+}
+
+/** The named dependencies of the submitter, and of a node that delivers results. */
+export type SubmitterUses<Name extends keyof OfSubmitter> = Pick<OfSubmitter, Name>;

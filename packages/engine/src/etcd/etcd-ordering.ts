@@ -1,0 +1,70 @@
+import type {
+  AbortOptions,
+  Check,
+  ClusterConfig,
+  NodeFeed,
+  Ordering,
+  OrderingHost,
+  RecorderHooks,
+  VoteRecorder,
+} from "@quorate/ports";
+import { checkOf } from "@quorate/runtime";
+import { StoreProbe } from "../shared/monitoring/store-probe.ts";
+import type { PipelineDependencies, PipelineOptions } from "./pipeline/vote-pipeline-options.ts";
+import { VotePipeline } from "./pipeline/vote-pipeline.ts";
+
+export interface EtcdOrderingDependencies
+  extends Omit<PipelineDependencies, "onConflict" | "onRefused"> {
+  readonly config: () => ClusterConfig;
+}
+
+/** Orders votes by guarded commits to etcd (R3). Each node decides, and judges deadlines, itself. */
+export class EtcdOrdering implements Ordering, NodeFeed {
+  /** etcd's reads are linearizable, so the tally never lags behind the order. */
+  readonly mayVote = true;
+  readonly #options: PipelineOptions;
+  readonly #deps: EtcdOrderingDependencies;
+  readonly #probe: StoreProbe;
+  #pipeline: VotePipeline | null = null;
+  #isWatching = false;
+
+  constructor(options: PipelineOptions, dependencies: EtcdOrderingDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#probe = new StoreProbe(dependencies);
+  }
+
+  load(options?: AbortOptions): Promise<void> {
+    return this.#deps.store.start(options);
+  }
+
+  wire(node: OrderingHost, { onConflict, onRefused }: RecorderHooks): VoteRecorder {
+    const dependencies = { ...this.#deps, onConflict, onRefused };
+    const pipeline = new VotePipeline(this.#deps.config(), this.#options, dependencies);
+    node.observe((seen) => {
+      if (seen.kind === "charters") pipeline.setConfig(seen.config);
+      else if (seen.kind === "overdue") pipeline.judgeDeadline(seen.txId, seen.sinceMs);
+    });
+    this.#pipeline = pipeline;
+    return pipeline;
+  }
+
+  watch: NodeFeed["watch"] = async (after, onChanges, options) => {
+    const expected = this.#pipeline?.expected;
+    this.#isWatching = true;
+    try {
+      await this.#deps.store.watch(after, onChanges, { ...options, expected });
+    } finally {
+      this.#isWatching = false;
+    }
+  };
+
+  run(options: { readonly signal: AbortSignal }): Promise<void> {
+    return this.#probe.run(options);
+  }
+
+  checks(): readonly Check[] {
+    const problem = this.#probe.trouble(this.#isWatching, this.#pipeline?.failingSinceMs ?? null);
+    return [checkOf("etcd", problem, "watching and committing")];
+  }
+}

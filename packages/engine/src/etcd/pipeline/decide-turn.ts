@@ -1,0 +1,56 @@
+import {
+  type Charter,
+  type DecideContext,
+  type DecideInput,
+  type Decision,
+  decide,
+  isSettled,
+  type TxSnapshot,
+  withClaim,
+} from "@quorate/core";
+import type { ClusterConfig } from "@quorate/ports";
+import { charterFor } from "../../trustee/voting/charter-for.ts";
+import type { PipelineDependencies } from "./vote-pipeline-options.ts";
+
+/** `decide` as a node calls it: under the transaction's charter, and without the votes of muted trustees. */
+export function decideTurn(
+  stored: TxSnapshot,
+  input: DecideInput & Pick<DecideContext, "onStep">,
+  config: ClusterConfig,
+  dependencies: PipelineDependencies,
+): Decision {
+  const { view, verify, muted } = dependencies;
+  const { votes, deadlinePassed, onStep } = input;
+  const { record, status } = withClaim(stored);
+  const set = charterOf(stored, config, dependencies);
+  if (set === undefined) {
+    const outcomes = votes.map(() => ({ kind: "WRONG_EPOCH" }) as const);
+    return { outcomes, writes: null, outage: false, more: false };
+  }
+  // Unclaimed at its deadline: a submitter that started later may hear who is muted here. If not, it removes the abort.
+  const hearsAll = isSettled(status) || (deadlinePassed && status === "THRESHOLD_REACHED");
+  const reopens = record !== null && record.epoch !== set.epoch;
+  const snapshot: TxSnapshot = reopens ? { ...stored, status: "COLLECTING", record: null } : stored;
+  const heard = hearsAll || muted === undefined ? snapshot : muted.sift(snapshot, set, votes);
+  const decision = decide(heard, input, { set, bans: view.bans, verify, onStep });
+  if (heard === snapshot || decision.writes === null) return decision;
+  // A vote that was set aside stays in etcd, so it stays in its value's counter (I7).
+  const [counts, newVotes] = [new Map(decision.writes.counts), decision.writes.newVotes];
+  const counted = new Set([...heard.votes.keys(), ...newVotes.map(({ vote }) => vote.nodeId)]);
+  for (const [name, { vote }] of snapshot.votes)
+    if (!counted.has(name) && vote.charter === set.fingerprint && counts.has(vote.value))
+      counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);
+  return { ...decision, writes: { ...decision.writes, counts } };
+}
+
+/** What is decided is never reopened, nor what others have opened under a charter that this node has yet to adopt. */
+function charterOf(
+  snapshot: TxSnapshot,
+  config: ClusterConfig,
+  dependencies: PipelineDependencies,
+): Charter | undefined {
+  const { set, sets, isBehind = false } = config;
+  const { epoch } = snapshot.record ?? set;
+  const stays = isSettled(withClaim(snapshot).status) || (isBehind && epoch > set.epoch);
+  return stays ? sets.get(epoch) : charterFor(snapshot, config, dependencies);
+}

@@ -1,0 +1,250 @@
+import {
+  DATA_VERSIONS,
+  emptySnapshot,
+  isArchived,
+  type TxId,
+  type Value,
+  type Vote,
+} from "@quorate/core";
+import {
+  type AbortOptions,
+  type ChangeSet,
+  type CommitOutcome,
+  type OutcomeJournal,
+  StoreError,
+  type TallyStore,
+  type TxCommit,
+  type VersionedSnapshot,
+  type VoteJournal,
+} from "@quorate/ports";
+import { Job, Problems, runTogether } from "@quorate/runtime";
+import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import type { Check } from "../../shared/monitoring/readiness.ts";
+import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
+import { forgetOldest } from "../../shared/util/lru.ts";
+import {
+  type Caution,
+  SpentKeys,
+  type SpentKeysDependencies,
+  type SpentKeysOptions,
+} from "./spent-keys.ts";
+
+export interface RetiredIdsDependencies extends SpentKeysDependencies, Uses<"config"> {
+  readonly store: Pick<TallyStore, "read" | "commit" | "lineage">;
+  readonly outcomes: Pick<OutcomeJournal, "lockOutOlderReleases">;
+  readonly journal: Pick<VoteJournal, "get" | "hasGaps">;
+}
+
+type Ballot = Pick<Vote, "txId" | "value">;
+
+const LOCK_OUT_POLL_MS = 5_000;
+
+/**
+ * Keeps a node from using a retired id again. An id is *spent* when the contract holds it, and
+ * *retired* when etcd no longer has its claim either. To the rest of the node a retired id looks
+ * archived, whatever has been written under it since. `tla/Retirement.tla` is the model.
+ *
+ * The contract is always consulted before etcd. A claim precedes its record, so a later read that
+ * lacks the claim can't be one from before the claim.
+ */
+export class RetiredIds {
+  readonly #deps: RetiredIdsDependencies;
+  readonly #spent: SpentKeys;
+  /** Ids whose claim this process saw before they were spent, and whose votes are still in etcd. */
+  readonly #followed = new Set<TxId>();
+  #isOpen = false;
+
+  constructor(options: SpentKeysOptions, dependencies: RetiredIdsDependencies) {
+    this.#deps = dependencies;
+    this.#spent = new SpentKeys(options, dependencies);
+  }
+
+  async open(options: AbortOptions): Promise<void> {
+    this.#deps.index.open();
+    this.#isOpen = true;
+    const lineage = await this.#deps.store.lineage(options);
+    this.#spent.noteLineage(lineage.id);
+    await this.#spent.readMark(options);
+  }
+
+  run(options: Options): Promise<void> {
+    const plan = {
+      name: "locking older releases out of this node's files",
+      everyMs: () => LOCK_OUT_POLL_MS,
+      work: () => this.#lockOutOlderReleases(),
+    };
+    const job = new Job(plan, { clock: this.#deps.clock, problems: new Problems(this.#deps) });
+    return runTogether([this.#spent, job], options);
+  }
+
+  close(): void {
+    this.#isOpen = false;
+    this.#deps.index.close();
+  }
+
+  /** The final events that the index has just taken. */
+  get events(): FinalEvents {
+    return this.#spent.events;
+  }
+
+  /** Empty while all is well. */
+  checks(): readonly Check[] {
+    const detail = this.#isOpen ? this.#spent.problem(this.#voteCaution) : null;
+    return detail === null ? [] : [{ name: "spent", ok: false, advisory: true, detail }];
+  }
+
+  onChanges({ changes }: ChangeSet): void {
+    for (const change of changes) {
+      if (change.kind === "decision" && change.decision === null)
+        this.#spent.noteRemoved(change.txId);
+      if (change.kind === "archived") this.#followed.delete(change.txId);
+      if (change.kind !== "claim") continue;
+      if (change.value === null) this.#followed.delete(change.txId);
+      else if (this.#spent.isKnownFree(change.txId)) this.#followed.add(change.txId);
+    }
+    forgetOldest(this.#followed);
+  }
+
+  /** What the contract holds for an id, if this node knows it without asking. */
+  spentValue(txId: TxId): Value | undefined {
+    return this.#isOpen ? this.#spent.get(txId) : undefined;
+  }
+
+  /** The value of a retired id; null for any other id. */
+  async lookUp(txId: TxId, options: AbortOptions): Promise<Value | "unknown" | null> {
+    if (!this.#isRetiring || this.#followed.has(txId)) return null;
+    const { spent, unknown } = await this.#spent.lookUp([txId]);
+    const value = spent.get(txId);
+    if (value === undefined) return unknown.has(txId) ? "unknown" : null;
+    const { snapshot } = await this.#deps.store.read(txId, options);
+    return snapshot.claim === null ? value : null;
+  }
+
+  /**
+   * The votes of one frame that must not be signed, each with its refusal. Never rejects.
+   * It applies at every data version, because a restored or lying etcd can show an old one.
+   */
+  async screen(votes: readonly Ballot[]): Promise<ReadonlyMap<TxId, CastOutcome>> {
+    const { journal, logger } = this.#deps;
+    const refused = new Map<TxId, CastOutcome>();
+    const txIds = votes.map(({ txId }) => txId);
+    try {
+      const { spent, unknown } = await this.#spent.lookUp(txIds, this.#voteCaution);
+      // A vote in the journal is binding already, and signing it again adds nothing.
+      for (const txId of unknown)
+        if (journal.get(txId) === undefined) refused.set(txId, { kind: "UNCHECKED" });
+      const late = votes.filter(({ txId }) => spent.has(txId));
+      const judged = late.map(async (vote) => {
+        const refusal = await this.#judgeLateVote(vote, vote.value === spent.get(vote.txId));
+        if (refusal !== null) refused.set(vote.txId, refusal);
+      });
+      await Promise.all(judged);
+    } catch (error) {
+      logger.error("the index of spent keys can't be read, so nothing is signed", { error });
+      for (const txId of txIds) refused.set(txId, { kind: "UNCHECKED" });
+    }
+    return refused;
+  }
+
+  /** The store's `read`, with retired ids archived. */
+  readonly read: TallyStore["read"] = async (txId, options) => {
+    const value = this.#isRetiring ? this.#spent.get(txId) : undefined;
+    const read = await this.#deps.store.read(txId, options);
+    return value !== undefined && read.snapshot.claim === null ? asArchived(read, value) : read;
+  };
+
+  /** The store's `commit`. One on a retired id conflicts, as it did while the decision was there. */
+  readonly commit: TallyStore["commit"] = async (commits, epochVersion, options) => {
+    const { store } = this.#deps;
+    const suspects = commits.filter((commit) => this.#needsLookup(commit));
+    if (suspects.length === 0) return await store.commit(commits, epochVersion, options);
+    const conflicts = await this.#conflictsOf(
+      suspects.map(({ writes }) => writes.txId),
+      options,
+    );
+    const rest = commits.filter(({ writes }) => !conflicts.has(writes.txId));
+    const outcomes = rest.length === 0 ? [] : await store.commit(rest, epochVersion, options);
+    let next = 0;
+    return commits.flatMap(({ writes }) => conflicts.get(writes.txId) ?? outcomes[next++] ?? []);
+  };
+
+  /** The API may still be asked while the node starts or stops. */
+  get #isRetiring(): boolean {
+    return this.#isOpen && this.#spent.isRetiring;
+  }
+
+  /** Also true if etcd's data version can't be read. The collector retires nothing then. */
+  get #mayBeUpgraded(): boolean {
+    return this.#deps.config().dataVersion !== DATA_VERSIONS.oldest;
+  }
+
+  /** A founder, or a node that comes from release 0.1.0, may vote before it has ever had an index. */
+  get #voteCaution(): Caution {
+    const { journal, index, config } = this.#deps;
+    const mayBeNewcomer = this.#mayBeUpgraded && config().set.epoch > 1;
+    const hasHadIndex = index.coverage()?.fromBlock === 0n;
+    return {
+      mustAsk: journal.hasGaps,
+      needsIndex: journal.hasGaps || mayBeNewcomer || hasHadIndex,
+    };
+  }
+
+  /** Release 0.1.0 has no index, so after a rollback it would vote on retired ids. */
+  async #lockOutOlderReleases(): Promise<void> {
+    const { index, outcomes } = this.#deps;
+    if (this.#mayBeUpgraded && index.hasSeenRetirement()) await outcomes.lockOutOlderReleases?.();
+  }
+
+  /**
+   * A spent id takes late votes while its votes are in etcd. But a restored or lying etcd can show
+   * them again, so a vote that could get this trustee banned needs an id that was followed.
+   */
+  async #judgeLateVote({ txId }: Ballot, agrees: boolean): Promise<CastOutcome | null> {
+    const { journal, store } = this.#deps;
+    const isHarmless = journal.get(txId) !== undefined || (agrees && !journal.hasGaps);
+    if (!isHarmless && !this.#followed.has(txId)) return { kind: "ARCHIVED" };
+    if (isHarmless && !this.#isRetiring) return null;
+    const read = await store.read(txId).catch(() => null);
+    if (read === null) return isHarmless ? null : { kind: "UNCHECKED" };
+    const isLive = read.snapshot.claim !== null && !isArchived(read.snapshot);
+    return isLive ? null : { kind: "ARCHIVED" };
+  }
+
+  #needsLookup({ version, writes }: TxCommit): boolean {
+    // Before `cluster upgrade` no sweep removes a reopened id, so it must be able to end.
+    if (!this.#isRetiring && !this.#mayBeUpgraded) return false;
+    // Retirement changes the version, so the commit's own guard is enough.
+    if (version > 0n && this.#followed.has(writes.txId)) return false;
+    // A new node on a restored etcd may not know of retirement yet.
+    return this.#isRetiring || writes.decision !== null || writes.bans.length > 0;
+  }
+
+  async #conflictsOf(
+    txIds: readonly TxId[],
+    options: AbortOptions | undefined,
+  ): Promise<ReadonlyMap<TxId, CommitOutcome>> {
+    const { store, index } = this.#deps;
+    const { spent, unknown } = await this.#spent.lookUp(txIds);
+    if (unknown.size > 0) {
+      const message = "the index of spent keys is behind, and the chain endpoints do not answer";
+      throw new StoreError("UNAVAILABLE", message, { retryable: true });
+    }
+    const conflicts = new Map<TxId, CommitOutcome>();
+    const reads = [...spent].map(async ([txId, value]) => {
+      const read = await store.read(txId, options);
+      if (read.snapshot.claim === null)
+        conflicts.set(txId, { kind: "conflict", fresh: asArchived(read, value), bans: new Map() });
+    });
+    await Promise.all(reads);
+    if (conflicts.size > 0) index.noteRetirement();
+    return conflicts;
+  }
+}
+
+/** What etcd held of the id just before it was retired: the decision, and the violations. */
+function asArchived({ snapshot, revision }: VersionedSnapshot, value: Value): VersionedSnapshot {
+  const { txId, violations } = snapshot;
+  const decision = { kind: "SUBMIT", value } as const;
+  return { snapshot: { ...emptySnapshot(txId), violations, decision }, version: 0n, revision };
+}

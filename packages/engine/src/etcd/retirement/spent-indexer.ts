@@ -1,0 +1,222 @@
+import { DEFAULT_RETENTION, type Value } from "@quorate/core";
+import {
+  type Chain,
+  ChainError,
+  type Hex,
+  type RecordedKeys,
+  type SpentCoverage,
+  type SpentIndex,
+} from "@quorate/ports";
+import type { Options, Uses } from "../../shared/uses.ts";
+import { forgetOldest } from "../../shared/util/lru.ts";
+
+export interface IndexerDependencies extends Uses<"clock"> {
+  readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
+  readonly index: SpentIndex;
+}
+
+/** An index that reached the final head this recently answers without the contract. */
+const FRESH_MS = 15_000;
+/**
+ * How old an index may be while the chain is away. By default a result stays in etcd this long, so
+ * nothing that the index lacks has left. Where results leave sooner, the collector's mark says so.
+ */
+const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
+/** On a chain without new blocks, the time of the last reading is stored this often. */
+const SAVE_MS = 60_000;
+/** Blocks in one request. Providers allow from ten to all. */
+const SPAN = { first: 1_000n, max: 100_000n } as const;
+/**
+ * A larger answer is read again in narrower spans: some providers silently cut one at 1,000 logs, and
+ * storing a large one blocks the event loop.
+ */
+const KEYS_PER_READ = 900;
+/** The next span is chosen for so many, so that a busy chain's events are seldom read twice. */
+const KEYS_AIMED_AT = 450n;
+
+type Direction = "newer" | "older";
+
+const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+
+/**
+ * Fills the index of spent keys from final `Recorded` events on which the endpoints agree.
+ *
+ * A new index begins at the final head and grows both ways. It is complete only once it has met the
+ * contract's deployment, so endpoints that have dropped old logs never pass for an empty history.
+ */
+export class SpentIndexer {
+  readonly #deps: IndexerDependencies;
+  /** One for each direction: an endpoint that refuses old blocks may well serve new ones. */
+  readonly #spans: Record<Direction, bigint> = { newer: SPAN.first, older: SPAN.first };
+  /** The values of the events that were read last as they became final, oldest first. */
+  readonly #recent = new Map<Hex, Value>();
+  #lastStep: Promise<unknown> = Promise.resolve();
+  #steps = 0;
+  #hasSearchedAgain = false;
+  /** By the monotonic clock. */
+  #currentAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(dependencies: IndexerDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Whether the index held every final record a moment ago. */
+  get isFresh(): boolean {
+    return this.#deps.clock.monotonicMs() - this.#currentAtMs < FRESH_MS;
+  }
+
+  /** Whether the index is complete, not too old, and reaches this block. */
+  covers(block: bigint): boolean {
+    const { index, clock } = this.#deps;
+    const coverage = index.coverage();
+    if (coverage?.fromBlock !== 0n || coverage.throughBlock < block) return false;
+    return clock.nowMs() - coverage.currentAtMs < AGE_MS_MAX;
+  }
+
+  /** Until it has reached the final head again, the index covers nothing, also after a restart. */
+  expire(): void {
+    const { index } = this.#deps;
+    const coverage = index.coverage();
+    this.#currentAtMs = Number.NEGATIVE_INFINITY;
+    if (coverage !== null && coverage.currentAtMs > 0)
+      index.add([], { ...coverage, currentAtMs: 0 });
+  }
+
+  /** A further step would have to wait. */
+  get isStepping(): boolean {
+    return this.#steps > 0;
+  }
+
+  /** The value of a recent event, once. */
+  takeRecent(key: Hex): Value | undefined {
+    const value = this.#recent.get(key);
+    this.#recent.delete(key);
+    return value;
+  }
+
+  /**
+   * Reads one span of blocks in each direction, at most. Calls take turns.
+   * @param final the final head, just read; null when the chain has none yet
+   * @returns whether more is to be read
+   */
+  step(final: bigint | null, options: Options): Promise<boolean> {
+    this.#steps++;
+    const next = this.#lastStep.then(() => this.#step(final, options)).finally(() => this.#steps--);
+    this.#lastStep = next.catch(() => {});
+    return next;
+  }
+
+  async #step(final: bigint | null, options: Options): Promise<boolean> {
+    const { index, clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    if (final === null) {
+      if (index.coverage() === null) this.#currentAtMs = startMs;
+      return false;
+    }
+    let coverage = index.coverage() ?? (await this.#begin(final, options));
+    // The endpoints have fallen behind the index, or once named a wrong head. They vouch for nothing.
+    if (final < coverage.throughBlock) return false;
+    coverage = await this.#readNewer(coverage, final, options);
+    if (coverage.fromBlock > 0n) coverage = await this.#readOlder(coverage, options);
+    if (coverage.fromBlock > 0n || coverage.throughBlock < final) return true;
+    this.#currentAtMs = startMs;
+    return false;
+  }
+
+  /** A contract that is younger than the final head has no older events to search for. */
+  async #begin(final: bigint, options: Options): Promise<SpentCoverage> {
+    const isDeployed = await this.#deps.chain
+      .charterInForce(final, { ...options, agreed: true })
+      .then(
+        (charter) => charter !== null,
+        (error: unknown) => {
+          if (error instanceof ChainError && error.code === "STATE_PRUNED") return true;
+          throw error;
+        },
+      );
+    return { fromBlock: isDeployed ? final + 1n : 0n, throughBlock: final, currentAtMs: 0 };
+  }
+
+  async #readNewer(before: SpentCoverage, final: bigint, options: Options): Promise<SpentCoverage> {
+    const { index, clock } = this.#deps;
+    const nowMs = Math.floor(clock.nowMs());
+    if (before.throughBlock === final) {
+      if (Math.abs(nowMs - before.currentAtMs) < SAVE_MS) return before;
+      const renewed = { ...before, currentAtMs: nowMs };
+      index.add([], renewed);
+      return renewed;
+    }
+    const throughBlock = min(final, before.throughBlock + this.#spans.newer);
+    const read = await this.#read("newer", before.throughBlock + 1n, throughBlock, options);
+    if (read === null) return before;
+    const { keys, hasDeployment } = read;
+    const coverage = {
+      fromBlock: hasDeployment ? 0n : before.fromBlock,
+      throughBlock,
+      currentAtMs: throughBlock === final ? nowMs : before.currentAtMs,
+    };
+    index.add(keys, coverage);
+    for (const { key, value } of keys) this.#recent.set(key, value);
+    forgetOldest(this.#recent);
+    return coverage;
+  }
+
+  async #readOlder(before: SpentCoverage, options: Options): Promise<SpentCoverage> {
+    const fromBlock = before.fromBlock - min(before.fromBlock, this.#spans.older);
+    const read = await this.#read("older", fromBlock, before.fromBlock - 1n, options);
+    if (read === null) return before;
+    const { keys, hasDeployment } = read;
+    if (fromBlock === 0n && !hasDeployment) return this.#searchAgain(before);
+    const coverage = { ...before, fromBlock: hasDeployment ? 0n : fromBlock };
+    this.#deps.index.add(keys, coverage);
+    return coverage;
+  }
+
+  /**
+   * The search has passed the deployment without seeing it, so other events may be missing too. It
+   * begins anew once in each run: the endpoints may have recovered, or been replaced.
+   */
+  #searchAgain(before: SpentCoverage): SpentCoverage {
+    if (this.#hasSearchedAgain)
+      throw new Error(
+        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: see docs/RETIREMENT.md#rebuild-the-index",
+      );
+    const coverage = { ...before, fromBlock: before.throughBlock + 1n };
+    this.#deps.index.add([], coverage);
+    this.#hasSearchedAgain = true;
+    return coverage;
+  }
+
+  /**
+   * Endpoints refuse a wide range in many different words, so every failure halves the span.
+   * @returns null when the answer may have been cut
+   */
+  async #read(
+    direction: Direction,
+    fromBlock: bigint,
+    toBlock: bigint,
+    options: Options,
+  ): Promise<RecordedKeys | null> {
+    const spans = this.#spans;
+    const blocks = toBlock - fromBlock + 1n;
+    const half = (blocks + 1n) / 2n;
+    const ask = (): Promise<RecordedKeys> =>
+      this.#deps.chain.recordedIn(fromBlock, toBlock, { ...options, agreed: true });
+    try {
+      let read = await ask();
+      // Behind a load balancer, a server that lacks the logs answers with none. A node that keeps
+      // up notices that when the result leaves etcd. One that catches up may have missed the moment.
+      const isEmpty = read.keys.length === 0 && !read.hasDeployment;
+      if (isEmpty && !this.isFresh) read = await ask();
+      if (blocks === spans[direction]) spans[direction] = min(SPAN.max, blocks + blocks / 4n + 1n);
+      if (read.keys.length > 0) {
+        const fitting = (blocks * KEYS_AIMED_AT) / BigInt(read.keys.length);
+        spans[direction] = min(spans[direction], fitting > 0n ? fitting : 1n);
+      }
+      return read.keys.length > KEYS_PER_READ && blocks > 1n ? null : read;
+    } catch (error) {
+      spans[direction] = half;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,284 @@
+import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
+import type { AbortOptions, Chain, FinalityMode, RetirementMark, SpentIndex } from "@quorate/ports";
+import { Job, Problems, runTogether } from "@quorate/runtime";
+import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import { forgetOldest } from "../../shared/util/lru.ts";
+import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
+import { SpentIndexer } from "./spent-indexer.ts";
+
+/** What a node needs where results leave etcd. */
+export interface SpentPorts {
+  readonly index: SpentIndex;
+  readonly mark: RetirementMark;
+}
+
+export interface SpentKeysOptions {
+  readonly clusterId: ClusterId;
+  readonly finality: FinalityMode;
+}
+
+export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger"> {
+  readonly chain: Pick<Chain, "finalizedHead" | "recordedIn" | "recordsOf" | "charterInForce">;
+}
+
+export interface Lookup {
+  /** The ids that the contract holds, with their values. */
+  readonly spent: ReadonlyMap<TxId, Value>;
+  /** The ids for which neither the index nor the contract could answer. */
+  readonly unknown: ReadonlySet<TxId>;
+}
+
+/** What a miss in the index needs, beyond the usual, to count as free. */
+export interface Caution {
+  /** Ask the contract even if the index is fresh. */
+  readonly mustAsk?: boolean;
+  /** Without the contract's answer, require a current index even if etcd shows no mark. */
+  readonly needsIndex?: boolean;
+}
+
+const POLL_MS = 5_000;
+/** The pause between two spans of blocks while the index catches up. */
+const CATCH_UP_MS = 50;
+/** Votes wait this long for the contract, and confirmations for its events, at most. */
+const ASK_MS = 3_000;
+
+/**
+ * Tells which ids the contract holds. A hit in the index always counts. For a miss:
+ *
+ *     the index is fresh              the id is free
+ *     else the contract answers       its answer counts
+ *     else the index covers the mark  the id is free: nothing that the index lacks has left etcd
+ *     else                            unknown
+ *
+ * So while the chain answers, etcd's mark can only make the node more careful.
+ */
+export class SpentKeys {
+  readonly #options: SpentKeysOptions;
+  readonly #deps: SpentKeysDependencies;
+  readonly #indexer: SpentIndexer;
+  readonly #problems: Problems;
+  /** Values that the contract showed when asked. They may not be final, so they are not stored. */
+  readonly #answers = new Map<TxId, Value>();
+  /** Ids that left etcd while the index lacked them. The endpoints may have omitted their events. */
+  readonly #doubted = new Set<TxId>();
+  #mark: bigint | null = null;
+  /** Decisions that were seen to leave etcd, and how many had when the mark was last read. */
+  #removals = 0;
+  #removalsAtMark = 0;
+  /** Votes don't wait for a chain that is away. The indexing job finds out when it is back. */
+  #isChainAway = false;
+  #isCatchingUp = false;
+
+  constructor(options: SpentKeysOptions, dependencies: SpentKeysDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#indexer = new SpentIndexer(dependencies);
+    this.#problems = new Problems(dependencies);
+  }
+
+  /** Why votes depend on the contract's answer at present; null when the index can do without it. */
+  problem({ needsIndex = false }: Caution = {}): string | null {
+    const { index } = this.#deps;
+    const isNeeded = index.hasSeenRetirement() || (needsIndex && this.#isChainAway);
+    if (!isNeeded || this.#indexer.covers(this.#mark ?? 0n)) return null;
+    const coverage = index.coverage();
+    const held =
+      coverage === null ? "no block" : `blocks ${coverage.fromBlock} to ${coverage.throughBlock}`;
+    const effect = this.#isChainAway
+      ? "votes are refused until the chain endpoints answer"
+      : "the node asks the contract before it votes";
+    const causes = this.#problems.all.map(({ text }) => `; ${text}`).join("");
+    const lack =
+      this.#mark === null
+        ? "may lack results that etcd no longer has"
+        : `results have left etcd through block ${this.#mark}`;
+    return `the index of spent keys holds ${held}, and ${lack}: ${effect}${causes}`;
+  }
+
+  /** Follows the chain and the mark until aborted. */
+  run(options: Options): Promise<void> {
+    const shared = { clock: this.#deps.clock, problems: this.#problems };
+    const indexing = {
+      name: "indexing spent keys",
+      everyMs: () => (this.#isCatchingUp ? CATCH_UP_MS : POLL_MS),
+      work: (call: Options) => this.#followChain(call),
+    };
+    const marking = {
+      name: "reading what has left etcd",
+      everyMs: () => POLL_MS,
+      work: (call: Options) => this.readMark(call),
+    };
+    return runTogether([new Job(indexing, shared), new Job(marking, shared)], options);
+  }
+
+  /** The events that fill the index also confirm results. */
+  readonly events: FinalEvents = {
+    followTo: (final, { signal }) =>
+      this.#withinAskTime(async (timeout) => {
+        const options = { signal: AbortSignal.any([signal, timeout.signal]) };
+        const through = (): bigint => this.#deps.index.coverage()?.throughBlock ?? final;
+        while (this.#indexer.isFresh && !this.#indexer.isStepping && through() < final)
+          await this.#indexer.step(final, options);
+      }).catch(() => {
+        // The indexing job meets the same failure, and reports it.
+      }),
+    take: (txId) => this.#indexer.takeRecent(recordKeyOf(this.#options.clusterId, txId)),
+  };
+
+  /** The id's value, if this node knows it without asking. */
+  get(txId: TxId): Value | undefined {
+    return this.#indexed(txId) ?? this.#answers.get(txId);
+  }
+
+  /** Whether the index alone shows that the id has no final record. A miss in a partial one does not. */
+  isKnownFree(txId: TxId): boolean {
+    return this.#isTrusted && !this.#doubted.has(txId) && this.get(txId) === undefined;
+  }
+
+  /** A restored etcd has lost every result since its backup, and no mark says so. */
+  noteLineage(lineage: string): void {
+    const { index } = this.#deps;
+    const before = index.lineage();
+    if (before === lineage) return;
+    if (before !== null) this.#indexer.expire();
+    index.setLineage(lineage);
+  }
+
+  /** The id's decision has left etcd. */
+  noteRemoved(txId: TxId): void {
+    this.#removals++;
+    if (this.#indexed(txId) !== undefined) return;
+    this.#doubted.add(txId);
+    forgetOldest(this.#doubted);
+  }
+
+  async readMark(options: AbortOptions = {}): Promise<void> {
+    const removals = this.#removals;
+    this.#mark = await this.#deps.mark.readRetiredThrough(options);
+    this.#removalsAtMark = removals;
+    if (this.#mark === null) return;
+    this.#deps.index.noteRetirement();
+    // etcd may lose this mark before the index has caught up.
+    if (this.#mark > (this.#deps.index.coverage()?.throughBlock ?? 0n)) this.#indexer.expire();
+  }
+
+  /** Whether results leave etcd. A decision that just left counts until the mark has been read again. */
+  get isRetiring(): boolean {
+    return this.#deps.index.hasSeenRetirement() || this.#removals > this.#removalsAtMark;
+  }
+
+  /** Never rejects for a server. */
+  async lookUp(txIds: readonly TxId[], caution: Caution = {}): Promise<Lookup> {
+    const misses = txIds.filter((txId) => this.get(txId) === undefined);
+    const unsure =
+      this.#isTrusted && !caution.mustAsk
+        ? misses.filter((txId) => this.#doubted.has(txId))
+        : misses;
+    if (unsure.length === 0 && misses.length === txIds.length)
+      return { spent: new Map(), unknown: new Set() };
+    const isAnswered = unsure.length === 0 || (await this.#ask(unsure));
+    const unknown = isAnswered ? [] : await this.#unknownWithoutChain(unsure, caution);
+    // Read last: the index may have grown meanwhile, and its coverage has just been relied on.
+    const spent = new Map<TxId, Value>();
+    for (const txId of txIds) {
+      const value = this.get(txId);
+      if (value !== undefined) spent.set(txId, value);
+    }
+    return { spent, unknown: new Set(unknown.filter((txId) => !spent.has(txId))) };
+  }
+
+  get #isTrusted(): boolean {
+    return this.#indexer.isFresh && (this.#mark === null || this.#indexer.covers(this.#mark));
+  }
+
+  #indexed(txId: TxId): Value | undefined {
+    return this.#deps.index.get(recordKeyOf(this.#options.clusterId, txId));
+  }
+
+  /** @returns whether the contract has answered in time */
+  async #ask(txIds: readonly TxId[]): Promise<boolean> {
+    if (this.#isChainAway) return false;
+    const task = "asking the contract for spent keys";
+    try {
+      const read = await this.#withinAskTime((timeout) => this.#readNewest(txIds, timeout));
+      for (const [txId, value] of read) this.#answers.set(txId, value);
+      forgetOldest(this.#answers);
+      this.#problems.noteTask(task, null);
+      return true;
+    } catch (error) {
+      this.#isChainAway = true;
+      this.#problems.noteTask(task, error instanceof Error ? error : new Error(String(error)));
+      return false;
+    }
+  }
+
+  async #withinAskTime<T>(work: (timeout: Options) => Promise<T>): Promise<T> {
+    const timeout = new AbortController();
+    const cancel = this.#deps.clock.schedule(ASK_MS, () =>
+      timeout.abort(new Error(`no answer within ${ASK_MS} ms`)),
+    );
+    try {
+      return await work({ signal: timeout.signal });
+    } finally {
+      cancel();
+    }
+  }
+
+  async #readNewest(txIds: readonly TxId[], options: Options): Promise<ReadonlyMap<TxId, Value>> {
+    const { chain } = this.#deps;
+    const head = await agreedHead(chain, options);
+    // Endpoints that are still syncing would call every newer id free.
+    if (head < (this.#mark ?? 0n))
+      throw new Error(`the chain endpoints are at block ${head}, which is before ${this.#mark}`);
+    return await readSpent(chain, txIds, head, options);
+  }
+
+  async #unknownWithoutChain(
+    txIds: readonly TxId[],
+    { needsIndex }: Caution,
+  ): Promise<readonly TxId[]> {
+    if (needsIndex && !this.#indexer.covers(0n)) return txIds;
+    if (!this.isRetiring) return [];
+    try {
+      await this.readMark();
+    } catch {
+      // The job that polls the mark reports the failure.
+      return txIds;
+    }
+    if (!this.isRetiring) return [];
+    if (!this.#indexer.covers(this.#mark ?? 0n)) return txIds;
+    return txIds.filter((txId) => this.#doubted.has(txId));
+  }
+
+  async #followChain(options: Options): Promise<void> {
+    const final = await this.#deps.chain
+      .finalizedHead(this.#options.finality, { ...options, agreed: true })
+      .catch((error: unknown) => {
+        this.#isChainAway = true;
+        throw error;
+      });
+    this.#isChainAway = false;
+    this.#isCatchingUp = await this.#indexer.step(final?.number ?? null, options);
+    if (!this.#isCatchingUp) await this.#resolveDoubts(options);
+  }
+
+  /** Adds to the index what has left etcd and is in the contract, though no event said so. */
+  async #resolveDoubts(options: Options): Promise<void> {
+    const { index, logger } = this.#deps;
+    while (this.#doubted.size > 0) {
+      const some = [...this.#doubted.values().take(LIMITS.chainBatchMax)];
+      const missing = some.filter((txId) => this.#indexed(txId) === undefined);
+      const found = missing.length === 0 ? [] : [...(await this.#readNewest(missing, options))];
+      index.add(
+        found.map(([txId, value]) => ({ key: recordKeyOf(this.#options.clusterId, txId), value })),
+      );
+      for (const txId of some) this.#doubted.delete(txId);
+      if (found.length > 0)
+        logger.warn(
+          "results left etcd before the chain endpoints showed their events. If this recurs, see docs/RETIREMENT.md#rebuild-the-index",
+          { txId: found[0]?.[0], results: found.length },
+        );
+    }
+  }
+}

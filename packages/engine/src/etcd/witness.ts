@@ -1,0 +1,403 @@
+import {
+  anchorDocument,
+  bytes32Of,
+  type Charter,
+  formatMark,
+  fromBase64,
+  type NodeId,
+  quorumOf,
+  type TxId,
+  toBase64,
+  type Value,
+} from "@quorate/core";
+import {
+  beginsWith,
+  type Claim,
+  cosignCheckpoint,
+  cosignerKey,
+  headIn,
+  type HealthDependencies,
+  isBefore,
+  isLonger,
+  LedgerCopy,
+  LedgerError,
+  LedgerHealth,
+  parseRequest,
+  policyOf,
+  positionAfter,
+  type ReadEntry,
+  readText,
+  type Reply,
+  type Request,
+  rollCallBytes,
+  Shard,
+  type ShardHead,
+  shardsOf,
+} from "@quorate/ledger";
+import {
+  type AnchorReader,
+  type Chain,
+  type ChangeSet,
+  type CheckpointExchange,
+  type LedgerFiles,
+  type LedgerHead,
+  type RewindableLedgerStore,
+  signDocument,
+  type TrusteeSigner,
+} from "@quorate/ports";
+import { Job, Problems } from "@quorate/runtime";
+import { formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
+import type { Options } from "../shared/uses.ts";
+import type { NodeUses } from "../trustee/uses.ts";
+import type { Check } from "../shared/monitoring/readiness.ts";
+import { ClaimFeed, isLost, type OrderSource } from "../shared/ledger/claim-feed.ts";
+import { Sources } from "../shared/ledger/sources.ts";
+
+/** What a node needs to take part in the ledger. */
+export interface WitnessPorts {
+  readonly files: RewindableLedgerStore;
+  /** The submitters, and perhaps other trustees. */
+  readonly sources: readonly LedgerFiles[];
+  readonly exchange: CheckpointExchange;
+  readonly anchors: AnchorReader;
+}
+
+export interface WitnessDependencies
+  extends WitnessPorts,
+    HealthDependencies,
+    NodeUses<"verify" | "recover" | "config" | "signer"> {
+  readonly store: OrderSource;
+  readonly chain: Pick<Chain, "domain" | "recordsOf">;
+  readonly certifier: TrusteeSigner;
+  /** What this node has read in the contract before. */
+  readonly confirmed: (txId: TxId) => Value | null;
+}
+
+/** What the trustee stands for. It is on disk before anybody sees it. Entries beyond it bind nobody. */
+interface Pledge {
+  /** Of the last checkpoint that it has accepted. */
+  readonly head: LedgerHead | null;
+  /** The last one that it has cosigned. */
+  readonly checkpoint: string | null;
+}
+const PLEDGE = "pledge.json";
+const REMEDY = "see docs/FILES.md#the-ledger";
+/** A replay costs a second, so a writer that stays wrong gets one only so often. In ms. */
+const REPLAY_MS = 15_000;
+const CLOCK_SLACK_MS = 86_400_000;
+
+/**
+ * A trustee's part in the ledger. It fetches new entries, replays them, and compares them with the
+ * commits that it has seen itself. It stores them, and only then cosigns. Votes never wait for it.
+ */
+export class Witness {
+  readonly #nodeId: NodeId;
+  readonly #deps: WitnessDependencies;
+  readonly #feed: ClaimFeed;
+  readonly #health: LedgerHealth;
+  readonly #sources: Sources;
+  readonly #job: Job;
+  #copy: LedgerCopy | null = null;
+  /** Undefined until etcd was asked. */
+  #request: string | null | undefined;
+  #replayAtMs = 0;
+  /** A restored writer may have other entries than those that were stored here and never cosigned. */
+  #mustRewind = false;
+  #isDamaged = false;
+  /** Whether the loaded copy is known to begin with the pledged tree. */
+  #extendsPledge = false;
+  #lineage = "";
+
+  constructor(nodeId: NodeId, dependencies: WitnessDependencies) {
+    this.#nodeId = nodeId;
+    this.#deps = dependencies;
+    this.#feed = new ClaimFeed(dependencies);
+    this.#health = new LedgerHealth(dependencies);
+    this.#sources = new Sources(dependencies.sources);
+    const work = (options: Options): Promise<void> => this.#work(options);
+    const plan = { name: "cosigning the ledger", everyMs: () => null, work };
+    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+  }
+
+  /** Every change set of the node's watch, as etcd gave it. */
+  onChanges(set: ChangeSet): void {
+    this.#feed.onChanges(set);
+    for (const change of set.changes)
+      if (change.kind === "ledger" && change.nodeId === null) {
+        this.#request = change.text;
+        this.#job.wake();
+      }
+  }
+
+  run(options: Options): Promise<void> {
+    return this.#job.run(options);
+  }
+
+  /** Its own files are damaged. It cosigns nothing more until it has been started again. */
+  noteDamage(error: LedgerError): void {
+    this.#isDamaged = true;
+    this.#health.break(error.message);
+  }
+
+  check(): Check {
+    return this.#health.check();
+  }
+
+  async #work(options: Options): Promise<void> {
+    const { exchange, clock } = this.#deps;
+    if (this.#request === undefined) {
+      const stored = await exchange.readRequest(options);
+      this.#request ??= stored;
+    }
+    const request = parseRequest(this.#request ?? "");
+    if (!request.ok) return;
+    try {
+      if (request.value.rollCall !== null) await this.#answer(request.value.rollCall, options);
+      if (request.value.checkpoint !== null && !this.#isDamaged)
+        await this.#cosign(request.value, options);
+    } catch (error) {
+      if (options.signal.aborted || !(error instanceof Error)) throw error;
+      if (error instanceof LedgerError) {
+        this.#copy = null;
+        this.#mustRewind = error.at === null;
+        this.#replayAtMs = clock.monotonicMs() + REPLAY_MS;
+        this.#health.break(error.message);
+      } else this.#health.fail(error.message);
+      throw error;
+    }
+  }
+
+  async #answer(word: string, options: Options): Promise<void> {
+    const { checkpoint } = await this.#pledge(options);
+    const rollCall = toBase64(this.#deps.signer.sign(rollCallBytes(word, checkpoint)));
+    const certified = await readText(this.#deps.files, "checkpoint", options);
+    await this.#reply({ checkpoint, certified, anchor: null, rollCall }, options);
+  }
+
+  async #pledge(options: Options): Promise<Pledge> {
+    const text = await readText(this.#deps.files, PLEDGE, options);
+    try {
+      return text === null ? { head: null, checkpoint: null } : JSON.parse(text);
+    } catch {
+      throw new Error(`${PLEDGE} in ${this.#deps.files.name} is damaged: ${REMEDY}`);
+    }
+  }
+
+  #reply(reply: Reply, options: Options): Promise<void> {
+    return this.#deps.exchange.reply(this.#nodeId, JSON.stringify(reply), options);
+  }
+
+  async #load(options: Options): Promise<LedgerCopy> {
+    const { files, store, clock } = this.#deps;
+    if (clock.monotonicMs() < this.#replayAtMs) throw new Error("a verified replay comes first");
+    this.#lineage = (await store.lineage(options)).id;
+    if (this.#mustRewind) await files.rewind((await this.#pledge(options)).head, options);
+    const copy = await LedgerCopy.load(files, this.#deps, options).catch((error: unknown) => {
+      if (error instanceof LedgerError && error.isDamage) error.message += `: ${REMEDY}`;
+      throw error;
+    });
+    this.#extendsPledge = false;
+    this.#health.modes.replayed();
+    this.#feed.seek(copy.fold.cursor);
+    this.#copy = copy;
+    return copy;
+  }
+
+  async #cosign(request: Request, options: Options): Promise<void> {
+    const { files, signer, certifier, chain, clock } = this.#deps;
+    const note = parseNote(request.checkpoint ?? "");
+    const target = headIn(request.checkpoint ?? "");
+    if (!note.ok || target === null) return;
+    if (target.year > new Date(clock.nowMs() + CLOCK_SLACK_MS).getUTCFullYear())
+      throw new Error(`the writer names the year ${target.year}: compare the clocks`);
+    const copy = this.#copy ?? (await this.#load(options));
+    await copy.flush(options);
+    // Also now, for this round may fail.
+    await copy.publish(request.certified, options);
+    // A deposed writer may ask for less.
+    const pledge = await this.#pledge(options);
+    const message = "the writer asks for an older checkpoint than this node has stored";
+    if (pledge.head !== null && isLonger(pledge.head, target)) throw new Error(message);
+    if (copy.head !== null && isLonger(copy.head, target))
+      throw new LedgerError({ invariant: "S1", message }, null);
+    await this.#fetch(copy, target, request, options);
+    if (!this.#extendsPledge) await this.#verifyPledge(pledge, target, options);
+    const { text, signatures } = note.value;
+    const charter = this.#charterOf(copy, request);
+    const own = charter.byNodeId.get(this.#nodeId);
+    const isSigned = pledge.checkpoint?.startsWith(text) === true;
+    const head = await files.head(options);
+    const keep = (checkpoint: string | null): Promise<void> =>
+      files.put(
+        PLEDGE,
+        JSON.stringify({ format: formatMark("ledgerPledge"), head, checkpoint }),
+        options,
+      );
+    if (own === undefined) await keep(pledge.checkpoint);
+    const isCertified = request.certified?.startsWith(text) === true;
+    if (own !== undefined && !(isSigned && isCertified && !request.anchor)) {
+      const cosignature = cosignCheckpoint(text, own, charter, { signer, clock });
+      const checkpoint = formatNote({ text, signatures: [...signatures.slice(0, 1), cosignature] });
+      await keep(checkpoint);
+      const size = copy.fold.state.shard.before + target.size;
+      const document = anchorDocument(charter.fingerprint, size, bytes32Of(target.root));
+      const anchor = request.anchor
+        ? await signDocument(certifier, document, chain.domain, options)
+        : null;
+      await this.#reply({ checkpoint, certified: null, anchor, rollCall: null }, options);
+    }
+    await copy.publish(request.certified, options);
+    this.#health.succeed();
+  }
+
+  /** After damage an operator removes all files but the pledge. It binds the entries that are fetched then. */
+  async #verifyPledge({ head }: Pledge, target: ShardHead, options: Options): Promise<void> {
+    if (head !== null) {
+      const [shard] = await shardsOf(this.#deps.files, target, { ...options, fromYear: head.year });
+      const root = fromBase64(head.root) ?? new Uint8Array();
+      if (!(await beginsWith(shard, { ...head, root }))) {
+        const message = `the writer's ledger does not extend the one in ${PLEDGE}`;
+        throw new LedgerError(
+          { invariant: "S1", message },
+          { year: head.year, entry: head.size - 1 },
+        );
+      }
+    }
+    this.#extendsPledge = true;
+  }
+
+  async #fetch(copy: LedgerCopy, target: ShardHead, request: Request, options: Options) {
+    if (await copy.includes(target, options)) return;
+    await this.#sources.use(async (source) => {
+      const { gap } = request;
+      const afterGap = { year: target.year, size: gap + 1 };
+      const hasGap = gap > 0 && gap < target.size && isLonger(afterGap, copy.head);
+      if (
+        hasGap &&
+        (await new Shard(source, target, options).entry(gap)).entry.claim.type !== "gap"
+      )
+        throw new Error("the writer names a gap that its ledger does not have");
+      const certified = await this.#certifiedIn(source, copy, target, request, options);
+      const inspect = async (read: ReadEntry, shard: Shard): Promise<Claim | undefined> => {
+        const at = { year: shard.head.year, size: read.index + 1 };
+        await this.#verifyPlaced(copy, read, shard, options);
+        // What q trustees have compared, or what led to a gap, may be compacted away by now.
+        const isExcused = read.entry.claim.type === "gap" || (hasGap && !isLonger(at, afterGap));
+        if (isLonger(at, certified) && !isExcused)
+          return await this.#compare(copy, read, shard, options);
+        this.#feed.seek(positionAfter(read.entry));
+        this.#feed.readLive();
+        return undefined;
+      };
+      const takeIf: ClaimFeed["takeIf"] = (fits) =>
+        hasGap || copy.fold.lineage !== this.#lineage ? null : this.#feed.takeIf(fits);
+      await copy.follow(source, target, options, { inspect, takeIf });
+    }, options);
+  }
+
+  /** The request's certified checkpoint, if it is new here, is genuine, and the target begins with it. */
+  async #certifiedIn(
+    source: LedgerFiles,
+    copy: LedgerCopy,
+    target: ShardHead,
+    { certified }: Request,
+    options: Options,
+  ): Promise<ShardHead | null> {
+    const { config, verify } = this.#deps;
+    const [note, head] = [parseNote(certified ?? ""), headIn(certified ?? "")];
+    if (!note.ok || head === null || !isLonger(head, copy.head)) return null;
+    const isGenuine = config()
+      .signed.slice(-2)
+      .some(({ charter }) => {
+        const keys = charter.trustees.map((trustee) => cosignerKey(trustee, charter));
+        const signers = signersOf(note.value, keys, verify);
+        return signers.ok && signers.value.length >= quorumOf(charter);
+      });
+    const [shard] = isGenuine
+      ? await shardsOf(source, target, { ...options, fromYear: head.year })
+      : [];
+    return (await beginsWith(shard, head)) ? head : null;
+  }
+
+  /** The charter to cosign under. @throws unless the stored entries are up to date, and their writer has signed them */
+  #charterOf({ fold }: LedgerCopy, { checkpoint }: Request): Charter {
+    const { config, verify } = this.#deps;
+    const policy = policyOf(fold);
+    const signed = policy && { ...policy, quorum: "none" };
+    if (!signed || !verifyCheckpoint(checkpoint ?? "", signed, verify).ok)
+      throw new Error("the ledger's writer has not signed the checkpoint");
+    if (fold.charter?.fingerprint !== config().set.fingerprint)
+      throw new Error(`the ledger lacks charter ${config().set.epoch}`);
+    if (fold.lineage !== this.#lineage) throw new Error("the ledger follows another etcd");
+    return fold.charter;
+  }
+
+  /**
+   * Verifies against the chain what the writer has placed. The chain may be ahead of this node's
+   * endpoint, so a missing fact only delays.
+   */
+  async #verifyPlaced({ fold }: LedgerCopy, read: ReadEntry, shard: Shard, options: Options) {
+    const { config, chain, anchors } = this.#deps;
+    const { claim } = read.entry;
+    const wait = (what: string) => new Error(`entry ${read.index} names ${what}`);
+    const wrong = (message: string) => shard.fault({ invariant: "RULES", message }, read.index);
+    if (claim.type === "shard") {
+      const isOurs = claim.charter === config().signed[0]?.charter.fingerprint;
+      if (!isOurs || claim.contract !== chain.domain.contract)
+        throw wrong("it is another cluster's");
+      if (claim.timeMs > this.#deps.clock.nowMs() + CLOCK_SLACK_MS) throw wait("a future time");
+    } else if (claim.type === "charter") {
+      const { fingerprint } = claim.charter.charter;
+      if (!config().signed.some(({ charter }) => charter.fingerprint === fingerprint))
+        throw wait("a charter that this node has not seen in the contract");
+    } else if (claim.type === "final") {
+      const unseen = claim.results.filter(
+        ({ txId, value }) => this.#deps.confirmed(txId) !== value,
+      );
+      const txIds = unseen.map(({ txId }) => txId);
+      const records = txIds.length === 0 ? [] : await chain.recordsOf(txIds, "latest", options);
+      const missing = unseen.find(({ value }, i) => records[i]?.value !== value);
+      if (missing) throw wait(`a result of ${missing.txId} that the contract does not show`);
+    } else if (claim.type === "anchor") {
+      const size = claim.size - fold.state.shard.before;
+      if (size < 1 || size > read.index || bytes32Of(await shard.rootAt(size)) !== claim.root)
+        throw wrong("it anchors another history");
+      if ((await anchors.anchored(options)).size < claim.size)
+        throw wait("an anchor that the contract does not show");
+    }
+  }
+
+  /**
+   * Compares an entry with this node's own feed. The rules must refuse each claim that the writer
+   * has passed over. @returns the own claim, from which the entry must follow byte for byte
+   */
+  async #compare(
+    { fold }: LedgerCopy,
+    { entry, index }: ReadEntry,
+    shard: Shard,
+    options: Options,
+  ): Promise<Claim | undefined> {
+    const feed = this.#feed;
+    const wrong = (message: string) => shard.fault({ invariant: "S3", message }, index);
+    if (!fold.isEmpty && fold.lineage !== this.#lineage)
+      throw new Error("the ledger follows another etcd");
+    const through = entry.placed && entry.step === 0 ? entry.revision - 1 : entry.revision;
+    const peek = () =>
+      feed.peek(through, options).catch((error: unknown) => {
+        if (!isLost(error)) throw error;
+        throw new Error(
+          `etcd has compacted the commits before entry ${index}: others must certify it`,
+        );
+      });
+    let own = await peek();
+    for (; own !== null && isBefore(own, entry); own = await peek()) {
+      if (fold.admit(own.claim, own).ok)
+        throw wrong(`the writer has left out the ${own.claim.type} of revision ${own.revision}`);
+      feed.take();
+    }
+    if (entry.placed) return undefined;
+    if (own === null || isBefore(entry, own)) throw wrong("etcd has no such commit");
+    feed.take();
+    return own.claim;
+  }
+}

@@ -1,0 +1,370 @@
+import {
+  type Charter,
+  type CharterTerms,
+  makeCharter,
+  parseClusterId,
+  signingDigest,
+  unwrap,
+} from "@quorate/core";
+import { StoreError } from "@quorate/ports";
+import {
+  type ChainFault,
+  MemoryChain,
+  memoryCharterFile,
+  signedCharter,
+  testCluster,
+} from "@quorate/testkit";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import { ADDRESS, chartersOf, DAY_MS, FINALIZED, nextOf } from "../../testing/fixtures.ts";
+import { Tally } from "../../testing/tally.ts";
+import type { TrustDependencies, TrustedCharters, TrustOptions } from "./trusted-charters.ts";
+
+const cluster = testCluster({ trustees: 4, threshold: 3 });
+const after = (set: Charter, terms: Partial<CharterTerms>): Charter =>
+  nextOf({ ...cluster, set }, { validUntilSeconds: 4_000_000_000, ...terms }).set;
+const FIRST = cluster.set;
+const NEXT = after(FIRST, { threshold: 4 });
+const RIVAL = after(FIRST, { threshold: 2 });
+
+/** A cluster with its contract, and processes that look at both. */
+class TrustWorld extends Tally {
+  readonly file = memoryCharterFile();
+  fault: ChainFault | null = null;
+  readonly chain: MemoryChain;
+
+  constructor(set = FIRST, finalizedDepth = 1) {
+    super({ ...cluster, set });
+    const fault = () => this.fault;
+    this.chain = new MemoryChain({ cluster: this.cluster, finalizedDepth, fault }, this);
+    this.chain.mine(2);
+  }
+
+  /** A process, by default with the disk of the one before. */
+  charters(parts: Partial<TrustDependencies> = {}, options: Partial<TrustOptions> = {}) {
+    const { store, clock, file, chain } = this;
+    return chartersOf(this.cluster, { store, clock, file, ...parts, chain }, options);
+  }
+
+  /** In force in the contract at a final block. */
+  putInForce(charter: Charter): void {
+    this.chain.putInForce(charter);
+    this.chain.mine();
+  }
+
+  /** What somebody who reaches etcd writes there, signed by trustees of the charter before. */
+  putSigned(charter: Charter, by?: readonly number[]): Promise<void> {
+    return this.putCharter(signedCharter(cluster, charter, this.chain.domain, by));
+  }
+
+  /** Proposed, and approved by three. */
+  async propose(charter: Charter): Promise<void> {
+    await this.store.propose(charter);
+    const digest = signingDigest(charter.fingerprint, this.chain.domain);
+    for (const { certifier } of cluster.nodes.slice(0, 3))
+      await this.store.approve(charter.fingerprint, certifier.address, certifier.sign(digest));
+  }
+
+  async enact(charter: Charter): Promise<void> {
+    await this.propose(charter);
+    this.putInForce(charter);
+  }
+}
+
+let world: TrustWorld;
+let charters: TrustedCharters;
+
+beforeEach(() => {
+  world = new TrustWorld();
+  charters = world.charters();
+});
+
+const newcomer = () => world.charters({ file: memoryCharterFile() });
+const inEtcd = async () => (await world.config()).set;
+
+/** A process follows these, and counts the signatures under them: the one in force comes first. */
+async function expectFollows(process: TrustedCharters, ...counting: Charter[]): Promise<void> {
+  expect((await process.follow()).set).toEqual(counting[0]);
+  if (counting.length > 1) expect(process.counting()).toEqual(counting);
+}
+
+/** Runs the test's process. @returns the charters that it reports, as they come */
+function run(): readonly Charter[] {
+  const told: Charter[] = [];
+  void charters.run(({ set }) => void told.push(set), world);
+  return told;
+}
+
+describe("the first charter", () => {
+  test("is known by its fingerprint, and needs no endpoint", async () => {
+    world.fault = { fail: true };
+    await expectFollows(charters, FIRST);
+    expect([charters.problem, charters.counting()]).toEqual([null, [FIRST]]);
+  });
+
+  const other = unwrap(makeCharter({ ...FIRST, validUntilSeconds: 1 }));
+  const moved = /stands at 0x(aa){20}, .* go on with that version, or begin a new cluster$/;
+  test.each([
+    [{}, { first: other.fingerprint }, "etcd holds no charter 0x"],
+    [{}, { clusterId: unwrap(parseClusterId("other")) }, 'correct the setting "clusterId"'],
+    [{ addressOf: () => ADDRESS }, {}, moved],
+  ])("of another cluster or contract is refused with a sentence: %#", async (parts, given, why) => {
+    const reading = world.charters(parts, given).follow();
+    await expect(reading).rejects.toMatchObject({ code: "CHARTER", retryable: false });
+    await expect(reading).rejects.toThrow(why);
+  });
+
+  test("on disk that is another's is refused too", async () => {
+    await world.file.save({ charters: [{ charter: other, signatures: [] }], approved: [] });
+    await expect(charters.follow()).rejects.toThrow("remove the file");
+  });
+});
+
+describe("the next charter", () => {
+  test("is adopted after an absence, though the one after it is not final yet", async () => {
+    world = new TrustWorld(FIRST, 90);
+    await world.enact(NEXT);
+    await world.pass(1_000);
+    world.chain.mine(100);
+    await world.pass(1_000);
+    world.putInForce(after(NEXT, { threshold: 3 }));
+    world.chain.mine(20);
+    await expectFollows(world.charters(), NEXT, FIRST);
+  });
+
+  test.for([1, 1_000])(
+    "comes from a proposal once the contract holds it %i blocks deep, without old state, and is noted in etcd for all others",
+    async (depth) => {
+      world = new TrustWorld(FIRST, depth);
+      const { chain } = world;
+      chain.terms.stateBlocks = 128;
+      await world.pass(1_000);
+      chain.mine(1_100);
+      charters = world.charters();
+      await charters.follow();
+      await world.propose(NEXT);
+      await world.pass(1_000);
+      chain.putInForce(NEXT);
+      await world.pass(1_000);
+      chain.mine(depth - 1);
+      await expectFollows(charters, FIRST);
+      chain.mine(Math.min(depth, 2));
+      await expectFollows(charters, NEXT, FIRST);
+      expect([charters.problem, await inEtcd()]).toEqual([null, NEXT]);
+      // The others need no proposal any more.
+      expect(await world.store.readProposals()).toEqual([]);
+      await expectFollows(newcomer(), NEXT);
+    },
+  );
+
+  test("that etcd claims and the contract does not hold changes nothing, and stops no commit", async () => {
+    await charters.follow();
+    await world.putSigned(RIVAL);
+    const { set, epochVersion } = await charters.follow();
+    expect([set, epochVersion]).toEqual([FIRST, (await world.config()).epochVersion]);
+    expect(charters.problem).toBe(
+      "etcd claims charter 2, but the contract does not hold charter 2 at a final block: charter 1 stays in force",
+    );
+    expect((await charters.readConfig()).set).toEqual(FIRST);
+  });
+
+  test("that too few have signed is not believed, whatever an endpoint says", async () => {
+    world.putInForce(RIVAL);
+    await world.putSigned(RIVAL, [0, 1]);
+    await expectFollows(charters, FIRST);
+    expect(charters.problem).toContain("with enough signatures");
+  });
+
+  test("is the one that the contract took, of two that enough have signed", async () => {
+    await world.putSigned(RIVAL);
+    await world.enact(NEXT);
+    await expectFollows(charters, NEXT);
+    expect(await inEtcd()).toEqual(NEXT);
+  });
+
+  test("takes the place of a rival that an endpoint once showed, and etcd hears of it", async () => {
+    await world.enact(NEXT);
+    await world.propose(RIVAL);
+    const honest = world.chain.charterInForce.bind(world.chain);
+    world.chain.charterInForce = (at) =>
+      honest(at).then((held) => held && { ...held, fingerprint: RIVAL.fingerprint });
+    await expectFollows(charters, RIVAL);
+    world.chain.charterInForce = honest;
+    const told = run();
+    await world.pass(120_000);
+    expect([told, charters.problem, await inEtcd()]).toEqual([[NEXT], null, NEXT]);
+    await expectFollows(world.charters(), NEXT);
+  });
+
+  test("is asked for at a change in etcd and once a minute, however often the configuration is read", async () => {
+    const { calls } = vi.spyOn(world.chain, "charterInForce").mock;
+    run();
+    await world.pass(1_000);
+    for (let read = 0; read < 11; read++) await charters.readConfig().then(() => world.pass(5_000));
+    expect(calls).toHaveLength(1);
+    await charters.readChanged();
+    await world.pass(1);
+    expect(calls).toHaveLength(2);
+    await world.pass(60_000);
+    expect(calls).toHaveLength(3);
+  });
+
+  test("is followed by the clock once the endpoint is back", async () => {
+    await charters.follow();
+    const told = run();
+    await world.putSigned(NEXT);
+    world.putInForce(NEXT);
+    world.fault = { fail: true };
+    await charters.readChanged();
+    for (world.fault of [{ fail: true }, { disagree: true }]) await world.pass(20_000);
+    expect(told).not.toContainEqual(NEXT);
+    world.fault = null;
+    await world.pass(6_000);
+    expect([told.at(-1), charters.problem]).toEqual([NEXT, null]);
+  });
+
+  test("is not needed to hear that etcd was wrong about the epoch key's version, by which commits are guarded", async () => {
+    let { epochVersion } = await charters.follow();
+    const truth = await world.config();
+    void charters.run((config) => void ({ epochVersion } = config), world);
+    await world.pass(1);
+    const lie = { ...truth, epochVersion: truth.epochVersion + 1n };
+    vi.spyOn(world.store, "readConfig").mockResolvedValueOnce(lie);
+    ({ epochVersion } = await charters.readConfig());
+    await world.pass(61_000);
+    expect(epochVersion).toBe(truth.epochVersion);
+  });
+
+  test("is followed though somebody took the proposal out of etcd before its block was final", async () => {
+    await world.propose(NEXT);
+    await charters.follow();
+    world.shared.proposals.clear();
+    world.putInForce(NEXT);
+    // The first writes it back, so that those follow who had not seen it.
+    for (const process of [world.charters(), newcomer()]) {
+      await expectFollows(process, NEXT);
+      expect(process.problem).toBeNull();
+    }
+  });
+
+  test("that the contract has and etcd lacks is told of", async () => {
+    run();
+    world.putInForce(NEXT);
+    await charters.readChanged();
+    await world.pass(2_000);
+    expect(charters.problem).toBe(
+      "the contract is at charter 2, but etcd holds no charter 2: charter 1 stays in force here",
+    );
+  });
+});
+
+describe("what was adopted", () => {
+  beforeEach(async () => {
+    await world.enact(NEXT);
+    await world.charters().follow();
+  });
+
+  test("stands after a restart, and the charter before counts only when an endpoint says so", async () => {
+    await expectFollows(world.charters(), NEXT, FIRST);
+    world.fault = { fail: true };
+    await expectFollows(charters, NEXT);
+    expect(charters.counting()).toEqual([NEXT]);
+  });
+
+  test("is not taken back by an etcd that was restored, which hears of it again", async () => {
+    world.fault = { fail: true };
+    const { store } = new Tally(cluster, world.clock);
+    const { set, epochVersion } = await world.charters({ store }).follow();
+    expect([set, await store.readConfig()]).toMatchObject([NEXT, { set: NEXT, epochVersion }]);
+  });
+});
+
+describe("what somebody takes out of etcd", () => {
+  const third = after(NEXT, { threshold: 3 });
+
+  beforeEach(async () => {
+    for (const next of [NEXT, third]) {
+      await world.putSigned(next);
+      world.putInForce(next);
+    }
+    await charters.follow();
+  });
+
+  test.each([FIRST.epoch, NEXT.epoch, third.epoch, null])(
+    "stops no process that knows the charters, which writes it back: charter %s (null is all)",
+    async (epoch) => {
+      world.shared.loseCharters(epoch);
+      expect((await charters.readConfig()).set).toEqual(third);
+      const restarted = world.charters();
+      for (const process of [restarted, newcomer()]) await expectFollows(process, third);
+      expect(restarted.problem).toBeNull();
+    },
+  );
+
+  test("or writes there as another release is told, and ends only a process that starts", async () => {
+    const problem = new StoreError("SCHEMA", "kept as version 3", { retryable: false });
+    const read = world.store.readConfig.bind(world.store);
+    world.store.readConfig = async (options) =>
+      options?.known?.length === 0
+        ? Promise.reject(problem)
+        : { ...(await read(options)), problem };
+    await expectFollows(charters, third);
+    expect(charters.problem).toBe("kept as version 3: charter 3 stays in force");
+    await expect(world.charters().follow()).rejects.toBe(problem);
+    await expect(newcomer().follow()).rejects.toBe(problem);
+  });
+});
+
+describe("signatures count", () => {
+  test("under the charter before for a day by block time, to the second, and no result can come after it", async () => {
+    await charters.follow();
+    run();
+    await world.enact(NEXT);
+    await charters.readChanged();
+    // The contract took it when the clock began.
+    for (const ms of [1_000, DAY_MS - 1_000]) {
+      await world.pass(ms);
+      expect([charters.counting(), charters.closedAt(FIRST.epoch)]).toEqual([[NEXT, FIRST], null]);
+    }
+    await world.pass(1_000);
+    // The chain has stood still: only a final block of later time ends it for good.
+    expect([charters.counting(), charters.closedAt(FIRST.epoch)]).toEqual([[NEXT], null]);
+    world.chain.mine(2);
+    await world.pass(61_000);
+    expect(charters.closedAt(FIRST.epoch)).toBe(world.chain.tip.number - 1n);
+    expect(charters.closedAt(NEXT.epoch)).toBeNull();
+  });
+
+  test("under the charter before for a day, though an endpoint has once named a block of 2100", async () => {
+    const future = {
+      ...(await world.chain.finalizedHead(FINALIZED))!,
+      timestampSeconds: 4_102_444_800n,
+    };
+    const lie = vi.spyOn(world.chain, "finalizedHead").mockResolvedValue(future);
+    await charters.follow();
+    lie.mockRestore();
+    await world.enact(NEXT);
+    await expectFollows(charters, NEXT, FIRST);
+  });
+
+  test("never under one before the last two: who founded a cluster alone does not rule it", async () => {
+    const first = (count: number) => FIRST.trustees.slice(0, count);
+    const founder = unwrap(makeCharter({ ...FIRST, trustees: first(1), threshold: 1 }));
+    world = new TrustWorld(founder);
+    charters = world.charters();
+    run();
+    const two = after(founder, { trustees: first(2), threshold: 2 });
+    const three = after(two, { trustees: first(3), threshold: 2 });
+    // Its key alone changes nothing either.
+    const back = after(three, { trustees: first(3).toSpliced(1, 1), threshold: 1 });
+    for (const [charter, by, ...counting] of [
+      [two, [0], two, founder],
+      [three, [0, 1], three, two],
+      [back, [0], three],
+    ] as const) {
+      await world.putSigned(charter, by);
+      world.putInForce(charter);
+      await expectFollows(charters, ...counting);
+      if (charter === three) expect(charters.closedAt(founder.epoch)).not.toBeNull();
+    }
+  });
+});

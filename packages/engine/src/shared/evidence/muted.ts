@@ -1,0 +1,127 @@
+import {
+  type Charter,
+  countVotes,
+  type EvidenceGrade,
+  LIMITS,
+  type NodeId,
+  type PeerId,
+  type SignedVote,
+  type TxId,
+  type TxSnapshot,
+  validVotes,
+} from "@quorate/core";
+import type { BanEntry, ChangeSet } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
+import type { Uses } from "../uses.ts";
+import { everyCharter, isLifted, violationBehind } from "./verify-violation.ts";
+import type { TallyView } from "../tally/tally-view.ts";
+
+interface MutedDependencies extends Uses<"verify" | "config"> {
+  readonly view: Pick<TallyView, "recent">;
+}
+
+/**
+ * Sets aside what a banned trustee writes into etcd on an id that came after its ban (R7). "After" is the order of this
+ * process's own stream: times and records are the offender's to write. What was there at the start counts as before.
+ */
+export class Muted {
+  readonly #deps: MutedDependencies;
+  /** By peer and grade, with the ids that were there. The first stands: writing a ban again does not move it. */
+  readonly #bans = new Map<string, { readonly ban: BanEntry; readonly before: Set<TxId> }>();
+  /** Judged again under the next charter. */
+  readonly #unproven = new LRUCache<PeerId, BanEntry>({ max: LIMITS.trusteesMax });
+  #epoch = 0;
+  #inherited = new Set<TxId>();
+
+  constructor(dependencies: MutedDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /**
+   * @param bans read before the view was filled
+   * @param inherited ids that are there already, and not in view
+   */
+  load(bans: ReadonlyMap<PeerId, BanEntry>, inherited: Iterable<TxId> = []): void {
+    this.#inherited = new Set(inherited);
+    for (const ban of bans.values()) this.#take(ban);
+  }
+
+  /** Tells of further ids that were there at the start, as the sweep finds them. */
+  inherit(txIds: Iterable<TxId>): void {
+    for (const txId of txIds) this.#inherited.add(txId);
+  }
+
+  /** Tells of a revision that is in the view. */
+  onChanges({ changes }: ChangeSet): void {
+    const { epoch } = this.#deps.config().set;
+    if (epoch !== this.#epoch) {
+      this.#epoch = epoch;
+      for (const ban of Array.from(this.#unproven.values())) this.#take(ban);
+    }
+    for (const change of changes)
+      if (change.kind === "ban" && change.ban !== null) this.#take(change.ban);
+  }
+
+  /** The trustees that were banned before this id came, by every name that they have had and nobody else has here. */
+  on(txId: TxId, charter: Charter): ReadonlyMap<NodeId, EvidenceGrade> {
+    const muted = new Map<NodeId, EvidenceGrade>();
+    for (const { ban, before } of this.#bans.values()) {
+      const config = this.#deps.config();
+      if (before.has(txId) || this.#inherited.has(txId) || isLifted(ban, config)) continue;
+      for (const signed of config.signed) {
+        const name = signed.charter.byPeerId.get(ban.peerId)?.nodeId;
+        if (name === undefined || muted.get(name) === "PROOF") continue;
+        const bearer = charter.byNodeId.get(name)?.peerId ?? ban.peerId;
+        if (bearer === ban.peerId) muted.set(name, ban.grade);
+      }
+    }
+    return muted;
+  }
+
+  /**
+   * The transaction without their votes and violations. A vote that brings a value to t stays. So does a double vote
+   * under a minority ban: it is a new offence, and the last.
+   * @param coming votes that are about to be recorded
+   */
+  sift(snapshot: TxSnapshot, charter: Charter, coming: readonly SignedVote[] = []): TxSnapshot {
+    const { txId } = snapshot;
+    const muted = this.on(txId, charter);
+    const hasSpoken = (name: NodeId): boolean =>
+      snapshot.votes.has(name) || snapshot.violations.has(name);
+    if (![...muted.keys()].some(hasSpoken)) return snapshot;
+    const isDouble = (name: NodeId): boolean =>
+      snapshot.violations.get(name)?.has("DOUBLE_VOTING") === true;
+    const all = new Map(snapshot.votes);
+    for (const one of coming)
+      if (!all.has(one.vote.nodeId) && !muted.has(one.vote.nodeId)) all.set(one.vote.nodeId, one);
+    const valid = validVotes({ txId, votes: all }, charter, this.#deps.verify).filter(
+      ({ vote }) => !isDouble(vote.nodeId),
+    );
+    const others = valid.filter(({ vote }) => !muted.has(vote.nodeId));
+    const [winner] =
+      [...countVotes(others), ...countVotes(valid)].find(([, n]) => n >= charter.threshold) ?? [];
+    const votes = new Map(snapshot.votes);
+    const violations = new Map(snapshot.violations);
+    for (const [name, grade] of muted) {
+      if (!valid.some(({ vote }) => vote.nodeId === name && vote.value === winner))
+        votes.delete(name);
+      const types = [...(violations.get(name) ?? [])].filter((type) =>
+        type === "DOUBLE_VOTING" ? grade === "OPINION" : type !== "MINORITY_VOTE",
+      );
+      if (types.length > 0) violations.set(name, new Set(types));
+      else violations.delete(name);
+    }
+    return { ...snapshot, votes, violations };
+  }
+
+  #take(ban: BanEntry): void {
+    const { view, config, verify } = this.#deps;
+    const key = `${ban.peerId}/${ban.grade}`;
+    const known = this.#bans.get(key);
+    if (known !== undefined && !isLifted(known.ban, config())) return;
+    const offence = violationBehind(ban, everyCharter(config()), verify);
+    if (offence === null) this.#unproven.set(ban.peerId, ban);
+    else if (!isLifted(ban, config()))
+      this.#bans.set(key, { ban, before: new Set(view.recent()).add(offence.txId) });
+  }
+}

@@ -1,0 +1,157 @@
+import {
+  type Charter,
+  clockVoters,
+  countVotes,
+  hasClock,
+  isGenuine,
+  isSameVote,
+  type NodeId,
+  type SignedVote,
+  type TxId,
+  type TxSnapshot,
+  votersForClock,
+} from "@quorate/core";
+import type { ClusterConfig } from "@quorate/ports";
+import { forgetOldest } from "../util/lru.ts";
+import type { Uses } from "../uses.ts";
+import type { Muted } from "./muted.ts";
+import type { TallyView } from "../tally/tally-view.ts";
+
+interface Seen {
+  /** The first that stood in each trustee's name, until a better one came; in the order in which they came. */
+  votes: readonly SignedVote[];
+  /** When each of them came, by the monotonic clock. Two lists take a third of the memory of two maps. */
+  cameMs: readonly number[];
+  /** When there were first so many equal votes, by the monotonic clock: one more with each entry. */
+  reachedMs: readonly number[];
+  /** The most equal votes that there were while it was open. */
+  whileOpen: number;
+}
+
+interface SeenVotesDependencies extends Uses<"clock" | "verify"> {
+  readonly view: Pick<TallyView, "status" | "votes">;
+  readonly muted?: Muted | undefined;
+  readonly config: () => Pick<ClusterConfig, "sets">;
+}
+
+/**
+ * Votes as this process first saw them in the tally, and when: whoever writes to etcd can take them away again, and call the
+ * transaction aborted or archived. Forged votes start no clock; they only make a threshold look earlier.
+ */
+export class SeenVotes {
+  readonly #deps: SeenVotesDependencies;
+  readonly #seen = new Map<TxId, Seen>();
+
+  constructor(dependencies: SeenVotesDependencies) {
+    this.#deps = dependencies;
+  }
+
+  onView(touched: Iterable<TxId>): void {
+    const { view, clock } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    for (const txId of touched) {
+      const votes = view.votes(txId);
+      if (view.status(txId) === null) this.#forgetLone(txId);
+      if (votes.size === 0) continue;
+      const known = this.#recall(txId);
+      const seen = known ?? firstSeen([...votes.values()], nowMs);
+      if (known === undefined) this.#seen.set(txId, seen);
+      else this.#addNews(known, votes, nowMs);
+      if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
+    }
+    forgetOldest(this.#seen);
+  }
+
+  /** Moves it to the end, so that an id under review outlasts the traffic of others. */
+  #recall(txId: TxId): Seen | undefined {
+    const seen = this.#seen.get(txId);
+    if (seen !== undefined && this.#seen.delete(txId)) this.#seen.set(txId, seen);
+    return seen;
+  }
+
+  #addNews(seen: Seen, votes: TxSnapshot["votes"], nowMs: number): void {
+    const others = [...votes.values()].filter((one) => !seen.votes.includes(one));
+    if (others.length === 0) return;
+    const before = byName(seen.votes);
+    const news = others.filter((one) => this.#isBetter(one, before.get(one.vote.nodeId)));
+    const replaced = byName(news);
+    const stays = seen.votes.map(({ vote }) => !replaced.has(vote.nodeId));
+    seen.votes = seen.votes.filter((_, i) => stays[i]).concat(news);
+    seen.cameMs = seen.cameMs.filter((_, i) => stays[i]).concat(news.map(() => nowMs));
+    const more = Math.max(...countVotes(seen.votes).values()) - seen.reachedMs.length;
+    seen.reachedMs = seen.reachedMs.concat(Array(Math.max(0, more)).fill(nowMs));
+  }
+
+  /** Only for an id that the contract holds: no abort of it is signed anyway. */
+  forget(txId: TxId): void {
+    this.#seen.delete(txId);
+  }
+
+  /** A genuine vote takes the place of a forged one, and of one under an older charter. */
+  #isBetter(vote: SignedVote, before: SignedVote | undefined): boolean {
+    if (before === undefined) return true;
+    if (isSameVote(vote, before) || !this.#isGenuine(vote)) return false;
+    return before.vote.epoch < vote.vote.epoch || !this.#isGenuine(before);
+  }
+
+  #isGenuine(stored: SignedVote): boolean {
+    const charter = this.#deps.config().sets.get(stored.vote.epoch);
+    return charter !== undefined && isGenuine(stored, charter, this.#deps.verify);
+  }
+
+  /** A lone id that has left etcd may open again, under another charter too. */
+  #forgetLone(txId: TxId): void {
+    const { config, verify } = this.#deps;
+    const seen = this.#seen.get(txId);
+    if (seen === undefined) return;
+    const votes = byName(seen.votes);
+    const charters = [...config().sets.values()];
+    if (!charters.some((one) => hasClock({ txId, votes }, one, verify))) this.#seen.delete(txId);
+  }
+
+  /** The transaction with the votes that were there before. */
+  complete(snapshot: TxSnapshot): TxSnapshot {
+    const seen = this.#recall(snapshot.txId);
+    if (seen === undefined) return snapshot;
+    const votes = byName(seen.votes);
+    for (const [nodeId, vote] of snapshot.votes)
+      if (this.#isBetter(vote, votes.get(nodeId))) votes.set(nodeId, vote);
+    return { ...snapshot, votes };
+  }
+
+  /**
+   * Whether t equal votes were there before silence could end it: while it was open, or within this time since so many had
+   * voted that the deadline ran. True when this process did not see them come.
+   */
+  wereInTime(txId: TxId, charter: Charter, withinMs: number): boolean {
+    const seen = this.#seen.get(txId);
+    const calledMs = this.calledMs(txId, charter);
+    const enoughMs = seen?.reachedMs[charter.threshold - 1];
+    if (seen === undefined || calledMs === null || enoughMs === undefined) return true;
+    return seen.whileOpen >= charter.threshold || enoughMs - calledMs < withinMs;
+  }
+
+  /** Since when the deadline runs; null when this process has not seen the votes come that start it. */
+  calledMs(txId: TxId, charter: Charter): number | null {
+    const seen = this.#recall(txId);
+    if (seen === undefined) return null;
+    const muted = this.#deps.muted?.on(txId, charter);
+    const votes = byName(seen.votes.filter(({ vote }) => muted?.has(vote.nodeId) !== true));
+    const voters = clockVoters({ txId, votes }, charter, this.#deps.verify);
+    const last = voters[votersForClock(charter) - 1];
+    return seen.cameMs[seen.votes.findIndex(({ vote }) => vote.nodeId === last)] ?? null;
+  }
+}
+
+function firstSeen(votes: readonly SignedVote[], nowMs: number): Seen {
+  const cameMs = votes.map(() => nowMs);
+  const agree = votes.every(({ vote }) => vote.value === votes[0]?.vote.value);
+  const reachedMs = agree ? cameMs : cameMs.slice(0, Math.max(...countVotes(votes).values()));
+  return { votes, cameMs, reachedMs, whileOpen: 0 };
+}
+
+function byName(votes: readonly SignedVote[]): Map<NodeId, SignedVote> {
+  const named = new Map<NodeId, SignedVote>();
+  for (const one of votes) named.set(one.vote.nodeId, one);
+  return named;
+}

@@ -1,0 +1,23 @@
+import type { Recover, Verify } from "@quorate/core";
+import type { Chain, Clock, ClusterConfig, Logger, TallyStore } from "@quorate/ports";
+import type { TallyView } from "./tally/tally-view.ts";
+
+/**
+ * What the parts of both processes are given. Each part names what it uses, and declares for itself
+ * a port of which it may call only some methods.
+ */
+export interface Common {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly verify: Verify;
+  readonly recover: Recover;
+  readonly config: () => ClusterConfig;
+  readonly view: TallyView;
+  readonly store: TallyStore;
+  readonly chain: Chain;
+}
+
+/** The named dependencies, for a part that is not tied to one process. */
+export type Uses<Name extends keyof Common> = Pick<Common, Name>;
+
+export type Options = { readonly signal: AbortSignal };

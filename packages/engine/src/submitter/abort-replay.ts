@@ -1,0 +1,96 @@
+import { batchIdOf, type Bytes32, type Certificate, signingDigest, type TxId } from "@quorate/core";
+import {
+  type AbortRequests,
+  type Chain,
+  type SignatureExchange,
+  StoreError,
+  type SubmissionStore,
+} from "@quorate/ports";
+import { Job, Problems, type Running } from "@quorate/runtime";
+import type { SubmitterUses } from "../delivery/uses.ts";
+import type { Options } from "../shared/uses.ts";
+
+export interface AbortReplayDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "charters"> {
+  readonly exchange: SignatureExchange & Pick<AbortRequests, "takeAbortRequests">;
+  readonly chain: Pick<Chain, "domain">;
+  readonly submissions: Pick<SubmissionStore, "certificateOf">;
+}
+
+/** Between two rounds, in ms. A batch stays in etcd for one round. */
+const ROUND_MS = 2_000;
+/** Ids served in a round. Every node verifies each certificate, and any trustee can send requests. */
+const IDS_MAX = 16;
+
+/**
+ * The submitter's answer to `MissedAborts`: it puts stored abort certificates into etcd again. The
+ * nodes verify them as they did the first time.
+ */
+export class AbortReplay implements Running {
+  readonly #deps: AbortReplayDependencies;
+  /** Batches to withdraw. After a crash the next leader's certifier finds and withdraws them. */
+  readonly #shown = new Set<Bytes32>();
+
+  constructor(dependencies: AbortReplayDependencies) {
+    this.#deps = dependencies;
+  }
+
+  run(options: Options): Promise<void> {
+    const plan = {
+      name: "replaying abort certificates",
+      everyMs: (): number => ROUND_MS,
+      work: (call: Options): Promise<void> => this.#serve(call),
+    };
+    return new Job(plan, { ...this.#deps, problems: new Problems(this.#deps) }).run(options);
+  }
+
+  async #serve(options: Options): Promise<void> {
+    const { exchange } = this.#deps;
+    if (this.#shown.size > 0) await exchange.withdraw([...this.#shown], options);
+    this.#shown.clear();
+    const wanted = new Set(inTurns(await exchange.takeAbortRequests(options)).slice(0, IDS_MAX));
+    for (const txId of wanted) {
+      const certificate = await this.#certificateOf(txId, options);
+      if (certificate?.batch.kind !== "aborts") continue;
+      for (const covered of certificate.batch.txIds) wanted.delete(covered);
+      await this.#show(certificate, options);
+    }
+  }
+
+  /** One damaged row must not hold up the other ids. */
+  async #certificateOf(txId: TxId, options: Options): Promise<Certificate | null> {
+    try {
+      return await this.#deps.submissions.certificateOf(txId, options);
+    } catch (error) {
+      if (!(error instanceof StoreError) || error.code !== "CORRUPT") throw error;
+      this.#deps.logger.error("a certificate in PostgreSQL can't be read", { txId, error });
+      return null;
+    }
+  }
+
+  async #show(stored: Certificate, options: Options): Promise<void> {
+    const { charters, exchange, chain, recover } = this.#deps;
+    const counting = charters.counting();
+    const [current] = counting;
+    if (current === undefined) return;
+    // The keys of an expired charter prove nothing, so today's trustees sign the same ids again.
+    const { batch, signatures } = counting.some((one) => one.fingerprint === stored.batch.charter)
+      ? stored
+      : { batch: { ...stored.batch, charter: current.fingerprint }, signatures: [] };
+    const id = batchIdOf(batch, current.clusterId);
+    this.#shown.add(id);
+    await exchange.ask(batch, options);
+    for (const signature of signatures) {
+      const signer = recover(signingDigest(id, chain.domain), signature);
+      if (signer !== null) await exchange.answer(id, signer, signature, options);
+    }
+  }
+}
+
+/** The first id of every request, then the second of each, and so on. */
+function inTurns(requests: readonly (readonly TxId[])[]): readonly TxId[] {
+  return requests
+    .flatMap((txIds) => txIds.map((txId, turn) => ({ txId, turn })))
+    .toSorted((a, b) => a.turn - b.turn)
+    .map(({ txId }) => txId);
+}

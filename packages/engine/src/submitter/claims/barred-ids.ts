@@ -1,0 +1,42 @@
+import type { TxId } from "@quorate/core";
+import type { SubmissionStore } from "@quorate/ports";
+import type { SubmitterUses } from "../../delivery/uses.ts";
+
+export interface BarredIdsDependencies extends SubmitterUses<"logger" | "problems"> {
+  readonly submissions: Pick<SubmissionStore, "abortedAmong">;
+}
+
+/**
+ * Ids that are decided in etcd, and aborted for good as PostgreSQL says. One of both was forged, or restored from a backup:
+ * they are not claimed, and a person must look.
+ */
+export class BarredIds {
+  readonly #deps: BarredIdsDependencies;
+  readonly #barred = new Set<TxId>();
+
+  constructor(dependencies: BarredIdsDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** @param isOpen whether etcd calls an id decided still */
+  async among(
+    txIds: readonly TxId[],
+    isOpen: (txId: TxId) => boolean,
+    options: { readonly signal: AbortSignal },
+  ): Promise<ReadonlySet<TxId>> {
+    const { submissions, problems, logger } = this.#deps;
+    const aborted =
+      txIds.length === 0 ? new Set<TxId>() : await submissions.abortedAmong(txIds, options);
+    for (const txId of txIds) this.#barred.delete(txId);
+    for (const txId of this.#barred) if (!isOpen(txId)) this.#barred.delete(txId);
+    for (const txId of aborted) this.#barred.add(txId);
+    const [first] = this.#barred;
+    const text = `${this.#barred.size} decided results are not claimed, ${first} among them: PostgreSQL says that they are aborted for good. If "quorate certificate" shows no signed abort, another client has written to the database`;
+    problems.set("barred", first === undefined ? null : text);
+    if (aborted.size > 0)
+      logger.error("transactions that are aborted for good are open again in etcd", {
+        txIds: [...aborted],
+      });
+    return aborted;
+  }
+}

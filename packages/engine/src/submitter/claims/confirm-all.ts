@@ -1,0 +1,65 @@
+import { decideConfirm, type TxId, type TxWrites } from "@quorate/core";
+import type { Submission, SubmissionStore, TallyStore, VersionedSnapshot } from "@quorate/ports";
+import type { Uses } from "../../shared/uses.ts";
+import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+import type { ClaimStates } from "./claim-states.ts";
+
+export interface ConfirmDependencies extends Uses<"logger" | "config" | "view"> {
+  readonly submissions: Pick<SubmissionStore, "markConfirmed">;
+  readonly store: Pick<TallyStore, "read" | "commit">;
+}
+
+/**
+ * Writes CONFIRMED to etcd for what is final in PostgreSQL. Idempotent.
+ * @returns how many were confirmed
+ */
+export async function confirmAll(
+  final: readonly Submission[],
+  states: ClaimStates,
+  dependencies: ConfirmDependencies,
+  options: { readonly signal: AbortSignal },
+): Promise<number> {
+  const { submissions, store, view } = dependencies;
+  if (final.length === 0) return 0;
+  const bases = await Promise.all(
+    final.map(({ txId }) => currentSnapshot(txId, dependencies, options)),
+  );
+  const done: TxId[] = [];
+  const turns: { base: VersionedSnapshot; writes: TxWrites }[] = [];
+  for (const [i, seen] of bases.entries()) {
+    const submission = final[i];
+    const chain = {
+      txHash: submission?.txHash ?? "",
+      blockNumber: (submission?.blockNumber ?? 0n).toString(),
+    };
+    // The view may lag behind the claim: what it does not show as SUBMITTED is read again.
+    const inView = decideConfirm(seen.snapshot, chain);
+    const base = inView === null ? await store.read(seen.snapshot.txId, options) : seen;
+    const writes = inView ?? decideConfirm(base.snapshot, chain);
+    if (writes !== null) turns.push({ base, writes });
+    else {
+      done.push(base.snapshot.txId);
+      states.move(base.snapshot.txId, "queued", null);
+      if (base.snapshot.status !== "CONFIRMED")
+        dependencies.logger.error("a value is final on the chain, but etcd says otherwise", {
+          txId: base.snapshot.txId,
+          status: base.snapshot.status,
+        });
+    }
+  }
+  if (turns.length > 0) {
+    const commits = turns.map((t) => ({ version: t.base.version, writes: t.writes }));
+    // So that the change stream's CONFIRMED is known as this process's own.
+    for (const { writes } of turns) states.move(writes.txId, null, { kind: "queued" });
+    const outcomes = await store.commit(commits, dependencies.config().epochVersion, options);
+    for (const [i, turn] of turns.entries()) {
+      const outcome = outcomes[i];
+      if (outcome?.kind === "committed") {
+        view.adoptCommit(turn.base, turn.writes, outcome.revision);
+        done.push(turn.writes.txId);
+      } else if (outcome !== undefined) view.adopt(outcome.fresh);
+    }
+  }
+  await submissions.markConfirmed(done, options);
+  return done.length;
+}

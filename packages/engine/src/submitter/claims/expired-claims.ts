@@ -1,0 +1,83 @@
+import { type TxId, votedUnder, withClaim } from "@quorate/core";
+import type { Submission, SubmissionStore, TallyStore } from "@quorate/ports";
+import { eachAlone, Job, type Running } from "@quorate/runtime";
+import type { SubmitterUses } from "../../delivery/uses.ts";
+import type { Options } from "../../shared/uses.ts";
+import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+
+export interface ExpiredClaimsDependencies
+  extends RepairDependencies,
+    SubmitterUses<"logger" | "metrics" | "problems"> {
+  readonly store: Pick<TallyStore, "read" | "readViolations" | "commit">;
+  readonly submissions: Pick<SubmissionStore, "get">;
+  readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
+}
+
+/** Trustees who signed a result before sign it again under the next charter: they have so long, in ms. */
+const PATIENCE_MS = 3_600_000;
+
+/**
+ * Takes back claims that nobody can pay any more: t trustees voted under a charter that the contract takes nothing under now,
+ * and too few of them had signed the result by then. It is aborted in etcd. From there it goes the way of every abort, and
+ * trustees sign that once they see for themselves that the contract holds nothing.
+ */
+export class ExpiredClaims implements Running {
+  readonly #deps: ExpiredClaimsDependencies;
+  readonly #repair: TallyRepair;
+  /** When each is taken back, by the monotonic clock. */
+  readonly #dueMs = new Map<TxId, number>();
+  readonly #job: Job;
+
+  constructor(dependencies: ExpiredClaimsDependencies) {
+    this.#deps = dependencies;
+    this.#repair = new TallyRepair(dependencies);
+    const work = (options: Options): Promise<void> => this.#expireDue(options);
+    const everyMs = (): number | null => (this.#dueMs.size === 0 ? null : PATIENCE_MS / 60);
+    this.#job = new Job({ name: "taking back claims", everyMs, work }, dependencies);
+  }
+
+  run(options: Options): Promise<void> {
+    return this.#job.run(options);
+  }
+
+  /** The contract holds none of these at this final block. */
+  noteUnrecorded(waiting: readonly Submission[], final: bigint): void {
+    const { charters, clock } = this.#deps;
+    for (const { txId, state, epoch } of waiting) {
+      const closedAt = charters.closedAt(epoch);
+      if (state !== "QUEUED") this.#dueMs.delete(txId);
+      else if (closedAt !== null && closedAt <= final && !this.#dueMs.has(txId)) {
+        this.#dueMs.set(txId, clock.monotonicMs() + PATIENCE_MS);
+        this.#job.wake();
+      }
+    }
+  }
+
+  async #expireDue(options: Options): Promise<void> {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const due = [...this.#dueMs].flatMap(([txId, atMs]) => (atMs <= nowMs ? [txId] : []));
+    await eachAlone(due, async (txId) => {
+      await this.#expire(txId, options);
+      this.#dueMs.delete(txId);
+    });
+  }
+
+  async #expire(txId: TxId, options: Options): Promise<void> {
+    const { store, submissions, config, charters, verify, metrics, logger } = this.#deps;
+    if ((await submissions.get(txId, options))?.state !== "QUEUED") return;
+    const read = await store.read(txId, options);
+    const { snapshot } = read;
+    const { claim } = snapshot;
+    if (claim === null || withClaim(snapshot).status !== "SUBMITTED") return;
+    if (votedUnder(snapshot, claim, charters.counting(), verify) !== null) return;
+    const { set, sets } = config();
+    const charter = (snapshot.record && sets.get(snapshot.record.epoch)) ?? set;
+    if (!(await this.#repair.expire(read, charter, options))) return;
+    metrics.claims.inc({ outcome: "expired" });
+    logger.error(
+      "a claimed transaction is aborted: its charter counts no more, and too few trustees had signed the result. Let them vote again under another id",
+      { txId, epoch: charter.epoch },
+    );
+  }
+}

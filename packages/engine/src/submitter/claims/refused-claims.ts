@@ -1,0 +1,55 @@
+import type { ClaimDecision, TxId } from "@quorate/core";
+import type { EnqueueOutcome, NewSubmission } from "@quorate/ports";
+import type { SubmitterUses } from "../../delivery/uses.ts";
+
+export type Refusal =
+  | Exclude<ClaimDecision, { readonly kind: "claim" }>
+  /** It was decided under a charter that counts no more: trustees would not sign it. */
+  | { readonly kind: "expired" };
+
+type Reporters = SubmitterUses<"logger" | "metrics">;
+
+/** Logs and counts why a transaction is not claimed. */
+export function reportRefusedClaim(
+  txId: TxId,
+  claim: Refusal,
+  { logger, metrics }: Reporters,
+): void {
+  if (claim.kind === "not-ready") return;
+  metrics.claims.inc({ outcome: claim.kind });
+  if (claim.kind === "unbacked")
+    logger.error("a status in etcd is not backed by votes; it is not submitted", {
+      txId,
+      ...claim,
+    });
+  else if (claim.kind === "expired")
+    logger.error(
+      "a transaction was decided under a charter that counts no more; it is not submitted",
+      { txId },
+    );
+  else logger.warn("a decided value is disputed; it is not submitted", { txId });
+}
+
+const MESSAGES = {
+  conflict: "the same transaction id was submitted before with another value",
+  archived: "this transaction id was submitted long ago and is archived; it is refused",
+};
+
+/** Logs and counts a claim that the queue refused. Does nothing for a claim that it took. */
+export function reportRefusedRow(
+  { txId, value }: NewSubmission,
+  outcome: EnqueueOutcome,
+  { logger, metrics }: Reporters,
+): void {
+  if (outcome.kind === "aborted")
+    logger.error("a transaction is claimed in etcd that was aborted for good; it is refused", {
+      txId,
+    });
+  if (outcome.kind !== "conflict" && outcome.kind !== "archived") return;
+  metrics.claims.inc({ outcome: outcome.kind });
+  logger.error(MESSAGES[outcome.kind], {
+    txId,
+    storedValue: outcome.storedValue.toString(),
+    value: value.toString(),
+  });
+}

@@ -1,0 +1,464 @@
+import {
+  type Charter,
+  type ClaimDecision,
+  decideClaim,
+  type Epoch,
+  isArchived,
+  recordKeyOf,
+  type TxId,
+  type TxRecord,
+  type TxSnapshot,
+  type TxStatus,
+  type TxWrites,
+  type Value,
+  votedUnder,
+} from "@quorate/core";
+import type {
+  Chain,
+  NewSubmission,
+  OpenTransaction,
+  Submission,
+  TxCommit,
+  VersionedSnapshot,
+} from "@quorate/ports";
+import { Job } from "@quorate/runtime";
+import type { SubmitterUses } from "../../delivery/uses.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import { BarredIds } from "./barred-ids.ts";
+import { ClaimStates } from "./claim-states.ts";
+import { confirmAll } from "./confirm-all.ts";
+import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+import { Rest } from "../../shared/util/rest.ts";
+import type { Muted } from "../../shared/evidence/muted.ts";
+import { PaidRows } from "./paid-rows.ts";
+import { type Refusal, reportRefusedClaim, reportRefusedRow } from "./refused-claims.ts";
+import type { SeenVotes } from "../../shared/evidence/seen-votes.ts";
+import { isTaken, TallyRepair } from "./tally-repair.ts";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+
+export interface ClaimsOptions {
+  /** The least time between two rounds of claims, in ms. */
+  readonly windowMs: number;
+  readonly batchMax: number;
+}
+
+export interface ClaimsDependencies
+  extends Uses<"clock" | "logger" | "verify" | "config" | "view" | "store">,
+    SubmitterUses<"metrics" | "problems" | "lease" | "clusterId" | "submissions" | "spans"> {
+  readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
+  readonly chain: Pick<Chain, "recordsOf">;
+  readonly muted: Muted;
+  readonly seen: SeenVotes;
+  /** Which of these ids are retired results that were opened again. They get no second claim. */
+  readonly retiredAmong?:
+    | ((txIds: readonly TxId[], options: Options) => Promise<ReadonlySet<TxId>>)
+    | undefined;
+  /** New rows are in the queue. */
+  readonly onQueued: (txIds: readonly TxId[]) => void;
+}
+
+type Decided = { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal };
+
+/** What is to be queued. */
+interface Claimed {
+  readonly txId: TxId;
+  readonly value: Value;
+  readonly revision: bigint;
+  readonly epoch: Epoch;
+}
+
+/** How soon a transaction that can't be claimed now is looked at again, in ms. */
+const AGAIN_MS = 60_000;
+/** How soon a claim that could be neither queued nor removed is looked at again, in ms. */
+const RETRY_MS = 5_000;
+/** So many ended transactions are looked up in the database in one go. */
+const ENDED_AT_ONCE = 1_000;
+
+/**
+ * Takes decided transactions: waits out the settle window, verifies the votes, writes the claim to
+ * etcd, and then queues the result in PostgreSQL. After a crash every claim is queued again, which
+ * is harmless. Each transaction has one state, or none:
+ *
+ *     settling  open for dissent, until the window ends
+ *     claimed   taken, as etcd says. PostgreSQL may lack it
+ *     queued    PostgreSQL has it, and the change stream has yet to report CONFIRMED
+ *     ended     finished, as etcd says, but not by this process
+ *
+ *     any            → settling  etcd says THRESHOLD_REACHED
+ *     settling       → claimed   the claim is committed
+ *     settling       → none      dissent, or etcd says another status
+ *     settling       → settling  unbacked, expired or barred: retried in a minute
+ *     all but queued → claimed   etcd says SUBMITTED
+ *     claimed        → queued    t votes are verified, and the row is stored
+ *     claimed        → none      the claim was forged and is removed, or PostgreSQL knows the id
+ *     queued         → none      etcd says CONFIRMED
+ *     none, settling → ended     etcd says CONFIRMED, or holds only a decision
+ *     ended          → claimed   PostgreSQL has never heard of it. Else → none
+ *
+ * This process times the charter's settle window from when it saw the threshold. No record and no
+ * other clock can shorten it (R5). Only the genuine votes of all trustees end it early.
+ */
+export class SubmissionClaims {
+  readonly #options: ClaimsOptions;
+  readonly #deps: ClaimsDependencies;
+  readonly #repair: TallyRepair;
+  readonly #barred: BarredIds;
+  readonly #paid: PaidRows;
+  readonly #states = new ClaimStates();
+  /** Changed, and not in the view, which is bounded: the news are yet to be read. */
+  readonly #unread = new Set<TxId>();
+  readonly #job: Job;
+  readonly #rest: Rest;
+  #nextRoundMs = Number.NEGATIVE_INFINITY;
+  /** Of the repairs in this round. They are thrown at its end, so that they hold up no claim. */
+  #failures: unknown[] = [];
+
+  constructor(options: ClaimsOptions, dependencies: ClaimsDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#repair = new TallyRepair(dependencies);
+    this.#barred = new BarredIds(dependencies);
+    this.#paid = new PaidRows(dependencies);
+    this.#rest = new Rest(dependencies.clock);
+    this.#job = new Job(
+      {
+        name: "claiming decided results",
+        everyMs: () => this.#untilDueMs(),
+        work: (running) => this.#claimAll(running),
+      },
+      dependencies,
+    );
+  }
+
+  onView(touched: Iterable<TxId>): void {
+    for (const txId of touched) this.#refreshStatus(txId);
+    this.#job.wake();
+  }
+
+  /** What was listed from the store itself: more than a view holds. */
+  onListed(open: Iterable<OpenTransaction>): void {
+    // The change stream may be ahead of the list.
+    for (const { txId, status, record } of open)
+      if (this.#states.get(txId) === null) this.#consider(txId, status, record);
+    this.#job.wake();
+  }
+
+  #refreshStatus(txId: TxId): void {
+    const { view } = this.#deps;
+    const status = view.status(txId);
+    if (status === null) this.#unread.add(txId);
+    else this.#consider(txId, status, view.record(txId));
+  }
+
+  #consider(txId: TxId, status: TxStatus | null, record: TxRecord | null): void {
+    const states = this.#states;
+    const state = states.get(txId);
+    const now = this.#deps.clock.monotonicMs();
+    if (status === "THRESHOLD_REACHED") {
+      const { set, sets } = this.#deps.config();
+      const { rules } = (record === null ? undefined : sets.get(record.epoch)) ?? set;
+      const untilMs = (state?.kind === "settling" ? state.untilMs : null) ?? now + rules.settleMs;
+      const dueMs = record?.unanimous === true ? now : untilMs;
+      states.set(txId, { kind: "settling", untilMs, dueMs });
+    } else if (status === "SUBMITTED") {
+      if (state?.kind !== "queued") states.set(txId, { kind: "claimed", dueMs: now });
+    } else if (status !== "CONFIRMED") states.move(txId, "settling", null);
+    else if (state?.kind === "queued") states.set(txId, null);
+    else this.#noteEnded(txId);
+  }
+
+  /** A claim is verified and queued all the same: the end may be forged. */
+  #noteEnded(txId: TxId): void {
+    if (this.#states.get(txId)?.kind !== "claimed") this.#states.set(txId, { kind: "ended" });
+  }
+
+  /** Runs until aborted. Failures of a store are waited out. */
+  run(options: Options): Promise<void> {
+    return this.#job.run(options);
+  }
+
+  async #claimAll(options: Options): Promise<void> {
+    const { clock } = this.#deps;
+    // Rounds keep their distance, so that claims meet in one commit. The first after a pause begins at once.
+    const waitMs = Math.max(this.#nextRoundMs - clock.monotonicMs(), this.#rest.leftMs());
+    if (waitMs > 0) await clock.sleep(waitMs, options);
+    this.#nextRoundMs = clock.monotonicMs() + this.#options.windowMs;
+    this.#rest.begin();
+    this.#failures = [];
+    await this.#readNews(options);
+    await this.#reviewEnded(options);
+    await this.#recoverOnce(options);
+    await this.#claimOnce(options);
+    if (this.#failures.length > 0) throw this.#failures[0];
+  }
+
+  /** Null when none waits. */
+  #untilDueMs(): number | null {
+    const nextMs = this.#states.nextDueMs();
+    return nextMs === null ? null : Math.max(0, nextMs - this.#deps.clock.monotonicMs());
+  }
+
+  async #claimOnce(options: Options): Promise<void> {
+    const { clock, store, view, spans } = this.#deps;
+    const now = clock.monotonicMs();
+    const ready = await this.#ready(now, options);
+    if (ready.length === 0) return;
+    const turns: { txId: TxId; base: VersionedSnapshot; writes: TxWrites; value: Value }[] = [];
+    for (const seen of await this.#bases(ready, options)) {
+      if (!this.#isSettled(seen.snapshot, now)) continue;
+      const { base, claim } = await this.#decide(seen, options);
+      const { txId } = base.snapshot;
+      if (claim.kind === "claim")
+        turns.push({ txId, base, writes: claim.writes, value: claim.value });
+      else {
+        if (claim.kind === "unbacked" || claim.kind === "dissent")
+          spans?.locked(txId, now, claim.kind);
+        this.#refuse(base.snapshot, claim);
+        if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#refreshStatus(txId);
+        await this.#redress(base, claim, options).catch((error) => this.#failures.push(error));
+      }
+    }
+    const commits: TxCommit[] = turns.map(({ base, writes }) => ({
+      version: base.version,
+      writes,
+      // With this status nobody has decided it: a decision that stands there would keep it from being claimed for ever.
+      removes: base.snapshot.decision !== null,
+    }));
+    const outcomes =
+      commits.length === 0
+        ? []
+        : await store
+            .commit(commits, this.#deps.config().epochVersion, options)
+            .catch((error: unknown) => {
+              for (const { txId } of turns) spans?.locked(txId, now, "unknown");
+              throw error;
+            });
+    const claimed: Claimed[] = [];
+    for (const [i, turn] of turns.entries()) {
+      const outcome = outcomes[i];
+      spans?.locked(turn.txId, now, outcome?.kind === "committed" ? "claimed" : "conflict");
+      if (outcome?.kind === "committed") {
+        view.adoptCommit(turn.base, turn.writes, outcome.revision);
+        this.#states.set(turn.txId, { kind: "claimed", dueMs: now });
+        const epoch = turn.base.snapshot.record?.epoch ?? this.#deps.config().set.epoch;
+        claimed.push({ txId: turn.txId, value: turn.value, revision: outcome.revision, epoch });
+        this.#deps.metrics.claims.inc({ outcome: "claim" });
+      } else if (outcome !== undefined) {
+        this.#deps.metrics.claims.inc({ outcome: "overtaken" });
+        view.adopt(outcome.fresh);
+        this.#refreshStatus(turn.txId);
+      }
+    }
+    await this.#queue(claimed, options);
+    if (ready.length < this.#options.batchMax) this.#rest.end();
+  }
+
+  /** What is due, without what the database calls aborted or retired: that is looked at again later. */
+  async #ready(now: number, options: Options): Promise<readonly TxId[]> {
+    const some = this.#states.due("settling", now, this.#options.batchMax);
+    const isOpen = (txId: TxId): boolean => this.#states.get(txId)?.kind === "settling";
+    const [aborted, retired = []] = await Promise.all([
+      this.#barred.among(some, isOpen, options),
+      this.#deps.retiredAmong?.(some, options),
+    ]);
+    const ended = new Set([...aborted, ...retired]);
+    for (const txId of ended) {
+      const state = this.#states.get(txId);
+      if (state?.kind === "settling") this.#states.set(txId, { ...state, dueMs: now + AGAIN_MS });
+    }
+    return some.filter((txId) => !ended.has(txId));
+  }
+
+  /** What is refused goes on in another way, if there is one. */
+  async #redress(base: VersionedSnapshot, { kind }: Refusal, options: Options): Promise<void> {
+    const { config, charters } = this.#deps;
+    const { snapshot } = base;
+    if (kind !== "unbacked" && kind !== "expired") return;
+    const said = await this.#repair.votesSay(snapshot, options);
+    const named = config().sets.get(snapshot.record?.epoch ?? config().set.epoch);
+    // Under the charter that it names nobody can be paid any more, and under no other are there votes.
+    const isOver = named !== undefined && charters.closedAt(named.epoch) !== null;
+    const hasVotes = said.backing.kind !== "unbacked" || said.backing.validVotes > 0;
+    const isMisfiled = hasVotes && said.charter.epoch !== named?.epoch;
+    if (isOver && !hasVotes) await this.#repair.expire(base, named, options);
+    else if (kind === "unbacked" || (isMisfiled && !this.#repair.isAhead(snapshot)))
+      await this.#repair.putRight(base, said, options);
+  }
+
+  /** Whether nobody can vote against it any more: the window has passed, or all trustees have voted for it. */
+  #isSettled(snapshot: TxSnapshot, now: number): boolean {
+    const state = this.#states.get(snapshot.txId);
+    if (state?.kind !== "settling") return false;
+    if (state.untilMs === null || state.untilMs <= now) return true;
+    const charter = this.#charterOf(snapshot);
+    const value = snapshot.record?.value ?? null;
+    if (charter === null || value === null) return true;
+    const everybody = { ...charter, threshold: charter.trustees.length };
+    if (votedUnder(snapshot, value, [everybody], this.#deps.verify) !== null) return true;
+    this.#states.set(snapshot.txId, { ...state, dueMs: state.untilMs });
+    return false;
+  }
+
+  /** From the view, for speed; but what refuses a claim is said only of what the store itself holds. */
+  async #decide(seen: VersionedSnapshot, options: Options): Promise<Decided> {
+    const { store, view, verify, muted } = this.#deps;
+    const decide = (base: VersionedSnapshot): Decided => {
+      const charter = this.#charterOf(base.snapshot);
+      if (charter === null) return { base, claim: { kind: "expired" } };
+      return { base, claim: decideClaim(muted.sift(base.snapshot, charter), charter, verify) };
+    };
+    const first = decide(seen);
+    if (first.claim.kind === "claim" || first.claim.kind === "not-ready") return first;
+    const fresh = await store.read(seen.snapshot.txId, options);
+    view.adopt(fresh);
+    return decide(fresh);
+  }
+
+  async #readNews(options: Options): Promise<void> {
+    while (this.#unread.size > 0) {
+      const some = [...this.#unread.values().take(this.#options.batchMax)];
+      const reads = await Promise.all(some.map((txId) => this.#deps.store.read(txId, options)));
+      for (const { snapshot } of reads) {
+        this.#unread.delete(snapshot.txId);
+        if (snapshot.status === null && snapshot.decision !== null) this.#noteEnded(snapshot.txId);
+        else this.#consider(snapshot.txId, snapshot.status, snapshot.record);
+      }
+    }
+  }
+
+  async #reviewEnded(options: Options): Promise<void> {
+    const now = this.#deps.clock.monotonicMs();
+    const some = this.#states.due("ended", now, ENDED_AT_ONCE);
+    if (some.length === 0) return;
+    const known = await this.#deps.submissions.knownAmong(some, options);
+    for (const txId of some)
+      this.#states.move(txId, "ended", known.has(txId) ? null : { kind: "claimed", dueMs: now });
+    // A new leader finds a week of them: claims go in between.
+    if (some.length === ENDED_AT_ONCE) this.#job.wake();
+  }
+
+  #refuse(snapshot: TxSnapshot, claim: Refusal): void {
+    const { txId } = snapshot;
+    const now = this.#deps.clock.monotonicMs();
+    // These stay due: a repair may fail, and the charter before may turn out to count.
+    if (claim.kind === "expired" || claim.kind === "unbacked")
+      this.#states.move(txId, "settling", {
+        kind: "settling",
+        untilMs: null,
+        dueMs: now + AGAIN_MS,
+      });
+    // Old news or a forged status may have hidden a claim.
+    else
+      this.#states.move(
+        txId,
+        "settling",
+        isTaken(snapshot) ? { kind: "claimed", dueMs: now } : null,
+      );
+    reportRefusedClaim(txId, claim, this.#deps);
+  }
+
+  /**
+   * Queues what is claimed in etcd and perhaps not in PostgreSQL. Verifies the votes again: neither status nor claim prove
+   * anything. Dissent after the claim changes nothing (R5), but t votes under one charter must stand behind the value.
+   */
+  async #recoverOnce(options: Options): Promise<void> {
+    const { store, view, clock } = this.#deps;
+    for (;;) {
+      const some = this.#states.due("claimed", clock.monotonicMs(), this.#options.batchMax);
+      if (some.length === 0) return;
+      const rows: Claimed[] = [];
+      for (const seen of await this.#bases(some, options)) {
+        let claimed = this.#claimedIn(seen);
+        if (claimed === null) {
+          const fresh = await store.read(seen.snapshot.txId, options);
+          view.adopt(fresh);
+          claimed = this.#claimedIn(fresh);
+          if (claimed === null) await this.#dropClaim(fresh, options);
+        }
+        if (claimed !== null) rows.push(claimed);
+      }
+      await this.#queue(rows, options);
+    }
+  }
+
+  /** Forgets a claim that no votes back. It is retried later while it can't be removed. */
+  async #dropClaim(fresh: VersionedSnapshot, options: Options): Promise<void> {
+    const { txId } = fresh.snapshot;
+    const later = { kind: "claimed", dueMs: this.#deps.clock.monotonicMs() + RETRY_MS } as const;
+    this.#states.move(txId, "claimed", later);
+    try {
+      const isDone = await this.#removeForged(fresh, options);
+      if (isDone && this.#states.get(txId) === later) this.#states.set(txId, null);
+    } catch (error) {
+      this.#failures.push(error);
+    }
+  }
+
+  #claimedIn({ snapshot, version }: VersionedSnapshot): Claimed | null {
+    const { txId, claim } = snapshot;
+    if (claim === null || !isTaken(snapshot)) return null;
+    // Also under an older one: it may be paid, and the database be restored to before that.
+    const charters = [...this.#repair.open(), ...this.#deps.config().sets.values()];
+    const charter = votedUnder(snapshot, claim, charters, this.#deps.verify);
+    return charter && { txId, value: claim, revision: version, epoch: charter.epoch };
+  }
+
+  /** Removes a claim or decision that neither votes nor the database back. @returns false when it is to be tried again */
+  async #removeForged(fresh: VersionedSnapshot, options: Options): Promise<boolean> {
+    const { snapshot } = fresh;
+    const { txId, claim, status } = snapshot;
+    if (!isTaken(snapshot)) return true;
+    // Votes are purged only of what is settled: a claim without votes that is not confirmed was forged.
+    if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return true;
+    if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return true;
+    if (this.#repair.isAhead(snapshot)) return false;
+    reportRefusedClaim(txId, { kind: "unbacked", validVotes: 0, needed: 0 }, this.#deps);
+    return this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
+  }
+
+  async #queue(claimed: readonly Claimed[], options: Options): Promise<void> {
+    if (claimed.length === 0) return;
+    const { submissions, lease, clusterId } = this.#deps;
+    const rows: NewSubmission[] = claimed.map(({ txId, value, revision, epoch }) => ({
+      txId,
+      key: recordKeyOf(clusterId, txId),
+      value,
+      epoch,
+      decisionRevision: revision,
+    }));
+    const outcomes = await submissions.enqueue(rows, lease, options);
+    const finalBefore: Submission[] = [];
+    for (const [i, outcome] of outcomes.entries()) {
+      const row = rows[i];
+      if (row === undefined) continue;
+      this.#states.move(row.txId, "claimed", { kind: "queued" });
+      reportRefusedRow(row, outcome, this.#deps);
+      const done =
+        outcome.kind === "archived"
+          ? outcome.storedValue === row.value
+          : outcome.kind === "exists" && outcome.state === "FINALIZED";
+      const found = done ? await submissions.get(row.txId, options) : null;
+      if (found !== null) finalBefore.push(found);
+    }
+    // etcd has forgotten what the database knows to be final (an older snapshot was restored): told again.
+    this.#paid.note(finalBefore);
+    this.#deps.onQueued(rows.map((r) => r.txId));
+  }
+
+  /** Writes CONFIRMED to etcd for what is final in PostgreSQL and in the contract. Idempotent. @returns how many were confirmed. */
+  async confirmOnce(options: Options): Promise<number> {
+    this.#paid.note(await this.#deps.submissions.unconfirmed(this.#options.batchMax, options));
+    return confirmAll(await this.#paid.take(options), this.#states, this.#deps, options);
+  }
+
+  /** The charter that it was opened under, if that still counts. */
+  #charterOf({ record }: TxSnapshot): Charter | null {
+    const { config, charters } = this.#deps;
+    const epoch = record?.epoch ?? config().set.epoch;
+    return charters.counting().find((charter) => charter.epoch === epoch) ?? null;
+  }
+
+  #bases(txIds: readonly TxId[], options: Options): Promise<readonly VersionedSnapshot[]> {
+    return Promise.all(txIds.map((txId) => currentSnapshot(txId, this.#deps, options)));
+  }
+}

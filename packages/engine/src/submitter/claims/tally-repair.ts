@@ -1,0 +1,131 @@
+import {
+  type Charter,
+  countVotes,
+  isGenuine,
+  statusWrites,
+  type TxSnapshot,
+  type TxStatus,
+  type TxWrites,
+  type VerifiedVote,
+  verifyVote,
+  withClaim,
+} from "@quorate/core";
+import type { AbortOptions, TallyStore, VersionedSnapshot } from "@quorate/ports";
+import type { SeenVotes } from "../../shared/evidence/seen-votes.ts";
+import type { TallyView } from "../../shared/tally/tally-view.ts";
+import {
+  openCharters,
+  recordOf,
+  type VotesSay,
+  type VotesSayDependencies,
+  votesSay,
+} from "../../shared/evidence/votes-say.ts";
+
+export interface RepairDependencies extends VotesSayDependencies {
+  readonly store: Pick<TallyStore, "commit" | "readViolations">;
+  readonly view: Pick<TallyView, "adopt">;
+  readonly seen: SeenVotes;
+}
+
+/**
+ * Puts right in etcd what somebody has written beside the votes: a status, a record, a decision or a claim. Each of them can
+ * be forged by whoever writes there. The votes can't, and they name their charter themselves.
+ */
+export class TallyRepair {
+  readonly #deps: RepairDependencies;
+
+  constructor(dependencies: RepairDependencies) {
+    this.#deps = dependencies;
+  }
+
+  open(): readonly Charter[] {
+    return openCharters(this.#deps);
+  }
+
+  votesSay(snapshot: TxSnapshot, options: AbortOptions): Promise<VotesSay> {
+    return votesSay(this.#deps.seen.complete(snapshot), this.#deps, options);
+  }
+
+  /** Whether it is under a charter that this process has yet to adopt. Its votes would look forged. */
+  isAhead({ record }: TxSnapshot): boolean {
+    const { set, isBehind = false } = this.#deps.config();
+    return isBehind && record !== null && record.epoch > set.epoch;
+  }
+
+  /**
+   * Writes what the votes say, and those of them that were taken away or forged over. The settle window, the deadline and dissent then go their usual way.
+   * @returns false when it stands there already, or somebody else was first
+   */
+  async putRight(
+    read: VersionedSnapshot,
+    { charter, backing: said }: VotesSay,
+    options: AbortOptions,
+  ): Promise<boolean> {
+    const value = said.kind === "backed" ? said.value : null;
+    const status = value === null ? "COLLECTING" : "THRESHOLD_REACHED";
+    const { snapshot } = read;
+    const { record, decision } = snapshot;
+    const isRight = record?.epoch === charter.epoch && record.value === value && decision === null;
+    const lost = this.#lostVotes(snapshot, charter);
+    if (isRight && withClaim(snapshot).status === status && lost.length === 0) return false;
+    const { seen, clock } = this.#deps;
+    const right = recordOf(seen.complete(snapshot), charter, value, clock.nowMs());
+    const writes = { status, record: right, decision: null } as const;
+    return this.#write(read, writes, options, lost);
+  }
+
+  #lostVotes(snapshot: TxSnapshot, charter: Charter): readonly VerifiedVote[] {
+    const { seen, verify } = this.#deps;
+    return [...seen.complete(snapshot).votes].flatMap(([nodeId, vote]) => {
+      const stored = snapshot.votes.get(nodeId);
+      if (stored !== undefined && isGenuine(stored, charter, verify)) return [];
+      const read = verifyVote(vote, charter, verify);
+      const isOwn =
+        read.ok && read.value.vote.nodeId === nodeId && read.value.vote.txId === snapshot.txId;
+      return isOwn ? [read.value] : [];
+    });
+  }
+
+  /** Ends what nobody can sign any more: the contract takes nothing under its charter. */
+  async expire(read: VersionedSnapshot, charter: Charter, options: AbortOptions): Promise<boolean> {
+    const reason = "QUORUM_UNREACHABLE";
+    const record = recordOf(read.snapshot, charter, null, this.#deps.clock.nowMs());
+    const decision = { kind: "ABORT", reason } as const;
+    const writes = {
+      status: "ABORTED_BYZANTINE",
+      record: { ...record, reason },
+      decision,
+    } as const;
+    return this.#write(read, writes, options);
+  }
+
+  async #write(
+    { snapshot, version, revision }: VersionedSnapshot,
+    { status, record, decision }: Pick<TxWrites, "record" | "decision"> & { status: TxStatus },
+    options: AbortOptions,
+    newVotes: readonly VerifiedVote[] = [],
+  ): Promise<boolean> {
+    const { store, view, config } = this.#deps;
+    const votes = new Map(snapshot.votes);
+    // Only the counters that change: a forger chooses how many others there are.
+    const touched = newVotes.flatMap((one) => [one, votes.get(one.vote.nodeId) ?? one]);
+    for (const one of newVotes) votes.set(one.vote.nodeId, one);
+    const all = countVotes(votes.values());
+    const writes = {
+      ...statusWrites(snapshot.txId, status, { record, decision }),
+      newVotes,
+      counts: new Map(touched.map(({ vote }) => [vote.value, all.get(vote.value) ?? 0])),
+    };
+    // These votes were recorded before: no ban key holds them back.
+    const commits = [{ version, writes, bansSeen: revision, votesSeen: revision, removes: true }];
+    const [outcome] = await store.commit(commits, config().epochVersion, options);
+    if (outcome?.kind === "conflict") view.adopt(outcome.fresh);
+    return outcome?.kind === "committed";
+  }
+}
+
+/** Whether its store says that it needs no more of this process than to be queued. */
+export function isTaken(snapshot: TxSnapshot): boolean {
+  const { status, decision } = withClaim(snapshot);
+  return status === "SUBMITTED" || status === "CONFIRMED" || (status === null && decision !== null);
+}

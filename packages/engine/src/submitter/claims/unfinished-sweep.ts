@@ -1,0 +1,44 @@
+import type { TxId, TxStatus } from "@quorate/core";
+import type { ListedTransaction } from "@quorate/ports";
+import type { SubmitterUses } from "../../delivery/uses.ts";
+import type { Options } from "../../shared/uses.ts";
+import { isIndexFilled } from "../../shared/tally/open-index.ts";
+import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
+
+type Dependencies = SubmitterUses<
+  "clock" | "logger" | "problems" | "store" | "submissions" | "config"
+>;
+
+/** An abort stays in the index for at most this long after PostgreSQL has stored it. */
+const PRUNE_EVERY_MS = 60_000;
+/** For the first page etcd counts all ids, and takes no writes meanwhile. A new leader's open work goes first. */
+const STORED_AFTER_MS = 5_000;
+
+/**
+ * The leading submitter's sweep. It finds work that the index does not name: ids opened by release
+ * 0.1.0, and outcomes that PostgreSQL lacks because they are forged or the database was restored.
+ */
+export function unfinishedSweep(
+  onFound: (unfinished: readonly ListedTransaction[]) => void,
+  dependencies: Dependencies,
+): Sweep {
+  const { submissions, config } = dependencies;
+  // PostgreSQL is asked here, page by page, so that finished ids never queue up in memory.
+  const onPage = async (page: readonly ListedTransaction[], options: Options): Promise<void> => {
+    if (page.length === 0) return;
+    const idsWith = (status: TxStatus): TxId[] =>
+      page.flatMap((tx) => (tx.status === status ? tx.txId : []));
+    const known = await submissions.knownAmong(idsWith("CONFIRMED"), options);
+    const aborted = await submissions.abortedAmong(idsWith("ABORTED_BYZANTINE"), options);
+    const unfinished = page.filter(({ txId }) => !known.has(txId) && !aborted.has(txId));
+    if (unfinished.length > 0) onFound(unfinished);
+  };
+  const plan: SweepPlan = {
+    onPage,
+    finishedAborts: (txIds, options) => submissions.abortedAmong(txIds, options),
+    pruneEveryMs: PRUNE_EVERY_MS,
+    storedAfterMs: STORED_AFTER_MS,
+    isIndexFilled: () => isIndexFilled(config()),
+  };
+  return new Sweep(plan, dependencies);
+}

@@ -1,0 +1,54 @@
+import { hasClock, LIMITS, type TxId, type Verify } from "@quorate/core";
+import type {
+  AbortOptions,
+  AuditLog,
+  RetentionStore,
+  TallyMaintenance,
+  TallyFeed,
+} from "@quorate/ports";
+import { eachAlone } from "@quorate/runtime";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+import { openCharters } from "../../shared/evidence/votes-say.ts";
+
+export interface DropDependencies {
+  readonly store: Pick<TallyMaintenance, "drop"> & Pick<TallyFeed, "read">;
+  readonly charters: Pick<TrustedCharters, "readConfig" | "closedAt">;
+  readonly retention: RetentionStore;
+  readonly audit: Pick<AuditLog, "position">;
+  readonly verify: Verify;
+}
+
+const PAGE = 300;
+
+/**
+ * Takes ids without a clock out of etcd: after a day by PostgreSQL's clock, or as soon as their charter counts no more.
+ * No decision stays, so such an id may open again. Idempotent.
+ * @returns how many
+ */
+export async function dropLone(
+  { store, charters, retention, audit, verify }: DropDependencies,
+  options: AbortOptions,
+): Promise<number> {
+  const config = await charters.readConfig(options);
+  const epochs = openCharters({ config: () => config, charters }).map(({ epoch }) => epoch);
+  const due = { waitingForMs: LIMITS.loneTransactionMs, beforeEpoch: Math.min(...epochs) };
+  // Before the list: history tells nothing of the age of what was written after it.
+  const position = (await audit.position(options)) ?? 0n;
+  let dropped = 0;
+  let after: TxId | null = null;
+  do {
+    const page: readonly TxId[] = await retention.overdue({ ...due, after, limit: PAGE }, options);
+    const gone: TxId[] = [];
+    await eachAlone(page, async (txId) => {
+      const { snapshot, version } = await store.read(txId, options);
+      const charter = snapshot.record === null ? undefined : config.sets.get(snapshot.record.epoch);
+      if (version > position || (charter && hasClock(snapshot, charter, verify))) return;
+      const isDropped = version > 0n && (await store.drop(txId, version, options));
+      if (isDropped) dropped++;
+      if (isDropped || version === 0n) gone.push(txId);
+    });
+    if (gone.length > 0) await retention.noteDropped(gone, due, options);
+    after = page[PAGE - 1] ?? null;
+  } while (after !== null);
+  return dropped;
+}

@@ -1,0 +1,357 @@
+import { DEFAULT_RETENTION, isArchived } from "@quorate/core";
+import type { TallyStorage } from "@quorate/ports";
+import { memoryLogger, memoryMetrics, MemoryRetentionStore, testCluster } from "@quorate/testkit";
+import { beforeEach, expect, test } from "vitest";
+import {
+  CLUSTER,
+  DAY_MS,
+  HOUR_MS,
+  logged,
+  MINUTE_MS,
+  names,
+  peek,
+  testScope,
+  tx,
+} from "../../testing/fixtures.ts";
+import { Tally } from "../../testing/tally.ts";
+import { overriding } from "../../shared/util/port-overrides.ts";
+import { GarbageCollector, type GcReport } from "./garbage-collector.ts";
+
+const FULL = { dbSizeBytes: 1_000, dbSizeInUseBytes: 400, quotaBytes: 1_000, alarms: ["NOSPACE"] };
+const NOTHING = { purgedVotes: 0, purgedRecords: 0, archivedSubmissions: 0, retiredVotes: 0 };
+
+/** A tally with its history, and collectors over them. */
+class GarbageWorld extends Tally {
+  readonly retention = new MemoryRetentionStore(this.clock);
+  readonly logger = memoryLogger();
+  /** Of the projector; follows the store when it is "now". */
+  position: bigint | null | "now" = "now";
+  lineageId = this.shared.lineage;
+  /** Called after each durable step of a collection. */
+  afterStep: (name: string) => void = () => {};
+  readonly compactions: bigint[] = [];
+  defragmentations = 0;
+  defragmentMs = 0;
+  /** How long etcd takes to free the pages of a compaction. */
+  compactMs = 0;
+  /** By how much the collector's clock is wrong. */
+  skewMs = 0;
+  /** As a test lets etcd report it; null: as the store says. */
+  storage: (() => TallyStorage) | null = null;
+
+  /** @param turn its place among the collectors, from 0 to 1 */
+  collector({ margin = 0, turn = 0, metrics = memoryMetrics() } = {}): GarbageCollector {
+    const { store, clock, logger, retention } = this;
+    const step = <T>(name: string, call: Promise<T>) => call.finally(() => this.afterStep(name));
+    const kept = { ...DEFAULT_RETENTION, compactionMarginRevisions: margin };
+    const timing = { leaseTtlSeconds: 10, watchIntervalMs: 30_000, pageMax: 1 };
+    return new GarbageCollector(
+      { retention: kept, candidate: `at ${turn}`, ...timing },
+      {
+        store: overriding(store, {
+          purge: (requests, call) => step("purged", store.purge(requests, call)),
+          storage: async (call) => this.storage?.() ?? (await store.storage(call)),
+          compact: async (revision, call) => {
+            this.compactions.push(revision);
+            if (this.compactMs > 0 && !call.inBackground) await clock.sleep(this.compactMs);
+            return step("compacted", store.compact(revision, call));
+          },
+          defragment: async (call) => {
+            this.defragmentations++;
+            await clock.sleep(this.defragmentMs);
+            return store.defragment(call);
+          },
+        }),
+        charters: { readConfig: () => store.readConfig(), closedAt: () => null },
+        verify: CLUSTER.verify,
+        election: store,
+        retention: overriding(retention, {
+          notePurged: (...call) => step("noted", retention.notePurged(...call)),
+          archiveSubmissions: (...call) => step("archived", retention.archiveSubmissions(...call)),
+          retireVotes: (...call) => step("retired", retention.retireVotes(...call)),
+        }),
+        audit: {
+          position: async () => (this.position === "now" ? this.shared.revision : this.position),
+          lineage: async () => ({ id: this.lineageId, restarts: 0 }),
+        },
+        clock: overriding(clock, { nowMs: () => clock.nowMs() + this.skewMs }),
+        logger,
+        metrics,
+        random: { next: () => turn },
+      },
+    );
+  }
+
+  /** Lets time pass, and runs one collection. */
+  async collect(afterMs = 0, margin = 0): Promise<GcReport> {
+    await this.pass(afterMs);
+    return this.until(this.collector({ margin }).runOnce());
+  }
+
+  /** Moves the clock for the waits of a promise. */
+  async until<T>(promise: Promise<T>): Promise<T> {
+    const ended = peek(Promise.allSettled([promise]));
+    for (let i = 0; i < 10_000 && ended.value() === null; i++) await this.pass(50);
+    return promise;
+  }
+
+  /** So many ids are confirmed, so long apart: in the tally, on the chain and in history. */
+  async settle(count = 1, apartMs = 0): Promise<readonly string[]> {
+    const ids = names(count + 10).slice(10);
+    for (const id of ids) {
+      await this.confirm(id);
+      this.retention.submit({ txId: tx(id), confirmedAtMs: this.clock.nowMs() });
+      this.retention.settle(tx(id), "CONFIRMED", this.clock.nowMs());
+      this.retention.recordVote(tx(id), this.clock.nowMs());
+      await this.pass(apartMs);
+    }
+    return ids;
+  }
+
+  /** What etcd still holds of each id. */
+  async left(ids: readonly string[]): Promise<readonly string[]> {
+    return (await Promise.all(ids.map((id) => this.snapshot(id)))).map((snapshot) => {
+      if (snapshot.votes.size > 0) return "all";
+      if (snapshot.status !== null) return "status";
+      return isArchived(snapshot) ? "decision" : "nothing";
+    });
+  }
+}
+
+let world: GarbageWorld;
+
+beforeEach(() => {
+  world = new GarbageWorld();
+});
+
+test("votes go a day after confirmation, status and record after a week, and the decision never", async () => {
+  const ids = await world.settle();
+  for (const [afterMs, purgedVotes, purgedRecords, left] of [
+    [DAY_MS - HOUR_MS, 0, 0, "all"],
+    [2 * HOUR_MS, 1, 0, "status"],
+    [6 * DAY_MS, 0, 1, "decision"],
+    [400 * DAY_MS, 0, 0, "decision"],
+  ] as const) {
+    expect(await world.collect(afterMs)).toMatchObject({ purgedVotes, purgedRecords });
+    expect(await world.left(ids)).toEqual([left]);
+  }
+});
+
+test("a collector whose clock is wrong takes nothing before its time", async () => {
+  const ids = await world.settle();
+  for (world.skewMs of [400 * DAY_MS, -400 * DAY_MS])
+    expect(await world.collect(HOUR_MS)).toMatchObject(NOTHING);
+  expect(await world.left(ids)).toEqual(["all"]);
+  const all = { purgedVotes: 1, purgedRecords: 1, retiredVotes: 1 };
+  expect(await world.collect(100 * DAY_MS)).toMatchObject(all);
+});
+
+test("what is not settled, not confirmed in history, or voted on after what history has seen is kept", async () => {
+  await world.vote("open", "7");
+  const [unconfirmed = "", late = ""] = await world.settle(2);
+  world.retention.submit({ txId: tx(unconfirmed), confirmedAtMs: null });
+  world.position = world.shared.revision;
+  await world.vote(late, "....7");
+  const report = await world.collect(8 * DAY_MS);
+  expect(report).toMatchObject({ purgedVotes: 0, purgedRecords: 0, kept: 2 });
+  expect(await world.left(["open", unconfirmed, late])).toEqual(["all", "all", "all"]);
+  world.position = "now";
+  expect(await world.collect()).toMatchObject({ purgedVotes: 1, purgedRecords: 1, kept: 0 });
+  expect(await world.left([late])).toEqual(["decision"]);
+});
+
+test("a collection that ends at any step is made good by the next, and a finished one leaves nothing to do", async () => {
+  const points: string[] = [];
+  // It ends with the first collection that passes all its steps.
+  for (let crashAt = 0; points.length === crashAt; crashAt++) {
+    expect(crashAt).toBeLessThanOrEqual(50);
+    world = new GarbageWorld();
+    const ids = await world.settle(3);
+    let passed = 0;
+    world.afterStep = (name) => {
+      if (passed++ !== crashAt) return;
+      points.push(name);
+      throw new Error(`crash at ${name}`);
+    };
+    await world.collect(91 * DAY_MS).catch(() => {});
+    world.afterStep = () => {};
+    await world.collect();
+    const { active, archived, votes } = world.retention;
+    expect(await world.left(ids)).toEqual(ids.map(() => "decision"));
+    for (const id of ids) expect(world.retention.purgedOf(tx(id))).toBe("all");
+    expect([active, archived.toSorted(), votes]).toEqual([[], ids, []]);
+    const { revision } = world.shared;
+    expect([await world.collect(), world.shared.revision]).toMatchObject([NOTHING, revision]);
+  }
+  expect(new Set(points)).toEqual(new Set(["archived", "compacted", "noted", "purged", "retired"]));
+});
+
+test("a routine collection does not wait until etcd has freed its pages", async () => {
+  await world.settle(10);
+  world.compactMs = 5_000;
+  expect(await world.collect()).toMatchObject({
+    compactedRevision: world.shared.revision,
+    durationMs: 0,
+  });
+});
+
+test("an early purge does not stop for a slow compaction after every few pages", async () => {
+  await world.settle(40);
+  world.compactMs = 5_000;
+  world.storage = () => ({ dbSizeBytes: 90, dbSizeInUseBytes: 90, quotaBytes: 100, alarms: [] });
+  expect(await world.collect(600_000)).toMatchObject({ earlyVotes: 40, earlyRecords: 40 });
+  // One before the purge, and one after each of its two levels.
+  expect(world.compactions).toHaveLength(3);
+});
+
+test("compaction stays behind the projector and leaves the newest revisions", async () => {
+  await world.settle(10);
+  world.position = 5n;
+  expect((await world.collect()).compactedRevision).toBe(5n);
+  world.position = "now";
+  for (const expected of [world.shared.revision - 7n, null])
+    expect((await world.collect(0, 7)).compactedRevision).toBe(expected);
+});
+
+test.each([
+  ["history has not begun", { position: null }],
+  ["history is of another etcd", { lineageId: "other" }],
+  ["history is ahead of etcd, which was restored", { position: 10_000n }],
+])("while %s nothing is taken from etcd", async (skipped, history) => {
+  const ids = await world.settle();
+  Object.assign(world, history);
+  expect(await world.collect(40 * DAY_MS)).toMatchObject({ skipped, compactedRevision: null });
+  expect([await world.left(ids), world.compactions]).toEqual([["all"], []]);
+  // PostgreSQL's own rows have their own clock.
+  expect(world.retention.archived).toEqual(ids);
+});
+
+/** 1,000 bytes a transaction whose votes are there and 200 without them, of a quota; what is purged counts until it is compacted away. */
+function sized(ids: readonly string[], quotaBytes = 10_000): readonly string[] {
+  let [compacted, inUse] = [0, 1_000 * ids.length];
+  const bytesOf = (id: string): number => {
+    const votes = world.shared.transactions.get(tx(id))?.votes;
+    return votes === undefined ? 0 : votes.size === 0 ? 200 : 1_000;
+  };
+  world.storage = () => {
+    if (world.compactions.length > compacted) inUse = ids.reduce((n, id) => n + bytesOf(id), 0);
+    compacted = world.compactions.length;
+    return { dbSizeBytes: quotaBytes * 0.9, dbSizeInUseBytes: inUse, quotaBytes, alarms: [] };
+  };
+  return ids;
+}
+
+test("above the high mark what is final goes early, oldest first, and only until below the low mark", async () => {
+  const ids = sized(await world.settle(32), 40_000);
+  const report = await world.collect(HOUR_MS);
+  // Sixteen pages of one make a pass.
+  expect(report).toMatchObject({ earlyVotes: 16, purgedVotes: 0, earlyRecords: 0 });
+  expect(await world.left(ids)).toEqual(ids.map((_, i) => (i < 16 ? "status" : "all")));
+  expect([report.after.dbSizeInUseBytes, report.defragmented]).toEqual([19_200, true]);
+});
+
+test("what goes early is forgotten only when watchers had fifteen seconds to see it", async () => {
+  sized(await world.settle(8));
+  const { revision } = world.shared;
+  let purgedAtMs = 0;
+  const forgottenAfterMs: number[] = [];
+  world.afterStep = (name) => {
+    if (name === "purged") purgedAtMs = world.clock.monotonicMs();
+    if (name === "compacted" && (world.compactions.at(-1) ?? 0n) > revision)
+      forgottenAfterMs.push(world.clock.monotonicMs() - purgedAtMs);
+  };
+  await world.collect(HOUR_MS, 10_000);
+  expect(forgottenAfterMs.length).toBeGreaterThan(0);
+  expect(Math.min(...forgottenAfterMs)).toBeGreaterThanOrEqual(15_000);
+});
+
+test("what was settled only minutes ago is kept, however full the tally is", async () => {
+  const ids = sized(await world.settle(8, MINUTE_MS));
+  // Eight minutes after the first: three are older than five.
+  expect(await world.collect()).toMatchObject({ earlyVotes: 3, earlyRecords: 3 });
+  expect(await world.left(ids)).toEqual(ids.map((_, i) => (i < 3 ? "decision" : "all")));
+});
+
+test("nothing goes before its charter's deadline, however full the tally is and early the rules", async () => {
+  const rules = { deadlineMs: HOUR_MS };
+  world = new GarbageWorld(testCluster({ trustees: 5, threshold: 4, rules }));
+  sized(await world.settle(8));
+  expect(await world.collect(59 * MINUTE_MS)).toMatchObject({ earlyVotes: 0, earlyRecords: 0 });
+  expect((await world.collect(MINUTE_MS)).earlyVotes).toBeGreaterThan(0);
+});
+
+test("below the high mark nothing goes early", async () => {
+  const ids = sized(await world.settle(7));
+  expect(await world.collect(HOUR_MS)).toMatchObject({ earlyVotes: 0 });
+  expect(await world.left(ids)).toEqual(ids.map(() => "all"));
+});
+
+test("a tally that is too full of what may not go is told of, and kept", async () => {
+  for (const id of sized(names(9))) await world.vote(id, "7");
+  expect(await world.collect(HOUR_MS)).toMatchObject({ earlyVotes: 0, earlyRecords: 0 });
+  const message = "etcd is fuller than it should be, and nothing more in it may go yet";
+  expect(logged(world.logger)).toContain(message);
+});
+
+test("a full etcd is compacted, defragmented and disarmed, whoever leads", async () => {
+  await world.settle();
+  const forEver = () => new Promise<never>(() => {});
+  world.store.campaign("garbage-collector", "other", 10, forEver).catch(() => {});
+  void world.collector().run(world);
+  await world.pass(60_000);
+  expect(world.compactions).toEqual([]);
+  world.shared.storage = { ...FULL };
+  await world.pass(100_000);
+  expect(world.shared.storage).toMatchObject({ alarms: [], dbSizeBytes: 400 });
+  expect(world.compactions.length).toBeGreaterThan(0);
+});
+
+test("a file beyond the quota is rewritten, though what is free in it was not counted yet, and not in vain again", async () => {
+  const collector = world.collector();
+  const rewrites = async (dbSizeBytes: number, quotaBytes: number): Promise<boolean> => {
+    const dbSizeInUseBytes = dbSizeBytes * 0.95;
+    world.shared.storage = { dbSizeBytes, dbSizeInUseBytes, quotaBytes, alarms: [] };
+    return (await world.until(collector.runOnce())).defragmented;
+  };
+  expect([await rewrites(1_100, 1_200), await rewrites(1_100, 1_000)]).toEqual([false, true]);
+  // It became hardly smaller: the members' own quota must be higher.
+  expect([await rewrites(1_100, 1_000), await rewrites(2_100, 1_000)]).toEqual([false, true]);
+  // An alarm shows that it is theirs: once to make room, and once for what was freed since.
+  world.shared.storage = { ...world.shared.storage, alarms: ["NOSPACE"] };
+  world.defragmentations = 0;
+  await world.until(collector.runOnce());
+  expect(world.defragmentations).toBe(2);
+});
+
+test("of the collectors that see the alarm one defragments, and the others look again in their turn", async () => {
+  await world.settle();
+  world.shared.storage = { ...FULL };
+  world.defragmentMs = 2_000;
+  // The second sees the alarm before the first is done, the third after it.
+  const collecting = [0, 0.25, 0.99].map((turn) => world.collector({ turn }).runOnce());
+  const reports = await world.until(Promise.all(collecting));
+  expect([reports.map((one) => one.disarmed), world.defragmentations]).toEqual([[1, 0, 0], 1]);
+});
+
+test("etcd is not asked to count many ids", async () => {
+  await world.settle();
+  world.retention.unpurgedCount = async () => ({ count: 1_000_000, isExact: false });
+  const metrics = memoryMetrics();
+  await world.until(world.collector({ metrics }).runOnce());
+  expect(metrics.value("etcd_active_transactions")).toBe(1_000_000);
+});
+
+test("one of two collectors works, at the start and every hour, and says so in its metrics", async () => {
+  await world.settle();
+  const [metrics, idle, scope] = [memoryMetrics(), memoryMetrics(), testScope()];
+  const both = [world.collector({ metrics }), world.collector({ metrics: idle, turn: 0.5 })];
+  const running = both.map((collector) => collector.run(scope));
+  await world.pass(26 * HOUR_MS);
+  const runs = [metrics, idle].map((each) => each.value("gc_runs_total", { outcome: "done" }));
+  expect([runs, metrics.value("gc_purged_total", { kind: "votes" })]).toEqual([[27, 0], 1]);
+  expect(metrics.value("etcd_active_transactions")).toBe(1);
+  expect(metrics.value("postgres_active_submissions")).toBe(1);
+  expect(metrics.value("gc_last_success_timestamp_seconds")).toBeGreaterThan(0);
+  scope.abort();
+  await Promise.all(running);
+});

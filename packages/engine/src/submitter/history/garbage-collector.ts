@@ -1,0 +1,253 @@
+import { LogPace } from "@quorate/core";
+import type { AbortOptions, Election, MetricsFactory, Random, TallyStorage } from "@quorate/ports";
+import type { Options } from "../../shared/uses.ts";
+import { overriding } from "../../shared/util/port-overrides.ts";
+import {
+  Collection,
+  type CollectionDependencies,
+  type CollectionOptions,
+  isAbove,
+  isFull,
+  whyNotPurge,
+} from "./collection.ts";
+import { dropLone } from "./drop-lone.ts";
+import { garbageMetrics } from "./garbage-metrics.ts";
+import { QuotaEstimate } from "./quota-estimate.ts";
+
+export interface CollectorOptions extends CollectionOptions {
+  /** Names this process among candidates; must differ between processes. */
+  readonly candidate: string;
+  readonly leaseTtlSeconds: number;
+  /** How often sizes and alarms are looked at between two runs, in ms: at full load an etcd of 2 GiB fills in minutes. */
+  readonly watchIntervalMs: number;
+}
+
+export interface CollectorDependencies extends CollectionDependencies {
+  readonly election: Election;
+  readonly metrics: MetricsFactory;
+  /** Keeps collectors that see the same alarm from taking the same members away at once. */
+  readonly random: Random;
+}
+
+/** What one collection did. */
+export type GcReport = Readonly<Collection["done"]> & {
+  readonly durationMs: number;
+  readonly before: TallyStorage;
+  readonly after: TallyStorage;
+  /** Why nothing was taken from the tally; null when it was looked through. */
+  readonly skipped: string | null;
+};
+
+/** Within which, in ms, a collector that sees the alarm begins: every submitter has one, and sees it too. */
+const TURN_MS = 10_000;
+
+/** Says when a `Collection` runs and lone ids leave. Two at once harm nothing; the election only saves work. */
+export class GarbageCollector {
+  readonly #options: CollectorOptions;
+  readonly #deps: CollectorDependencies;
+  readonly #metrics: ReturnType<typeof garbageMetrics>;
+  readonly #pace = new LogPace();
+  #collecting: Promise<GcReport> | null = null;
+  /** How large the file still was when it had last been rewritten for its size; 0 after an alarm. */
+  #vainBytes = 0;
+
+  constructor(options: CollectorOptions, dependencies: CollectorDependencies) {
+    this.#options = options;
+    const { store } = dependencies;
+    const quota = new QuotaEstimate();
+    const storage = async (call?: AbortOptions): Promise<TallyStorage> => {
+      const read = await store.storage(call);
+      // Alerts go by this gauge, so it shows no estimate.
+      this.#metrics.quota.set({}, read.quotaBytes ?? 0);
+      return quota.complete(read);
+    };
+    this.#deps = { ...dependencies, store: overriding(store, { storage }) };
+    this.#metrics = garbageMetrics(dependencies.metrics);
+  }
+
+  /** The leader runs every `intervalMs`. On NOSPACE every instance runs, because a full etcd grants no election lease. */
+  async run(options: Options): Promise<void> {
+    await Promise.all([this.#campaign(options), this.#watchAlarms(options)]);
+  }
+
+  /** One collection. A call while another is under way gets that one's report. */
+  async runOnce(options: AbortOptions = {}): Promise<GcReport> {
+    this.#collecting ??= this.#collect(options).finally(() => {
+      this.#collecting = null;
+    });
+    return this.#collecting;
+  }
+
+  async #campaign(options: Options): Promise<void> {
+    const { election, logger, clock } = this.#deps;
+    const { candidate, leaseTtlSeconds } = this.#options;
+    while (!options.signal.aborted) {
+      try {
+        await election.campaign(
+          "garbage-collector",
+          candidate,
+          leaseTtlSeconds,
+          (lost) => this.#lead({ signal: AbortSignal.any([lost, options.signal]) }),
+          options,
+        );
+      } catch (error) {
+        if (options.signal.aborted) return;
+        const { message } = error instanceof Error ? error : new Error(String(error));
+        if (this.#pace.isDue(message, clock.monotonicMs()))
+          logger.warn("no collector leads, standing again", { error });
+      }
+      await this.#pause(options);
+    }
+  }
+
+  async #lead(options: Options): Promise<void> {
+    const { clock } = this.#deps;
+    const { intervalMs } = this.#options.retention;
+    let dueMs = clock.monotonicMs();
+    while (!options.signal.aborted) {
+      const isDue = clock.monotonicMs() >= dueMs || (await this.#isAboveHighMark(options));
+      if (isDue) {
+        await this.#guardedRun(options);
+        dueMs = clock.monotonicMs() + intervalMs;
+      }
+      await this.#dropLone(options);
+      await this.#sweepResults(options);
+      // With the next step. A pass's first page holds etcd up, and a new leader has work to catch up on.
+      if (isDue) this.#deps.retirer?.beginPass();
+      await this.#pause(options);
+    }
+  }
+
+  /** Between collections too: an id under a charter that counts no more can't be paid until it is dropped. */
+  async #dropLone(options: Options): Promise<void> {
+    try {
+      if ((await whyNotPurge(this.#deps, options)) !== null) return;
+      this.#metrics.purged.inc({ kind: "lone" }, await dropLone(this.#deps, options));
+    } catch (error) {
+      if (!options.signal.aborted) this.#deps.logger.warn("lone ids stay for now", { error });
+    }
+  }
+
+  async #sweepResults(options: Options): Promise<void> {
+    const { retirer, logger, clock } = this.#deps;
+    try {
+      if (retirer === undefined || (await whyNotPurge(this.#deps, options)) !== null) return;
+      this.#metrics.purged.inc({ kind: "results" }, await retirer.sweep(options));
+    } catch (error) {
+      if (!options.signal.aborted && this.#pace.isDue("sweep", clock.monotonicMs()))
+        logger.warn("the sweep for results to retire failed, and is tried again", { error });
+    }
+  }
+
+  async #watchAlarms(options: Options): Promise<void> {
+    while (!options.signal.aborted) {
+      await this.#pause(options);
+      const storage = await this.#deps.store.storage(options).catch(() => null);
+      if (storage === null || options.signal.aborted) continue;
+      this.#gauge(storage);
+      if (isFull(storage)) await this.#guardedRun(options);
+    }
+  }
+
+  async #pause(options: Options): Promise<void> {
+    const { watchIntervalMs, retention } = this.#options;
+    // An abort ends the sleep early, and then the caller's loop.
+    await this.#deps.clock
+      .sleep(Math.min(watchIntervalMs, retention.intervalMs), options)
+      .catch(() => {});
+  }
+
+  async #isAboveHighMark(options: AbortOptions): Promise<boolean> {
+    const storage = await this.#deps.store.storage(options).catch(() => null);
+    return storage !== null && isAbove(storage, this.#options.retention.highMark);
+  }
+
+  async #guardedRun(options: Options): Promise<void> {
+    try {
+      await this.runOnce(options);
+    } catch (error) {
+      if (options.signal.aborted) return;
+      this.#deps.logger.error("a collection failed, the next one goes on from where it ended", {
+        error,
+      });
+    }
+  }
+
+  async #collect(options: AbortOptions): Promise<GcReport> {
+    const { clock, store } = this.#deps;
+    const sinceMs = clock.monotonicMs();
+    const collection = new Collection(this.#options, this.#deps, options);
+    try {
+      const before = await this.#awaitTurn(options);
+      this.#gauge(before);
+      const skipped = await whyNotPurge(this.#deps, options);
+      if (skipped === null) await collection.purgeTally(before);
+      await collection.retireHistory();
+      this.#vainBytes = await collection.shrinkFile(isFull(before) ? 0 : this.#vainBytes);
+      const after = await store.storage(options);
+      this.#gauge(after);
+      await this.#count(options);
+      const durationMs = clock.monotonicMs() - sinceMs;
+      const report = { durationMs, ...collection.done, before, after, skipped };
+      this.#report(report);
+      return report;
+    } catch (error) {
+      this.#metrics.runs.inc({ outcome: "failed" });
+      throw error;
+    }
+  }
+
+  /** A member that defragments answers nothing, so that only one collector should go from one to the next; the others find the alarm ended. */
+  async #awaitTurn(options: AbortOptions): Promise<TallyStorage> {
+    const { store, clock, random } = this.#deps;
+    const storage = await store.storage(options);
+    if (!isFull(storage)) return storage;
+    await clock.sleep(random.next() * TURN_MS, options);
+    return await store.storage(options);
+  }
+
+  #gauge(storage: TallyStorage): void {
+    this.#metrics.dbSize.set({}, storage.dbSizeBytes);
+    this.#metrics.dbSizeInUse.set({}, storage.dbSizeInUseBytes);
+    this.#metrics.alarms.set({}, storage.alarms.length);
+  }
+
+  async #count(options: AbortOptions): Promise<void> {
+    const { store, retention } = this.#deps;
+    // etcd takes no writes while it counts, so for many ids PostgreSQL's estimate stands in.
+    const unpurged = await retention.unpurgedCount?.(options);
+    const ids =
+      unpurged?.isExact === false ? unpurged.count : await store.countTransactions(options);
+    this.#metrics.activeTransactions.set({}, ids);
+    const { active, archived } = await retention.submissionCounts(options);
+    this.#metrics.activeSubmissions.set({}, active);
+    this.#metrics.archivedSubmissions.set({}, archived);
+  }
+
+  #report(report: GcReport): void {
+    const { clock, logger } = this.#deps;
+    const { before, after, compactedRevision, ...rest } = report;
+    const { purged } = this.#metrics;
+    purged.inc({ kind: "votes" }, report.purgedVotes);
+    purged.inc({ kind: "records" }, report.purgedRecords);
+    purged.inc({ kind: "early_votes" }, report.earlyVotes);
+    purged.inc({ kind: "early_records" }, report.earlyRecords);
+    purged.inc({ kind: "results" }, report.retiredResults);
+    purged.inc({ kind: "submissions" }, report.archivedSubmissions);
+    purged.inc({ kind: "vote_history" }, report.retiredVotes);
+    this.#metrics.kept.set({}, report.kept);
+    this.#metrics.duration.observe({}, report.durationMs / 1_000);
+    this.#metrics.runs.inc({ outcome: report.skipped === null ? "done" : "skipped" });
+    if (report.skipped === null) this.#metrics.lastSuccess.set({}, clock.nowMs() / 1_000);
+    const fields = {
+      ...rest,
+      compactedRevision: compactedRevision?.toString() ?? null,
+      dbSizeBeforeBytes: before.dbSizeBytes,
+      dbSizeAfterBytes: after.dbSizeBytes,
+      inUseBeforeBytes: before.dbSizeInUseBytes,
+      inUseAfterBytes: after.dbSizeInUseBytes,
+    };
+    if (report.skipped === null) logger.info("collection done", fields);
+    else logger.warn("nothing was taken from etcd", fields);
+  }
+}

@@ -1,0 +1,314 @@
+import { LIMITS, REPUTATION } from "@quorate/core";
+import { Problems } from "@quorate/runtime";
+import {
+  auditRows,
+  createMemoryAuditLog,
+  type MemoryAuditLog,
+  memoryLogger,
+  memoryMetrics,
+  MemoryTallyStore,
+  minorityOffence,
+  nodeAt,
+  prng,
+  SharedTally,
+  vote,
+} from "@quorate/testkit";
+import { beforeEach, expect, test, vi } from "vitest";
+import { submitterMetrics } from "../../shared/monitoring/metrics.ts";
+import {
+  CLUSTER,
+  DAY_MS,
+  doubleOffence,
+  logged,
+  nextOf,
+  silence,
+  testScope,
+  tx,
+  voted,
+} from "../../testing/fixtures.ts";
+import { World } from "../../testing/node-world.ts";
+import { Projector, type ProjectorDependencies } from "./projector.ts";
+
+let world: World;
+let audit: MemoryAuditLog;
+
+beforeEach(async () => {
+  world = await World.open({ running: 1 });
+  audit = createMemoryAuditLog();
+});
+
+/** Starts a projector, and lets it catch up. */
+async function start(others: Partial<ProjectorDependencies> = {}) {
+  const { clock } = world;
+  const [scope, logger, metrics] = [testScope(), memoryLogger(), memoryMetrics()];
+  const problems = new Problems({ clock, logger: memoryLogger() });
+  const parts = { store: world.client(), audit, clock, logger, problems, verify: CLUSTER.verify };
+  const projector = new Projector({ ...parts, metrics: submitterMetrics(metrics), ...others });
+  const ended = projector.run(scope).catch((error: unknown) => error);
+  await world.pass(1);
+  const stop = () => {
+    scope.abort(new Error("stopped"));
+    return ended;
+  };
+  return { projector, metrics, ended, stop, errors: () => logged(logger, "error") };
+}
+
+/** For each prefix seven votes: five that reach the threshold, and two that end by silence. */
+async function makeHistory(...prefixes: readonly string[]): Promise<void> {
+  for (const prefix of prefixes) {
+    for (let i = 0; i < 5; i++) await world.votes(`${prefix}-good`, `${".".repeat(i)}7`);
+    await world.votes(`${prefix}-silent`, "77");
+    world.node.pipeline.judgeDeadline(tx(`${prefix}-silent`), 0);
+    await world.pass(20);
+  }
+}
+
+/** A projector has recorded this history, and has stopped. */
+async function projected(...prefixes: readonly string[]): Promise<void> {
+  const first = await start();
+  await makeHistory(...prefixes);
+  await first.stop();
+}
+
+const statuses = () => audit.records().transactions.map((t) => `${t.txId}=${t.status}`);
+const compactAll = () => world.shared.compact(world.shared.revision);
+
+async function expectCaughtUp(votes: number, { revision } = world.shared): Promise<void> {
+  expect([audit.records().votes.length, await audit.position()]).toEqual([votes, revision]);
+}
+
+test("history is projected row by row, with the position it reaches", async () => {
+  await makeHistory("a");
+  await world.votes("a-good", "8");
+  const { projector } = await start();
+  await expectCaughtUp(7);
+  // Nobody had claimed it yet, so the equivocation aborts what had reached the threshold.
+  expect(statuses()).toEqual(["a-good=ABORTED_BYZANTINE", "a-silent=ABORTED_BYZANTINE"]);
+  const { votes, violations, bans } = audit.records();
+  expect(violations.map((v) => `${v.txId}/${v.type}`)).toContain("a-good/DOUBLE_VOTING");
+  expect([bans.length, projector.position]).toEqual([1, world.shared.revision]);
+  expect(votes[0]?.signature).toEqual(vote(CLUSTER, 0, "a-good", 7).proof.signature);
+});
+
+test("each change is recorded once, over failed appends and lost replies", async () => {
+  const random = prng(7);
+  let faults = 0;
+  const fail = (): void => {
+    if (random.below(3) === 0) throw new Error(`connection ${faults++} is gone`);
+  };
+  audit = createMemoryAuditLog({ faults: { before: fail, after: fail } });
+  await start();
+  await makeHistory("a", "b", "c", "d");
+  await world.pass(60_000);
+  expect(faults).toBeGreaterThan(3);
+  const clean = createMemoryAuditLog();
+  await start({ audit: clean });
+  expect(audit.records()).toEqual(clean.records());
+  expect(await audit.reputations()).toEqual(await clean.reputations());
+  expect(clean.records().votes).toHaveLength(28);
+});
+
+test("a projector that starts again goes on where the last one ended", async () => {
+  await projected("a");
+  const before = await audit.position();
+  await makeHistory("b");
+  expect(await audit.position()).toBe(before);
+  // What it has already need not be there any more.
+  world.shared.compact(before!);
+  await start();
+  await expectCaughtUp(14);
+});
+
+test("while the database is away nothing is lost, and the watch is held back", async () => {
+  await start();
+  const before = await audit.position();
+  const away = vi.spyOn(audit, "append").mockRejectedValue(new Error("away"));
+  for (let i = 0; i < 1_500; i++) world.shared.publish([]);
+  await makeHistory("a");
+  await world.pass(30_000);
+  expect(await audit.position()).toBe(before);
+  away.mockRestore();
+  await world.pass(10_000);
+  await expectCaughtUp(7);
+});
+
+test("a second projector is refused as stale and ends, having recorded nothing twice", async () => {
+  const [one, two] = [await start(), await start()];
+  await makeHistory("a");
+  await world.pass(100);
+  const error = await Promise.race([one.ended, two.ended]);
+  expect(String(error)).toContain("another projector moved the position");
+  await expectCaughtUp(7);
+});
+
+test("bans with their evidence and receipts come into history as they were, and a forged ban does not", async () => {
+  const real = minorityOffence(CLUSTER, 1);
+  const { peerId, nodeId } = nodeAt(CLUSTER, 2);
+  const receipts = [0, 1].map((sequence) => auditRows.receipt(0n, "A", sequence).receipt);
+  await world.store.recordViolation(real);
+  world.shared.publish([{ kind: "ban", peerId, ban: { ...real.ban, peerId, nodeId } }]);
+  await world.store.recordReceipts(receipts);
+  await start();
+  const { evidence, ...ban } = real.ban;
+  const row = { ...ban, epoch: 1, evidenceJson: JSON.stringify(evidence) };
+  expect(audit.records().bans).toMatchObject([row]);
+  expect(audit.records().receipts.map(({ receipt }) => receipt)).toEqual(receipts);
+});
+
+test("a ban under a charter that is adopted only later comes into history then", async () => {
+  await start();
+  await world.store.recordViolation(minorityOffence(nextOf(CLUSTER), 1));
+  await world.pass(10_001);
+  expect(audit.records().bans).toEqual([]);
+  await world.advance();
+  expect(audit.records().bans).toMatchObject([{ epoch: 2 }]);
+});
+
+test("a violation that its evidence backs lowers a score, and one that somebody made up does not", async () => {
+  const { errors } = await start();
+  const forged = { ...doubleOffence(CLUSTER, 0, "other").violation, txId: tx("forged") };
+  world.shared.publish([{ kind: "violation", violation: forged }]);
+  await world.pass(1);
+  // Signed in an epoch that comes after the projector has read the trustees for the first time.
+  const { violation } = doubleOffence(await world.advance(), 1, "genuine");
+  world.shared.publish([{ kind: "violation", violation }]);
+  await world.pass(1);
+  const verdicts = audit.records().violations.map((v) => `${v.txId}: ${v.verified}`);
+  expect([verdicts, errors().length]).toEqual([["forged: false", "genuine: true"], 1]);
+  const proven = (await audit.reputations()).filter(({ state }) => state.proven);
+  expect(proven).toMatchObject([{ peerId: violation.peerId }]);
+});
+
+test("who votes the decided value is forgiven a little, once", async () => {
+  await start();
+  const violation = silence(1);
+  world.shared.publish([{ kind: "violation", violation }]);
+  await world.votes("good", "77777");
+  const { txId, record } = await world.snapshot("good");
+  for (const status of ["SUBMITTED", "CONFIRMED"] as const) {
+    const change = { kind: "status", txId, status, created: false } as const;
+    world.shared.publish([change, { kind: "record", txId, record: record! }]);
+    await world.pass(20);
+  }
+  const found = (await audit.reputations()).find((row) => row.peerId === violation.peerId);
+  expect(found?.state.penalty).toBe(0.1 * REPUTATION.goodConductFactor);
+});
+
+test("the largest value survives the way into history, in a record as decimal text", async () => {
+  for (let i = 0; i < 5; i++) world.node.pipeline.offer(vote(CLUSTER, i, "tx", LIMITS.valueMax));
+  await start();
+  const { votes, transactions } = audit.records();
+  expect(votes[0]?.value).toBe(LIMITS.valueMax);
+  expect(transactions[0]?.recordJson).toContain(`"value":"${LIMITS.valueMax}"`);
+});
+
+test("a projector that is stopped far behind ends, though the watch has more in hand", async () => {
+  let delivered = 0;
+  const store = world.client();
+  // One answer of the store holds all of them, and is delivered to its end whatever the signal says.
+  store.watch = async (after, onChanges) => {
+    while (delivered < 1_500)
+      await onChanges({ revision: after + BigInt(++delivered), changes: [] });
+  };
+  audit.append = (_expected, _batch, options) =>
+    world.clock.sleep(DAY_MS, options).then(() => expect.fail("it is stopped before"));
+  const { stop } = await start({ store });
+  expect(delivered).toBeLessThan(1_500);
+  expect([await stop(), delivered]).toEqual([expect.any(Error), 1_500]);
+});
+
+test("large revisions hold the watch back by their bytes, long before their number does", async () => {
+  let delivered = 0;
+  const store = world.client();
+  const changes = Array(500).fill(voted(0, "large"));
+  store.watch = async (after, onChanges, options) => {
+    while (delivered < 60) await onChanges({ revision: after + BigInt(++delivered), changes });
+    await world.clock.sleep(DAY_MS, options);
+  };
+  const away = vi.spyOn(audit, "append").mockRejectedValue(new Error("away"));
+  await start({ store });
+  expect(delivered).toBeLessThan(30);
+  away.mockRestore();
+  await world.pass(10_000);
+  expect(await audit.position()).toBe(60n);
+});
+
+/** Starts a projector on an etcd that was restored from a snapshot of the world's at a revision. */
+async function restoredFrom(revision: bigint, lineage: string) {
+  const etcd = new SharedTally(world, lineage);
+  for (const set of world.history) if (set.revision <= revision) etcd.publish(set.changes);
+  const started = await start({ store: new MemoryTallyStore(etcd, world) });
+  const voteLate = (): Promise<void> => {
+    etcd.publish([voted(0, "late")]);
+    return world.pass(1);
+  };
+  return { ...started, etcd, voteLate };
+}
+
+test("an etcd restored from an older snapshot is folded again, and what comes later is projected", async () => {
+  await projected("a", "b");
+  const kept = () => {
+    const { votes, violations, bans } = audit.records();
+    return [votes, violations, bans.length, statuses()];
+  };
+  const before = kept();
+  expect(world.shared.revision).toBeGreaterThan(10n);
+  const { etcd, voteLate, projector, errors, metrics } = await restoredFrom(8n, "restored");
+  expect([kept(), projector.position]).toEqual([before, 8n]);
+  await voteLate();
+  await expectCaughtUp(15, etcd);
+  expect([errors().length, metrics.value("history_restarts_total")]).toEqual([1, 1]);
+});
+
+test("the same etcd gone back is noticed by its revision, and is not waited for", async () => {
+  await projected("a");
+  const { etcd, voteLate } = await restoredFrom(3n, world.shared.lineage);
+  await voteLate();
+  await expectCaughtUp(8, etcd);
+  expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts: 1 });
+});
+
+async function ofAnotherEtcd(): Promise<void> {
+  await audit.append(null, { revision: 3n, rows: [] });
+  await audit.beginLineage({ position: 3n, restarts: 0 }, { id: "before", reason: null });
+}
+
+test.for([
+  ["empty", async () => {}, 0, 0],
+  ["of an etcd that was restored since", ofAnotherEtcd, 0, 1],
+  ["behind the compaction", () => projected("old"), 7, 1],
+] as const)(
+  "a history that is %s records the present state of a compacted etcd, and goes on",
+  async ([, begin, oldVotes, restarts]) => {
+    await begin();
+    await makeHistory("a");
+    compactAll();
+    const { projector, metrics, errors } = await start();
+    await expectCaughtUp(oldVotes + 7);
+    const mine = statuses().filter((row) => row.startsWith("a-"));
+    expect(mine).toEqual(["a-good=THRESHOLD_REACHED", "a-silent=ABORTED_BYZANTINE"]);
+    expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts });
+    expect(metrics.value("history_restarts_total")).toBe(restarts);
+    const advice = expect.stringContaining("docs/OPERATIONS.md#retention");
+    if (oldVotes > 0) expect(errors()).toEqual([advice]);
+    await makeHistory("b");
+    await expectCaughtUp(oldVotes + 14);
+    expect(projector.position).toBe(world.shared.revision);
+  },
+);
+
+test("the present state whose last reply was lost is adopted, though etcd has moved on since", async () => {
+  await makeHistory("a");
+  compactAll();
+  const append = audit.append.bind(audit);
+  let replies = 0;
+  audit.append = async (expected, batch, options) => {
+    const outcome = await append(expected, batch, options);
+    if (batch.partial !== true && replies++ === 0) throw new Error("the reply is lost");
+    return outcome;
+  };
+  await start();
+  await makeHistory("b");
+  await world.pass(60_000);
+  await expectCaughtUp(14);
+});

@@ -1,0 +1,378 @@
+import {
+  backoffMs,
+  type Charters,
+  isUpgraded,
+  LIMITS,
+  type PeerId,
+  type Verify,
+} from "@quorate/core";
+import {
+  type AbortOptions,
+  type AuditBatch,
+  type Change,
+  type ChangeSet,
+  type LedgerAppend,
+  StoreError,
+  type TallyFeed,
+} from "@quorate/ports";
+import { News } from "@quorate/runtime";
+import { LRUCache } from "lru-cache";
+import type { SubmitterUses } from "../../delivery/uses.ts";
+import {
+  everyCharter,
+  verifyViolation,
+  violationBehind,
+} from "../../shared/evidence/verify-violation.ts";
+import { Rest } from "../../shared/util/rest.ts";
+import { bytesOfSet } from "./change-bytes.ts";
+import { rowsOf } from "./history-rows.ts";
+import { presentState } from "./present-state.ts";
+
+export interface StagedEntries {
+  readonly append: LedgerAppend;
+  /** Called once they are committed. */
+  readonly stored: () => void;
+  /** Called instead if the rows go on without them. */
+  readonly refused: (error: Error) => void;
+}
+
+/** The ledger's writer, as the projector sees it. */
+export interface LedgerFollower {
+  /** A watch begins after this revision. Its change sets follow. */
+  onWatch(after: bigint): void;
+  onChanges(set: ChangeSet): void;
+  /** The entries to commit with the rows up to a revision. Rejects only when aborted. */
+  prepare(
+    revision: bigint,
+    options: { readonly signal: AbortSignal },
+  ): Promise<StagedEntries | null>;
+}
+
+export interface ProjectorDependencies
+  extends SubmitterUses<"clock" | "logger" | "metrics" | "problems" | "audit"> {
+  readonly store: TallyFeed;
+  /** Checks the signatures behind violations, which anybody with access to etcd could have written. */
+  readonly verify: Verify;
+  readonly ledger?: LedgerFollower | undefined;
+}
+
+/** As problems name it. */
+const TASK = "projecting history";
+/** Change sets that may wait for PostgreSQL before the watch is held back. */
+const WAITING_MAX = 1_000;
+/** Their memory, likewise: about two seconds of a saturated cluster. */
+const WAITING_BYTES_MAX = 16_000_000;
+/**
+ * Changes in one PostgreSQL transaction. A busy process takes long over each of its round trips, so
+ * with small ones history would fall behind the results.
+ */
+const ROWS_MAX = 6_000;
+/** The least time until bans that did not verify are judged again, in ms. */
+const REJUDGE_MS = 10_000;
+
+/**
+ * Folds etcd's history into PostgreSQL: each revision once, in order, the position
+ * in the same database transaction as the rows. While PostgreSQL is away it waits;
+ * etcd keeps the history (compaction stays behind the position).
+ * One runs in a cluster, by election; a second one would only be refused as stale.
+ *
+ * When etcd is not the one that the position is of (a snapshot was restored), history is folded again from the
+ * oldest revision there is: what is recorded already adds nothing, and nothing decided is undone.
+ */
+export class Projector {
+  readonly #deps: ProjectorDependencies;
+  #waiting: ChangeSet[] = [];
+  #waitingBytes = 0;
+  readonly #news = new News();
+  readonly #room = new News();
+  #position: bigint | null = null;
+  /** As last read; violations of an epoch that is not in it yet are judged by a fresh one. */
+  #sets: Charters = new Map();
+  /** This process may not have adopted their charter yet. They go with a later batch: bans fold in any order. */
+  readonly #unproven = new LRUCache<PeerId, Change>({ max: LIMITS.trusteesMax });
+  #rejudgeAtMs = 0;
+  #isWoken = false;
+  /** Null until it is read again. */
+  #isUpgraded: boolean | null = null;
+
+  constructor(dependencies: ProjectorDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** The last revision in PostgreSQL; null before the first. */
+  get position(): bigint | null {
+    return this.#position;
+  }
+
+  /** Commits a batch soon, even without new rows. The ledger has entries of its own. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#news.tell();
+  }
+
+  /** Runs until aborted. Rejects when etcd is replaced meanwhile. What was compacted away before it was projected is left out, loudly. */
+  async run(options: { readonly signal: AbortSignal }): Promise<void> {
+    await this.#retrying(() => this.#settleLineage(options), options);
+    try {
+      await this.#follow(options);
+    } catch (error) {
+      const compacted = error instanceof StoreError && error.code === "CORRUPT";
+      if (!compacted || options.signal.aborted) throw error;
+      const gap = this.#position;
+      if (gap !== null && (await this.#retrying(() => this.#isReplaced(gap, options), options)))
+        throw error;
+      if (gap !== null) await this.#retrying(() => this.#settleLineage(options, gap), options);
+      // The whole state counts, for what led to it is there already, or is lost.
+      if (this.#position === null) await this.#retrying(() => this.#recordState(options), options);
+      await this.#follow(options);
+    }
+  }
+
+  async #isReplaced(position: bigint, options: AbortOptions): Promise<boolean> {
+    const { id: known } = await this.#deps.audit.lineage(options);
+    const present = await this.#deps.store.lineage(options);
+    return replacedBy({ position, known }, present) !== null;
+  }
+
+  /**
+   * Finds the place to go on from, in the etcd that is there.
+   * @param gap a position after which etcd's history is compacted away
+   */
+  async #settleLineage(options: AbortOptions, gap: bigint | null = null): Promise<void> {
+    const { audit, store, logger, metrics } = this.#deps;
+    for (;;) {
+      const position = await audit.position(options);
+      const known = await audit.lineage(options);
+      this.#position = position;
+      const { id, revision } = await store.lineage(options);
+      const isGap = position !== null && position === gap;
+      const reason =
+        replacedBy({ position, known: known.id }, { id, revision }) ??
+        (isGap ? `its history after revision ${position} is compacted away` : null);
+      if (reason === null && known.id === id) return;
+      const at = { position, restarts: known.restarts };
+      if ((await audit.beginLineage(at, { id, reason }, options)) === "stale") continue;
+      if (reason === null) continue;
+      metrics.historyRestarts.inc({});
+      logger.error(
+        isGap
+          ? "etcd's history was compacted away before it was projected: history begins again with the present state, and what was only between is lost (docs/OPERATIONS.md#retention)"
+          : "etcd is not the one that history was projected from, it is folded again",
+        { reason, position: position?.toString() ?? null, revision: revision.toString() },
+      );
+    }
+  }
+
+  async #follow(options: { readonly signal: AbortSignal }): Promise<void> {
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+    const stop = new AbortController();
+    const signal = AbortSignal.any([options.signal, stop.signal]);
+    this.#deps.ledger?.onWatch(this.#position ?? 0n);
+    const drain = this.#drain({ signal });
+    const watch = this.#deps.store.watch(this.#position ?? 0n, (set) => this.#take(set, signal), {
+      signal,
+    });
+    try {
+      await Promise.race([drain, watch]);
+    } finally {
+      stop.abort(new Error("the projector stops"));
+      await Promise.allSettled([drain, watch]);
+    }
+  }
+
+  /** Records all that etcd holds now, where its history no longer tells how that came to be. */
+  async #recordState(options: AbortOptions): Promise<void> {
+    const { audit, store, logger } = this.#deps;
+    const reached = await audit.position(options);
+    if (reached !== null) {
+      // Recorded by an attempt whose reply was lost.
+      this.#position = reached;
+      return;
+    }
+    const { revision } = await store.lineage(options);
+    for await (const changes of presentState(store, options)) {
+      const rows = await this.#rowsOf([{ revision, changes }], options);
+      const outcome = await audit.append(null, { revision, rows, partial: true }, options);
+      if (outcome === "stale") throw new Error("another projector records the present state");
+    }
+    const outcome = await audit.append(null, { revision, rows: [] }, options);
+    const position = outcome === "stale" ? await audit.position(options) : revision;
+    if (position !== revision) throw new Error("another projector moved the position");
+    this.#position = revision;
+    logger.warn(
+      "the beginning of etcd's history is compacted away: its present state was recorded",
+      { revision: revision.toString() },
+    );
+  }
+
+  async #take(set: ChangeSet, signal: AbortSignal): Promise<void> {
+    // What the watch still has in hand when this ends must not wait for room that nobody makes any more.
+    if (signal.aborted) return;
+    this.#deps.ledger?.onChanges(set);
+    this.#enqueue(set);
+    this.#news.tell();
+    while (this.#isFull && !signal.aborted) await this.#room.next({ signal });
+  }
+
+  #enqueue(set: ChangeSet): void {
+    this.#waiting.push(set);
+    this.#waitingBytes += bytesOfSet(set);
+  }
+
+  get #isFull(): boolean {
+    return this.#waiting.length >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
+  }
+
+  async #drain(options: { readonly signal: AbortSignal }): Promise<void> {
+    const rest = new Rest(this.#deps.clock);
+    while (!options.signal.aborted) {
+      if (this.#isWoken && this.#waiting.length === 0 && this.#position !== null)
+        this.#enqueue({ revision: this.#position, changes: [] });
+      this.#isWoken = false;
+      if (this.#waiting.length === 0) {
+        await this.#news.next(options);
+        continue;
+      }
+      if (rest.leftMs() > 0) await this.#deps.clock.sleep(rest.leftMs(), options);
+      rest.begin();
+      const waiting = this.#waiting.length;
+      const { batch, taken } = await this.#nextBatch(options);
+      let staged = await this.#deps.ledger?.prepare(batch.revision, options);
+      const expected = this.#position;
+      let attempts = 0;
+      const outcome = await this.#retrying(async () => {
+        const { audit } = this.#deps;
+        attempts++;
+        if (!staged) return await audit.append(expected, batch, options);
+        try {
+          return await audit.append(expected, { ...batch, ledger: staged.append }, options);
+        } catch (error) {
+          // History does not wait for a ledger that its tables refuse.
+          if (!(error instanceof StoreError) || error.retryable) throw error;
+          staged.refused(error);
+          staged = null;
+          return await audit.append(expected, batch, options);
+        }
+      }, options);
+      if (outcome === "stale") {
+        const position = await this.#retrying(() => this.#deps.audit.position(options), options);
+        // After a reply that was lost the batch is there. Anything else is another projector at work.
+        if (attempts === 1 || position !== batch.revision || position === expected)
+          throw new Error(`another projector moved the position to ${String(position)}`);
+      }
+      if (taken >= waiting && !this.#isFull) rest.end();
+      for (const set of this.#waiting.splice(0, taken)) this.#waitingBytes -= bytesOfSet(set);
+      this.#position = batch.revision;
+      staged?.stored();
+      this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));
+      this.#deps.metrics.projectorLag.set({}, this.#waiting.length);
+      this.#room.tell();
+    }
+  }
+
+  async #nextBatch(
+    options: AbortOptions,
+  ): Promise<{ readonly batch: AuditBatch; readonly taken: number }> {
+    const sets: ChangeSet[] = [];
+    let size = 0;
+    for (const set of this.#waiting) {
+      if (sets.length > 0 && size >= ROWS_MAX) break;
+      sets.push(set);
+      size += set.changes.length;
+    }
+    const revision = sets.at(-1)?.revision ?? 0n;
+    const rows = await this.#rowsOf([...sets, { revision, changes: this.#dueBans() }], options);
+    return { batch: { revision, rows }, taken: sets.length };
+  }
+
+  #dueBans(): readonly Change[] {
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (nowMs < this.#rejudgeAtMs) return [];
+    this.#rejudgeAtMs = nowMs + REJUDGE_MS;
+    const bans = [...this.#unproven.values()];
+    this.#unproven.clear();
+    return bans;
+  }
+
+  async #rowsOf(sets: readonly ChangeSet[], options: AbortOptions): Promise<AuditBatch["rows"]> {
+    const changes = sets.flatMap((set) => set.changes);
+    const verified = await this.#verified(changes, options);
+    if (changes.some(({ kind }) => kind === "config")) this.#isUpgraded = null;
+    if (changes.some(({ kind }) => kind === "vote"))
+      this.#isUpgraded ??= await this.#readIsUpgraded(options);
+    const sharing = this.#isUpgraded ? { verify: this.#deps.verify } : undefined;
+    return sets.flatMap((set) => rowsOf(set, verified, sharing));
+  }
+
+  /** Null without an answer. Each vote then keeps its own proof, which is always right. */
+  async #readIsUpgraded(options: AbortOptions): Promise<boolean | null> {
+    const config = await this.#deps.store.readConfig(options).catch(() => null);
+    return config && isUpgraded(config);
+  }
+
+  /** Which of the violations and bans among these their own evidence backs. */
+  async #verified(changes: readonly Change[], options: AbortOptions): Promise<ReadonlySet<Change>> {
+    const { verify, logger } = this.#deps;
+    const accusing = changes.filter(
+      (change) => change.kind === "violation" || change.kind === "ban",
+    );
+    const judge = (): typeof accusing =>
+      accusing.filter((change) =>
+        change.kind === "violation"
+          ? !verifyViolation(change.violation, this.#sets, verify)
+          : change.ban !== null && violationBehind(change.ban, this.#sets, verify) === null,
+      );
+    let unproven = judge();
+    if (unproven.length > 0) {
+      // At most once a batch, for a forger could ask for it at will.
+      this.#sets = await this.#retrying(() => this.#readSets(options), options);
+      unproven = judge();
+    }
+    for (const change of unproven)
+      if (change.kind === "ban") this.#unproven.set(change.peerId, change);
+    for (const { violation } of unproven.filter((change) => change.kind === "violation"))
+      logger.error("a violation in etcd is not supported by its evidence, it lowers no score", {
+        txId: violation.txId,
+        peer: violation.peerId,
+        type: violation.type,
+      });
+    return new Set(accusing.filter((change) => !unproven.includes(change)));
+  }
+
+  async #readSets(options: AbortOptions): Promise<Charters> {
+    try {
+      return everyCharter(await this.#deps.store.readConfig(options));
+    } catch (error) {
+      // Never initialised: then nobody is a trustee.
+      if (error instanceof StoreError && error.code === "REFUSED") return new Map();
+      throw error;
+    }
+  }
+
+  async #retrying<T>(call: () => Promise<T>, options: AbortOptions): Promise<T> {
+    const { problems, clock } = this.#deps;
+    for (let attempt = 0; ; attempt++) {
+      try {
+        const result = await call();
+        problems.noteTask(TASK, null);
+        return result;
+      } catch (error) {
+        if (options.signal?.aborted === true || !(error instanceof Error)) throw error;
+        problems.noteTask(TASK, error);
+        await clock.sleep(backoffMs(attempt, 100, 5_000), options);
+      }
+    }
+  }
+}
+
+/** Why the etcd that is there is not the one that the position is of; null when it is. */
+function replacedBy(
+  { position, known }: { readonly position: bigint | null; readonly known: string | null },
+  { id, revision }: { readonly id: string; readonly revision: bigint },
+): string | null {
+  if (known !== null && known !== id) return `it is the cluster ${id}, and history is of ${known}`;
+  if (position !== null && position > revision)
+    return `it ends at revision ${revision}, and history is at ${position}`;
+  return null;
+}

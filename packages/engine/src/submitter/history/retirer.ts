@@ -1,0 +1,189 @@
+import { isUpgraded, type TxId } from "@quorate/core";
+import type {
+  AbortOptions,
+  Chain,
+  FinalityMode,
+  ListedTransaction,
+  RetentionStore,
+  TallyFeed,
+  TallyMaintenance,
+  TallyRetirement,
+} from "@quorate/ports";
+import { recentBlock } from "../../shared/contract/recent-records.ts";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+import type { Uses } from "../../shared/uses.ts";
+import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
+
+export interface RetirerDependencies extends Uses<"logger"> {
+  readonly store: TallyRetirement &
+    Pick<TallyFeed, "listOpen" | "revision"> &
+    Pick<TallyMaintenance, "drop">;
+  readonly charters: Pick<TrustedCharters, "readConfig">;
+  readonly retention: Pick<RetentionStore, "purgedResults" | "newestResultBlock">;
+  readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
+}
+
+const PAGE = 500;
+/** A sweep reads on while its pages hold something to retire, up to this many pages. */
+const PAGES_MAX = 20;
+
+/**
+ * Removes confirmed results from etcd altogether, once `cluster upgrade` allows it. PostgreSQL says
+ * which are past their retention, and the contract must hold the same value: neither decides alone.
+ * Every step is idempotent, and may be cut off anywhere.
+ */
+export class Retirer {
+  readonly #finality: FinalityMode;
+  readonly #deps: RetirerDependencies;
+  /** Where the pass over the decisions continues; null when it has ended. */
+  #pass: { readonly after: string | null } | null = { after: null };
+  #afterOpen: string | null = null;
+  #sweptAtRevision = 0n;
+
+  constructor(
+    { finality }: { readonly finality: FinalityMode },
+    dependencies: RetirerDependencies,
+  ) {
+    this.#finality = finality;
+    this.#deps = dependencies;
+  }
+
+  /** Retires those of these ids that are purged results. @returns how many */
+  async retire(txIds: readonly TxId[], options: AbortOptions): Promise<number> {
+    return (await this.#isAllowed(options)) ? await this.#retire(txIds, options) : 0;
+  }
+
+  /** The ids that were purged as results before. If they are open in etcd, they were opened again. */
+  async purgedAmong(txIds: readonly TxId[], options: AbortOptions): Promise<ReadonlySet<TxId>> {
+    const purged =
+      txIds.length === 0 ? [] : await this.#deps.retention.purgedResults(txIds, options);
+    const isSwept = purged.length > 0 && (await this.#isAllowed(options));
+    return new Set(isSwept ? purged.map(({ txId }) => txId) : []);
+  }
+
+  /** Makes the sweeps pass over all decisions once more, unless a pass is under way. */
+  beginPass(): void {
+    this.#pass ??= { after: null };
+  }
+
+  /**
+   * One bounded step over what etcd holds. It finds results that were purged before the upgrade or
+   * while the chain was away, and those that a restore or a forger has brought back.
+   * @returns how many ids it removed
+   */
+  async sweep(options: AbortOptions): Promise<number> {
+    const { store } = this.#deps;
+    if (!(await this.#isAllowed(options))) return 0;
+    await this.#repairMark(options);
+    let removed = await this.#sweepOpen(options);
+    for (let pages = 0; this.#pass !== null && pages < PAGES_MAX; pages++) {
+      const { txIds, next } = await store.listDecided({ ...this.#pass, limit: PAGE }, options);
+      const retired = await this.#retire(txIds, options);
+      this.#pass = next === null ? null : { after: next };
+      removed += retired;
+      if (retired === 0) break;
+    }
+    return removed;
+  }
+
+  async #isAllowed(options: AbortOptions): Promise<boolean> {
+    return isUpgraded(await this.#deps.charters.readConfig(options));
+  }
+
+  async #retire(txIds: readonly TxId[], options: AbortOptions): Promise<number> {
+    const { retention, store, logger } = this.#deps;
+    const purged = txIds.length === 0 ? [] : await retention.purgedResults(txIds, options);
+    const held = await this.#readContract(purged, options);
+    if (held === null) return 0;
+    const due = purged
+      .map((one) => ({ ...one, blockNumber: one.blockNumber ?? held.final }))
+      .filter(({ blockNumber }) => blockNumber <= held.final);
+    const verified = due.filter(({ txId, value }) => held.values.get(txId) === value);
+    if (verified.length < due.length)
+      logger.error(
+        "PostgreSQL calls results final that the contract does not hold, so they stay in etcd: run quorate doctor",
+        {
+          txId: due.find((one) => !verified.includes(one))?.txId,
+          results: due.length - verified.length,
+        },
+      );
+    if (verified.length === 0) return 0;
+    // The mark goes first, and no higher than needed: a node that is behind it depends on the chain.
+    const blocks = verified.map(({ blockNumber }) => blockNumber);
+    await this.#raiseMark(
+      blocks.reduce((a, b) => (a > b ? a : b)),
+      options,
+    );
+    await store.retire(
+      verified.map(({ txId }) => txId),
+      options,
+    );
+    return verified.length;
+  }
+
+  /** Null when there is nothing to read, or no final block. */
+  async #readContract(ids: readonly { readonly txId: TxId }[], options: AbortOptions) {
+    const { chain } = this.#deps;
+    if (ids.length === 0) return null;
+    const final = await chain.finalizedHead(this.#finality, { ...options, agreed: true });
+    if (final === null) return null;
+    const block = await recentBlock(chain, final, options);
+    const txIds = ids.map(({ txId }) => txId);
+    return { final: final.number, values: await readSpent(chain, txIds, block.number, options) };
+  }
+
+  async #raiseMark(block: bigint, options: AbortOptions): Promise<void> {
+    const { store } = this.#deps;
+    for (;;) {
+      const mark = await store.readRetiredThrough(options);
+      if (mark !== null && mark >= block) return;
+      if (await store.moveRetiredThrough(mark, block, options)) return;
+    }
+  }
+
+  /** A forged mark beyond the chain's end would make every node refuse votes. */
+  async #repairMark(options: AbortOptions): Promise<void> {
+    const { store, chain, retention, logger } = this.#deps;
+    const mark = await store.readRetiredThrough(options);
+    if (mark === null) return;
+    const head = await agreedHead(chain, options);
+    if (mark <= head) return;
+    // The submitter's own endpoints may be the ones that are behind.
+    if (head < (await retention.newestResultBlock(options))) return;
+    if (await store.moveRetiredThrough(mark, head, options))
+      logger.error(
+        "the retirement mark in etcd was beyond the chain's newest block, and is corrected",
+        {
+          mark: mark.toString(),
+          head: head.toString(),
+        },
+      );
+  }
+
+  async #sweepOpen(options: AbortOptions): Promise<number> {
+    const { store } = this.#deps;
+    const revision = await store.revision(options);
+    const page = await store.listOpen({ after: this.#afterOpen, limit: PAGE }, options);
+    const idle = page.transactions.filter(
+      ({ status, version }) => status === "COLLECTING" && version <= this.#sweptAtRevision,
+    );
+    const retired = await this.#retire(
+      page.transactions.map(({ txId }) => txId),
+      options,
+    );
+    const dropped = await this.#dropSpent(idle, options);
+    this.#afterOpen = page.next;
+    this.#sweptAtRevision = revision;
+    return retired + dropped;
+  }
+
+  /** A restore can reopen a result that is not due yet. Nodes don't abort it, so nothing else would end it. */
+  async #dropSpent(idle: readonly ListedTransaction[], options: AbortOptions): Promise<number> {
+    const held = await this.#readContract(idle, options);
+    let dropped = 0;
+    for (const { txId, version } of idle)
+      if (held?.values.has(txId) && (await this.#deps.store.drop(txId, version, options)))
+        dropped++;
+    return dropped;
+  }
+}

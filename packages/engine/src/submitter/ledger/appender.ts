@@ -1,0 +1,236 @@
+import { LIMITS, type TxId, toBase64 } from "@quorate/core";
+import {
+  banClaims,
+  charterClaims,
+  type Claim,
+  claimsOf,
+  isBefore,
+  type LedgerCopy,
+  shardClaim,
+  voteClaims,
+} from "@quorate/ledger";
+import type {
+  Chain,
+  Change,
+  ClusterConfig,
+  LedgerPosition,
+  PastVotes,
+  TallyFeed,
+  VoteSigner,
+} from "@quorate/ports";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import { presentState } from "../history/present-state.ts";
+import { type ClaimFeed, isLost, type OwnClaim } from "../../shared/ledger/claim-feed.ts";
+
+export interface AppenderDependencies extends Uses<"clock" | "logger" | "config" | "verify"> {
+  readonly store: TallyFeed;
+  readonly past: PastVotes;
+  readonly charters: Pick<TrustedCharters, "readConfig" | "follow">;
+  readonly chain: Pick<Chain, "domain">;
+  readonly logSigner: VoteSigner;
+}
+
+/** Turns commits into entries, and places the writer's own between them. It stores nothing. */
+export class Appender {
+  readonly #copy: LedgerCopy;
+  readonly #feed: ClaimFeed;
+  readonly #deps: AppenderDependencies;
+  /** Facts of the chain that wait for their place. */
+  readonly placing: Claim[] = [];
+  /** While etcd's present state is placed after a gap. A restart must begin that again, from `lostAt`. */
+  #present: { pages: AsyncGenerator<readonly Change[], void>; lostAt: LedgerPosition } | null =
+    null;
+  #lineage: string | null = null;
+  /** Why a gap is due although the writer has lost nothing. */
+  #unverifiable: string | null = null;
+  #askedForEpoch = { epoch: 0, atMs: Number.NEGATIVE_INFINITY };
+
+  constructor(copy: LedgerCopy, feed: ClaimFeed, dependencies: AppenderDependencies) {
+    this.#copy = copy;
+    this.#feed = feed;
+    this.#deps = dependencies;
+    feed.seek(copy.next);
+  }
+
+  /** Where a restart goes on. */
+  get next(): LedgerPosition {
+    return this.#present?.lostAt ?? this.#feed.position;
+  }
+
+  /**
+   * Offers the claims up to a revision, or a part of them. After a failure it goes on where it was.
+   * @returns whether more is left
+   */
+  async advance(through: number, options: Options): Promise<boolean> {
+    const copy = this.#copy;
+    const untilMs = this.#deps.clock.monotonicMs() + TURN_MS;
+    await this.#open(options);
+    // While the database refuses entries, etcd's whole state must not pile up in memory.
+    if (this.#present !== null) return copy.isFull || (await this.#placePresent(options));
+    if (this.#unverifiable !== null) {
+      const { id } = await this.#deps.store.lineage(options);
+      this.#gap(id, this.#feed.position, this.#unverifiable);
+      this.#unverifiable = null;
+    }
+    // At least one claim, however long the steps above took.
+    for (let taken = 0; !copy.isFull; taken++) {
+      if (taken > 0 && this.#deps.clock.monotonicMs() > untilMs) break;
+      const own = await this.#feed.peek(through, options).catch(async (error: unknown) => {
+        if (!isLost(error)) throw error;
+        await this.#skipLost(options);
+      });
+      if (own === undefined) return true;
+      if (own === null) {
+        // Only now: a result's decision stands before its final entry.
+        for (const claim of this.placing.splice(0)) this.#place(claim);
+        return false;
+      }
+      await this.#offer(own, options);
+      this.#feed.take();
+    }
+    return true;
+  }
+
+  /**
+   * Trustees cosign no entry that they can't compare with etcd, unless a gap follows it.
+   * @param revision of the last entry that needs no comparison. @returns whether a gap is now due
+   */
+  async excuseIfLost(revision: number, options: Options): Promise<boolean> {
+    if (this.#present !== null || !(await this.#deps.past.isCompacted(revision, options)))
+      return false;
+    this.#unverifiable = `etcd has compacted revision ${revision} before trustees compared what follows`;
+    return true;
+  }
+
+  #place(claim: Claim): void {
+    // After a restart within a gap, the feed is behind the last entry.
+    const [{ position }, { cursor }] = [this.#feed, this.#copy.fold];
+    const at = claim.type !== "gap" && isBefore(position, cursor) ? cursor : position;
+    this.#copy.offer(claim, { ...at, placed: true });
+  }
+
+  /** Begins a shard where one is due, and brings key, charters and lineage up to date. */
+  async #open(options: Options): Promise<void> {
+    const { store, clock, config, logSigner, chain } = this.#deps;
+    const { fold, head } = this.#copy;
+    if (this.#lineage === null) {
+      const { id, revision } = await store.lineage(options);
+      const isRewound = this.#feed.position.revision > revision + 1n;
+      if (!fold.isEmpty && (id !== fold.lineage || isRewound))
+        this.#gap(
+          id,
+          { revision: 1, step: 0 },
+          "etcd was replaced or restored, so its history is read from the beginning",
+        );
+      this.#lineage = id;
+    }
+    const timeMs = Math.floor(clock.nowMs());
+    const year = new Date(timeMs).getUTCFullYear();
+    const isNew = this.#copy.waiting === 0 && year > (head?.year ?? 0);
+    const bans = isNew && head !== null ? (await store.readBans(options)).bans : [];
+    const first = config().signed[0]?.charter;
+    if (isNew && first !== undefined) {
+      const start = { first, domain: chain.domain, lineage: this.#lineage, timeMs };
+      this.#place(shardClaim(this.#copy, start));
+    }
+    this.#place({ type: "writer", key: toBase64(logSigner.publicKey) });
+    this.#placeCharters(config());
+    for (const claim of banClaims(bans, this.#deps.verify)) this.#place(claim);
+  }
+
+  #placeCharters({ signed }: ClusterConfig): void {
+    for (const claim of charterClaims(this.#copy, signed)) this.#place(claim);
+  }
+
+  /** Places what the claim lacks. Votes that are placed may push others of the id out of the window. */
+  async #offer(own: OwnClaim, options: Options): Promise<void> {
+    const [{ claim }, { fold }, { past, verify }] = [own, this.#copy, this.#deps];
+    if (claim.type === "votes" && fold.lacksCharterOf(claim.part))
+      await this.#supplyCharter(claim.part.votes[0].epoch, options);
+    const decisions = claim.type === "decisions" ? claim.decisions : [];
+    const lacking = () =>
+      decisions.filter((one) => !fold.judgeDecision(one).ok && !this.#hasResult(one.txId));
+    const supplies = new Map<TxId, readonly Claim[]>();
+    // The votes lie before a gap, before the shard, or beyond the fold's window. A trustee may have deleted them since.
+    const supply = async ({ txId }: { txId: TxId }) =>
+      supplies.set(txId, voteClaims(await past.votesAt(txId, own.revision, options), verify));
+    let [size, left] = [-1, lacking()];
+    // A round may mend only one vote.
+    for (
+      let rounds = decisions.length * LIMITS.trusteesMax;
+      fold.size > size && rounds > 0;
+      rounds--
+    ) {
+      const unread = left.filter(({ txId }) => !supplies.has(txId));
+      await Promise.all(unread.map(supply));
+      size = fold.size;
+      for (const { txId } of left) for (const votes of supplies.get(txId) ?? []) this.#place(votes);
+      if (fold.size > size) left = lacking();
+    }
+    this.#copy.offer(claim, own);
+    for (const { txId, value } of left)
+      if (value !== null)
+        this.#deps.logger.error("a claim has too few votes, and gets no entry", { txId });
+  }
+
+  #hasResult(txId: TxId): boolean {
+    const facts = this.#copy.fold.state.facts.get(txId) ?? [];
+    return facts.some((fact) => fact.type === "decision" && fact.value !== null);
+  }
+
+  /** A node may adopt a charter before this process does. A forged vote must not make it ask the contract each time. */
+  async #supplyCharter(epoch: number, options: Options): Promise<void> {
+    const { charters, clock } = this.#deps;
+    const asked = this.#askedForEpoch;
+    if (epoch !== this.#copy.fold.state.charters.size + 1) return;
+    if (asked.epoch === epoch && clock.monotonicMs() < asked.atMs + ASK_AGAIN_MS) return;
+    const config = await charters.readConfig(options);
+    this.#placeCharters(config.isBehind ? await charters.follow(options) : config);
+    this.#askedForEpoch = { epoch, atMs: clock.monotonicMs() };
+  }
+
+  #gap(lineage: string, position: LedgerPosition, reason: string): void {
+    this.#feed.seek(position);
+    this.#place({ type: "gap", lineage, reason });
+    this.#deps.logger.error("the ledger has a gap, and says so in an entry", { reason });
+  }
+
+  async #skipLost(options: Options): Promise<void> {
+    const { store } = this.#deps;
+    const lostAt = this.#feed.position;
+    const { id, revision } = await store.lineage(options);
+    const reason = `etcd no longer has its commits from revision ${lostAt.revision} on, so its state at ${revision} follows`;
+    this.#gap(id, { revision: Number(revision) + 1, step: 0 }, reason);
+    this.#present = { pages: presentState(store, options), lostAt };
+  }
+
+  async #placePresent(options: Options): Promise<true> {
+    const present = this.#present;
+    const page = await present?.pages.next().catch((error: unknown) => {
+      // A generator ends with its failure. The fold refuses what is placed already.
+      present.pages = presentState(this.#deps.store, options);
+      throw error;
+    });
+    if (page?.done !== false) this.#present = null;
+    else
+      for (const claim of claimsOf(page.value.flatMap(asCommitted), this.#deps.verify))
+        this.#place(claim);
+    return true;
+  }
+}
+
+const ASK_AGAIN_MS = 5_000;
+/** History waits so long at most for a batch of entries, and for one call. */
+const TURN_MS = 250;
+
+/** A status and a record are all that is left of a claim or an abort. Receipts are not placed: their batches are lost. */
+function asCommitted(change: Change, at: number, all: readonly Change[]): Change[] {
+  const before = all[at - 1];
+  if (change.kind === "receipts") return [];
+  if (change.kind !== "record" || before?.kind !== "status") return [change];
+  const [{ txId }, { value, reason }] = [change, change.record];
+  if (before.status === "SUBMITTED" || before.status === "CONFIRMED")
+    return [{ kind: "claim", txId, value }];
+  return reason === null ? [] : [{ kind: "decision", txId, decision: { kind: "ABORT", reason } }];
+}

@@ -1,0 +1,87 @@
+import { type Charter, fromBase64, type NodeId, quorumOf } from "@quorate/core";
+import {
+  headIn,
+  isLonger,
+  type Reply,
+  type Request,
+  rollCallBytes,
+  type RoundDependencies,
+  type ShardHead,
+} from "@quorate/ledger";
+import type { CheckpointExchange, LedgerStore } from "@quorate/ports";
+import { type Note, parseNote, signersOf } from "@quorate/tlog";
+import type { Options } from "../../shared/uses.ts";
+
+export interface CertificationDependencies extends RoundDependencies {
+  readonly files: LedgerStore;
+  readonly exchange: CheckpointExchange;
+}
+
+/**
+ * Asks the trustees what they have cosigned. A writer appends nothing before q have answered:
+ * its database may be a restored one, and it must not begin a second history.
+ */
+export class RollCall {
+  readonly #word: string;
+  readonly #deps: CertificationDependencies;
+  readonly #answers = new Map<NodeId, string | null>();
+  /** What each trustee serves as certified. None is verified. */
+  readonly certified: (string | null)[] = [];
+
+  constructor(word: string, dependencies: CertificationDependencies) {
+    this.#word = word;
+    this.#deps = dependencies;
+  }
+
+  ask(options: Options): Promise<void> {
+    const rest = { checkpoint: null, certified: null, gap: 0, anchor: false };
+    const request: Request = { rollCall: this.#word, ...rest };
+    return this.#deps.exchange.request(JSON.stringify(request), options);
+  }
+
+  take(nodeId: NodeId, { rollCall, checkpoint, certified }: Reply, charter: Charter): void {
+    const key = charter.byNodeId.get(nodeId)?.publicKey;
+    const signature = fromBase64(rollCall ?? "");
+    if (key === undefined || signature?.length !== 64 || this.#answers.has(nodeId)) return;
+    if (!this.#deps.verify(key, rollCallBytes(this.#word, checkpoint), signature)) return;
+    this.#answers.set(nodeId, checkpoint);
+    this.certified.push(certified);
+  }
+
+  get answered(): number {
+    return this.#answers.size;
+  }
+
+  /**
+   * The heads that are longer than the writer's own, the most named first: one trustee may hold an
+   * abandoned history. Each is signed by the log's key, or named by several, without whom no quorum
+   * is left. The log's key may be a new one.
+   * @param prefix of this cluster's origins
+   */
+  longerThan(own: ShardHead | null, charter: Charter, prefix: string) {
+    const [{ logSigner, verify }, n] = [this.#deps, charter.trustees.length];
+    const notes = [...this.#answers.values()].flatMap((text) => {
+      const [note, head] = [parseNote(text ?? ""), headIn(text ?? "")];
+      return note.ok && head !== null && isLonger(head, own) ? [{ ...note.value, head }] : [];
+    });
+    const alike = (note: Note): number => notes.filter(({ text }) => text === note.text).length;
+    const isGenuine = (note: Note): boolean => {
+      const key = { type: "log", name: origin(note), publicKey: logSigner.publicKey } as const;
+      const signers = /^[!-*,-~]+$/.test(key.name) ? signersOf(note, [key], verify) : null;
+      const isBinding = alike(note) > Math.max(Math.min(1, n - 1), n - quorumOf(charter));
+      return isBinding || (signers?.ok === true && signers.value.length > 0);
+    };
+    const genuine = notes.filter((note) => origin(note).startsWith(prefix) && isGenuine(note));
+    const unheard = n - this.answered;
+    return genuine
+      .toSorted(
+        (a, b) => alike(b) - alike(a) || b.head.year - a.head.year || b.head.size - a.head.size,
+      )
+      .map(({ head }) => {
+        const reached = genuine.filter((other) => !isLonger(head, other.head)).length;
+        return { head, mayBeCertified: reached + unheard >= quorumOf(charter) };
+      });
+  }
+}
+
+const origin = ({ text }: Note): string => text.slice(0, text.indexOf("\n"));

@@ -1,0 +1,85 @@
+import { type Bytes32, LIMITS, recordKeyOf } from "@quorate/core";
+import type { Claim, SignedAnchor } from "@quorate/ledger";
+import type { AnchorReader, Chain, FinalityMode, LedgerDatabase, SendAnchor } from "@quorate/ports";
+import { RecentRecords } from "../../shared/contract/recent-records.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+
+export interface ChainFactsDependencies extends Uses<"clock" | "config"> {
+  readonly files: Pick<LedgerDatabase, "due">;
+  readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf" | "receipt">;
+  readonly anchors: AnchorReader;
+  /** Null if the submitter has no account for anchors. */
+  readonly sendAnchor: SendAnchor | null;
+}
+
+const DUE_MAX = 25 * LIMITS.chainBatchMax;
+
+/** What the contract holds at a final block, as claims for the writer to place. */
+export class ChainFacts {
+  readonly #finality: FinalityMode;
+  readonly #deps: ChainFactsDependencies;
+  readonly #records: RecentRecords;
+  #sent: (SignedAnchor & { readonly block: bigint }) | null = null;
+
+  constructor(finality: FinalityMode, dependencies: ChainFactsDependencies) {
+    this.#finality = finality;
+    this.#deps = dependencies;
+    this.#records = new RecentRecords(dependencies.chain);
+  }
+
+  get awaitsAnchor(): boolean {
+    return this.#sent !== null;
+  }
+
+  /** Claims by submission. History only says where to look: it may be forged. */
+  async finals(options: Options): Promise<Claim[]> {
+    const due = await this.#deps.files.due(DUE_MAX, options);
+    const final = due.length === 0 ? null : await this.#finalBlock(options);
+    const { clusterId } = this.#deps.config().set;
+    const claims: Claim[] = [];
+    for (let at = 0; final !== null && at < due.length; at += LIMITS.chainBatchMax) {
+      const page = due.slice(at, at + LIMITS.chainBatchMax);
+      const txIds = page.map(({ txId }) => txId);
+      const records = await this.#records.recordsOf(txIds, final, options);
+      const held = page.flatMap((result, i) =>
+        records[i]?.value === result.value ? { ...result, seenAt: records[i].blockNumber } : [],
+      );
+      for (const [submission, all] of Map.groupBy(held, (one) => one.submission)) {
+        const isLate = all.some(({ seenAt }) => seenAt > final.number);
+        const keys = isLate ? await this.#finalKeys(submission, final.number, options) : null;
+        const results = all.filter(
+          ({ txId, seenAt }) => seenAt <= final.number || keys?.has(recordKeyOf(clusterId, txId)),
+        );
+        if (results.length > 0) claims.push({ type: "final", submission, results });
+      }
+    }
+    return claims;
+  }
+
+  /** A final block's state may be gone. A receipt spares the wait until a recent block is final too. */
+  async #finalKeys(hash: Bytes32 | null, final: bigint, options: Options): Promise<Set<string>> {
+    const receipt = hash && (await this.#deps.chain.receipt(hash, options));
+    return new Set(
+      receipt && receipt.blockNumber <= final ? receipt.events.map(({ key }) => key) : [],
+    );
+  }
+
+  async send(anchor: SignedAnchor, options: Options): Promise<void> {
+    const block = await this.#deps.sendAnchor?.(anchor, options);
+    if (block !== undefined) this.#sent = { ...anchor, block };
+  }
+
+  /** The anchor that was sent, once it is final. After a reorg it is forgotten, and the next checkpoint is anchored. */
+  async anchors(options: Options): Promise<Claim[]> {
+    const sent = this.#sent;
+    if (sent === null || ((await this.#finalBlock(options))?.number ?? -1n) < sent.block) return [];
+    const { size, root } = await this.#deps.anchors.anchored(options);
+    this.#sent = null;
+    const timeMs = Math.floor(this.#deps.clock.nowMs());
+    return size === sent.size && root === sent.root ? [{ type: "anchor", size, root, timeMs }] : [];
+  }
+
+  #finalBlock(options: Options) {
+    return this.#deps.chain.finalizedHead(this.#finality, { ...options, agreed: true });
+  }
+}

@@ -1,0 +1,354 @@
+import { quorumOf } from "@quorate/core";
+import {
+  headIn,
+  type HealthDependencies,
+  isLonger,
+  LedgerCopy,
+  LedgerError,
+  LedgerHealth,
+  originOf,
+  parseReply,
+  readText,
+  Round,
+  Shard,
+  StaleLedgerError,
+  tileIn,
+} from "@quorate/ledger";
+import type { ChangeSet, FinalityMode, LedgerDatabase, LedgerFiles } from "@quorate/ports";
+import { Job, Problems, runTogether } from "@quorate/runtime";
+import { cutTile } from "@quorate/tlog";
+import { LRUCache } from "lru-cache";
+import type { Options } from "../../shared/uses.ts";
+import type { Check } from "../../shared/monitoring/readiness.ts";
+import type { LedgerFollower, StagedEntries } from "../history/projector.ts";
+import { MovingAverage } from "../../shared/util/moving-average.ts";
+import { Appender, type AppenderDependencies } from "./appender.ts";
+import { type CertificationDependencies, RollCall } from "./certification.ts";
+import { ChainFacts, type ChainFactsDependencies } from "./chain-facts.ts";
+import { ClaimFeed } from "../../shared/ledger/claim-feed.ts";
+import { Sources } from "../../shared/ledger/sources.ts";
+
+export interface WriterOptions {
+  readonly finality: FinalityMode;
+  /** Between two anchors, in ms. */
+  readonly anchorMs: number;
+  /** Differs with each start of a process. */
+  readonly rollCall: string;
+}
+
+export type WriterDependencies = AppenderDependencies &
+  CertificationDependencies &
+  ChainFactsDependencies &
+  HealthDependencies & {
+    readonly files: LedgerDatabase;
+    /** Trustees, from which a restored database gets what it lacks. */
+    readonly sources: readonly LedgerFiles[];
+  };
+
+/** The least time between two checkpoints, and how long one waits before it is asked for again. In ms. */
+const ROUND_MS = 1_000;
+const ASK_AGAIN_MS = 5_000;
+const STRAGGLERS_MS = 2_000;
+/** Some rounds of a saturated cluster. */
+const RECENT_BYTES = 8_000_000;
+const CHAIN_MS = 2_000;
+/** A failed anchor may have cost gas. */
+const ANCHOR_RETRY_MS = 60_000;
+
+/**
+ * The ledger's writer. It runs with the projector, which stores its entries together with history.
+ * Its failures hold up neither history nor votes: it catches up from etcd.
+ *
+ *     roll call → refill → append ⇄ certify → anchor
+ */
+export class LedgerWriter implements LedgerFollower {
+  readonly #options: WriterOptions;
+  readonly #deps: WriterDependencies;
+  readonly #feed: ClaimFeed;
+  readonly #health: LedgerHealth;
+  readonly #rollCall: RollCall;
+  readonly #facts: ChainFacts;
+  readonly #certify: Job;
+  readonly #tiles = new LRUCache<string, Uint8Array>({
+    maxSize: RECENT_BYTES,
+    sizeCalculation: (bytes) => bytes.length,
+  });
+  /** Null until the roll call is over, and the store has all that trustees have cosigned. */
+  #open: { readonly copy: LedgerCopy; readonly appender: Appender } | null = null;
+  /** From `prepare` until its entries are stored, the fold is ahead of the store. Before the first, a gap may be due. */
+  #isAppending = true;
+  #appendProblem: string | null = null;
+  #storeProblem: string | null = null;
+  #anchorProblem: string | null = null;
+  #wakeProjector = (): void => {};
+  #round: Round | null = null;
+  #certified: string | null = null;
+  /** It is certified, and the trustees have not been told. */
+  #untold: Round | null = null;
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #roundMs = Number.NEGATIVE_INFINITY;
+  readonly #answerMs = new MovingAverage();
+  /** It outlasts its certification, for a trustee may cosign and withhold its signature for the contract. */
+  #anchoring: Round | null = null;
+  #anchorAfterMs = 0;
+
+  constructor(options: WriterOptions, dependencies: WriterDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#feed = new ClaimFeed(dependencies);
+    this.#health = new LedgerHealth(dependencies);
+    this.#rollCall = new RollCall(options.rollCall, dependencies);
+    this.#facts = new ChainFacts(options.finality, dependencies);
+    const work = (call: Options): Promise<void> => this.#noting(this.#certifyOnce(call), call);
+    this.#certify = this.#job("certifying the ledger", () => ROUND_MS / 2, work);
+  }
+
+  run(wakeProjector: () => void, options: Options): Promise<void> {
+    this.#wakeProjector = wakeProjector;
+    const everyMs = (): number => this.#paced(CHAIN_MS);
+    const read = this.#job("reading final results", everyMs, (call) => this.#readChain(call));
+    const anchor = this.#job("anchoring the ledger", everyMs, (call) => this.#sendAnchor(call));
+    return runTogether([this.#certify, read, anchor], options);
+  }
+
+  #job(name: string, everyMs: () => number, work: (call: Options) => Promise<void>): Job {
+    return new Job({ name, everyMs, work }, { ...this.#deps, problems: new Problems(this.#deps) });
+  }
+
+  /** A round costs about the same for few entries as for many. Busy trustees answer slowly, and so get fewer. */
+  #paced(leastMs: number): number {
+    return Math.max(leastMs, Math.min(2 * this.#answerMs.value, ASK_AGAIN_MS));
+  }
+
+  /** A tile that was committed lately, which all trustees are about to fetch. Null: ask the database. */
+  recentTile(path: string): Uint8Array | null {
+    const named = tileIn(path);
+    const bytes = named && this.#tiles.get(named.full);
+    return bytes ? cutTile(named.tile, bytes) : null;
+  }
+
+  /** Nothing more is signed until the process has started again, and has replayed its entries. */
+  noteDamage(error: LedgerError): void {
+    this.#health.break(error.message);
+  }
+
+  check(): Check {
+    const check = this.#health.check();
+    const detail = this.#anchorProblem;
+    return check.ok && detail !== null ? { ...check, ok: false, detail } : check;
+  }
+
+  onWatch(after: bigint): void {
+    this.#feed.restart(Number(after));
+  }
+
+  onChanges(set: ChangeSet): void {
+    this.#feed.onChanges(set);
+    for (const change of set.changes) {
+      if (change.kind !== "ledger" || change.nodeId === null) continue;
+      const reply = parseReply(change.text);
+      if (!reply.ok) continue;
+      if (this.#open === null)
+        this.#rollCall.take(change.nodeId, reply.value, this.#deps.config().set);
+      for (const round of new Set([this.#round, this.#anchoring]))
+        round?.take(change.nodeId, reply.value);
+      if (this.#open === null || this.#round?.certified) this.#certify.wake();
+    }
+  }
+
+  async prepare(revision: bigint, options: Options): Promise<StagedEntries | null> {
+    if (this.#open === null) return null;
+    const { copy, appender } = this.#open;
+    this.#isAppending = true;
+    let hasMore = false;
+    try {
+      hasMore = await appender.advance(Math.min(Number(revision), this.#feed.revision), options);
+      this.#appendProblem = null;
+    } catch (error) {
+      if (options.signal.aborted || !(error instanceof Error)) throw error;
+      this.#appendProblem = `no entries are made: ${error.message}`;
+    }
+    if (copy.fold.isEmpty) return null;
+    const { append, stored } = copy.stage(appender.next);
+    return {
+      append,
+      refused: (error) => {
+        this.#storeProblem = `PostgreSQL refuses its entries: ${error.message}`;
+      },
+      stored: () => {
+        stored();
+        for (const [path, bytes] of append.tiles)
+          this.#tiles.set(tileIn(`${append.head.year}/${path}`)?.full ?? path, bytes);
+        this.#storeProblem = null;
+        this.#isAppending = false;
+        // Here, for under load the next batch begins at once.
+        this.#beginRound(copy);
+        if (hasMore) this.#wakeProjector();
+      },
+    };
+  }
+
+  async #noting(work: Promise<void>, { signal }: Options): Promise<void> {
+    await work.catch((error: unknown) => {
+      if (signal.aborted || !(error instanceof Error)) throw error;
+      if (error instanceof LedgerError) this.#health.break(error.message);
+      else this.#health.fail(error.message);
+      throw error;
+    });
+  }
+
+  async #certifyOnce(options: Options): Promise<void> {
+    const { files, exchange, clock } = this.#deps;
+    if (this.#open === null) return await this.#begin(options);
+    const problem = this.#appendProblem ?? this.#storeProblem;
+    if (problem !== null) {
+      this.#health.fail(problem);
+      this.#wakeProjector();
+    }
+    this.#beginRound(this.#open.copy);
+    const done = this.#round;
+    const certified = done?.certified ?? null;
+    if (done !== null && certified !== null) {
+      const tookMs = Math.min(clock.monotonicMs() - done.beganMs, ASK_AGAIN_MS);
+      await files.put("checkpoint", certified, options);
+      this.#answerMs.add(tookMs, 10);
+      [this.#certified, this.#untold] = [certified, done];
+      if (this.#round === done) this.#round = null;
+      if (problem === null) this.#health.succeed();
+      this.#beginRound(this.#open.copy);
+    }
+    // The next round's request tells the trustees of the last one too.
+    const round = this.#round ?? this.#untold;
+    const isLate = clock.monotonicMs() - this.#askedMs >= ASK_AGAIN_MS;
+    if (round === null || (this.#untold === null && !isLate)) return;
+    await exchange.request(JSON.stringify(round.request(this.#certified)), options);
+    this.#untold = null;
+    if (round !== this.#round) return;
+    this.#askedMs = clock.monotonicMs();
+    if (round.certified === null && this.#askedMs - round.beganMs >= ASK_AGAIN_MS) {
+      this.#health.fail(round.progress);
+      const revision = await this.#agreedRevision(this.#open.copy, options);
+      if (await this.#open.appender.excuseIfLost(revision, options)) this.#wakeProjector();
+    }
+  }
+
+  /** Of the last entry that is certified, or of a later gap. Trustees compare all that follows. */
+  async #agreedRevision({ fold }: LedgerCopy, options: Options): Promise<number> {
+    const [head, { gap, shard }] = [headIn(this.#certified ?? ""), fold.state];
+    if (gap !== null && isLonger({ year: shard.year, size: gap.seq + 1 }, head))
+      return gap.revision;
+    if (head === null) return 1;
+    return (await new Shard(this.#deps.files, head, options).entry(head.size - 1)).entry.revision;
+  }
+
+  /** A round without a quorum gives way to a longer one, which may hold the charter or the gap that trustees wait for. */
+  #beginRound(copy: LedgerCopy): void {
+    const { clock, sendAnchor } = this.#deps;
+    const { head, fold } = copy;
+    const pauseMs = this.#round === null ? this.#paced(ROUND_MS) : 2 * ASK_AGAIN_MS;
+    if (this.#health.modes.isBroken) return;
+    if (head === null || this.#isAppending || fold.charter === null || this.#round?.certified)
+      return;
+    const awaited = Math.max(fold.state.charterSeqs.at(-1) ?? 0, fold.state.gap?.seq ?? 0);
+    const hasAwaited = awaited >= (this.#round?.head.size ?? Infinity);
+    if (clock.monotonicMs() < this.#roundMs + pauseMs && !hasAwaited) return;
+    const { shard, anchor } = fold.state;
+    const wantsAnchor =
+      sendAnchor !== null &&
+      this.#anchoring === null &&
+      !this.#facts.awaitsAnchor &&
+      clock.monotonicMs() >= this.#anchorAfterMs &&
+      clock.nowMs() >= (anchor ?? shard).timeMs + this.#options.anchorMs &&
+      // An idle ledger has only its last anchor's own entry to anchor.
+      shard.before + head.size > (anchor?.size ?? 0) + 1;
+    const last = this.#round?.head ?? headIn(this.#certified ?? "");
+    if (!isLonger(head, last) && !(wantsAnchor && this.#round === null)) return;
+    this.#round = new Round(copy, wantsAnchor, this.#deps);
+    if (wantsAnchor) this.#anchoring = this.#round;
+    this.#roundMs = this.#round.beganMs;
+    this.#askedMs = Number.NEGATIVE_INFINITY;
+    this.#certify.wake();
+  }
+
+  async #begin(options: Options): Promise<void> {
+    const { files, config, clock, logger, sources } = this.#deps;
+    const { set, signed } = config();
+    const [answered, needed] = [this.#rollCall.answered, quorumOf(set)];
+    if (answered < needed) {
+      if (clock.monotonicMs() - this.#askedMs < ASK_AGAIN_MS) return;
+      this.#health.fail(
+        `${answered} of ${needed} needed trustees answer: each needs ledger.sources`,
+      );
+      await this.#rollCall.ask(options);
+      this.#askedMs = clock.monotonicMs();
+      return;
+    }
+    // A trustee that is not heard may have cosigned more, and would refuse all that follows.
+    const isEarly = clock.monotonicMs() - this.#askedMs < STRAGGLERS_MS;
+    if (answered < set.trustees.length && isEarly) return;
+    const copy = await LedgerCopy.load(files, this.#deps, options);
+    this.#health.modes.replayed();
+    const first = { ...set, charter: (signed[0]?.charter ?? set).fingerprint, year: 0 };
+    const longer = this.#rollCall.longerThan(copy.head, set, originOf(first).slice(0, -1));
+    for (const { head, mayBeCertified } of longer) {
+      if (!isLonger(head, copy.head)) continue;
+      logger.warn("trustees have cosigned more than the database holds, it is fetched", {
+        size: head.size,
+      });
+      await new Sources(sources)
+        .use((source) => copy.follow(source, head, options), options)
+        .catch((error: unknown) => {
+          // Trustees with a head that is not certified must not hold up the others.
+          const hasSpoiled =
+            error instanceof StaleLedgerError ||
+            (error instanceof LedgerError && error.at !== null);
+          if (mayBeCertified || hasSpoiled) throw error;
+        });
+    }
+    await copy.flush(options);
+    // A restored database has an old checkpoint, and a gap would seem due after it.
+    for (const note of this.#rollCall.certified) await copy.publish(note, options);
+    this.#certified = await readText(files, "checkpoint", options);
+    this.#open = { copy, appender: new Appender(copy, this.#feed, this.#deps) };
+    this.#health.succeed();
+    this.#wakeProjector();
+  }
+
+  async #readChain(options: Options): Promise<void> {
+    const appender = this.#open?.appender;
+    if (appender === undefined) return;
+    // What is placed and not stored is still due.
+    if (appender.placing.length === 0 && !this.#open?.copy.waiting) {
+      const claims = [
+        ...(await this.#facts.finals(options)),
+        ...(await this.#facts.anchors(options)),
+      ];
+      appender.placing.push(...claims);
+    }
+    const { fold } = this.#open?.copy ?? {};
+    const lacksCharter = fold?.charter?.epoch !== this.#deps.config().set.epoch;
+    if (appender.placing.length > 0 || lacksCharter) this.#wakeProjector();
+  }
+
+  async #sendAnchor(options: Options): Promise<void> {
+    if (this.#anchoring === null) return;
+    const { anchor, beganMs, certified } = this.#anchoring;
+    // Auditors take an anchor without its checkpoint for a withheld one.
+    const isServed = !isLonger(this.#anchoring.head, headIn(this.#certified ?? ""));
+    const isLate = this.#deps.clock.monotonicMs() > beganMs + 2 * ASK_AGAIN_MS;
+    if ((anchor === null || !isServed) && !isLate) return;
+    if (certified === null || !isServed) return void (this.#anchoring = null);
+    try {
+      if (anchor === null) throw new Error("too few trustees sign it");
+      await this.#facts.send(anchor, options);
+      this.#anchorProblem = null;
+    } catch (error) {
+      this.#anchorProblem = `no anchor reaches the chain: ${error instanceof Error ? error.message : ""}`;
+      throw error;
+    } finally {
+      const pauseMs = Math.min(ANCHOR_RETRY_MS, this.#options.anchorMs);
+      this.#anchorAfterMs = this.#deps.clock.monotonicMs() + pauseMs;
+      this.#anchoring = null;
+    }
+  }
+}

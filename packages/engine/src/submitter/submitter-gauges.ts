@@ -1,0 +1,205 @@
+import { WAITING_STATES } from "@quorate/core";
+import {
+  type AbortOptions,
+  type Chain,
+  type ChainSigner,
+  type Clock,
+  type FinalityMode,
+  type Logger,
+  type MetricsFactory,
+  oneLabel,
+  type SubmissionStore,
+} from "@quorate/ports";
+import type { Need, Problems } from "@quorate/runtime";
+import { LeastCost } from "../shared/util/least-cost.ts";
+
+const WATCHED = ["chain", "postgres", "backup"] as const;
+
+/** What a submitter looks at on its own account; each process does, leading or not. */
+export function submitterWatchMetrics(factory: MetricsFactory) {
+  return {
+    balance: factory.gauge({
+      name: "submitter_balance_ether",
+      help: "What the submitter's account has, in whole units of the chain's coin; not a number while no endpoint tells.",
+    }),
+    nonceGap: factory.gauge({
+      name: "submitter_nonce_gap",
+      help: "Nonces that are taken in the database and not mined yet.",
+    }),
+    oldestPending: factory.gauge({
+      name: "submissions_oldest_pending_seconds",
+      help: "Age of the oldest submission that is in no block yet; 0 when there is none.",
+    }),
+    headAge: factory.gauge({
+      name: "chain_head_age_seconds",
+      help: "Time since the newest block that any endpoint knows, by its own time stamp.",
+    }),
+    endpoints: factory.gauge({
+      name: "chain_endpoints",
+      help: "RPC endpoints that this submitter is configured with.",
+    }),
+    endpointsUp: factory.gauge({
+      name: "chain_endpoints_up",
+      help: "RPC endpoints that answered the last probe and are on the right chain.",
+    }),
+    postgresUp: factory.gauge({
+      name: "postgres_up",
+      help: "1 when PostgreSQL answered the last probe, 0 when it did not.",
+    }),
+    lastBackup: factory.gauge({
+      name: "backup_last_success_timestamp_seconds",
+      help: "When the newest backup that PostgreSQL knows of was taken, since the Unix epoch; 0 when none ever was; not a number while this submitter can't read it.",
+    }),
+    failures: factory.counter({
+      name: "submitter_watch_failures_total",
+      help: "Probes that failed, by their target.",
+      ...oneLabel("what", WATCHED),
+    }),
+  };
+}
+
+export interface SubmitterGaugesDependencies {
+  readonly submissions: Pick<SubmissionStore, "senderState" | "list">;
+  readonly chain: Pick<
+    Chain,
+    "chainId" | "endpointReports" | "suggestFees" | "emptyTransferGas" | "resultGas"
+  >;
+  readonly signer: Pick<ChainSigner, "address">;
+  /** When the newest backup was taken, in seconds since the Unix epoch; 0 when none ever was. */
+  readonly lastBackupSeconds: (options: AbortOptions) => Promise<number>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly problems: Problems;
+  readonly metrics: MetricsFactory;
+}
+
+const INTERVAL_MS = 10_000;
+/** A look that takes longer has failed: the next one is due. */
+const LOOK_TIMEOUT_MS = 8_000;
+const WEI_PER_ETHER = 1e18;
+const MS_PER_SECOND = 1_000;
+
+/**
+ * Looks at the account, the queue and the servers from time to time, and says what is wrong with them: in a process that
+ * stands by, and before there is anything to send, nothing else would. It changes nothing.
+ */
+export class SubmitterGauges {
+  readonly #finality: FinalityMode;
+  readonly #deps: SubmitterGaugesDependencies;
+  readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
+  readonly #leastCost: LeastCost;
+
+  constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
+    this.#finality = finality;
+    this.#deps = dependencies;
+    this.#leastCost = new LeastCost(dependencies);
+    this.#metrics = submitterWatchMetrics(dependencies.metrics);
+    // Not 0: nobody has looked yet, and 0 is an alarm.
+    this.#metrics.balance.set({}, Number.NaN);
+    this.#metrics.lastBackup.set({}, Number.NaN);
+  }
+
+  /** Resolves when aborted. A server that is away is a figure, not an end. */
+  async run(options: { readonly signal: AbortSignal }): Promise<void> {
+    while (!options.signal.aborted) {
+      await this.look(options);
+      await this.#deps.clock.sleep(INTERVAL_MS, options).catch(() => {});
+    }
+  }
+
+  /** Looks once at everything. Never rejects. */
+  async look(options: AbortOptions = {}): Promise<void> {
+    const timeout = AbortSignal.timeout(LOOK_TIMEOUT_MS);
+    const signal =
+      options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
+    const [nextNonce, mined, lastBackup] = await Promise.all([
+      this.#guarded("postgres", () => this.#lookAtQueue({ signal }), "postgres"),
+      this.#guarded("chain", () => this.#lookAtChain({ signal }), "chain endpoint"),
+      // By itself: a role that may not read that table says nothing of the queue, nor of PostgreSQL's health.
+      this.#guarded("backup", () => this.#deps.lastBackupSeconds({ signal })),
+    ]);
+    this.#metrics.postgresUp.set({}, nextNonce === null ? 0 : 1);
+    this.#metrics.lastBackup.set({}, lastBackup ?? Number.NaN);
+    // An old figure would look like a present one.
+    if (nextNonce === null) this.#metrics.oldestPending.set({}, Number.NaN);
+    if (mined === null) {
+      this.#metrics.endpointsUp.set({}, 0);
+      for (const gauge of [this.#metrics.balance, this.#metrics.headAge]) gauge.set({}, Number.NaN);
+    }
+    const gap = mined === null || nextNonce === null ? Number.NaN : Number(nextNonce - mined);
+    this.#metrics.nonceGap.set({}, Math.max(0, gap));
+  }
+
+  /** @returns the sender's next nonce; 0 when it never led */
+  async #lookAtQueue(options: AbortOptions): Promise<bigint> {
+    const { submissions, chain, signer, clock } = this.#deps;
+    const sender = { chainId: chain.chainId, address: signer.address };
+    const state = await submissions.senderState(sender, options);
+    const page = { states: WAITING_STATES, after: null, limit: 1 };
+    const [oldest] = (await submissions.list(page, options)).submissions;
+    const ageMs = oldest === undefined ? 0 : Math.max(0, clock.nowMs() - oldest.queuedAtMs);
+    this.#metrics.oldestPending.set({}, ageMs / MS_PER_SECOND);
+    return state?.nextNonce ?? 0n;
+  }
+
+  /** @returns how many transactions the account has on the chain, as the endpoint that is furthest says */
+  async #lookAtChain(options: AbortOptions): Promise<bigint> {
+    const { chain, signer, clock } = this.#deps;
+    const reports = await chain.endpointReports(signer.address, this.#finality, options);
+    const good = reports.filter((report) => report.problem === null);
+    this.#metrics.endpoints.set({}, reports.length);
+    const heads = good.flatMap(({ head }) =>
+      head === null ? [] : [Number(head.timestampSeconds)],
+    );
+    const counts = good.flatMap(({ countLatest }) => (countLatest === null ? [] : [countLatest]));
+    const balances = good.flatMap(({ balanceWei }) => (balanceWei === null ? [] : [balanceWei]));
+    const mined = counts.reduce<bigint | null>((a, b) => (a === null || b > a ? b : a), null);
+    if (mined === null || heads.length === 0)
+      throw new Error(
+        reports.map(({ endpoint, problem }) => `${endpoint}: ${problem ?? "no head"}`).join("; "),
+      );
+    this.#metrics.endpointsUp.set({}, good.length);
+    this.#metrics.headAge.set({}, Math.max(0, clock.nowMs() / MS_PER_SECOND - Math.max(...heads)));
+    // The least that any says: an alarm for money comes rather early than late.
+    const least = balances.reduce<bigint | null>((a, b) => (a === null || b < a ? b : a), null);
+    this.#metrics.balance.set({}, least === null ? Number.NaN : Number(least) / WEI_PER_ETHER);
+    if (least !== null) await this.#checkBalance(least, options);
+    return mined;
+  }
+
+  async #checkBalance(balanceWei: bigint, options: AbortOptions): Promise<void> {
+    const { signer, problems } = this.#deps;
+    // What gas costs is another question to the endpoints, and the look has succeeded without it.
+    const costWei = await this.#leastCost.readWei(options);
+    if (costWei === null) return;
+    const isPoor = balanceWei < costWei;
+    const text = `the submitter's account holds ${balanceWei} wei, which pays for no transaction: fund ${signer.address}`;
+    problems.set("looking at the account", isPoor ? text : null, "account");
+  }
+
+  /** @param need what is in trouble when it fails; none when that says nothing of a server */
+  async #guarded<T>(
+    what: (typeof WATCHED)[number],
+    look: () => Promise<T>,
+    need?: Need,
+  ): Promise<T | null> {
+    const { problems, logger } = this.#deps;
+    const task = `looking at ${what}`;
+    try {
+      const seen = await look();
+      problems.noteTask(task, null);
+      return seen;
+    } catch (error) {
+      this.#metrics.failures.inc({ what });
+      logger.debug("a look at a server failed", { what, error });
+      if (need !== undefined) problems.noteTask(task, failureOf(error), need);
+      return null;
+    }
+  }
+}
+
+function failureOf(error: unknown): Error {
+  if (!(error instanceof Error)) return new Error(String(error));
+  const isLate = error.name === "TimeoutError";
+  return isLate ? new Error(`no answer within ${LOOK_TIMEOUT_MS / MS_PER_SECOND} s`) : error;
+}

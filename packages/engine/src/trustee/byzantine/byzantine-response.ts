@@ -1,0 +1,197 @@
+import { outweighs, type PeerId, type TxId } from "@quorate/core";
+import type {
+  AbortOptions,
+  AccusationJournal,
+  BanEntry,
+  Change,
+  ChangeSet,
+  Gossip,
+  NodeTally,
+  StandaloneViolation,
+} from "@quorate/ports";
+import { Job, Problems } from "@quorate/runtime";
+import { LRUCache } from "lru-cache";
+import type { NodeUses } from "../uses.ts";
+import {
+  bansInForce,
+  countsIn,
+  everyCharter,
+  hasEnded,
+  violationBehind,
+} from "../../shared/evidence/verify-violation.ts";
+import type { CommittedFeed } from "../tally/committed-feed.ts";
+
+export interface ResponseDependencies
+  extends NodeUses<"clock" | "logger" | "verify" | "config" | "view" | "metrics"> {
+  /** From `withVerifiedViolations`. */
+  readonly store: Pick<NodeTally, "readBans" | "readViolations" | "restoreBan">;
+  /** Every ban that this node has verified. Never cleared. */
+  readonly bans: AccusationJournal;
+  readonly gossip: Pick<Gossip, "ban" | "unban" | "localPeerId">;
+  readonly committed: CommittedFeed;
+}
+
+/** How often etcd's bans are compared with this node's, in ms: the watch does not tell of a deleted violation. */
+const COMPARE_MS = 60_000;
+/** The least time between two comparisons, in ms: each write of a forger asks for one. */
+const PAUSE_MS = 500;
+/** Each of them costs a read when the next charter comes. */
+const UNPROVEN_MAX = 1_000;
+
+/**
+ * Who is banned on this node. A ban begins when its evidence verifies against this node's charters, and is kept on its disk.
+ * Only the next charter ends one, and only one for a minority vote.
+ *
+ * etcd carries evidence from node to node. A key that proves nothing is ignored, and a ban that is missing is written back.
+ */
+export class ByzantineResponse {
+  readonly #deps: ResponseDependencies;
+  readonly #job: Job;
+  /** What the journal held at the start. Its charter may be known only later, when the file of charters was lost. */
+  #saved: readonly BanEntry[] = [];
+  /** Transactions with a violation that did not verify, and the epoch then. It may be signed under a later charter. */
+  readonly #unproven = new LRUCache<TxId, number>({ max: UNPROVEN_MAX });
+
+  constructor(dependencies: ResponseDependencies) {
+    this.#deps = dependencies;
+    const work = (options: AbortOptions): Promise<void> => this.#compare(options);
+    const plan = { name: "keeping bans in etcd", everyMs: () => COMPARE_MS, work };
+    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+  }
+
+  /** Takes up the bans on disk and those that etcd claims. Before the network port opens. */
+  async load(claimed: ReadonlyMap<PeerId, BanEntry>): Promise<void> {
+    const lines = await this.#deps.bans.load();
+    this.#saved = lines.flatMap((line) => (line.kind === "violation" ? [line.entry.ban] : []));
+    for (const ban of [...this.#saved, ...claimed.values()]) this.#take(ban);
+  }
+
+  run(options: { readonly signal: AbortSignal }): Promise<void> {
+    return this.#job.run(options);
+  }
+
+  /** A ban that this node has committed itself. @param committedAtMs by the monotonic clock */
+  enforce(ban: BanEntry, committedAtMs: number): void {
+    this.#take(ban, committedAtMs);
+    this.#job.wake();
+  }
+
+  /** Ends the bans of the charter before, and judges again what could not be verified without the new one. */
+  onCharter(): void {
+    const { view, gossip, config, logger, committed } = this.#deps;
+    for (const [peerId, ban] of view.banRecords) {
+      if (!hasEnded(ban, config())) continue;
+      this.#set(peerId, null);
+      gossip.unban(peerId);
+      logger.info("a ban has ended with its charter", { peer: peerId });
+      committed.tell(
+        { revision: view.revision, changes: [{ kind: "ban", peerId, ban: null }] },
+        new Set(),
+      );
+    }
+    for (const ban of this.#saved) this.#take(ban);
+    this.#job.wake();
+  }
+
+  /** Carries out the bans of a change set. @returns the set without the bans and violations that don't count */
+  sift(set: ChangeSet): ChangeSet {
+    // Copied only when there is something to look at: this is every revision's way.
+    const isSuspect = ({ kind }: Change): boolean =>
+      kind === "ban" || kind === "violation" || kind === "unreadable";
+    if (!set.changes.some(isSuspect)) return set;
+    return { ...set, changes: set.changes.flatMap((change) => this.#sifted(change) ?? []) };
+  }
+
+  #sifted(change: Change): Change | null {
+    const { view, config, verify, logger, metrics } = this.#deps;
+    if (change.kind === "violation") {
+      this.#banFor(change.violation);
+      const epoch = view.record(change.violation.txId)?.epoch;
+      return countsIn(epoch, change.violation, config(), verify) ? change : null;
+    }
+    if (change.kind === "ban" || change.kind === "unreadable") this.#job.wake();
+    if (change.kind !== "ban") return change;
+    if (change.ban === null) return null;
+    if (!this.#take(change.ban)) {
+      metrics.banTampering.inc({});
+      metrics.forgedBans.inc({});
+      logger.error("the evidence of a ban in etcd does not verify; the ban is ignored", {
+        peer: change.peerId,
+      });
+    }
+    const ban = view.banRecords.get(change.peerId);
+    return ban === undefined ? null : { ...change, ban };
+  }
+
+  /** An offender may record its own violation, and leave out the ban. */
+  #banFor(violation: StandaloneViolation["violation"]): void {
+    const { view, config } = this.#deps;
+    const { txId, type: reason, detectedAtMs: bannedAtMs, ...who } = violation;
+    if (reason === "SILENT_FAILURE" || !outweighs(who.grade, view.bans.get(who.peerId))) return;
+    if (this.#take({ ...who, reason, bannedAtMs })) this.#job.wake();
+    else this.#unproven.set(txId, config().set.epoch);
+  }
+
+  /** Idempotent. @returns whether its evidence verifies */
+  #take(ban: BanEntry, committedAtMs?: number): boolean {
+    const { view, gossip, config, logger, metrics, clock, bans } = this.#deps;
+    const { peerId: peer, reason, grade } = ban;
+    const entry = this.#proven(ban);
+    if (entry === null) return false;
+    const isNews = !hasEnded(ban, config()) && outweighs(grade, view.bans.get(peer));
+    if (isNews) {
+      this.#set(peer, ban);
+      if (peer === gossip.localPeerId) logger.error("this node has been banned", { reason });
+      else {
+        gossip.ban(peer);
+        logger.warn("peer banned", { peer, reason });
+      }
+    }
+    if (committedAtMs !== undefined)
+      metrics.banLatency.observe({}, (clock.monotonicMs() - committedAtMs) / 1_000);
+    try {
+      if (isNews && !this.#saved.includes(ban)) bans.append({ kind: "violation", entry });
+    } catch (error) {
+      logger.error("the journal of bans can't be written", { error });
+    }
+    return true;
+  }
+
+  #proven(ban: BanEntry): StandaloneViolation | null {
+    const violation = violationBehind(ban, everyCharter(this.#deps.config()), this.#deps.verify);
+    return violation === null ? null : { violation, ban };
+  }
+
+  #set(peerId: PeerId, ban: BanEntry | null): void {
+    const { view, metrics } = this.#deps;
+    view.setBan(peerId, ban);
+    metrics.bannedPeers.set({}, view.bans.size);
+  }
+
+  /** Every node does it; the key's version lets one of them write. */
+  async #compare(options: AbortOptions): Promise<void> {
+    const { store, view, config, verify, clock, logger, metrics } = this.#deps;
+    const { bans, versions } = await store.readBans(options);
+    const stored = bansInForce(bans, config(), verify);
+    for (const ban of stored.values()) this.#take(ban);
+    for (const [peer, ban] of view.banRecords) {
+      const entry = this.#proven(ban);
+      if (entry === null) continue;
+      // The next charter ends this ban, and a proof under that charter may stand in its place.
+      if (ban.grade === "OPINION" && config().isBehind === true && bans.has(peer)) continue;
+      if (!outweighs(ban.grade, stored.get(peer)?.grade)) {
+        const violations = await store.readViolations(entry.violation.txId, options);
+        if (violations.some((v) => v.peerId === peer && v.type === ban.reason)) continue;
+      }
+      if (!(await store.restoreBan?.(entry, versions.get(peer) ?? 0n, options))) continue;
+      metrics.banTampering.inc({});
+      logger.error("a ban or its violation was missing in etcd, and is written back", { peer });
+    }
+    for (const [txId, epoch] of Array.from(this.#unproven.entries())) {
+      if (epoch === config().set.epoch) continue;
+      for (const violation of await store.readViolations(txId, options)) this.#banFor(violation);
+      this.#unproven.delete(txId);
+    }
+    await clock.sleep(PAUSE_MS, options);
+  }
+}

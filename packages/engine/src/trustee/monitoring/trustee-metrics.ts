@@ -1,0 +1,181 @@
+import { type Charter, isSettled, LIMITS, type NodeId } from "@quorate/core";
+import { type ChangeSet, type GossipStatus, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { NODE_CHECKS } from "../../shared/monitoring/readiness.ts";
+import type { TallyView } from "../../shared/tally/tally-view.ts";
+
+/**
+ * What this node sees of each trustee. The label `node` is a trustee's node id: a closed set, at most
+ * `LIMITS.trusteesMax` at a time. All nodes see the same votes, so take the maximum over nodes, not the sum.
+ */
+export function trusteeMetrics(factory: MetricsFactory) {
+  const labels = ["node"] as const;
+  return {
+    votes: factory.counter({
+      name: "trustee_votes_total",
+      help: "Recorded votes of each trustee, as this node saw them in the tally.",
+      labels,
+    }),
+    lateVotes: factory.counter({
+      name: "trustee_late_votes_total",
+      help: "Of those, votes that were recorded after their transaction was claimed or aborted.",
+      labels,
+    }),
+    missedVotes: factory.counter({
+      name: "trustee_missed_votes_total",
+      help: "Deadlines that the trustee missed, by the recorded silences.",
+      labels,
+    }),
+    absentSince: factory.gauge({
+      name: "trustee_absent_since_timestamp_seconds",
+      help: "Since when the trustee is absent: it missed a deadline and has not voted since. 0 while it is not.",
+      labels,
+    }),
+    banned: factory.gauge({
+      name: "trustee_banned",
+      help: "1 while the trustee is banned and still in the charter.",
+      labels,
+    }),
+    connected: factory.gauge({
+      name: "trustee_connected",
+      help: "1 while this node has an open connection to the trustee; there is no series for the node itself.",
+      labels,
+    }),
+    relayed: factory.gauge({
+      name: "trustee_relayed",
+      help: "1 while this node is connected to the trustee only through another trustee.",
+      labels,
+    }),
+    roundTrip: factory.gauge({
+      name: "trustee_round_trip_seconds",
+      help: "Last ping to the trustee and back; absent until one was measured.",
+      labels,
+    }),
+    clockOffset: factory.gauge({
+      name: "trustee_clock_offset_seconds",
+      help: "This node's clock minus the time in the trustee's last vote, network and batching included: negative when the other clock is ahead.",
+      labels,
+    }),
+    threshold: factory.gauge({
+      name: "quorum_threshold",
+      help: "Votes that a value needs, of the trustee set in force.",
+    }),
+    trustees: factory.gauge({
+      name: "quorum_trustees",
+      help: "Trustees in the set in force.",
+    }),
+    reachable: factory.gauge({
+      name: "quorum_trustees_reachable",
+      help: "Trustees that are online and not banned, this node and absent ones included.",
+    }),
+    voting: factory.gauge({
+      name: "quorum_trustees_voting",
+      help: "Trustees that are online, not banned and not absent, this node included.",
+    }),
+    check: factory.gauge({
+      name: "node_check",
+      help: "1 while this node passes the check of its readiness, by check; not a number for a check that it does not have.",
+      ...oneLabel("check", NODE_CHECKS),
+    }),
+  };
+}
+
+const MS_PER_SECOND = 1_000;
+
+/** Keeps the metrics of the trustees up to date. Synchronous and without effects of its own. */
+export class TrusteeBoard {
+  readonly #metrics: ReturnType<typeof trusteeMetrics>;
+  readonly #known = new Set<NodeId>();
+  readonly #offsetsMs = new Map<NodeId, number>();
+  readonly #absentSinceMs: (nodeId: NodeId) => number | null;
+
+  constructor(factory: MetricsFactory, absentSinceMs: (nodeId: NodeId) => number | null) {
+    this.#absentSinceMs = absentSinceMs;
+    this.#metrics = trusteeMetrics(factory);
+  }
+
+  /** Counts what a change set brings. Call it before the view takes the set: lateness goes by what was there. */
+  note({ changes }: ChangeSet, view: Pick<TallyView, "status" | "votes">): void {
+    const counts = new Map<NodeId, number>();
+    for (const change of changes)
+      if (change.kind === "vote") {
+        const { nodeId } = change.vote.vote;
+        // After a reconnection the stream may bring again what is in view.
+        if (view.votes(change.txId).has(nodeId) || !this.#known.has(nodeId)) continue;
+        counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
+        if (isSettled(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
+      } else if (change.kind === "violation" && change.violation.type === "SILENT_FAILURE") {
+        const { nodeId } = change.violation;
+        if (nodeId !== null && this.#known.has(nodeId))
+          this.#metrics.missedVotes.inc({ node: nodeId });
+      }
+    for (const [node, count] of counts) this.#metrics.votes.inc({ node }, count);
+  }
+
+  /** A vote came straight from its trustee. Both times in ms since the Unix epoch. */
+  heard(nodeId: NodeId, issuedAtMs: number, nowMs: number): void {
+    if (!this.#known.has(nodeId)) return;
+    this.#offsetsMs.set(nodeId, nowMs - issuedAtMs);
+    this.#metrics.clockOffset.set({ node: nodeId }, (nowMs - issuedAtMs) / MS_PER_SECOND);
+  }
+
+  /** This clock minus the time in the trustee's last vote, in ms; null until one was heard. */
+  clockOffsetMs(nodeId: NodeId): number | null {
+    return this.#offsetsMs.get(nodeId) ?? null;
+  }
+
+  /** Who there is and who can be reached at present. */
+  refresh(
+    set: Charter,
+    view: Pick<TallyView, "bans" | "presence">,
+    status: GossipStatus & { readonly self: GossipStatus["mesh"][number] },
+    checks: readonly { readonly name: string; readonly ok: boolean }[],
+  ): void {
+    const metrics = this.#metrics;
+    const open = new Map(status.connections.map((c) => [c.peerId, c]));
+    let reachable = 0;
+    const direct = status.connections.filter(({ address }) => !address.includes("/p2p-circuit"));
+    const directPeers = new Set(direct.map(({ peerId }) => peerId));
+    let voting = 0;
+    for (const { nodeId, peerId } of set.trustees) {
+      this.#welcome(nodeId);
+      // An absent trustee's node may be online, and still it gives no vote.
+      const isAbsent = this.#absentSinceMs(nodeId) !== null;
+      const isReachable = view.presence.has(peerId) && !view.bans.has(peerId);
+      if (isReachable) reachable += 1;
+      if (isReachable && !isAbsent) voting += 1;
+      if (peerId === status.self) continue;
+      const connection = open.get(peerId);
+      metrics.connected.set({ node: nodeId }, connection === undefined ? 0 : 1);
+      const roundTripMs = connection?.roundTripMs ?? null;
+      if (roundTripMs !== null)
+        metrics.roundTrip.set({ node: nodeId }, roundTripMs / MS_PER_SECOND);
+    }
+    for (const node of this.#known) {
+      // A removed or banned trustee can't vote, so its alert would never end.
+      const peerId = set.byNodeId.get(node)?.peerId;
+      const sinceMs = peerId && !view.bans.has(peerId) ? this.#absentSinceMs(node) : null;
+      metrics.banned.set({ node }, peerId && view.bans.has(peerId) ? 1 : 0);
+      const isRelayed = peerId !== undefined && open.has(peerId) && !directPeers.has(peerId);
+      metrics.relayed.set({ node }, isRelayed ? 1 : 0);
+      metrics.absentSince.set({ node }, (sinceMs ?? 0) / MS_PER_SECOND);
+    }
+    metrics.threshold.set({}, set.threshold);
+    metrics.trustees.set({}, set.trustees.length);
+    // Without etcd the view of who is online is old.
+    const isBlind = checks.some(({ name, ok }) => name === "etcd" && !ok);
+    metrics.reachable.set({}, isBlind ? Number.NaN : reachable);
+    metrics.voting.set({}, isBlind ? Number.NaN : voting);
+    // Left at 0, the checks of the other order would raise alerts for ever.
+    for (const check of NODE_CHECKS) metrics.check.set({ check }, Number.NaN);
+    for (const { name, ok } of checks) metrics.check.set({ check: name }, ok ? 1 : 0);
+  }
+
+  /** From the first moment at 0, so that the first vote is an increase. */
+  #welcome(nodeId: NodeId): void {
+    // Sets come and go over the years of a process; labels stay.
+    if (this.#known.has(nodeId) || this.#known.size >= LIMITS.trusteesMax * 2) return;
+    this.#known.add(nodeId);
+    const { votes, lateVotes, missedVotes } = this.#metrics;
+    for (const counter of [votes, lateVotes, missedVotes]) counter.inc({ node: nodeId }, 0);
+  }
+}

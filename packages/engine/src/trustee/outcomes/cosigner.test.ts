@@ -1,0 +1,496 @@
+import { type Batch, batchIdOf, checkCertificate, orderSignatures } from "@quorate/core";
+import type { ChangeSet } from "@quorate/ports";
+import {
+  type ChainFault,
+  MemoryChain,
+  memoryOutcomeJournal,
+  nodeAt,
+  signedCharter,
+  type TestCluster,
+  vote,
+} from "@quorate/testkit";
+import { beforeEach, describe, expect, test } from "vitest";
+import { TallyView } from "../../shared/tally/tally-view.ts";
+import {
+  chartersOf,
+  CLUSTER,
+  DAY_MS,
+  FINALIZED,
+  nextOf,
+  SEVEN,
+  testScope,
+  tx,
+  unobserved,
+} from "../../testing/fixtures.ts";
+import { Tally } from "../../testing/tally.ts";
+import { overriding } from "../../shared/util/port-overrides.ts";
+import { AbortReplay } from "../../submitter/abort-replay.ts";
+import { Cosigner } from "./cosigner.ts";
+import { MissedAborts } from "./missed-aborts.ts";
+
+/** Four for 7, and the dissent of the fifth. */
+const DISSENT = "77778";
+/** Two against two, and four must agree. */
+const SPLIT = "7788";
+
+/** One etcd, as whoever writes to it shows it. */
+class Exchange extends Tally {
+  /** Has a batch signed. @returns which trustees do within that time */
+  async ask(batch: Batch, ms = 100): Promise<readonly number[]> {
+    await this.store.ask(batch);
+    return this.signersOf(batch, ms);
+  }
+
+  async signersOf(batch: Batch, afterMs = 0): Promise<readonly number[]> {
+    await this.pass(afterMs);
+    const { signatures } = this.shared.batches.get(batchIdOf(batch, CLUSTER.set.clusterId))!;
+    return CLUSTER.nodes.flatMap(({ certifier }, i) =>
+      signatures.has(certifier.address) ? i : [],
+    );
+  }
+
+  /** Writes the charter to etcd, puts it in force on the chain, and lets time pass. */
+  async enact(next: TestCluster, ms = 20_000): Promise<TestCluster> {
+    await this.putCharter(signedCharter(CLUSTER, next.set, chain.domain, [0, 1, 2, 3]));
+    chain.putInForce(next.set);
+    chain.mine();
+    await this.pass(ms);
+    return next;
+  }
+}
+
+let chain: MemoryChain;
+let tally: Exchange;
+/** Another etcd of the same cluster. */
+let other: Exchange;
+/** Whether no endpoint answers. */
+let isAway: boolean;
+
+beforeEach(() => {
+  tally = new Exchange();
+  other = new Exchange(CLUSTER, tally.clock);
+  isAway = false;
+  const fault = (): ChainFault => ({ fail: isAway });
+  chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1, fault }, tally);
+  chain.mine(2);
+});
+
+/** @param ids separated by spaces */
+function results(ids: string, { set } = CLUSTER): Batch {
+  const items = ids.split(" ").map((id) => ({ txId: tx(id), value: SEVEN }));
+  return { kind: "results", charter: set.fingerprint, items };
+}
+
+function aborts(ids: string, { set } = CLUSTER): Batch {
+  return { kind: "aborts", charter: set.fingerprint, txIds: ids.split(" ").map(tx) };
+}
+
+/** One trustee's cosigner with a view of its own. */
+async function start(
+  index: number,
+  {
+    disk = memoryOutcomeJournal(),
+    at = tally,
+    since = 0n,
+    endpoints = 2,
+    reads = chain,
+    lag = { ms: 0 },
+    isOld = (_txId: string) => false,
+    signer = nodeAt(CLUSTER, index).certifier,
+  } = {},
+) {
+  const { clock } = tally;
+  const scope = testScope();
+  const store = at.client(() => (lag.ms > 0 ? { delayMs: lag.ms } : null));
+  const [view, journal] = [new TallyView(), disk.restarted()];
+  const charters = chartersOf(CLUSTER, { clock, store: at.store, chain });
+  let config = await charters.follow();
+  void charters.run((changed) => void (config = changed), scope);
+  await journal.open();
+  const parts = { store, view, charters, signer, journal, clock, chain: reads, isOld };
+  const cosigner = new Cosigner(
+    { finality: FINALIZED, endpoints },
+    { ...CLUSTER, ...parts, ...unobserved(), config: () => config },
+  );
+  const onChanges = async (set: ChangeSet): Promise<void> => {
+    cosigner.onChanges(set, view.apply(set));
+    if (set.changes.some(({ kind }) => kind === "config")) config = await charters.readChanged();
+  };
+  void store.watch(since, onChanges, scope);
+  void cosigner.run(scope);
+  await clock.advance(10);
+  return { journal, cosigner, stop: () => scope.abort() };
+}
+
+type Signer = Awaited<ReturnType<typeof start>>;
+
+const startFour = async () => [await start(0), await start(1), await start(2), await start(3)];
+const finals = (running: readonly Signer[], id: string) =>
+  running.map(({ cosigner }) => cosigner.isAborted(tx(id)));
+
+test("neither a result nor an abort is signed for an id from before a migration", async () => {
+  await start(0, { isOld: (txId) => txId.startsWith("old") });
+  await start(1);
+  for (const id of ["new", "old-1"]) await tally.decide(id);
+  await tally.vote("old-2", DISSENT);
+  expect(await tally.ask(results("new old-1"))).toEqual([1]);
+  expect(await tally.ask(aborts("old-2"))).toEqual([1]);
+  expect(await tally.ask(results("new"))).toEqual([0, 1]);
+});
+
+/** The first trustee has signed "a" as a result. The other etcd shows it as aborted. */
+async function signedResult(): Promise<Signer> {
+  const first = await start(0);
+  await tally.decide("a");
+  await other.vote("a", DISSENT);
+  expect(await tally.ask(results("a"))).toEqual([0]);
+  return first;
+}
+
+describe("results", () => {
+  test("are on disk before a remote signer is asked, and bind even if it never answers", async () => {
+    const disk = memoryOutcomeJournal();
+    const asked = new Set();
+    const signTyped = async ({ type }) => {
+      asked.add(`${type} with ${disk.kept.get("a")?.kind} on disk`);
+      throw new Error("the answer is lost");
+    };
+    const { address } = nodeAt(CLUSTER, 0).certifier;
+    const { stop } = await start(0, { disk, signer: { address, signTyped } });
+    await tally.decide("a");
+    expect(await tally.ask(results("a"))).toEqual([]);
+    expect([...asked]).toEqual(["Results with result on disk"]);
+    stop();
+    await start(0, { disk, at: other });
+    await other.vote("a", DISSENT);
+    expect(await other.ask(aborts("a"))).toEqual([]);
+  });
+
+  test("that are claimed and voted for are signed, and t signatures are a certificate", async () => {
+    await startFour();
+    for (const id of "ab") await tally.decide(id);
+    const batch = results("a b");
+    expect(await tally.ask(batch)).toEqual([0, 1, 2, 3]);
+    const [asked] = await tally.store.asked();
+    const certificate = { batch, signatures: orderSignatures(asked!.signatures) };
+    expect(checkCertificate(certificate, CLUSTER.set, chain.domain, CLUSTER.recover).ok).toBe(true);
+  });
+
+  test("are signed as soon as the claim is seen, when the batch came first", async () => {
+    await start(0);
+    await tally.vote("a", "7777");
+    expect(await tally.ask(results("a"))).toEqual([]);
+    await tally.claim("a");
+    expect(await tally.signersOf(results("a"), 10)).toEqual([0]);
+  });
+
+  test("are signed though somebody had written another batch under the name of theirs", async () => {
+    await start(0);
+    await tally.decide("a");
+    const id = batchIdOf(results("a"), CLUSTER.set.clusterId);
+    for (const batch of [results("b"), results("a")]) {
+      tally.shared.batches.set(id, { batch, signatures: new Map() });
+      tally.shared.publish([{ kind: "batch", id, batch }]);
+      await tally.pass(100);
+    }
+    expect(await tally.signersOf(results("a"))).toEqual([0]);
+  });
+
+  test("are signed against the own vote, and whatever dissent comes after the claim", async () => {
+    await start(4);
+    await tally.decide("a");
+    await tally.vote("a", "....8");
+    expect((await tally.snapshot("a")).votes.size).toBe(5);
+    expect(await tally.ask(results("a"))).toEqual([4]);
+  });
+
+  test("of votes that somebody forged in etcd are not signed", async () => {
+    const { journal } = await start(0);
+    await tally.vote("a", "777");
+    const real = vote(CLUSTER, 0, "a", 7);
+    const newVotes = [{ ...real, vote: { ...real.vote, nodeId: nodeAt(CLUSTER, 3).nodeId } }];
+    const claim = { status: "SUBMITTED", decision: { kind: "SUBMIT", value: SEVEN } } as const;
+    await tally.write("a", { ...claim, newVotes, counts: new Map([[SEVEN, 4]]) });
+    expect((await tally.snapshot("a")).claim).toBe(SEVEN);
+    expect([await tally.ask(results("a"), 60_000), journal.kept.size]).toEqual([[], 0]);
+  });
+
+  test("wait for a view that is behind, and are signed when it has caught up", async () => {
+    const lag = { ms: 5_000 };
+    await start(0, { lag });
+    await tally.decide("a");
+    expect(await tally.ask(results("a"))).toEqual([]);
+    lag.ms = 0;
+    expect(await tally.signersOf(results("a"), 30_000)).toEqual([0]);
+  });
+
+  test("hold up no other: one that can't be signed binds nobody to the rest of its batch", async () => {
+    const { journal } = await start(0);
+    await tally.decide("a");
+    for (const id of "bc") await tally.vote(id, SPLIT);
+    expect([await tally.ask(results("a b c")), journal.kept.size]).toEqual([[], 0]);
+    expect([await tally.ask(results("a")), await tally.ask(aborts("b c"))]).toEqual([[0], [0]]);
+  });
+
+  test("need a charter that counts: the one before for a day, with what its trustees voted", async () => {
+    await start(0);
+    for (const id of "ab") await tally.decide(id);
+    const next = nextOf(CLUSTER, { threshold: 3 });
+    await tally.putCharter(signedCharter(CLUSTER, next.set, chain.domain, [0, 1, 2, 3]));
+    expect(await tally.ask(results("a", next))).toEqual([]);
+    chain.putInForce(next.set);
+    chain.mine();
+    expect(await tally.signersOf(results("a", next), 20_000)).toEqual([0]);
+    expect(await tally.ask(results("b"))).toEqual([0]);
+    await tally.decide("c", next);
+    await tally.pass(DAY_MS);
+    expect([await tally.ask(results("c")), await tally.ask(results("c", next))]).toEqual([[], [0]]);
+    // Signed before, and so again, under the charter that counts now.
+    expect(await tally.ask(results("b", next))).toEqual([0]);
+  });
+
+  test("are left to those who were trustees when it was voted: a newcomer has signed no abort of it", async () => {
+    for (const index of [0, 4]) await start(index);
+    const { trustees } = CLUSTER.set;
+    const four = await tally.enact(
+      nextOf(CLUSTER, { threshold: 3, trustees: trustees.slice(0, 4) }),
+    );
+    await tally.decide("a", four);
+    const five = await tally.enact(nextOf(four, { trustees }));
+    expect(await tally.ask(results("a", five))).toEqual([0]);
+  });
+});
+
+describe("one outcome a transaction, for ever", () => {
+  test("an abort is not signed after a result, nor a result after an abort, over restarts too", async () => {
+    const first = await signedResult();
+    await tally.vote("b", DISSENT);
+    expect(await tally.ask(aborts("b"))).toEqual([0]);
+    first.stop();
+    await other.decide("b");
+    await start(0, { disk: first.journal, at: other });
+    await start(1, { at: other });
+    for (const batch of [aborts("a"), results("b")])
+      expect(await other.ask(batch, 60_000)).toEqual([1]);
+  });
+
+  test("who shows a claim to some and an abort to others gets one certificate at most", async () => {
+    await tally.decide("a");
+    await other.vote("a", DISSENT);
+    const disks = CLUSTER.nodes.map(() => memoryOutcomeJournal());
+    const show = async (at: Exchange, ...indices: readonly number[]): Promise<void> => {
+      for (const index of indices) {
+        const { stop } = await start(index, { disk: disks[index], at });
+        await at.pass(100);
+        stop();
+      }
+    };
+    await tally.store.ask(results("a"));
+    await other.store.ask(aborts("a"));
+    await show(tally, 0, 1, 2);
+    await show(other, 3, 4, 0, 1, 2);
+    await show(tally, 3, 4);
+    expect(await tally.signersOf(results("a"))).toEqual([0, 1, 2]);
+    expect(await other.signersOf(aborts("a"))).toEqual([3, 4]);
+  });
+
+  test("nothing is signed that is not on disk, and neither when it is asked for again", async () => {
+    const { journal } = await start(0);
+    await tally.decide("a");
+    journal.isFull = true;
+    expect(await tally.ask(results("a"))).toEqual([]);
+    journal.isFull = false;
+    expect(await tally.signersOf(results("a"), 60_000)).toEqual([]);
+  });
+
+  test.for([
+    ["until its charter counts no more and two endpoints find it unrecorded", 2, false, [0]],
+    ["for ever when it is in the contract", 2, true, []],
+    ["for ever with one endpoint", 1, false, []],
+  ] as const)("a result binds %s", async ([, endpoints, isRecorded, signers]) => {
+    if (isRecorded) chain.plant(tx("a"), SEVEN);
+    const first = await signedResult();
+    first.stop();
+    const abort = aborts("a", await other.enact(nextOf(CLUSTER, { threshold: 3 }), 0));
+    await start(0, { disk: first.journal, at: other, endpoints });
+    expect(await other.ask(abort, DAY_MS + 60_000)).toEqual([]);
+    chain.mine(2);
+    expect(await other.signersOf(abort, 120_000)).toEqual(signers);
+  });
+});
+
+describe("aborts", () => {
+  test("are signed of what is aborted and not claimed, and final with t signatures", async () => {
+    const running = [await start(0), await start(1), await start(2)];
+    await tally.vote("a", DISSENT);
+    await tally.decide("b");
+    expect([await tally.ask(aborts("a b")), await tally.ask(aborts("a"))]).toEqual([[], [0, 1, 2]]);
+    expect(finals(running, "a")).not.toContain(true);
+    await start(3);
+    await tally.pass(1_000);
+    expect(finals(running, "a")).not.toContain(false);
+  });
+
+  test("are not final while the charter before counts: its trustees may have signed a result", async () => {
+    const running = await startFour();
+    const trustees = CLUSTER.set.trustees.slice(0, 4);
+    const next = await tally.enact(nextOf(CLUSTER, { threshold: 3, trustees }));
+    const finalsOf = async (id: string): Promise<readonly boolean[]> => {
+      await tally.vote(id, "0123", next);
+      expect(await tally.ask(aborts(id, next))).toEqual([0, 1, 2, 3]);
+      return finals(running, id);
+    };
+    for (const id of ["a", "paid"]) expect(await finalsOf(id)).not.toContain(true);
+    // It restarts, and can't tell while its endpoints are away. The batch is gone, and what it said stays.
+    running[0]!.stop();
+    await tally.store.withdraw([batchIdOf(aborts("a", next), next.set.clusterId)]);
+    isAway = true;
+    running[0] = await start(0, { disk: running[0]!.journal });
+    await tally.pass(DAY_MS);
+    expect(finals(running, "a")[0]).toBe(false);
+    isAway = false;
+    chain.plant(tx("paid"), SEVEN);
+    chain.mine(2);
+    await tally.pass(100_000);
+    expect(finals(running, "paid")).not.toContain(true);
+    expect([...finals(running, "a"), ...(await finalsOf("b"))]).not.toContain(false);
+  });
+
+  test("are not signed of what t trustees voted for and none against, before or after somebody called it aborted", async () => {
+    const { journal } = await start(0);
+    await tally.vote("before", "7777");
+    await tally.vote("after", "77");
+    await tally.pass(1_000);
+    for (const id of ["before", "after"]) await tally.forgeAbort(id);
+    await tally.vote("after", "..77");
+    await start(1);
+    await tally.ask(aborts("before"));
+    expect(await tally.ask(aborts("after"), 2 * CLUSTER.set.rules.deadlineMs)).toEqual([]);
+    expect([await tally.signersOf(aborts("before")), journal.kept.size]).toEqual([[], 0]);
+  });
+
+  test("are signed though votes come after the deadline that would have been enough", async () => {
+    await start(0);
+    await tally.vote("a", "777");
+    await tally.pass(CLUSTER.set.rules.deadlineMs);
+    await tally.forgeAbort("a");
+    await tally.vote("a", "...7");
+    expect(await tally.ask(aborts("a"))).toEqual([0]);
+  });
+
+  test("are not signed of ids that nobody voted on, or one trustee alone", async () => {
+    const { journal } = await start(0);
+    await tally.vote("lone", "....7");
+    for (const id of ["made-up", "lone"]) {
+      await tally.forgeAbort(id);
+      expect(await tally.ask(aborts(id))).toEqual([]);
+    }
+    await tally.vote("real", SPLIT);
+    expect([await tally.ask(aborts("real")), [...journal.kept.keys()]]).toEqual([[0], ["real"]]);
+  });
+
+  test.for([false, true])(
+    "are not signed of what the contract holds, though no journal remembers it (endpoint behind: %s)",
+    async (isBehind) => {
+      const behind = await chain.finalizedHead(FINALIZED);
+      const { cosigner, journal } = await signedResult();
+      chain.plant(tx("a"), SEVEN);
+      chain.mine(2);
+      cosigner.recorded([tx("a")], chain.tip.number - 1n);
+      expect(journal.kept.size).toBe(0);
+      if (isBehind) chain.finalizedHead = async () => behind;
+      await start(0, { disk: journal, at: other });
+      expect(await other.ask(aborts("a"), 30_000)).toEqual([]);
+    },
+  );
+
+  test("that others have made final stay so when the own signature comes last", async () => {
+    const finalizedHead = () => tally.clock.sleep(300).then(() => chain.finalizedHead(FINALIZED));
+    const reads = overriding(chain, { finalizedHead });
+    const running = [...(await startFour()), await start(4, { reads })];
+    await tally.vote("a", DISSENT);
+    expect(await tally.ask(aborts("a"))).toEqual([0, 1, 2, 3]);
+    expect(await tally.signersOf(aborts("a"), 10_000)).toEqual([0, 1, 2, 3, 4]);
+    expect(finals(running, "a")).not.toContain(false);
+  });
+});
+
+describe("an abort that a trustee has missed", () => {
+  /** Four trustees certify the abort of "a", and its signatures leave etcd. */
+  async function certified() {
+    const running = await startFour();
+    await tally.vote("a", DISSENT);
+    const batch = aborts("a");
+    await tally.ask(batch);
+    const [{ id, signatures }] = await tally.store.asked();
+    await tally.store.withdraw([id]);
+    return { running, certificate: { batch, signatures: orderSignatures(signatures) } };
+  }
+
+  /** The fifth trustee returns, beside a submitter that has stored this certificate. */
+  async function comeBack(certificate) {
+    const { clock, store } = tally;
+    const [requests, waiting] = [[], []];
+    const parts = { clock, chain, recover: CLUSTER.recover, ...unobserved() };
+    const charters = chartersOf(CLUSTER, { clock, store, chain });
+    await charters.follow();
+    const exchange = {
+      ask: store.ask.bind(store),
+      answer: store.answer.bind(store),
+      withdraw: store.withdraw.bind(store),
+      takeAbortRequests: async () => waiting.splice(0),
+    };
+    const submissions = { certificateOf: async (txId) => (txId === "a" ? certificate : null) };
+    void new AbortReplay({ ...parts, charters, exchange, submissions }).run(tally);
+    const { journal, cosigner } = await start(4, { since: tally.shared.revision });
+    const request = async (txIds) => [requests.push(txIds), waiting.push(txIds)];
+    const missed = new MissedAborts({ ...parts, journal, request });
+    void missed.run(tally);
+    const isFinal = () => cosigner.isAborted(tx("a"));
+    await tally.pass(10_000);
+    expect(isFinal()).toBe(false);
+    return { missed, requests, isFinal };
+  }
+
+  test("becomes final by the stored certificate, though its votes and signers are gone", async () => {
+    const { running, certificate } = await certified();
+    for (const one of running) one.stop();
+    await tally.purge("a");
+    const { missed, isFinal } = await comeBack(certificate);
+    missed.note(tx("a"), "listing");
+    await tally.pass(10_000);
+    expect([isFinal(), await tally.store.asked()]).toEqual([true, []]);
+  });
+
+  test.for([true, false])(
+    "under an expired charter needs today's trustees, who run: %s",
+    async (doRun) => {
+      const { running, certificate } = await certified();
+      await tally.enact(nextOf(CLUSTER, { threshold: 3 }), DAY_MS + 60_000);
+      chain.mine(2);
+      if (!doRun) for (const one of running) one.stop();
+      const { missed, isFinal } = await comeBack(certificate);
+      missed.note(tx("a"), "listing");
+      await tally.pass(10_000);
+      expect(isFinal()).toBe(doRun);
+    },
+  );
+
+  test("does not become final by too few signatures, and is not requested for ever", async () => {
+    const { running, certificate } = await certified();
+    for (const one of running) one.stop();
+    const signatures = certificate.signatures.slice(0, 2);
+    const { missed, requests, isFinal } = await comeBack({ ...certificate, signatures });
+    missed.note(tx("a"), "client");
+    await tally.pass(600_000);
+    expect([isFinal(), requests.length]).toEqual([false, 5]);
+  });
+
+  test("goes before a backlog when a client asks", async () => {
+    const { missed, isFinal } = await comeBack((await certified()).certificate);
+    for (let i = 0; i < 1_000; i++) missed.note(tx(`old-${i}`), "listing");
+    missed.note(tx("a"), "client");
+    await tally.pass(5_000);
+    expect(isFinal()).toBe(true);
+  });
+});

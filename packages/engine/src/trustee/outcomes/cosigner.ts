@@ -1,0 +1,409 @@
+import {
+  type Batch,
+  type Bytes32,
+  batchDocument,
+  batchIdOf,
+  type Charter,
+  type EvmAddress,
+  err,
+  LIMITS,
+  ok,
+  parseEpoch,
+  type Result,
+  type ResultItem,
+  type Signature,
+  signaturesNeeded,
+  signingDigest,
+  type TxId,
+  type TxSnapshot,
+  txIdsOf,
+  unwrap,
+  type Value,
+  votedUnder,
+  withClaim,
+} from "@quorate/core";
+import {
+  type AskedBatch,
+  type Chain,
+  type ChainRecord,
+  type ChangeSet,
+  type FinalityMode,
+  type Outcome,
+  type OutcomeEntry,
+  type OutcomeJournal,
+  type SignatureExchange,
+  signDocument,
+  type TallyFeed,
+  type TrusteeSigner,
+} from "@quorate/ports";
+import { Job, Problems } from "@quorate/runtime";
+import { growingLru } from "../../shared/util/lru.ts";
+import type { NodeUses } from "../uses.ts";
+import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
+import { recentBlock } from "../../shared/contract/recent-records.ts";
+import { SeenVotes } from "../../shared/evidence/seen-votes.ts";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+import { isVotedOn, votesSay } from "../../shared/evidence/votes-say.ts";
+
+export interface CosignerOptions {
+  readonly finality: FinalityMode;
+  /** Endpoints that are configured. One alone is never enough to take a signed result back. */
+  readonly endpoints: number;
+}
+
+export interface CosignerDependencies
+  extends NodeUses<"clock" | "logger" | "verify" | "recover" | "config" | "view" | "metrics"> {
+  readonly store: Pick<SignatureExchange, "answer" | "asked"> &
+    Pick<TallyFeed, "read" | "readViolations">;
+  readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
+  readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
+  readonly signer: TrusteeSigner;
+  readonly journal: OutcomeJournal;
+  /** This node has computed the tally itself, so an abort there needs no second look. */
+  readonly isOwnTally?: boolean;
+  /** What the contract holds for an id, where this node knows it. The journal has forgotten such ids. */
+  readonly spentValue?: (txId: TxId) => Value | undefined;
+  /** Whether the cluster used an id before its migration. */
+  readonly isOld?: (txId: TxId) => boolean;
+  /** Told of the results of a batch that are new to the journal. */
+  readonly onSigned?: (txIds: readonly TxId[], settleMs: number) => void;
+}
+
+/** A batch that the submitter wants signed. */
+interface Asked {
+  readonly id: Bytes32;
+  readonly batch: Batch;
+  readonly txIds: ReadonlySet<TxId>;
+  /** Trustees whose genuine signature is there; of aborts only, which are final with t of them. */
+  readonly signers: Set<EvmAddress>;
+  answered: boolean;
+  /** When it is looked at again, by the monotonic clock, and after how long once more. */
+  dueMs: number;
+  waitMs: number;
+}
+
+type Call = { readonly signal: AbortSignal };
+
+/** What is new about a batch for the journal, or why it can't be signed now. */
+type Judgement = Result<readonly OutcomeEntry[], string>;
+
+const WAIT_MS_MIN = 1_000;
+const WAIT_MS_MAX = 10_000;
+
+/**
+ * Signs what the submitter brings to the contract, when this node has itself seen that it is right: results that are claimed
+ * and that t trustees voted for, aborts of what is aborted and not claimed, if votes can have led to it. How this trustee voted, and
+ * dissent that comes after the claim, change nothing: else one trustee could hold up everything.
+ *
+ * It signs one outcome for a transaction, for ever. What it signs is in its journal first. A batch is signed as a whole or not
+ * at all, and what can't be signed yet binds it to nothing; it is looked at again when the view moves, and by the clock.
+ */
+export class Cosigner {
+  readonly #options: CosignerOptions;
+  readonly #deps: CosignerDependencies;
+  readonly #asked = new Map<Bytes32, Asked>();
+  /** False while the store may hold batches that are not in `#asked`. */
+  #hasAll = false;
+  /** Aborts that enough trustees have signed, and that are final once the charter before theirs counts no more. */
+  readonly #certified = new Set<TxId>();
+  readonly seen: SeenVotes;
+  /** Aborts that votes have supported: those may be purged before enough endpoints answer. */
+  readonly #verified = growingLru<TxId, true>(LIMITS.viewTransactionsMax);
+  /** One batch after the other: what is signed for one binds the next. */
+  readonly #job: Job;
+
+  constructor(options: CosignerOptions, dependencies: CosignerDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.seen = new SeenVotes(dependencies);
+    const work = (call: Call): Promise<void> => this.#signDue(call);
+    const plan = { name: "signing outcomes", everyMs: () => this.#untilDueMs(), work };
+    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+  }
+
+  /** Whether enough trustees have signed the abort, and there will never be a result. */
+  isAborted(txId: TxId): boolean {
+    const outcome = this.#deps.journal.get(txId);
+    return outcome?.kind === "abort" && outcome.final;
+  }
+
+  /** Forgets results that the contract holds: it takes no other for them. @param block the final block at which it does */
+  recorded(txIds: readonly TxId[], block: bigint): void {
+    const { journal } = this.#deps;
+    const results = txIds.filter((txId) => journal.get(txId)?.kind === "result");
+    // One endpoint alone could name a block of the far future, and nothing would be aborted any more.
+    if (results.length > 0) journal.remove(results, this.#options.endpoints > 1 ? block : 0n);
+  }
+
+  /** Tells of a revision that is in the view. */
+  onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
+    this.seen.onView(touched);
+    for (const change of set.changes) {
+      if (change.kind === "signature")
+        this.#noteSignature(change.batchId, change.signer, change.signature);
+      else if (change.kind !== "batch") continue;
+      else if (change.batch === null) this.#asked.delete(change.id);
+      else this.#take({ id: change.id, batch: change.batch, signatures: new Map() });
+    }
+    const waiting = this.#waiting();
+    if (waiting.length === 0) return;
+    for (const txId of touched)
+      for (const asked of waiting) if (asked.txIds.has(txId)) asked.dueMs = 0;
+    if (this.#untilDueMs() === 0) this.#job.wake();
+  }
+
+  /** Signs until aborted. */
+  run(options: { readonly signal: AbortSignal }): Promise<void> {
+    for (const txId of this.#deps.journal.certifiedAborts()) this.#certified.add(txId);
+    return this.#job.run(options);
+  }
+
+  #take({ id, batch, signatures }: AskedBatch): void {
+    const known = this.#asked.get(id);
+    const [charter] = this.#deps.charters.counting();
+    // Somebody may have written another one under its name before.
+    if (known !== undefined && charter && batchIdOf(known.batch, charter.clusterId) === id) return;
+    if (this.#asked.size >= LIMITS.askedBatchesMax) {
+      this.#hasAll = false;
+      return;
+    }
+    this.#asked.set(id, {
+      id,
+      batch,
+      txIds: new Set(txIdsOf(batch)),
+      signers: new Set(),
+      answered: signatures.has(this.#deps.signer.address),
+      dueMs: 0,
+      waitMs: WAIT_MS_MIN,
+    });
+    for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
+  }
+
+  #waiting(): readonly Asked[] {
+    return [...this.#asked.values()].filter(({ answered }) => !answered);
+  }
+
+  #untilDueMs(): number | null {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const next = Math.min(...this.#waiting().map(({ dueMs }) => dueMs - nowMs));
+    if (this.#certified.size > 0) return Math.max(0, Math.min(next, WAIT_MS_MAX));
+    return next === Number.POSITIVE_INFINITY ? null : Math.max(0, next);
+  }
+
+  async #signDue(options: Call): Promise<void> {
+    const { store, clock, logger, metrics } = this.#deps;
+    if (!this.#hasAll && this.#asked.size < LIMITS.askedBatchesMax) {
+      // A batch that comes twice is one.
+      for (const asked of await store.asked(options)) this.#take(asked);
+      this.#hasAll = this.#asked.size < LIMITS.askedBatchesMax;
+    }
+    for (const asked of this.#waiting()) {
+      if (asked.dueMs > clock.monotonicMs()) continue;
+      const { id, batch } = asked;
+      // Before it is looked at: a change that comes meanwhile makes it due again.
+      asked.dueMs = clock.monotonicMs() + asked.waitMs;
+      asked.waitMs = Math.min(2 * asked.waitMs, WAIT_MS_MAX);
+      try {
+        const why = await this.#sign(asked, options);
+        asked.answered = why === null;
+        if (why === null) metrics.cosigned.inc({ kind: batch.kind }, asked.txIds.size);
+        else logger.debug("a batch can't be signed yet", { batch: id, why });
+      } catch (error) {
+        if (options.signal.aborted) return;
+        logger.warn("a batch is not signed, it is tried again", { batch: id, error });
+      }
+    }
+    metrics.cosigningWaits.set({}, this.#waiting().length);
+    await this.#finishAborts(options);
+  }
+
+  /**
+   * Calls certified aborts final once nothing can be recorded any more that was signed under the charter before: its trustees
+   * may be others, who have signed a result. The contract itself must say so, and hold nothing.
+   */
+  async #finishAborts(options: Call): Promise<void> {
+    const { charters, journal } = this.#deps;
+    const due: TxId[] = [];
+    let closedAt = 0n;
+    for (const txId of this.#certified) {
+      const outcome = journal.get(txId);
+      const epoch = outcome?.kind === "abort" ? outcome.certifiedUnder : undefined;
+      if (epoch === undefined) this.#certified.delete(txId);
+      const block = epoch === undefined ? null : charters.closedAt(unwrap(parseEpoch(epoch - 1)));
+      if (block === null) continue;
+      if (block > closedAt) closedAt = block;
+      due.push(txId);
+    }
+    for (let at = 0; at < due.length; at += LIMITS.chainBatchMax) {
+      const txIds = due.slice(at, at + LIMITS.chainBatchMax);
+      const records = await this.#recordsAfter(closedAt, txIds, options);
+      if (!records.ok) return;
+      const free = txIds.filter((_, i) => records.value[i] === null);
+      await journal.put(free.map((txId) => ({ txId, outcome: { kind: "abort", final: true } })));
+      for (const txId of txIds) this.#certified.delete(txId);
+    }
+  }
+
+  /** What the contract holds at a recent block that is not before this one. */
+  async #recordsAfter(
+    least: bigint,
+    txIds: readonly TxId[],
+    options: Call,
+  ): Promise<Result<readonly (ChainRecord | null)[], string>> {
+    const { chain } = this.#deps;
+    const agreed = { ...options, agreed: true };
+    const final = await chain.finalizedHead(this.#options.finality, agreed);
+    if (final === null) return err("the chain has no final block");
+    const { number } = await recentBlock(chain, final, options);
+    if (number < least)
+      return err(`the endpoints are at block ${number}, which is before ${least}`);
+    return ok(await chain.recordsOf(txIds, number, agreed));
+  }
+
+  /** @returns why it can't be signed now; null when it is */
+  async #sign({ id, batch }: Asked, options: Call): Promise<string | null> {
+    const { charters, chain, signer, journal, store } = this.#deps;
+    const old = txIdsOf(batch).find((txId) => this.#deps.isOld?.(txId));
+    if (old !== undefined) return `${old} was used before the migration`;
+    const counting = charters.counting();
+    const charter = counting.find(({ fingerprint }) => fingerprint === batch.charter);
+    if (charter === undefined) return `charter ${batch.charter} does not count`;
+    if (!charter.signers.includes(signer.address))
+      return `this trustee is not one of charter ${charter.epoch}`;
+    const document = batchDocument(batch, charter);
+    if (document.id !== id) return "it stands under another batch's name";
+    // Votes under a charter that it is no member of are for others to sign for: a newcomer, who has signed no abort, could
+    // else help to pay what those before it have aborted.
+    const own = counting.filter(({ signers }) => signers.includes(signer.address));
+    const judged =
+      batch.kind === "results"
+        ? await this.#judgeResults(batch.items, charter, own, options)
+        : await this.#judgeAborts(batch.txIds, options);
+    if (!judged.ok) return judged.error;
+    // Enough others may have signed an abort meanwhile, which says more than this trustee's.
+    const aborted = judged.value.filter(({ txId }) => journal.get(txId)?.kind === "abort");
+    if (batch.kind === "results" && aborted.length > 0) return "it is aborted meanwhile";
+    // Also when nothing is new: what was put before may not be on disk yet, or never.
+    await journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
+    const signature = await signDocument(signer, document, chain.domain, options);
+    await store.answer(id, signer.address, signature, options);
+    const news = judged.value.map(({ txId }) => txId);
+    if (batch.kind === "results") this.#deps.onSigned?.(news, charter.rules.settleMs);
+    return null;
+  }
+
+  async #judgeResults(
+    items: readonly ResultItem[],
+    { epoch }: Charter,
+    counting: readonly Charter[],
+    options: Call,
+  ): Promise<Judgement> {
+    const { journal, verify } = this.#deps;
+    const unsigned = items.map(({ txId }) => txId).filter((id) => journal.get(id) === undefined);
+    const snapshots = await this.#snapshotsOf(unsigned, options);
+    const entries: OutcomeEntry[] = [];
+    for (const { txId, value } of items) {
+      const signed = journal.get(txId);
+      if (signed?.kind === "abort") return err(`this trustee has signed that ${txId} is aborted`);
+      if (signed === undefined) {
+        if ((this.#deps.spentValue?.(txId) ?? value) !== value)
+          return err(`the contract holds another value for ${txId}`);
+        const snapshot = snapshots.get(txId);
+        if (snapshot?.claim !== value) return err(`${txId} is not claimed for this value`);
+        if (votedUnder(snapshot, value, counting, verify) === null)
+          return err(`${txId} has too few valid votes for this value`);
+      } else if (signed.value !== value)
+        return err(`this trustee has signed another value for ${txId}`);
+      if (signed === undefined || signed.epoch < epoch)
+        entries.push({ txId, outcome: { kind: "result", value, epoch } });
+    }
+    return ok(entries);
+  }
+
+  async #judgeAborts(txIds: readonly TxId[], options: Call): Promise<Judgement> {
+    const { journal, charters } = this.#deps;
+    const unsigned = txIds.filter((txId) => journal.get(txId)?.kind !== "abort");
+    if (unsigned.length === 0) return ok([]);
+    const snapshots = await this.#snapshotsOf(unsigned, options);
+    let block = journal.recordedAt;
+    for (const txId of unsigned) {
+      const snapshot = snapshots.get(txId);
+      if (snapshot === undefined || !isAborted(snapshot)) return err(`${txId} is not aborted`);
+      const problem = await this.#whyUnfounded(snapshot, options);
+      if (problem !== null) return err(problem);
+      const signed = journal.get(txId);
+      if (signed?.kind !== "result") continue;
+      // Its value can reach the contract for as long as that takes anything signed under this charter.
+      const closedAt = charters.closedAt(signed.epoch);
+      if (closedAt === null || this.#options.endpoints < 2)
+        return err(`this trustee has signed a result for ${txId}`);
+      if (closedAt > block) block = closedAt;
+    }
+    // Also for those that it has no memory of: of what the contract holds it keeps none.
+    const records = await this.#recordsAfter(block, unsigned, options);
+    if (!records.ok) return records;
+    const held = unsigned.find((_, i) => records.value[i] !== null);
+    if (held !== undefined) return err(`the contract holds a value for ${held}`);
+    return ok(unsigned.map((txId) => ({ txId, outcome: { kind: "abort", final: false } })));
+  }
+
+  /** What etcd calls aborted is so only if votes can have led to it: anybody who writes there can say it. */
+  async #whyUnfounded(stored: TxSnapshot, options: Call): Promise<string | null> {
+    const { txId } = stored;
+    if (this.#deps.isOwnTally || this.#verified.has(txId)) return null;
+    const snapshot = this.seen.complete(stored);
+    if (!isVotedOn(snapshot, this.#deps)) return `there is no genuine vote on ${txId}`;
+    const { backing, charter, mayEnd } = await votesSay(snapshot, this.#deps, options);
+    if (!mayEnd) return `too few trustees have voted on ${txId} to start its clock`;
+    // Clocks and streams of trustees and submitter differ: what was late for one of them may not be so for another.
+    const withinMs = charter.rules.deadlineMs / 2;
+    if (backing.kind === "backed" && this.seen.wereInTime(txId, charter, withinMs))
+      return `enough trustees voted for one value of ${txId} in time, and none against it`;
+    this.#verified.set(txId, true);
+    return null;
+  }
+
+  async #snapshotsOf(
+    txIds: readonly TxId[],
+    options: Call,
+  ): Promise<ReadonlyMap<TxId, TxSnapshot>> {
+    const read = txIds.map((txId) => currentSnapshot(txId, this.#deps, options));
+    return new Map((await Promise.all(read)).map(({ snapshot }) => [snapshot.txId, snapshot]));
+  }
+
+  #noteSignature(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {
+    const { charters, chain, recover, journal, logger } = this.#deps;
+    const asked = this.#asked.get(batchId);
+    if (asked?.batch.kind !== "aborts" || asked.signers.has(signer)) return;
+    const { batch, signers } = asked;
+    const charter = charters.counting().find(({ fingerprint }) => fingerprint === batch.charter);
+    if (charter === undefined || !charter.signers.includes(signer)) return;
+    const digest = signingDigest(batchIdOf(batch, charter.clusterId), chain.domain);
+    if (recover(digest, signature) !== signer) return;
+    signers.add(signer);
+    if (signers.size !== signaturesNeeded("aborts", charter)) return;
+    // Whoever has signed a result stays bound by it.
+    const free = batch.txIds.filter((txId) => {
+      const known = journal.get(txId);
+      return known?.kind !== "result" && known?.final !== true;
+    });
+    const { epoch } = charter;
+    // Trustees of the charter before, who may be others, may have signed a result.
+    const outcome: Outcome =
+      epoch === 1
+        ? { kind: "abort", final: true }
+        : { kind: "abort", final: false, certifiedUnder: epoch };
+    for (const txId of free) this.#certified.add(txId);
+    this.#job.wake();
+    journal.put(free.map((txId) => ({ txId, outcome }))).catch((error: unknown) => {
+      logger.error("the outcome journal can't be written", { error });
+    });
+  }
+}
+
+/** Whether its store says so, also of what is purged. */
+function isAborted(snapshot: TxSnapshot): boolean {
+  const { status, claim, decision } = withClaim(snapshot);
+  if (claim !== null) return false;
+  return status === "ABORTED_BYZANTINE" || (status === null && decision?.kind === "ABORT");
+}

@@ -1,0 +1,285 @@
+import {
+  allFitValueBits,
+  type Charter,
+  decodeFrame,
+  type EnvelopeJson,
+  envelopeSigningBytes,
+  type Epoch,
+  LIMITS,
+  type NodeId,
+  type OpenedFrame,
+  openFrame,
+  type PeerId,
+  publicKeyOf,
+  readFrame,
+  type RefusalReason,
+  type SignedVote,
+  toBase64,
+  type TxId,
+  unwrap,
+  type Value,
+  type ValueBits,
+  valueBitsOf,
+  type VerifiedVote,
+  verifyOpenedFrame,
+  type Vote,
+} from "@quorate/core";
+import type {
+  GossipEnvelope,
+  GossipMessage,
+  GossipVerdict,
+  StandaloneViolation,
+} from "@quorate/ports";
+import { LRUCache } from "lru-cache";
+import type { NodeUses } from "../uses.ts";
+import type { LoneTransactions } from "./lone-transactions.ts";
+import type { RefusalSink } from "../receipts/refusal.ts";
+import { forgetOldest } from "../../shared/util/lru.ts";
+import { TokenBucket } from "../../shared/util/token-bucket.ts";
+import { provenOffence } from "../../shared/evidence/verify-violation.ts";
+
+/** Why a message was not let in; closed, for it is a metric label. A duplicate is no refusal: its vote has been taken. */
+export type AdmissionReason = RefusalReason | "duplicate";
+
+export interface AdmissionDependencies
+  extends NodeUses<"clock" | "verify" | "view" | "metrics" | "spans"> {
+  /** Who may publish: the trustees in force, and those of transactions that are still open. */
+  readonly isAuthor: (peer: PeerId) => boolean;
+  /** Whether the cluster used an id before its migration. */
+  readonly isOld?: (txId: TxId) => boolean;
+  readonly sets: () => ReadonlyMap<Epoch, Charter>;
+  readonly receipts: RefusalSink;
+  /** Takes verified votes; false when its queue is full. */
+  readonly offer: (vote: VerifiedVote) => boolean;
+  /** Takes a bad inner signature under a valid outer one: the author is to blame, nobody else (R2). */
+  readonly onBadSignature: (entry: StandaloneViolation) => void;
+  /** Takes genuine votes that are refused (stale, or of a trustee banned for an opinion): two that differ are a proof (I4). */
+  readonly onRefusedVote: (vote: VerifiedVote) => void;
+  /** Told of each genuine frame that its own trustee published: when it was signed shows what its clock says. */
+  readonly onHeard?: ((vote: SignedVote) => void) | undefined;
+  /** Told once for each frame of which a vote was offered. */
+  readonly onOffered?: ((nodeId: NodeId) => void) | undefined;
+  readonly lone: Pick<LoneTransactions, "allows" | "take">;
+}
+
+type Refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict;
+
+/** A frame that decoded well. */
+interface Heard {
+  readonly opened: OpenedFrame;
+  readonly stale: boolean;
+  /** When it came, for tracing. */
+  readonly heardAtMs: number;
+}
+
+/** What an author may still publish. */
+interface Allowance {
+  readonly votes: TokenBucket;
+  /** Votes in frames that are beyond its quota altogether. */
+  readonly held: TokenBucket;
+  /** Votes that can only serve as evidence any more. */
+  readonly stale: TokenBucket;
+}
+
+/**
+ * Judges gossip before it is forwarded, cheapest check first: registry, ban, rate, shape,
+ * duplicates, quota, and hashes and the signature last.
+ */
+export class Admission {
+  readonly #deps: AdmissionDependencies;
+  /** The votes that were taken, one for each trustee: a new time or sequence number makes no new vote. */
+  readonly #seen = new Map<TxId, Vote[]>();
+  /** What each peer may still pass on of each author. */
+  readonly #passed = new LRUCache<string, TokenBucket>({
+    max: 10 * LIMITS.authorAllowancesMax,
+    memoMethod: () => new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs()),
+  });
+  readonly #allowances = new LRUCache<PeerId, Allowance>({
+    max: LIMITS.authorAllowancesMax,
+    memoMethod: () => ({
+      votes: new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs()),
+      held: new TokenBucket(LIMITS.authorSpareVotes, this.#deps.clock.monotonicMs()),
+      stale: new TokenBucket(LIMITS.authorSpareVotes, this.#deps.clock.monotonicMs()),
+    }),
+  });
+
+  constructor(dependencies: AdmissionDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Tells that the view moved. An id that has left etcd takes the same votes again. What the view has need not be kept twice. */
+  onView(touched: Iterable<TxId>): void {
+    const { view } = this.#deps;
+    for (const txId of touched) {
+      const stored = view.votes(txId);
+      const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote.value === vote.value;
+      if (view.status(txId) === null || this.#seen.get(txId)?.every(isStored))
+        this.#seen.delete(txId);
+    }
+  }
+
+  /** The verdict that decides whether this node offers the message to others. */
+  validate(message: GossipMessage): GossipVerdict {
+    const { view, isAuthor, clock, lone } = this.#deps;
+    const { author } = message;
+    const heardAtMs = this.#deps.spans?.now() ?? 0;
+    // [REJECT] nothing: an unknown author may be a trustee of an epoch this node has not heard of yet.
+    if (!isAuthor(author)) return this.#refuse("IGNORE", "author_not_trustee", message);
+    if (view.bans.has(author)) return this.#refuse("IGNORE", "author_banned", message);
+    const allowance = this.#allowances.memo(author);
+    const nowMs = clock.monotonicMs();
+    const frame = decodeFrame(message.data);
+    const cost = Math.max(LIMITS.frameCostVotesMin, frame.ok ? frame.value.leaves.length : 0);
+    // By who brings it too: old messages of the author, replayed by others, must not use up its own allowance.
+    if (!this.#passed.memo(`${message.forwarder} ${author}`).take(cost, nowMs))
+      return this.#refuse("IGNORE", "rate_limited", message);
+    // [REJECT] the frame must decode within its limits.
+    const read = frame.ok ? readFrame(frame.value) : frame;
+    if (!frame.ok || !read.ok) return this.#refuse("REJECT", "malformed", message);
+    const votes = read.value;
+    // [REJECT] a value beyond the cluster's width is no vote, so it is no evidence either.
+    if (!allFitValueBits(votes, this.#valueBits()))
+      return this.#refuse("REJECT", "malformed", message);
+    const refuse: Refuse = (verdict, reason) => this.#refuse(verdict, reason, message, votes);
+    if (votes.every((vote) => this.#isRepeated(vote))) return refuse("IGNORE", "duplicate");
+    // No honest node signs a vote on an old id, so no honest vote is lost with this frame.
+    if (votes.some(({ txId }) => this.#deps.isOld?.(txId))) return refuse("IGNORE", "archived");
+    // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
+    const timeMs = clock.nowMs();
+    const stale = votes.some((v) => Math.abs(timeMs - v.issuedAtMs) > LIMITS.clockSkewRejectedMs);
+    if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
+    const isBeyond = !stale && !votes.some((vote) => !this.#isRepeated(vote) && lone.allows(vote));
+    if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
+    // A flood is not passed on either.
+    if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
+    const opened = unwrap(openFrame(frame.value, read));
+    const heard = { opened, stale, heardAtMs };
+    return this.#checkSignature(message, heard, refuse);
+  }
+
+  /** All charters of a cluster have the same. */
+  #valueBits(): ValueBits {
+    const [charter] = this.#deps.sets().values();
+    return valueBitsOf(charter ?? {});
+  }
+
+  #isRepeated(vote: Vote): boolean {
+    const { txId, nodeId, value, epoch, charter } = vote;
+    // What is signed for another cluster repeats nothing: it is refused, with a receipt.
+    if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
+    if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
+    const taken = this.#seen.get(txId)?.find((one) => one.nodeId === nodeId);
+    return taken?.value === value && taken.epoch === epoch;
+  }
+
+  #checkSignature(message: GossipMessage, heard: Heard, refuse: Refuse): GossipVerdict {
+    const { verify, view, sets, spans } = this.#deps;
+    const { opened, stale } = heard;
+    const checkingAtMs = spans?.now() ?? 0;
+    const named = opened.votes[0]?.vote;
+    const trustees = named === undefined ? undefined : sets().get(named.epoch);
+    if (named === undefined || trustees === undefined) return refuse("IGNORE", "wrong_epoch");
+    if (named.charter !== trustees.fingerprint) return refuse("IGNORE", "wrong_cluster");
+    const trustee = trustees.byNodeId.get(named.nodeId);
+    if (trustee === undefined) return refuse("IGNORE", "unknown_trustee");
+    const banned = view.bans.get(trustee.peerId);
+    if (banned === "PROOF") return refuse("IGNORE", "trustee_banned");
+    const verified = verifyOpenedFrame(opened, trustees, verify);
+    if (!verified.ok) {
+      if (verified.error.code !== "BAD_SIGNATURE") return refuse("IGNORE", "wrong_cluster");
+      this.#blameAuthor(message, named);
+      return refuse("REJECT", "bad_signature");
+    }
+    // What others pass on may be old; what a trustee publishes is not older than it wants it to seem.
+    const newest = opened.votes.at(-1);
+    const speaker = stale ? message.forwarder : message.author;
+    if (newest !== undefined && speaker === trustee.peerId) this.#deps.onHeard?.(newest);
+    if (banned !== undefined || stale) {
+      for (const vote of verified.value) this.#deps.onRefusedVote(vote);
+      return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
+    }
+    const reason = this.#take(verified.value);
+    if (reason !== "quota") this.#deps.onOffered?.(named.nodeId);
+    const accepted = reason === null;
+    spans?.heard(verified.value, { ...heard, author: message.author, checkingAtMs, accepted });
+    return accepted ? "ACCEPT" : refuse("IGNORE", reason);
+  }
+
+  /** Takes each vote that can be taken. @returns why the frame is not passed on; null when it is */
+  #take(votes: readonly VerifiedVote[]): "quota" | "queue_full" | null {
+    const { metrics, lone, offer, onRefusedVote } = this.#deps;
+    let held = 0;
+    let isFull = false;
+    metrics.votesReceived.inc({ source: "gossip" }, votes.length);
+    for (const verified of votes) {
+      const seen = this.#seen.get(verified.vote.txId) ?? [];
+      if (seen[0] !== undefined) internFields(verified.vote, seen[0]);
+      const { txId, nodeId } = verified.vote;
+      if (!lone.take(verified)) {
+        held++;
+        onRefusedVote(verified);
+      } else if (offer(verified)) {
+        if (seen.length === 0) this.#seen.set(txId, seen);
+        const at = seen.findIndex((one) => one.nodeId === nodeId);
+        seen[at < 0 ? seen.length : at] = verified.vote;
+      } else isFull = true;
+    }
+    forgetOldest(this.#seen);
+    return isFull ? "queue_full" : held === votes.length ? "quota" : null;
+  }
+
+  /** The outer signature proves who published it. */
+  #blameAuthor(message: GossipMessage, named: Vote): void {
+    if (!this.#isSealed(message)) return;
+    const { author: peerId, envelope } = message;
+    const who = { txId: named.txId, peerId, nodeId: this.#nameOf(peerId, named.epoch) };
+    const evidence = { type: "INVALID_SIGNATURE", envelope: envelopeJson(envelope) } as const;
+    this.#deps.onBadSignature(provenOffence(who, evidence, this.#deps.clock.nowMs()));
+  }
+
+  /** The network has not verified the envelope, or with another library than the one that judges evidence. */
+  #isSealed({ author, envelope }: GossipMessage): boolean {
+    const key = publicKeyOf(author);
+    const signed = envelopeSigningBytes(envelope);
+    return key !== null && this.#deps.verify(key, signed, envelope.signature);
+  }
+
+  /** The author's name in the vote's epoch, or else in the newest that knows it. */
+  #nameOf(author: PeerId, epoch: Epoch): NodeId | null {
+    const sets = this.#deps.sets();
+    const own = sets.get(epoch)?.byPeerId.get(author);
+    const others = [...sets.values()].map((set) => set.byPeerId.get(author));
+    return (own ?? others.findLast((t) => t !== undefined))?.nodeId ?? null;
+  }
+
+  #refuse(
+    verdict: "IGNORE" | "REJECT",
+    reason: AdmissionReason,
+    { data, author, forwarder }: GossipMessage,
+    votes: readonly Vote[] = [],
+  ): GossipVerdict {
+    this.#deps.metrics.votesRejected.inc({ reason });
+    if (reason === "duplicate") return verdict;
+    const [named] = votes;
+    const txId = votes.length === 1 ? (named?.txId ?? null) : null;
+    const voter = named?.nodeId ?? null;
+    this.#deps.receipts.refuse({ reason, bytes: data, txId, voter, author, forwarder });
+    return verdict;
+  }
+}
+
+/** Keeps equal fields of two votes on one id once: fewer objects to collect, and maps find the id by identity. */
+function internFields(vote: { txId: TxId; value: Value }, first: Vote): void {
+  vote.txId = first.txId;
+  if (vote.value === first.value) vote.value = first.value;
+}
+
+function envelopeJson(envelope: GossipEnvelope): EnvelopeJson {
+  return {
+    from: toBase64(envelope.from),
+    data: toBase64(envelope.data),
+    seqno: toBase64(envelope.sequenceNumber),
+    topic: envelope.topic,
+    signature: toBase64(envelope.signature),
+  };
+}

@@ -1,0 +1,146 @@
+import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
+import type { AbortOptions, Presence, TallyStore } from "@quorate/ports";
+import { News } from "@quorate/runtime";
+import type { NodeUses } from "../uses.ts";
+import { signFormats } from "../../shared/tally/announced-formats.ts";
+
+export interface AnnouncerOptions
+  extends Omit<Presence, "addresses" | "answers" | "signature" | "formats"> {
+  readonly clusterId: ClusterId;
+  /** Life of the presence lease, in seconds. */
+  readonly presenceTtlSeconds: number;
+}
+
+export interface AnnouncerDependencies extends NodeUses<"clock" | "verify" | "signer"> {
+  readonly store: Pick<TallyStore, "announce" | "readPresence">;
+}
+
+/** How often a presence is put back at most, and an answer looked for, in ms. */
+const INTERVAL_MS = 500;
+
+/**
+ * Keeps this node's presence in etcd, and finds a double: another process with the same key, which could sign another value.
+ *
+ * A presence proves no double: a crash leaves one, and any trustee can write an old one back. So a process that finds one puts
+ * its own in that place. A running process then puts its presence back, and signs the newcomer's start time with it. Only this
+ * answer proves a double, for only a holder of the key can make it, and only after that start.
+ */
+export class Announcer {
+  readonly #options: AnnouncerOptions;
+  readonly #deps: AnnouncerDependencies;
+  /** What the watch has shown in this node's place since `run` looked; null when that was deleted. */
+  #stored: Presence | null | undefined;
+  /** The last presence of another process with this key since then. */
+  #other: Presence | undefined;
+  readonly #news = new News();
+
+  constructor(options: AnnouncerOptions, dependencies: AnnouncerDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+  }
+
+  /**
+   * Comes before any vote or outcome is signed. Takes a third of the lease's life where a presence stands, else one read.
+   * @throws Error when a double answers
+   */
+  async refuseDouble(options: AbortOptions): Promise<void> {
+    const { store, clock } = this.#deps;
+    const self = this.#options;
+    const read = async () =>
+      (await store.readPresence(options)).find(({ peerId }) => peerId === self.peerId);
+    if ((await read()) === undefined) return;
+    const withdraw = this.#announce(this.#signed([], undefined));
+    try {
+      for (let leftMs = (self.presenceTtlSeconds * 1_000) / 3; leftMs > 0; leftMs -= INTERVAL_MS) {
+        await clock.sleep(INTERVAL_MS, options);
+        const found = await read();
+        if (found?.answers === self.startedAtMs && this.#isOther(found)) throw doubleError(found);
+      }
+    } finally {
+      await withdraw();
+    }
+  }
+
+  /** Tells what the watch shows in this node's place. */
+  onPresence(presence: Presence | null): void {
+    this.#stored = presence;
+    this.#news.tell();
+    if (presence !== null && this.#isOther(presence)) this.#other = presence;
+  }
+
+  /**
+   * Announces this node until aborted, and again when its presence is changed or deleted.
+   * @throws Error when a double answers that started earlier: of two that missed each other, one goes on
+   */
+  async run(
+    addresses: readonly string[],
+    options: { readonly signal: AbortSignal },
+  ): Promise<void> {
+    const { startedAtMs } = this.#options;
+    let own = this.#signed(addresses, undefined);
+    const leases = [this.#announce(own)];
+    try {
+      for (;;) {
+        if (this.#stored === undefined) await this.#news.next(options);
+        await this.#deps.clock.sleep(INTERVAL_MS, options);
+        const [stored, other] = [this.#stored, this.#other];
+        this.#stored = undefined;
+        this.#other = undefined;
+        if (stored === undefined) continue;
+        if (other?.answers === startedAtMs && other.startedAtMs < startedAtMs)
+          throw doubleError(other);
+        // Only now: the end of the lease that holds the key would delete it.
+        for (const withdraw of leases.splice(0, leases.length - 1)) await withdraw();
+        if (other === undefined && stored !== null && isSame(stored, own)) continue;
+        own = this.#signed(addresses, other?.startedAtMs ?? own.answers);
+        leases.push(this.#announce(own));
+      }
+    } finally {
+      await Promise.all(leases.map((withdraw) => withdraw()));
+    }
+  }
+
+  /** @returns what ends its lease */
+  #announce(presence: Presence): () => Promise<unknown> {
+    const over = new AbortController();
+    const { signal } = over;
+    // It rejects only when the store has stopped, and the lease ends then too.
+    const ended = Promise.allSettled([
+      this.#deps.store.announce(presence, this.#options.presenceTtlSeconds, { signal }),
+    ]);
+    return () => {
+      over.abort(new Error("the presence is withdrawn"));
+      return ended;
+    };
+  }
+
+  #signed(addresses: readonly string[], answers: number | undefined): Presence {
+    const { peerId, nodeId, apiUrl, version, startedAtMs } = this.#options;
+    const presence = { peerId, nodeId, apiUrl, version, startedAtMs, addresses, answers };
+    const { signer } = this.#deps;
+    const formats = signFormats(this.#options.clusterId, startedAtMs, signer);
+    return { ...presence, signature: toBase64(signer.sign(this.#bytesOf(presence))), formats };
+  }
+
+  #isOther(presence: Presence): boolean {
+    const { signer, verify } = this.#deps;
+    const signature = fromBase64(presence.signature ?? "");
+    if (presence.startedAtMs === this.#options.startedAtMs || signature === null) return false;
+    return verify(signer.publicKey, this.#bytesOf(presence), signature);
+  }
+
+  #bytesOf(presence: Presence): Uint8Array {
+    return utf8(`quorate/presence/v1 ${this.#options.clusterId} ${textOf(presence)}`);
+  }
+}
+
+const textOf = (p: Presence): string =>
+  JSON.stringify([p.nodeId, p.addresses, p.apiUrl, p.version, p.startedAtMs, p.answers]);
+
+const isSame = (a: Presence, b: Presence): boolean =>
+  textOf(a) === textOf(b) && a.signature === b.signature;
+
+const doubleError = ({ addresses, startedAtMs }: Presence): Error =>
+  new Error(
+    `another process runs with this key, at ${addresses.join(", ")}, since ${new Date(startedAtMs).toISOString()}. Two could sign different values, which bans the key for ever. Stop that one first, and bring its journals here. If it is not yours, replace the key`,
+  );

@@ -1,0 +1,110 @@
+import { isSettled, type NodeId, type TxId } from "@quorate/core";
+import type { AbortOptions, ListedTransaction, NodeTally } from "@quorate/ports";
+import { eachAlone, Problems } from "@quorate/runtime";
+import type { Absences } from "../byzantine/absences.ts";
+import type { Muted } from "../../shared/evidence/muted.ts";
+import type { Options } from "../../shared/uses.ts";
+import type { NodeUses } from "../uses.ts";
+import { isIndexFilled, pagesOf } from "../../shared/tally/open-index.ts";
+import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
+import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
+
+interface Dependencies extends OwnVoteDependencies, NodeUses<"clock" | "view" | "config"> {
+  readonly store: NodeTally;
+  /** A tally that only this node writes has every open id in its index. */
+  readonly isOwnTally: boolean;
+  readonly absences: Absences;
+  readonly muted: Muted;
+  /** Told of each aborted id that the sweep finds. */
+  readonly onAborted: (txId: TxId) => void;
+}
+
+/** Nodes prune the index too, because a submitter of release 0.1.0 removes nothing from it. */
+const PRUNE_EVERY_MS = 600_000;
+/** A small store is swept within this time. */
+const SWEEP_WAIT_MS = 100;
+
+/**
+ * What a node learns of the ids that were stored before it started. `load` reads the open ones from
+ * the index. `sweep` reads all in the background: it completes the vote journal, restores absences,
+ * and finds open ids that the index lacks.
+ */
+export class EarlierIds {
+  readonly #nodeId: NodeId;
+  readonly #deps: Dependencies;
+  #isJournalComplete = false;
+  readonly #swept = Promise.withResolvers<void>();
+
+  constructor(nodeId: NodeId, dependencies: Dependencies) {
+    this.#nodeId = nodeId;
+    this.#deps = dependencies;
+  }
+
+  /** Until then the store may hold a vote of this trustee that its journal lacks (I6). */
+  get isJournalComplete(): boolean {
+    return this.#isJournalComplete;
+  }
+
+  /** Puts the ids that are being voted on into the view. */
+  async load(options: AbortOptions): Promise<void> {
+    for await (const page of pagesOf(this.#deps.store, "listOpen", options)) {
+      await completeJournal(this.#nodeId, page, this.#deps, options);
+      const voting = page.filter(({ status }) => !isSettled(status));
+      // This is the submitter's backlog, which a chain outage makes long. The sweep reads the rest.
+      if (voting.length === 0) return;
+      await this.#putInView(voting, options);
+    }
+  }
+
+  /**
+   * Runs until aborted.
+   * @param startRevision where this node's change stream began
+   * @param onFound told of ids that are being voted on, once they are in the view
+   */
+  sweep(
+    startRevision: bigint,
+    onFound: (txIds: readonly TxId[]) => void,
+    options: Options,
+  ): Promise<void> {
+    const { absences, muted, config, isOwnTally } = this.#deps;
+    const plan: SweepPlan = {
+      onPage: async (page) => {
+        await completeJournal(this.#nodeId, page, this.#deps, options);
+        for (const tx of page) absences.noteStored(tx);
+        for (const { txId, status } of page)
+          if (status === "ABORTED_BYZANTINE") this.#deps.onAborted(txId);
+        const voting = page.filter(({ status }) => !isSettled(status));
+        muted.inherit(
+          voting.flatMap(({ txId, created }) => (created <= startRevision ? txId : [])),
+        );
+        await this.#putInView(voting, options);
+        onFound(voting.map(({ txId }) => txId));
+      },
+      onEnd: async () => {
+        this.#isJournalComplete = true;
+        this.#swept.resolve();
+        await absences.restore(options);
+      },
+      pruneEveryMs: PRUNE_EVERY_MS,
+      isIndexFilled: () => isOwnTally || isIndexFilled(config()),
+    };
+    return new Sweep(plan, { ...this.#deps, problems: new Problems(this.#deps) }).run(options);
+  }
+
+  /** Waits briefly for the sweep, so that in a small cluster even the first vote needs no read. */
+  async awaitQuickSweep(): Promise<void> {
+    const cancel = this.#deps.clock.schedule(SWEEP_WAIT_MS, this.#swept.resolve);
+    await this.#swept.promise;
+    cancel();
+  }
+
+  /** An id that collects votes is read in full: its deadline and the quota depend on the votes. */
+  async #putInView(voting: readonly ListedTransaction[], options: AbortOptions): Promise<void> {
+    const { store, view } = this.#deps;
+    for (const { txId, status, record } of voting) view.noteExisting(txId, status, record);
+    const partial = voting.filter(
+      ({ txId, status }) => status === "COLLECTING" && view.snapshot(txId) === null,
+    );
+    await eachAlone(partial, async ({ txId }) => view.adopt(await store.read(txId, options)));
+  }
+}

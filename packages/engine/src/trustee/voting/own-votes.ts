@@ -1,0 +1,49 @@
+import { equalBytes, type NodeId, type SignedVote, type Vote, verifyVote } from "@quorate/core";
+import type { AbortOptions, OpenTransaction, TallyFeed, VoteJournal } from "@quorate/ports";
+import type { NodeUses } from "../uses.ts";
+
+export interface OwnVoteDependencies extends NodeUses<"logger" | "verify" | "signer" | "sets"> {
+  readonly journal: VoteJournal;
+  readonly store: Pick<TallyFeed, "read" | "readVotesOf">;
+}
+
+/** A stored vote, if this trustee's key signed it. Any trustee can write one in another's name, and that binds nobody. */
+export function ownVote(
+  stored: SignedVote | undefined,
+  { sets, signer, verify }: OwnVoteDependencies,
+): Vote | undefined {
+  const charter = stored === undefined ? undefined : sets().get(stored.vote.epoch);
+  if (stored === undefined || charter === undefined) return undefined;
+  const read = verifyVote(stored, charter, verify);
+  const key = read.ok && charter.byPeerId.get(read.value.peerId)?.publicKey;
+  if (!read.ok || !key || !equalBytes(key, signer.publicKey)) return undefined;
+  return read.value.vote.txId === stored.vote.txId ? read.value.vote : undefined;
+}
+
+/** Adds this trustee's votes on these transactions to a journal that lacks them: a lost one, or an older copy. Idempotent. */
+export async function completeJournal(
+  nodeId: NodeId,
+  transactions: readonly OpenTransaction[],
+  dependencies: OwnVoteDependencies,
+  options: AbortOptions,
+): Promise<void> {
+  const { journal, store, logger } = dependencies;
+  const unknown = transactions.filter(({ txId }) => journal.get(txId) === undefined);
+  if (unknown.length === 0) return;
+  const txIds = unknown.map(({ txId }) => txId);
+  const stored = await store.readVotesOf(nodeId, txIds, options);
+  const found = stored.flatMap((vote) => ownVote(vote, dependencies) ?? []);
+  // A record outlives its votes, and tells that this trustee was not missed.
+  const hasVoted = unknown.some(
+    ({ record }) =>
+      dependencies.sets().get(record.epoch)?.byNodeId.has(nodeId) === true &&
+      (record.unanimous || record.absent?.includes(nodeId) === false),
+  );
+  if (found.length === 0 && !hasVoted) return;
+  journal.noteGaps();
+  await journal.append(found);
+  if (found.length > 0)
+    logger.warn("the vote journal was lost or older, and is completed from etcd", {
+      votes: found.length,
+    });
+}

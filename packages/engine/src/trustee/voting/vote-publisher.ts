@@ -1,0 +1,365 @@
+import {
+  assert,
+  type Charter,
+  encodeFrame,
+  equalBytes,
+  fitsValueBits,
+  FRAME_OVERHEAD_BYTES,
+  frameBytesOf,
+  isArchived,
+  LIMITS,
+  type NodeId,
+  signOwnVotes,
+  type TxId,
+  type TxSnapshot,
+  type Value,
+  valueBitsOf,
+  type VerifiedVote,
+  type Vote,
+} from "@quorate/core";
+import type { NodeUses } from "../uses.ts";
+import { type CharterForDependencies, charterFor } from "./charter-for.ts";
+import { MovingAverage } from "../../shared/util/moving-average.ts";
+import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
+import { liveTrustees, ownerOf } from "./rendezvous.ts";
+import type { TallyView } from "../../shared/tally/tally-view.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
+
+export interface PublisherOptions {
+  readonly nodeId: NodeId;
+  /** How long a local vote waits for others to share its signature, in ms. */
+  readonly windowMs: number;
+  /**
+   * Time between two frames of a busy node that are not full, at least, in ms: under load votes share messages, which are
+   * what gossip costs, and a vote that comes alone goes at once.
+   */
+  readonly intervalMs: number;
+  /** Votes under one signature; 1 turns batching off. */
+  readonly frameVotesMax: number;
+}
+
+export interface PublisherDependencies
+  extends OwnVoteDependencies,
+    CharterForDependencies,
+    NodeUses<"clock" | "metrics" | "gossip" | "spans"> {
+  /** The set in force. */
+  readonly set: () => Charter;
+  readonly view: TallyView;
+  /** Asked once for each frame, before the journal: which of its votes must not be signed. Never rejects. */
+  readonly screen?:
+    | ((votes: readonly Pick<Vote, "txId" | "value">[]) => Promise<ReadonlyMap<TxId, CastOutcome>>)
+    | undefined;
+  readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
+  /** False until the journal has been compared with every id in the store. Default: true. */
+  readonly isJournalComplete?: () => boolean;
+}
+
+/** Among five, a frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
+const LATENESS_FACTOR = 4;
+/** However busy, a vote waits for others no more than so many of the least interval. */
+const INTERVALS_MAX = 8;
+
+interface Waiting {
+  readonly txId: TxId;
+  readonly value: Value;
+  /** Of a vote that no client asked for. */
+  readonly onlyUnder: Charter | undefined;
+  readonly resolve: (outcome: CastOutcome) => void;
+}
+
+interface Signing {
+  readonly vote: Vote;
+  readonly resolve: (outcome: CastOutcome) => void;
+}
+
+interface UnderWay {
+  readonly value: Value;
+  readonly outcome: Promise<CastOutcome>;
+}
+
+/**
+ * Signs and publishes this trustee's own votes: those that come together share one
+ * signature and one gossip message, for messages are what gossip costs.
+ *
+ * A vote binds its signer for ever: no second value is signed for a transaction, whatever a client asks and etcd forgets.
+ */
+export class VotePublisher {
+  readonly #options: PublisherOptions;
+  readonly #deps: PublisherDependencies;
+  /** Votes whose fate is not known yet. All others are in the journal alone. */
+  readonly #underWay = new Map<TxId, UnderWay>();
+  readonly #publicKey: Uint8Array;
+  #waiting: Waiting[] = [];
+  #cancelTimer: (() => void) | null = null;
+  #stopped = false;
+  readonly #latenessMs = new MovingAverage();
+  #publishing = false;
+  #isUrgent = false;
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
+  #lastFlush: Promise<void> = Promise.resolve();
+
+  constructor(options: PublisherOptions, dependencies: PublisherDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#publicKey = dependencies.signer.publicKey;
+  }
+
+  /**
+   * Casts this trustee's vote. Idempotent: the same value again gives the same outcome, and is
+   * published again when the first was refused.
+   */
+  async cast(txId: TxId, value: Value): Promise<CastOutcome> {
+    const { view, journal, store } = this.#deps;
+    const { nodeId } = this.#options;
+    let set = this.#setFor(txId);
+    assert(
+      fitsValueBits(value, valueBitsOf(set)),
+      "the journal takes only values of the cluster's width",
+    );
+    if (!this.#isMember(set)) return { kind: "NOT_A_TRUSTEE" };
+    if (this.#stopped) return { kind: "STOPPED" };
+    if (view.isArchived(txId)) return { kind: "ARCHIVED" };
+    let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
+    let earlier = this.#underWay.get(txId) ?? journal.get(txId);
+    // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
+    const mayLackVotes = journal.hasGaps || this.#deps.isJournalComplete?.() === false;
+    const mayBeOld = earlier !== undefined || mayLackVotes;
+    if (recorded === undefined && mayBeOld && !this.#underWay.has(txId)) {
+      const read = await store.read(txId).catch((error: unknown) => {
+        if (earlier === undefined) throw error;
+      });
+      // Meanwhile this may have stopped, or another request for the transaction may have come.
+      if (this.#stopped) return { kind: "STOPPED" };
+      if (read !== undefined && isArchived(read.snapshot)) return { kind: "ARCHIVED" };
+      recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
+      set = this.#setFor(txId, read?.snapshot);
+      earlier = this.#underWay.get(txId) ?? journal.get(txId);
+    }
+    const bound = (earlier ?? recorded)?.value ?? value;
+    if (bound !== value) return { kind: "ALREADY_VOTED", value: bound };
+    if (recorded?.value === value && recorded.epoch === set.epoch) return { kind: "RECORDED" };
+    return await (this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value));
+  }
+
+  /** Casts an old vote again where its transaction is open without it, under the same charter. Under another the client must ask. */
+  onView(touched: Iterable<TxId>): void {
+    const { view, journal } = this.#deps;
+    if (this.#stopped) return;
+    for (const txId of touched) {
+      const underWay = this.#underWay.get(txId);
+      if (underWay !== undefined && this.#isDissent(txId, underWay.value)) this.#hurry();
+      if (view.status(txId) !== "COLLECTING" || underWay || this.#stands(txId)) continue;
+      const earlier = journal.get(txId);
+      if (earlier === undefined || earlier.epoch !== view.record(txId)?.epoch) continue;
+      const set = this.#setFor(txId);
+      if (set.epoch === earlier.epoch) void this.#enqueue(txId, earlier.value, set);
+    }
+  }
+
+  /** Whether the vote in this trustee's place is its own, under the transaction's charter. */
+  #stands(txId: TxId): boolean {
+    const { view } = this.#deps;
+    const stored = view.votes(txId).get(this.#options.nodeId);
+    if (stored === undefined || stored.vote.epoch !== view.record(txId)?.epoch) return false;
+    return ownVote(stored, this.#deps) !== undefined;
+  }
+
+  #enqueue(txId: TxId, value: Value, onlyUnder?: Charter): Promise<CastOutcome> {
+    this.#deps.metrics.votesReceived.inc({ source: "local" });
+    this.#deps.spans?.cast(txId);
+    const { promise: outcome, resolve } = Promise.withResolvers<CastOutcome>();
+    this.#waiting.push({ txId, value, onlyUnder, resolve });
+    this.#underWay.set(txId, { value, outcome });
+    void outcome.then(() => this.#underWay.delete(txId));
+    if (this.#isDissent(txId, value)) this.#hurry();
+    else this.#arm();
+    return outcome;
+  }
+
+  #isDissent(txId: TxId, value: Value): boolean {
+    const { view, set } = this.#deps;
+    return view.isDissent({ txId, nodeId: this.#options.nodeId, value }, set().threshold);
+  }
+
+  /** Dissent does not wait for the next frame. */
+  #hurry(): void {
+    this.#isUrgent = this.#waiting.length > 0;
+    this.#flushNow();
+  }
+
+  #setFor(txId: TxId, read?: TxSnapshot): Charter {
+    const { view, set, sets } = this.#deps;
+    const tx = read ?? { txId, record: view.record(txId), votes: view.votes(txId) };
+    return charterFor(tx, { set: set(), sets: sets() }, this.#deps);
+  }
+
+  /** The name alone is not enough: what another key signs in its name verifies nowhere. */
+  #isMember(set: Charter): boolean {
+    const member = set.byNodeId.get(this.#options.nodeId);
+    return member !== undefined && equalBytes(member.publicKey, this.#publicKey);
+  }
+
+  /** Publishes what waits and takes no more. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#flushNow();
+    while (this.#publishing) await this.#lastFlush;
+  }
+
+  #flushNow(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
+    this.#flush();
+  }
+
+  #arm(): void {
+    if (this.#waiting.length >= this.#options.frameVotesMax) return this.#flushNow();
+    if (this.#cancelTimer !== null) return;
+    const { clock } = this.#deps;
+    const { intervalMs } = this;
+    // Busy nodes publish at the same moments of the wall clock, so that the votes on an id arrive together.
+    const isBusy = clock.monotonicMs() < this.#busyUntilMs;
+    const delayMs = isBusy ? intervalMs - (clock.nowMs() % intervalMs) : this.#options.windowMs;
+    const dueMs = clock.monotonicMs() + delayMs;
+    this.#cancelTimer = clock.schedule(delayMs, () => {
+      // Long intervals give few samples. By their number alone, latency would stay high for a minute after an overload.
+      this.#latenessMs.add(clock.monotonicMs() - dueMs, intervalMs / this.#options.intervalMs || 1);
+      this.#cancelTimer = null;
+      this.#flush();
+    });
+  }
+
+  /**
+   * The present time between two frames. It grows with the number of trustees, and when late timers tell of a busy core.
+   * It only doubles, so that nodes with different intervals still have moments in common.
+   */
+  get intervalMs(): number {
+    return this.#intervalMsAt(this.#latenessMs.value);
+  }
+
+  #intervalMsAt(latenessMs: number): number {
+    const { intervalMs } = this.#options;
+    const { trustees, rules } = this.#deps.set();
+    // Each frame crosses a link to every other trustee. Five trustees have twenty.
+    const forPeers = (trustees.length * (trustees.length - 1)) / 20;
+    const forLoad = (Math.max(1, forPeers) * LATENESS_FACTOR * latenessMs) / (intervalMs || 1);
+    const times = 2 ** Math.ceil(Math.log2(Math.max(1, forPeers, forLoad)));
+    return Math.min(intervalMs * Math.min(times, INTERVALS_MAX), rules.deadlineMs / 4);
+  }
+
+  /**
+   * One at a time: votes that come while the journal is being synced share the next sync, so that
+   * a slow disk makes larger frames and not a growing queue of small ones.
+   */
+  #flush(): void {
+    if (this.#publishing || this.#waiting.length === 0) return;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#publishing = true;
+    this.#isUrgent = false;
+    // Sparse votes are not held back for a busy core: they would only be late, and share next to nothing.
+    const busyMs = waiting.length > 2 ? this.intervalMs : this.#intervalMsAt(0);
+    this.#busyUntilMs = this.#deps.clock.monotonicMs() + busyMs;
+    this.#lastFlush = this.#publishAll(waiting).finally(() => {
+      this.#publishing = false;
+      if (this.#stopped || this.#isUrgent) this.#flush();
+      else if (this.#waiting.length > 0) this.#arm();
+    });
+  }
+
+  /** Journal first: what might have been published must be remembered (persist, then emit). */
+  async #publishAll(all: readonly Waiting[]): Promise<void> {
+    const refused = this.#deps.screen && (await this.#deps.screen(all));
+    const waiting: Waiting[] = [];
+    for (const one of all) {
+      const refusal = refused?.get(one.txId);
+      if (refusal === undefined) waiting.push(one);
+      else one.resolve(refusal);
+    }
+    if (waiting.length === 0) return;
+    const entries = waiting.map((one) => {
+      const set = one.onlyUnder ?? this.#setFor(one.txId);
+      const { txId, value, onlyUnder, resolve } = one;
+      return { txId, value, onlyUnder, resolve, set, epoch: set.epoch };
+    });
+    try {
+      await this.#deps.journal.append(entries);
+    } catch (error) {
+      this.#deps.logger.error("the vote journal can't be written, so nothing is signed", { error });
+      for (const w of waiting) w.resolve({ kind: "JOURNAL_FAILED" });
+      return;
+    }
+    this.#sign(entries);
+  }
+
+  #sign(waiting: readonly (Waiting & { readonly set: Charter })[]): void {
+    const { nodeId } = this.#options;
+    const issuedAtMs = Math.floor(this.#deps.clock.nowMs());
+    // Votes of one frame are of one epoch; more than one is in use only after a change of trustees.
+    for (const [set, some] of Map.groupBy(waiting, (one) => one.set)) {
+      const { fingerprint: charter, epoch } = set;
+      const signing = some.map((one): Signing => {
+        const vote = { charter, epoch, txId: one.txId, value: one.value, nodeId, issuedAtMs };
+        return { vote, resolve: (outcome) => this.#settle(vote, outcome, one) };
+      });
+      // An owner commits its votes together. Side by side they share most of their Merkle paths.
+      const live = liveTrustees(set, this.#deps.view);
+      for (const frame of this.#split(signing)) {
+        const byOwner = Map.groupBy(frame, ({ vote }) => ownerOf(vote.txId, live));
+        this.#publish([...byOwner.values()].flat(), set);
+      }
+    }
+  }
+
+  /** The transaction may have opened under another epoch just then: the same value is signed for that one. */
+  #settle(vote: Vote, outcome: CastOutcome, waiting: Waiting): void {
+    if (outcome.kind !== "WRONG_EPOCH") return waiting.resolve(outcome);
+    const set = waiting.onlyUnder ?? this.#setFor(vote.txId);
+    if (set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
+      this.#waiting.push(waiting);
+      this.#arm();
+    } else waiting.resolve(outcome);
+  }
+
+  #split(waiting: readonly Signing[]): readonly (readonly Signing[])[] {
+    const frames: Signing[][] = [];
+    let frame: Signing[] = [];
+    let sizeBytes = FRAME_OVERHEAD_BYTES;
+    for (const item of waiting) {
+      const bytes = frameBytesOf(item.vote);
+      const full = frame.length >= this.#options.frameVotesMax;
+      if (frame.length > 0 && (full || sizeBytes + bytes > LIMITS.voteFrameBytesMax)) {
+        frames.push(frame);
+        frame = [];
+        sizeBytes = FRAME_OVERHEAD_BYTES;
+      }
+      frame.push(item);
+      sizeBytes += bytes;
+    }
+    if (frame.length > 0) frames.push(frame);
+    return frames;
+  }
+
+  #publish(waiting: readonly Signing[], set: Charter): void {
+    const { signer, verify, gossip, logger, metrics, spans } = this.#deps;
+    const votes = waiting.map((w) => w.vote);
+    const checkingAtMs = spans?.now() ?? 0;
+    const frame = signOwnVotes(votes, set, (message) => signer.sign(message), verify);
+    if (!frame.ok) {
+      // The trustee set changed between the request and now.
+      logger.error("own votes do not verify", { reason: frame.error.code });
+      for (const w of waiting) w.resolve({ kind: "UNKNOWN_TRUSTEE" });
+      return;
+    }
+    metrics.framesPublished.inc({});
+    spans?.published(frame.value.votes, checkingAtMs);
+    for (const [i, vote] of frame.value.votes.entries()) {
+      const resolve = waiting[i]?.resolve;
+      void this.#deps.record(vote).then((outcome) => resolve?.(outcome));
+    }
+    gossip.publish(encodeFrame(frame.value)).catch((error: unknown) => {
+      // The vote is in this node's own queue and will be recorded from there.
+      logger.warn("vote frame was not published", { error, votes: votes.length });
+    });
+  }
+}
