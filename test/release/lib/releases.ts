@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
@@ -15,7 +15,7 @@ export interface Release {
   readonly root: string;
   /** Node's arguments that run one of its programs. */
   programOf(app: AppName | "@quorate/cli"): readonly string[];
-  /** Imports one of its modules, by the path below `packages`. */
+  /** Imports one of its modules, by the path below `packages`. It may lie elsewhere in that version. */
   readonly load: (path: string) => Promise<Module>;
 }
 
@@ -30,58 +30,64 @@ export const CURRENT: Release = {
   version: VERSION,
   root: ROOT,
   programOf: appCommand,
-  load: (path) => import(join(ROOT, "packages", path)),
+  load: loaderOf(ROOT),
 };
 
-export const FIRST = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f5762623a9b7e" };
-export const PRECHARTER = {
+/** A version in git history. */
+export interface Tag {
+  readonly version: string;
+  readonly commit: string;
+}
+
+export const FIRST: Tag = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f5762623a9b7e" };
+export const SECOND: Tag = { version: "0.2.0", commit: "78eed4e0cdcfdbff88a7c7f325f461f78d1daf99" };
+/** Oldest first. */
+export const RELEASED: readonly Tag[] = [FIRST, SECOND];
+export const PRECHARTER: Tag = {
   version: "precharter",
   commit: "6650e65a52f413e3c82363a27604646e67763bf4",
 };
 
-/** Where the first release has the modules that have moved since. */
-const PATHS_IN_FIRST: Readonly<Record<string, string>> = {
-  "http/src/api-tokens.ts": "telemetry/src/http/api-tokens.ts",
-  "ordering/src/application/log-ledger.ts": "ordering/src/log-ledger.ts",
-  "ordering/src/storage/state-store.ts": "ordering/src/state-store.ts",
-  "ordering/src/application/tally.ts": "ordering/src/tally.ts",
-};
+/** A module that is not at the path is looked for by its name: in its package, and then in all. */
+function loaderOf(root: string): Release["load"] {
+  const cwd = join(root, "packages");
+  return async (path) => {
+    const name = basename(path);
+    for (const pattern of [path, `${path.split("/")[0]}/src/**/${name}`, `*/src/**/${name}`]) {
+      const [found, ...others] = globSync(pattern, { cwd });
+      if (found !== undefined && others.length === 0) return await import(join(cwd, found));
+    }
+    throw new Error(`${cwd} has no ${path}, and not exactly one other ${name}`);
+  };
+}
 
 /** Without its tests, which vitest would find and run. */
-const SOURCES = [
-  "package.json",
-  "pnpm-*.yaml",
-  "tsconfig*.json",
-  "packages",
-  "scripts",
-  "sql",
-  "deploy/prometheus",
-  ":!*.test.ts",
-];
+const SOURCES = [".", ":!*.test.ts"];
 const PROGRAMS = {
   "@quorate/node": "node.cjs",
   "@quorate/submitter": "submitter.cjs",
   "@quorate/cli": "quorate.cjs",
 };
 
-/** Builds the first release from git history, with its own lock file and bundler. The result is cached. */
-export async function buildFirstRelease(say: (text: string) => void): Promise<Release> {
-  const root = await buildOnce(FIRST, SOURCES, say, async (cwd) => {
+/** Builds a release from git history, with its own lock file and bundler. The result is cached. */
+export async function buildRelease(tag: Tag, say: (text: string) => void): Promise<Release> {
+  const root = await buildOnce(tag, say, async (cwd) => {
     await install(cwd);
     await run(process.execPath, ["scripts/bundle.mjs"], { cwd });
   });
   return {
-    version: FIRST.version,
+    version: tag.version,
     root,
     programOf: (app) => [join(root, "dist", PROGRAMS[app])],
-    load: (path) => import(join(root, "packages", PATHS_IN_FIRST[path] ?? path)),
+    load: loaderOf(root),
   };
 }
 
+export const buildFirstRelease = (say: (text: string) => void) => buildRelease(FIRST, say);
+
 /** The same for the pre-charter release, which runs from its source. */
 export async function buildPrecharter(say: (text: string) => void): Promise<Release> {
-  const sources = [...SOURCES, "docs/openapi*.json", "test/property/evidence-cases.ts"];
-  const root = await buildOnce(PRECHARTER, sources, say, install);
+  const root = await buildOnce(PRECHARTER, say, install);
   return {
     version: PRECHARTER.version,
     root,
@@ -89,14 +95,13 @@ export async function buildPrecharter(say: (text: string) => void): Promise<Rele
       "--conditions=@quorate/source",
       join(root, "packages", basename(app), "src", "main.ts"),
     ],
-    load: (path) => import(join(root, "packages", path)),
+    load: loaderOf(root),
   };
 }
 
 /** @returns the folder of the build */
 async function buildOnce(
-  { version, commit }: typeof FIRST,
-  sources: readonly string[],
+  { version, commit }: Tag,
   say: (text: string) => void,
   build: (directory: string) => Promise<void>,
 ): Promise<string> {
@@ -106,7 +111,7 @@ async function buildOnce(
   await mkdir(dirname(root), { recursive: true });
   const draft = await mkdtemp(`${root}-`);
   try {
-    await checkOut(commit, sources, draft);
+    await checkOut(commit, draft);
     await build(draft);
     await rename(draft, root);
   } catch (error) {
@@ -117,14 +122,10 @@ async function buildOnce(
   return root;
 }
 
-async function checkOut(
-  commit: string,
-  sources: readonly string[],
-  directory: string,
-): Promise<void> {
+async function checkOut(commit: string, directory: string): Promise<void> {
   const archive = join(directory, "source.tar");
   try {
-    await run("git", ["archive", "--output", archive, commit, "--", ...sources], {
+    await run("git", ["archive", "--output", archive, commit, "--", ...SOURCES], {
       cwd: ROOT,
     });
   } catch (cause) {
