@@ -8,7 +8,7 @@
 #   docker compose --env-file cluster/compose.env exec trustee-1 quorate vote tx-1 42
 #
 # One machine is one place that can fail, and one operator has all keys: for a rehearsal, and as a pattern for
-# trustees on machines of their own. docs/OPERATIONS.md#deploy says what to change. Every image can be replaced
+# trustees on machines of their own. docs/operate/cluster.md#deploy says what to change. Every image can be replaced
 # by an environment variable; the names of the files and users come from compose.env. The syntax is what
 # docker-compose 1.29 and the compose plugin have in common. `npm run test:compose` runs all of it.
 
@@ -36,7 +36,7 @@ x-environment: &environment
   QUORATE_API_PORT: "8080"
   QUORATE_NODE: http://127.0.0.1:8080
   QUORATE_TRACING_OTLP_URL: http://jaeger:4318
-  # All of them: this is a rehearsal. See docs/OPERATIONS.md#tracing.
+  # All of them: this is a rehearsal. See docs/operate/cluster.md#tracing.
   QUORATE_TRACING_SAMPLE_RATIO: ${TRACING_SAMPLE_RATIO:-1}
 
 x-healthcheck: &healthcheck
@@ -70,7 +70,7 @@ x-trustee: &trustee
     cluster-init: { condition: service_completed_successfully }
 
 x-etcd: &etcd
-  # Older releases have holes in their permission checks: see docs/VERSIONS.md.
+  # Older releases have holes in their permission checks: see docs/reference/tested.md.
   image: ${ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.33}
   user: "${QUORATE_UID:-1000}:${QUORATE_GID:-1000}"
   read_only: true

@@ -1,6 +1,6 @@
 #!/bin/bash
 # PostgreSQL's archive for point-in-time recovery: the two newest base backups, and the WAL since the
-# older one. Run it as the server's user. docs/OPERATIONS.md#postgresqls-archive has the steps.
+# older one. Run it as the server's user. docs/operate/recovery.md#postgresqls-archive has the steps.
 set -euo pipefail
 shopt -s nullglob
 umask 077

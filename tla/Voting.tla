@@ -494,7 +494,7 @@ VotingFairness ==
 VotingSpec == VotingInit /\ [][VotingNext]_votingVars /\ VotingFairness
 
 -----------------------------------------------------------------------------
-(* WHAT MUST ALWAYS HOLD. I1 to I11 are the invariants of docs/ARCHITECTURE.md.   *)
+(* WHAT MUST ALWAYS HOLD. I1 to I11 are the invariants of docs/internals/architecture.md.   *)
 
 TypeInvariant ==
   /\ \A tx \in TxIds : signed[tx] \subseteq Votes

@@ -1,4 +1,4 @@
-# One trustee's node. docs/TRUSTEE.md has the recipes.
+# One trustee's node. docs/operate/trustee.md has the recipes.
 # Keep this file outside ./node: a node that could change it could take over the machine.
 
 services:
@@ -32,7 +32,7 @@ services:
     stop_grace_period: 30s
     mem_limit: 512m
 
-  # Runs only with COMPOSE_PROFILES=observer. See docs/OBSERVER.md#in-containers.
+  # Runs only with COMPOSE_PROFILES=observer. See docs/build/observer.md#in-containers.
   observer:
     profiles: [observer]
     image: ${QUORATE_IMAGE:-quorate:local}

@@ -4,10 +4,12 @@ import { expect, it } from "vitest";
 import { find, read, REPOSITORY } from "./lint.ts";
 
 const PAGES = find("*.md", "{deploy,docs,packages,test,tla}/**/*.md");
+/** A released migration, whose comments can't follow a page that moves. */
+const FROZEN = "sql/schema.sql";
 const SOURCES = find(
   "{deploy,packages,scripts,sql,test,tla}/**/*.{ts,tsx,mjs,sol,sql,tla,md,yml,service,conf,sh}",
   "docker-compose.yml",
-).filter((file) => file !== relative(REPOSITORY, import.meta.filename));
+).filter((file) => ![FROZEN, relative(REPOSITORY, import.meta.filename)].includes(file));
 
 const matches = (text: string, pattern: RegExp): readonly string[] =>
   Array.from(text.matchAll(pattern), ([, found = ""]) => found);
@@ -55,20 +57,20 @@ it.each([
 
 it("the README links every page of the manual", () => {
   const linked = linksIn(read("README.md"), "README.md");
-  expect(find("docs/*.md").filter((page) => !linked.includes(page))).toEqual([]);
+  expect(find("docs/**/*.md").filter((page) => !linked.includes(page))).toEqual([]);
 });
 
 it("a missing file or anchor is found in each kind of reference", () => {
-  const text = `[a](API.md#tokens) [b](GONE.md) [c](API.md#gone) [d](#gone) [e](https://a.example) ![f](gone.png)
-    See docs/API.md#tokens, docs/LOST.md and docs/API.md#lost. \`sql/\` \`packages/gone.ts\``;
-  const targets = [...linksIn(text, "docs/SECURITY.md"), ...pagesIn(text), ...pathsIn(text)];
+  const text = `[a](api.md#tokens) [b](GONE.md) [c](api.md#gone) [d](#gone) [e](https://a.example) ![f](gone.png)
+    See docs/reference/api.md#tokens, docs/LOST.md and docs/reference/api.md#lost. \`sql/\` \`packages/gone.ts\``;
+  const targets = [...linksIn(text, "docs/reference/rules.md"), ...pagesIn(text), ...pathsIn(text)];
   expect(targets.filter(isBroken)).toEqual([
-    "docs/GONE.md",
-    "docs/API.md#gone",
-    "docs/SECURITY.md#gone",
-    "docs/gone.png",
+    "docs/reference/GONE.md",
+    "docs/reference/api.md#gone",
+    "docs/reference/rules.md#gone",
+    "docs/reference/gone.png",
     "docs/LOST.md",
-    "docs/API.md#lost",
+    "docs/reference/api.md#lost",
     "packages/gone.ts",
   ]);
 });

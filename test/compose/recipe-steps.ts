@@ -12,7 +12,7 @@ import { COMMIT, installHost, openHost, REPOSITORY } from "./systemd-host.ts";
 /** One fewer than the threshold: their votes and their signatures need one more. */
 const THREE = TRUSTEES.slice(0, 3);
 
-/** The recipes of docs/TRUSTEE.md for containers, typed in as a sixth trustee of the running stack. */
+/** The recipes of docs/operate/trustee.md for containers, typed in as a sixth trustee of the running stack. */
 export const RECIPE_STEPS: Steps = {
   "a trustee joins by the quick start, and its vote decides": async (scene) => {
     const [prepare, start] = twoBlocks("Quick start");

@@ -9,7 +9,7 @@ import { countCommands, recipe } from "./recipes.ts";
 const read = (path: string) => parse(readFileSync(join(ROOT, path), "utf8"), { merge: true });
 const { node, observer } = read("deploy/trustee/compose.yml").services;
 
-describe("docs/TRUSTEE.md", () => {
+describe("docs/operate/trustee.md", () => {
   it("joins in ten commands or fewer", () => {
     expect(countCommands(["a && b", "c; d | e # f; g"])).toBe(5);
     expect(countCommands(recipe("Quick start").flat())).toBeLessThanOrEqual(10);

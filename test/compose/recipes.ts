@@ -7,19 +7,19 @@ import { ROOT } from "./program.ts";
 export type Line = string;
 
 function sectionOf(heading: string): string {
-  const sections = readFileSync(join(ROOT, "docs", "TRUSTEE.md"), "utf8").split(/^## /m);
+  const sections = readFileSync(join(ROOT, "docs/operate/trustee.md"), "utf8").split(/^## /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`));
-  assert(section !== undefined, `docs/TRUSTEE.md has no section "${heading}"`);
+  assert(section !== undefined, `docs/operate/trustee.md has no section "${heading}"`);
   return section;
 }
 
-/** The shell blocks under a heading of docs/TRUSTEE.md, each as its lines. */
+/** The shell blocks under a heading of docs/operate/trustee.md, each as its lines. */
 export const recipe = (heading: string) => blocksOf(sectionOf(heading));
 
 /** The block under "systemd" whose paragraph begins with this name. */
 export function systemdRecipe(name: string): readonly Line[] {
   const [block] = blocksOf(sectionOf("systemd").split(`\n\n${name}`)[1] ?? "");
-  assert(block !== undefined, `docs/TRUSTEE.md has no recipe "${name}" for systemd`);
+  assert(block !== undefined, `docs/operate/trustee.md has no recipe "${name}" for systemd`);
   return block;
 }
 

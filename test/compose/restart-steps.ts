@@ -53,7 +53,7 @@ export const RESTART_STEPS: Steps = {
   },
 };
 
-/** Loses the database's volume, and fills a new one as docs/OPERATIONS.md says. */
+/** Loses the database's volume, and fills a new one as docs/operate/recovery.md says. */
 async function recoverDatabase({ engine, project, stack }: Scene): Promise<void> {
   await engine.docker(["volume", "rm", `${project}_postgres`]);
   const recover = "run --rm -T --no-deps postgres-archive recover /var/lib/postgresql/data";

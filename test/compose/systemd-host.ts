@@ -42,7 +42,9 @@ export function openHost(scene: Scene, which: "old" | "new") {
   const docker = (...words: string[]) => engine.docker(words, { signal });
   const exports = systemdRecipe("Install").filter((line) => line.startsWith("export "));
   const attempt = (line: Line) => {
-    const typed = line.replace("https://rpc.frida.example", "http://anvil:8545");
+    const typed = line
+      .replace("https://rpc.frida.example", "http://anvil:8545")
+      .replace("RELEASE", "origin/HEAD");
     const words = ["exec", "-w", "/root", name, "bash", "-c", [...exports, typed].join("\n")];
     return run(engine.dockerProgram, words, { env: engine.env, signal, timeoutMs: COMMAND_MS });
   };

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newDirectory, soon } from "./world.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const page = await readFile(join(ROOT, "docs/CLIENTS.md"), "utf8");
+const page = await readFile(join(ROOT, "docs/build/clients.md"), "utf8");
 const directory = await newDirectory();
 const project = join(directory, "project");
 const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: project });

@@ -63,7 +63,7 @@ const urls = {
 const clientOf = (name: string, url = urls[name]) =>
   createNodeClient({ url, token: read(name, "vote.token") });
 
-const manual = readFileSync(join(import.meta.dirname, "../../docs/HOSTING.md"), "utf8");
+const manual = readFileSync(join(import.meta.dirname, "../../docs/operate/hosting.md"), "utf8");
 const locations = `${/```nginx\n(.*?)```/s.exec(manual)[1].replace("http://127.0.0.1:7701", urls.anna)}
   location /moved/ { return 301 /quorate/; }
   location /password/ { return 401; }

@@ -16,7 +16,7 @@ import { describe, expect, test } from "vitest";
 import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
 import { quorate, soon, started, startWorld } from "./world.ts";
 
-// Each file that a node keeps, under each damage. docs/FILES.md has the same table for operators.
+// Each file that a node keeps, under each damage. docs/operate/recovery.md has the same table for operators.
 
 const DAMAGES = Object.entries({
   emptied: (file) => truncateSync(file),

@@ -6,7 +6,7 @@ import * as raw from "../lib/signed-bytes.ts";
 import { INPUTS, set, TYPES, textOf } from "./evidence-cases.ts";
 
 /**
- * The recipe of docs/SECURITY.md#verify-a-file-without-our-code, carried out with the tests' own readers: of the product
+ * The recipe of docs/reference/evidence.md#verify-a-file-without-our-code, carried out with the tests' own readers: of the product
  * only BLAKE3 and Keccak are used. When this fails, either the page or the format has changed.
  */
 

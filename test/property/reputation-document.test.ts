@@ -17,7 +17,7 @@ const silence = (atMs: number): ReputationEvent => ({
   atMs,
 });
 
-/** The events that docs/RULES.md describes in words, by those words. */
+/** The events that docs/reference/rules.md describes in words, by those words. */
 const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[]>> = {
   "first vote": () => [],
   "one stretch of absence": (atMs) => [silence(atMs)],
@@ -29,8 +29,8 @@ const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[
   "double vote": (atMs) => [{ kind: "violation", type: "DOUBLE_VOTING", atMs }],
 };
 
-test("the worked example in docs/RULES.md has the figures that the code computes", () => {
-  const text = readFileSync(new URL("../../docs/RULES.md", import.meta.url), "utf8");
+test("the worked example in docs/reference/rules.md has the figures that the code computes", () => {
+  const text = readFileSync(new URL("../../docs/reference/rules.md", import.meta.url), "utf8");
   const rows = [
     ...text.matchAll(/^\| *(\d+) *\| *([^|]+?) *\| *(\d\.\d{3}) *\| *(\d\.\d{3}) *\|$/gm),
   ];

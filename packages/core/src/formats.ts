@@ -3,7 +3,7 @@ import { err, ok, type Result } from "./result.ts";
 /**
  * The newest version of each file that this release reads. A file without a mark is version 1.
  * A database's version is that of its last migration, so it stands beside its migrations.
- * docs/UPGRADE.md lists all formats with their marks.
+ * docs/operate/upgrade.md lists all formats with their marks.
  */
 export const FORMATS = {
   accusationJournal: 1,

@@ -29,7 +29,7 @@ export class DamagedFileError extends Error {
   readonly code = "LEDGER_FILE";
 
   constructor(path: string, why: string) {
-    super(`the ledger's file ${path} is damaged (${why}): see docs/FILES.md#the-ledger`);
+    super(`the ledger's file ${path} is damaged (${why}): see docs/operate/recovery.md#the-ledger`);
   }
 }
 

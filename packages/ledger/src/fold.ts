@@ -58,7 +58,7 @@ export interface Crypto {
   readonly recover: Recover;
 }
 
-/** An invariant of docs/LEDGER.md#audit, or the voting rules. */
+/** An invariant of docs/operate/ledger.md#audit, or the voting rules. */
 export type Invariant = "S1" | "S2" | "S3" | "L1" | "L2" | "RULES";
 
 export interface Divergence {

@@ -70,7 +70,7 @@ describe("what operators watch", () => {
   });
 
   // After a change of a metric: vitest run -u on this file.
-  test("is listed in docs/METRICS.md as the code declares it", async () => {
+  test("is listed in docs/reference/metrics.md as the code declares it", async () => {
     const head = "| Metric | Type | Labels | What it says |\n|---|---|---|---|\n";
     const subjects = Map.groupBy(
       catalogue(),
@@ -81,7 +81,7 @@ describe("what operators watch", () => {
     );
     const names = (await processMetricNames()).toSorted().map((name) => `- \`${name}\`\n`);
     const process = `The process\n\nFrom prom-client, under their usual names, in every app:\n\n${names.join("")}`;
-    const page = join(ROOT, "docs/METRICS.md");
+    const page = join(ROOT, "docs/reference/metrics.md");
     const [introduction] = readFileSync(page, "utf8").split("\n## ");
     await expect([introduction, ...tables, process].join("\n## ")).toMatchFileSnapshot(page);
   });

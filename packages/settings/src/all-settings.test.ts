@@ -184,7 +184,7 @@ function rowOf({ path, flag, help, choices, required, default: value }: Setting)
 }
 
 // After a change of a setting: vitest run -u on this file.
-test("the tables of docs/SETTINGS.md are what the schemas say", async () => {
+test("the tables of docs/reference/settings.md are what the schemas say", async () => {
   const [node = [], submitter = []] = PROGRAMS.map(({ schema }) => settingsOf(schema).map(rowOf));
   const tables = Object.entries({
     "Node and submitter": node.filter((row) => submitter.includes(row)),
@@ -193,7 +193,7 @@ test("the tables of docs/SETTINGS.md are what the schemas say", async () => {
     Observer: settingsOf(observerSchema).map((setting) => rowOf({ ...setting, flag: undefined })),
   });
   const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
-  const page = join(import.meta.dirname, "../../../docs/SETTINGS.md");
+  const page = join(import.meta.dirname, "../../../docs/reference/settings.md");
   const [introduction] = readFileSync(page, "utf8").split("\n## ");
   const sections = tables.map(([title, rows]) => `\n## ${title}\n\n${head}${rows.join("")}`);
   await expect(introduction + sections.join("")).toMatchFileSnapshot(page);

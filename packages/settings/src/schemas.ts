@@ -26,7 +26,7 @@ import {
 } from "./precharter/tuning.ts";
 
 // All that can be set, and the only place that says so. `help` is what a person reads of a setting in --help and in
-// docs/SETTINGS.md, `flag` its own flag; variables, texts' meanings and the page follow from the schema (settings-of.ts).
+// docs/reference/settings.md, `flag` its own flag; variables, texts' meanings and the page follow from the schema (settings-of.ts).
 
 /** A text that one of core's parsers accepts, as the branded type. */
 function parsed<T>(parse: (input: unknown) => Result<T, ParseError>) {

@@ -95,7 +95,7 @@ async function migrate(context: ScenarioContext, order: Order): Promise<Scenario
   return { problems: [], detail: { oldIds: OLD_IDS.length, records: records.length } };
 }
 
-/** The steps of docs/MIGRATE.md. @returns the new processes, which do not run yet */
+/** The steps of docs/operate/migrate.md. @returns the new processes, which do not run yet */
 async function followTheGuide(context: ScenarioContext, world: PrecharterWorld, order: Order) {
   context.say("prepare, cluster, deploy and join");
   await world.callOldContract("owner", "setSubmitter", [NO_SUBMITTER]);

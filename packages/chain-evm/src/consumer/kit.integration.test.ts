@@ -22,7 +22,7 @@ import { compileWithKit } from "../testing/compile-kit.ts";
 import { parts } from "../testing/test-world.ts";
 import { attemptIdOf, keyOf, logHashOf, logKeyOf, resultOf, resultsOf } from "./kit.ts";
 
-const page = readFileSync(new URL("../../../../docs/CONSUMERS.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../../docs/build/consumers.md", import.meta.url), "utf8");
 const example = /```solidity\n([^]*?)```/.exec(page)[1].replace('"quorate/', '"');
 
 // Without the optimizer, as users' first builds are.

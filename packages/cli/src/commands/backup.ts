@@ -162,7 +162,7 @@ const restore = command({
   ],
   notes: `Stop all nodes and submitters first. The backup is checked before anything is changed. What is on
 the chain and not in the backup is found again when the submitter starts.
-docs/OPERATIONS.md#restore has the steps. PostgreSQL needs pg_restore and psql, on PATH or in
+docs/operate/recovery.md#restore-etcd-or-postgresql has the steps. PostgreSQL needs pg_restore and psql, on PATH or in
 QUORATE_PG_BIN. etcd needs etcdutl (etcdctl for 3.4), on PATH or named by QUORATE_ETCDCTL.
 A forged dump runs as SQL: restore only files that you kept safe.
 PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.`,

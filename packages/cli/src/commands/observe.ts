@@ -50,7 +50,7 @@ const observe = command({
     },
     "destination": { "chainId": 100, "consumer": "0x…" }
   }
-docs/OBSERVER.md explains it. --dry-run exits with 1 if the cluster has decided another hash.`,
+docs/build/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash.`,
   run: async ({ config, set, isDry, fromBlock }, out) => {
     const file = config || (process.env["QUORATE_CONFIG"] ?? null);
     const loaded = loadSettings({ schema: observerSchema, file, env: process.env, set });

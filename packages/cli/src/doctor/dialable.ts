@@ -2,7 +2,7 @@ import { localOrigin } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
 import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 
-const MANUAL = "see docs/HOSTING.md#behind-nat";
+const MANUAL = "see docs/operate/hosting.md#behind-nat";
 
 /** Asks the running node whether the others can dial it. A dial from its own machine would prove nothing. */
 export async function askDialable({ api, network }: NodeSettings): Promise<DoctorCheck[]> {

@@ -170,6 +170,6 @@ export function checkVersions(live: readonly Presence[]): DoctorCheck {
   const names = others.map(({ nodeId, version }) => `${nodeId} runs ${version}`).join(", ");
   return warn(
     `this is ${VERSION}; ${names}`,
-    "bring all to one release, one node after the other; see docs/UPGRADE.md",
+    "bring all to one release, one node after the other; see docs/operate/upgrade.md",
   );
 }

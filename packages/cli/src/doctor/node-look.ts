@@ -154,7 +154,7 @@ async function checkMembership(
   if (named !== undefined)
     return fail(
       `the charter has another key for ${nodeId}: ${named.peerId}, not ${peerId}`,
-      "see keyFile; to change a trustee's key see docs/TRUSTEE.md#replace-the-keys",
+      "see keyFile; to change a trustee's key see docs/operate/trustee.md#replace-the-keys",
     );
   return warn(
     `${nodeId} is no trustee: it has no connections and no vote`,

@@ -25,7 +25,7 @@ export async function checkProjector(
     if (known.id !== null && (known.id !== id || (position ?? 0n) > revision))
       return warn(
         "history is of another etcd than the one that is there",
-        "a submitter that starts begins a new lineage; see docs/OPERATIONS.md#restore",
+        "a submitter that starts begins a new lineage; see docs/operate/recovery.md#restore-etcd-or-postgresql",
       );
     const pending = await firstAfter(tally, position ?? 0n, signal);
     const isBehind = (): boolean => pending !== null && (position ?? 0n) < pending;
@@ -57,7 +57,7 @@ export async function checkProjector(
   if (verdict.ok) return verdict.value;
   return fail(
     `history can't be compared with etcd: ${verdict.problem}`,
-    "see the submitter's log and docs/OPERATIONS.md#restore",
+    "see the submitter's log and docs/operate/recovery.md#restore-etcd-or-postgresql",
   );
 }
 

@@ -36,7 +36,7 @@ function forecast(
   isYoung: boolean,
 ): DoctorCheck {
   const { ok, warn } = verdicts(`${store} space`);
-  const advice = "enlarge it, or keep less: see docs/OPERATIONS.md#disk";
+  const advice = "enlarge it, or keep less: see docs/operate/cluster.md#disk";
   const growth = `grows by ${sizeOf(bytesPerDay)} a day`;
   if (Number.isNaN(freeBytes)) {
     const setting = CAPACITY_SETTINGS.get(store);

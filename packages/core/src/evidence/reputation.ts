@@ -3,7 +3,7 @@ import { gradeOf, type ViolationType } from "./violation.ts";
 
 const DAY_MS = 86_400_000;
 
-/** The figures of the formula, each with its reason. A worked example is in docs/RULES.md. */
+/** The figures of the formula, each with its reason. A worked example is in docs/reference/rules.md. */
 export const REPUTATION = {
   /** A penalty is halved in this time, in ms: a bad day is forgotten in some weeks, a bad week is not. */
   halfLifeMs: 7 * DAY_MS,

@@ -81,7 +81,7 @@ interface Pledge {
   readonly checkpoint: string | null;
 }
 const PLEDGE = "pledge.json";
-const REMEDY = "see docs/FILES.md#the-ledger";
+const REMEDY = "see docs/operate/recovery.md#the-ledger";
 /** A replay costs a second, so a writer that stays wrong gets one only so often. In ms. */
 const REPLAY_MS = 15_000;
 const CLOCK_SLACK_MS = 86_400_000;

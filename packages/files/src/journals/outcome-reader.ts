@@ -27,7 +27,7 @@ export interface Position {
 
 function lost(path: string, what: string): Error {
   return new Error(
-    `the outcome journal ${path} ${what}: without all of it, this trustee could sign the opposite of what it has signed. Put the whole, current file back, and remove no other file. If it is lost, give the trustee new keys (docs/TRUSTEE.md#replace-the-keys)`,
+    `the outcome journal ${path} ${what}: without all of it, this trustee could sign the opposite of what it has signed. Put the whole, current file back, and remove no other file. If it is lost, give the trustee new keys (docs/operate/trustee.md#replace-the-keys)`,
   );
 }
 

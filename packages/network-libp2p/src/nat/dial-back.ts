@@ -80,7 +80,7 @@ export class DialBack {
     else if (failures > 0 && !this.#hasFailed && !this.#isStopped) {
       this.#hasFailed = true;
       this.#deps.logger.warn("other trustees can't dial this node", {
-        remedy: "open its port, and check network.announce: see docs/HOSTING.md#behind-nat",
+        remedy: "open its port, and check network.announce: see docs/operate/hosting.md#behind-nat",
       });
     }
   }

@@ -66,7 +66,7 @@ export function restartAdvice(survey: Survey, nameOf: (peer: PeerId) => string):
     return 'all trustees are halted: one runs "quorate log restart", and the others approve what "quorate proposals" lists';
   if (unhalted.length < committee.length)
     return `a restart of the log has begun, and waits for "quorate log halt" at ${names(unhalted)}`;
-  return `${names(unableToSign(survey))} have lost their journals, so waiting does not help: each trustee runs "quorate log halt". See docs/HANDOVER.md#restart-the-log`;
+  return `${names(unableToSign(survey))} have lost their journals, so waiting does not help: each trustee runs "quorate log halt". See docs/operate/recovery.md#restart-the-log`;
 }
 
 /** Why the log would stop if this charter's trustees had to sign the next block. Null if it would not. */

@@ -4,7 +4,7 @@ import type { LocalNode } from "@quorate/localcluster";
 import { CURRENT } from "../../../release/lib/releases.ts";
 import type { OldCluster } from "./old-cluster.ts";
 
-// The switch of the trustees' order, by the commands of docs/UPGRADE.md.
+// The switch of the trustees' order, by the commands of docs/operate/upgrade.md.
 
 const RAISE = ["trustee", "rules", "--rules-version", "2"];
 

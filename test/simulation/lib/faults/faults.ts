@@ -16,7 +16,7 @@ const SHAPES = {
   "node-overload": [2, 8_000],
   /** Stopped in good order, down for longer than a deadline, and slow to start. */
   "node-slow-restart": [2, 8_000],
-  /** As docs/UPGRADE.md says: each node in turn, then all submitters. */
+  /** As docs/operate/upgrade.md says: each node in turn, then all submitters. */
   upgrade: [2, 3_000],
   /** A second process with the same key and an empty disk, asked for the same values. */
   "node-double": [3, 30_000],

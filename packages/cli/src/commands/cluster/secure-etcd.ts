@@ -65,7 +65,7 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   if (certificates === true) {
     out.answer({ issued }, `issued: ${issued.join(", ") || "none"}`);
     return out.note(
-      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/OPERATIONS.md#etcd). Then give this command without --certificates.`,
+      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operate/etcd.md#etcd). Then give this command without --certificates.`,
     );
   }
   const names = [...configs.keys(), ...also];

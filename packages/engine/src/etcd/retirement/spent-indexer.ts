@@ -179,7 +179,7 @@ export class SpentIndexer {
   #searchAgain(before: SpentCoverage): SpentCoverage {
     if (this.#hasSearchedAgain)
       throw new Error(
-        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: see docs/RETIREMENT.md#rebuild-the-index",
+        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: see docs/operate/recovery.md#rebuild-the-index-of-spent-keys",
       );
     const coverage = { ...before, fromBlock: before.throughBlock + 1n };
     this.#deps.index.add([], coverage);

@@ -276,7 +276,7 @@ export class SpentKeys {
       for (const txId of some) this.#doubted.delete(txId);
       if (found.length > 0)
         logger.warn(
-          "results left etcd before the chain endpoints showed their events. If this recurs, see docs/RETIREMENT.md#rebuild-the-index",
+          "results left etcd before the chain endpoints showed their events. If this recurs, see docs/operate/recovery.md#rebuild-the-index-of-spent-keys",
           { txId: found[0]?.[0], results: found.length },
         );
     }

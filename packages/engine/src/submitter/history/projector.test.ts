@@ -289,7 +289,7 @@ test.for([
     expect(mine).toEqual(["a-good=THRESHOLD_REACHED", "a-silent=ABORTED_BYZANTINE"]);
     expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts });
     expect(metrics.value("history_restarts_total")).toBe(restarts);
-    const advice = expect.stringContaining("docs/OPERATIONS.md#retention");
+    const advice = expect.stringContaining("docs/operate/cluster.md#retention");
     if (oldVotes > 0) expect(errors()).toEqual([advice]);
     await makeHistory("b");
     await expectCaughtUp(oldVotes + 14);

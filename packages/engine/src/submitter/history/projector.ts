@@ -156,7 +156,7 @@ export class Projector {
       metrics.historyRestarts.inc({});
       logger.error(
         isGap
-          ? "etcd's history was compacted away before it was projected: history begins again with the present state, and what was only between is lost (docs/OPERATIONS.md#retention)"
+          ? "etcd's history was compacted away before it was projected: history begins again with the present state, and what was only between is lost (docs/operate/cluster.md#retention)"
           : "etcd is not the one that history was projected from, it is folded again",
         { reason, position: position?.toString() ?? null, revision: revision.toString() },
       );
