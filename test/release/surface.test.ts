@@ -51,7 +51,9 @@ test("additions and dropped demands break nothing", () => {
 
 describe("the pre-charter release", () => {
   const old = readFileSync(PRECHARTER_SURFACE_FILE, "utf8").trimEnd().split("\n");
-  const exceptions = exceptionsIn(readFileSync(join(CURRENT.root, "docs/operate/migrate.md"), "utf8"));
+  const exceptions = exceptionsIn(
+    readFileSync(join(CURRENT.root, "docs/operate/migrate.md"), "utf8"),
+  );
   // A flag that is only ignored or refused is not offered. One with an old alias is no new demand.
   const leftOut = Object.entries(PRECHARTER_FLAGS).flatMap(([command, flags]) =>
     Object.entries(flags).map(([flag, { means }]) =>

@@ -14,7 +14,9 @@ const session = text
 const from = sequence.optional().describe("The first entry. Default 0.");
 const to = sequence.optional().describe("The entry after the last. Default: the certified size.");
 const next = whole.nullable().describe("The next page's `from`. Null at the end.");
-const event = z.looseObject({ seq: whole.optional() }).describe("An entry: see docs/operate/ledger.md.");
+const event = z
+  .looseObject({ seq: whole.optional() })
+  .describe("An entry: see docs/operate/ledger.md.");
 
 const READ = {
   method: "GET",

@@ -94,7 +94,10 @@ async function checkAnchorKey(
   const file = await checkSecretFile("anchor key file", ledger.anchorKeyFile, readKeyFile);
   if (file.level !== "ok" || rules.version >= 2) return [file];
   return [
-    verdicts(file.name).warn("rules version 1 has no anchors", "raise it: see docs/operate/upgrade.md"),
+    verdicts(file.name).warn(
+      "rules version 1 has no anchors",
+      "raise it: see docs/operate/upgrade.md",
+    ),
   ];
 }
 

@@ -16,7 +16,10 @@ export async function checkTrusteeKey(settings: NodeSettings, clock: Clock): Pro
   });
   return address.ok
     ? ok(`signs for ${address.value}`)
-    : fail(address.problem, "check the settings of evmSigner: docs/operate/trustee.md#protect-the-evm-key");
+    : fail(
+        address.problem,
+        "check the settings of evmSigner: docs/operate/trustee.md#protect-the-evm-key",
+      );
 }
 
 /** Opens the key that pays for deliveries, if the node has one beside its EVM key. */
