@@ -2,7 +2,15 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { APPS, FIXED_VENDORS, LAUNCHERS, LAYERS, LOCAL_CLUSTERS } from "./layers.ts";
+import {
+  APPS,
+  ENGINE_FOLDERS,
+  FIXED_VENDORS,
+  LAUNCHERS,
+  LAYERS,
+  LOCAL_CLUSTERS,
+  ORDERING_FOLDERS,
+} from "./layers.ts";
 import { declared, find, lint, read, REPOSITORY } from "./lint.ts";
 
 const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
@@ -36,6 +44,15 @@ test.each(APPS)("%s reaches no app and no testkit, and only cli starts local ser
   const forbidden = [...APPS, "testkit", ...(app === "cli" ? [] : LOCAL_CLUSTERS)];
   expect(forbidden.filter((name) => reached.has(name))).toEqual([]);
 });
+
+test.each([ENGINE_FOLDERS, ORDERING_FOLDERS])(
+  "no two folders may import each other: %#",
+  (rules) => {
+    const folders = Object.keys(rules);
+    for (const [i, folder] of folders.entries())
+      expect(folders.slice(0, i), folder).toEqual(expect.arrayContaining(rules[folder]));
+  },
+);
 
 test("names are in kebab-case, an index.ts is at a package's root, and no export is a star", () => {
   const name = /\/[a-z0-9]+(-[a-z0-9]+)*(\.contract|\.d)?(\.integration)?(\.test)?\.ts$/;
@@ -95,6 +112,21 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["engine/src/submitter/claims", 'import "../../etcd/witness.ts";', "layer"],
   ["engine/src/shared/tally", 'import "../../trustee/uses.ts";', "layer"],
   ["engine/src/new", 'import "../shared/a.ts";', "layer"],
+  ["ordering/src/replicated", 'import { createHash } from "node:crypto"; import "./a.ts";', null],
+  ["ordering/src/replicated", 'import "../mempool/mempool.ts";', "layer"],
+  ["ordering/src/replicated", 'import type { Tell } from "../peers/notes.ts";', "layer"],
+  ["ordering/src/replicated", 'import "../storage/block-store.ts";', "layer"],
+  ["ordering/src/replicated", 'import { Job } from "@quorate/runtime";', "layer"],
+  ["ordering/src/replicated", 'import "node:timers/promises";', "layer"],
+  ["ordering/src/replicated", 'import type { Clock } from "@quorate/ports";', "differs"],
+  ["ordering/src/replicated", 'import { randomBytes } from "node:crypto";', "differs"],
+  ["ordering/src/replicated", "Date.now();", "differs"],
+  ["ordering/src/replicated", "Math.random();", "differs"],
+  ["ordering/src/replicated", "performance.now();", "differs"],
+  ["ordering/src/mempool", 'import "../peers/a.ts"; import "../replicated/a.ts";', null],
+  ["ordering/src/peers", 'import type { A } from "../mempool/a.ts";', "layer"],
+  ["ordering/src/host", 'import type { A } from "../log-store.ts";', "layer"],
+  ["ordering/src/new", 'import "../replicated/a.ts";', "layer"],
   ["store-etcd/src", 'import "etcd3"; import "node:fs/promises";', null],
   ["store-etcd/src", 'import fs from "fs";', "layer"],
   ["store-etcd/src", 'export { x } from "@quorate/telemetry";', "layer"],

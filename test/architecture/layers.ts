@@ -125,3 +125,37 @@ export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   delivery: ["shared"],
   submitter: ["shared", "delivery"],
 };
+
+const LOG_BASE = ["replicated", "storage", "peers"];
+
+/** The layers of the trustees' log, lowest first. A folder may import only folders above it here. */
+export const ORDERING_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  // All trustees must compute the same here, or their states diverge.
+  replicated: [],
+  storage: ["replicated"],
+  peers: ["replicated", "storage"],
+  mempool: LOG_BASE,
+  delivery: LOG_BASE,
+  reports: [...LOG_BASE, "mempool"],
+  handover: [...LOG_BASE, "mempool", "delivery"],
+  snapshots: [...LOG_BASE, "handover"],
+  host: [...LOG_BASE, "mempool", "delivery", "reports", "handover", "snapshots"],
+};
+
+/** All that `replicated` may import from outside its package: any name of a module, or those listed. */
+export const REPLICATED_IMPORTS: Readonly<Record<string, readonly string[] | "any">> = {
+  "@quorate/consensus": "any",
+  "@quorate/core": "any",
+  "@quorate/ledger": "any",
+  "@quorate/ports": [
+    "Anchor",
+    "BanEntry",
+    "Change",
+    "LedgerAppend",
+    "LedgerStore",
+    "StandaloneViolation",
+    "VoteSigner",
+  ],
+  "lru-cache": "any",
+  "node:crypto": ["createHash"],
+};

@@ -3,7 +3,13 @@ import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { ENGINE_FOLDERS, LAYERS, NODE_BUILTINS } from "./layers.ts";
+import {
+  ENGINE_FOLDERS,
+  LAYERS,
+  NODE_BUILTINS,
+  ORDERING_FOLDERS,
+  REPLICATED_IMPORTS,
+} from "./layers.ts";
 
 export const REPOSITORY = join(import.meta.dirname, "../..");
 
@@ -61,6 +67,36 @@ function foldersOf(name: string, rules: Readonly<Record<string, readonly string[
   });
 }
 
+/** The replicated state reaches no clock, timer, randomness or peer, by an import or by a global. */
+function deterministic() {
+  const why = "differs from node to node";
+  const paths = Object.entries(REPLICATED_IMPORTS).flatMap(([name, allowImportNames]) =>
+    allowImportNames === "any" ? [] : { name, allowImportNames, message: why },
+  );
+  const allowed = ["./*", ...Object.keys(REPLICATED_IMPORTS)].map((one) => `!${one}`);
+  const patterns = [{ group: ["**", ...allowed], message: "not of its layer" }];
+  const globals = [
+    "crypto",
+    "fetch",
+    "globalThis",
+    "performance",
+    "process",
+    "setImmediate",
+    "setInterval",
+    "setTimeout",
+  ];
+  const rules = {
+    "no-restricted-imports": ["error", { paths, patterns }],
+    "no-restricted-globals": ["error", ...globals.map((name) => ({ name, message: why }))],
+    "no-restricted-properties": [
+      "error",
+      { object: "Date", property: "now", message: why },
+      { object: "Math", property: "random", message: why },
+    ],
+  };
+  return { files: ["**/packages/ordering/src/replicated/**"], rules };
+}
+
 /** With these, a package has no way to import that `no-restricted-imports` does not see. */
 const PLAIN_IMPORTS = {
   "import/no-cycle": ["error", { ignoreTypes: false }],
@@ -81,6 +117,9 @@ const config = () => ({
     // The files at the engine's top wire its folders together. A folder without a rule may use none.
     restricted("engine", "*/**/*.ts", []),
     ...foldersOf("engine", ENGINE_FOLDERS),
+    restricted("ordering", "*/**/*.ts", []),
+    ...foldersOf("ordering", ORDERING_FOLDERS),
+    deterministic(),
     ...Object.keys(LAYERS).map((name) => restricted(name, "**/testing/**")),
     restricted("dashboard", BUILD),
     {

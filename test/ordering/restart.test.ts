@@ -2,7 +2,7 @@ import { restartLog, unwrap } from "@quorate/core";
 import { audit } from "@quorate/ledger";
 import { planRestart, writeHalt } from "@quorate/ordering";
 import { expect, onTestFinished, test } from "vitest";
-import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/snapshots/format.ts";
+import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 import { memoryStorage } from "./memory-storage.ts";
 

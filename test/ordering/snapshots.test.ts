@@ -4,7 +4,7 @@ import { audit } from "@quorate/ledger";
 import { planRestart, StateStore, writeHalt } from "@quorate/ordering";
 import { txIdOf } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/snapshots/format.ts";
+import { compress, SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
 import { crashStorage, memoryStorage } from "./memory-storage.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { changeRules, framePartsOf, unwrap } from "@quorate/core";
 import { prng, signedCharter, vote } from "@quorate/testkit";
-import { formatPayload } from "../../packages/ordering/src/application/payload.ts";
+import { formatPayload } from "../../packages/ordering/src/replicated/payload.ts";
 import { CLUSTER, DOMAIN, openStateMachine, RECORDED_LOG } from "./lib/recorded-log.ts";
 import { buildFirstRelease } from "./lib/releases.ts";
 

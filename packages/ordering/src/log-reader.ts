@@ -1,4 +1,4 @@
-import { type Bytes32, type Charter, LIMITS, type PeerId, type SignedCharter } from "@quorate/core";
+import { type Bytes32, type Charter, LIMITS, type SignedCharter } from "@quorate/core";
 import {
   type CharterProposal,
   type CharterProposals,
@@ -12,20 +12,14 @@ import {
 import { RELEASED_READER } from "./released-log.ts";
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
-import { PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
-import type { Head } from "./application/state.ts";
-import { idOf, StateStore } from "./storage/state-store.ts";
+import { type Offered, PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
+import { type Head, idOf } from "./replicated/state.ts";
+import { StateStore } from "./storage/state-store.ts";
 
 type Port = TallyReader & CharterStore & CharterProposals;
 
 export const refused = (message: string) =>
   new StoreError("REFUSED", message, { retryable: false });
-
-/** What a trustee has proposed or approved. `source` is null for this one's own. */
-export interface Offered {
-  readonly source: PeerId | null;
-  readonly proposals: readonly Proposal[];
-}
 
 /**
  * The tally as a node's own files have it. A command beside the node reads it too, a second late,

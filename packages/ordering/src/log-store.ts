@@ -2,14 +2,13 @@ import type { Charter, PeerId, Receipt } from "@quorate/core";
 import type { Change, ChangeSet, NodeTally, SignatureAnswers } from "@quorate/ports";
 import { News } from "@quorate/runtime";
 import { LogReader, refused } from "./log-reader.ts";
-import type { Mempool } from "./application/mempool.ts";
-import type { Tell } from "./peers/notes.ts";
+import type { Mempool } from "./mempool/mempool.ts";
+import type { LocalLog } from "./peers/local-log.ts";
 import { Roster, type RosterDependencies } from "./peers/roster.ts";
 import type { LogStorage } from "./storage/log-storage.ts";
-import type { Head } from "./application/state.ts";
-import { ReplicatedTally, type TallyDependencies } from "./application/tally.ts";
-
-export type { Tell };
+import type { Head } from "./replicated/state.ts";
+import { ReplicatedTally } from "./replicated/tally.ts";
+import type { TallyDependencies } from "./replicated/tally-state.ts";
 
 export interface LogStoreDependencies extends TallyDependencies, RosterDependencies {
   readonly storage?: LogStorage | undefined;
@@ -24,7 +23,7 @@ const RECEIPTS_MAX = 10_000;
  * The log's tally, as its node reads it. A revision is a number of this process: one for each
  * block, and one for each piece of news from beside the log. The newest receipts are kept in memory.
  */
-export class LogStore extends LogReader implements NodeTally {
+export class LogStore extends LogReader implements LocalLog, NodeTally {
   readonly tally: ReplicatedTally;
   readonly roster: Roster;
   readonly #deps: LogStoreDependencies;

@@ -6,7 +6,7 @@ import {
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
-import type { ReplicatedTally } from "./application/tally.ts";
+import type { ReplicatedTally } from "./replicated/tally.ts";
 import type { NoteOf } from "./peers/notes.ts";
 
 // What release 0.1.0 offered to callers of `LogReader` and `TrusteesLog`. Quorate needs none of it.

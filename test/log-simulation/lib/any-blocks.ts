@@ -19,10 +19,10 @@ import {
   tamper,
   vote,
 } from "@quorate/testkit";
-import { applyBlock } from "../../../packages/ordering/src/application/apply-block.ts";
-import { LogLedger } from "../../../packages/ordering/src/application/log-ledger.ts";
-import { formatPayload } from "../../../packages/ordering/src/application/payload.ts";
-import { ReplicatedTally } from "../../../packages/ordering/src/application/tally.ts";
+import { applyBlock } from "../../../packages/ordering/src/replicated/apply-block.ts";
+import { LogLedger } from "../../../packages/ordering/src/reports/log-ledger.ts";
+import { formatPayload } from "../../../packages/ordering/src/replicated/payload.ts";
+import { ReplicatedTally } from "../../../packages/ordering/src/replicated/tally.ts";
 import { LAWS } from "./laws.ts";
 import { KEYS } from "./world.ts";
 

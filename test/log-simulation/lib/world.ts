@@ -10,9 +10,9 @@ import {
   testCluster,
   vote,
 } from "@quorate/testkit";
-import { PAYLOAD_MAX } from "../../../packages/ordering/src/application/payload.ts";
-import { TALLY_MAX } from "../../../packages/ordering/src/application/tally.ts";
-import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/snapshots/format.ts";
+import { PAYLOAD_MAX } from "../../../packages/ordering/src/replicated/payload.ts";
+import { TALLY_MAX } from "../../../packages/ordering/src/replicated/tally-state.ts";
+import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/storage/snapshot-format.ts";
 import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
 import { Laws } from "./laws.ts";
 import { Network } from "./network.ts";

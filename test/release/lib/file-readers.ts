@@ -170,8 +170,8 @@ async function replayLog(release: Release, node: string, into: string): Promise<
   const { parseCharterFile } = await release.load("core/src/index.ts");
   const { LogReader } = await release.load("ordering/src/index.ts");
   const { StateStore } = await release.load("ordering/src/storage/state-store.ts");
-  const { ReplicatedTally } = await release.load("ordering/src/application/tally.ts");
-  const { LogLedger } = await release.load("ordering/src/application/log-ledger.ts");
+  const { ReplicatedTally } = await release.load("ordering/src/replicated/tally.ts");
+  const { LogLedger } = await release.load("ordering/src/reports/log-ledger.ts");
   const { charter } = unwrap(parseCharterFile(textOf(`${node}/charter.json`), "charter"));
   const { chainId, contractAddress } = jsonOf(`${node}/node.json`).chain;
   const dependencies = {

@@ -31,8 +31,8 @@ function plain(_key: string, value) {
 /** A release's tally and ledger, on an empty state. */
 export async function openStateMachine({ load }: Release, directory: string) {
   const { StateStore } = await load("ordering/src/storage/state-store.ts");
-  const { ReplicatedTally } = await load("ordering/src/application/tally.ts");
-  const { LogLedger } = await load("ordering/src/application/log-ledger.ts");
+  const { ReplicatedTally } = await load("ordering/src/replicated/tally.ts");
+  const { LogLedger } = await load("ordering/src/reports/log-ledger.ts");
   const shared = {
     ...CLUSTER,
     domain: DOMAIN,

@@ -2,13 +2,13 @@ import { type Batch, type Charter, LIMITS, type ResultCertificate, txIdsOf } fro
 import type { Chain, Clock, Courier, CourierCheck, OpenOutcomes } from "@quorate/ports";
 import { Job, type Problems, runTogether, type Options } from "@quorate/runtime";
 import type { Exchange } from "./exchange.ts";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 
 type Send = (certificate: ResultCertificate, charter: Charter, call: Options) => Promise<unknown>;
 
 export interface CallbackCourierDependencies {
   readonly clock: Clock;
-  readonly store: Pick<LogStore, "tally">;
+  readonly store: Pick<LocalLog, "tally">;
   readonly exchange: Exchange;
   readonly chain: Pick<Chain, "recordsOf">;
   /** Pays for a delivery, and resolves when it is in a block. Null leaves that to other trustees, or to an attached courier. */

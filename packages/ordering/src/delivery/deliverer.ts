@@ -9,13 +9,13 @@ import type {
 } from "@quorate/ports";
 import { Problems, type Options } from "@quorate/runtime";
 import { CallbackCourier, type CallbackCourierDependencies } from "./callback-courier.ts";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import { Turns, type TurnsDependencies } from "./turns.ts";
 import { UnverifiedResults } from "./unverified-results.ts";
 
 export interface DelivererDependencies extends TurnsDependencies, CallbackCourierDependencies {
   readonly logger: Logger;
-  readonly store: LogStore;
+  readonly store: LocalLog;
 }
 
 /** Hands the log's outcomes to a courier when this trustee's turn comes. */

@@ -21,13 +21,14 @@ import type {
   SignatureExchange,
   SignatureRequests,
 } from "@quorate/ports";
-import type { LogStore, Tell } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
+import type { Tell } from "../peers/notes.ts";
 
 export interface ExchangeDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly tell: Tell;
-  readonly store: Pick<LogStore, "publish" | "tally">;
+  readonly store: Pick<LocalLog, "publish" | "tally">;
   readonly recover: Recover;
   readonly domain: SigningDomain;
   /** From then on the cosigner gets no batch, and its answers are dropped. */

@@ -1,11 +1,11 @@
 import type { Batch, PeerId, TxId } from "@quorate/core";
 import type { Clock, OpenResult, OpenOutcomes } from "@quorate/ports";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 
 export interface TurnsDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
-  readonly store: Pick<LogStore, "tally" | "isOnline" | "roster">;
+  readonly store: Pick<LocalLog, "tally" | "isOnline" | "roster">;
   /** Whether this node has seen the value at a final block, or enough signatures for the abort. */
   readonly isDone: (txId: TxId) => boolean;
   /** How long each further trustee waits for the one before it, in ms. */

@@ -7,11 +7,11 @@ import {
   type SigningDomain,
   signingDigest,
 } from "@quorate/core";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import type { Tell } from "../peers/notes.ts";
 
 export interface CharterRelayDependencies {
-  readonly store: Pick<LogStore, "blocks" | "offered" | "publish">;
+  readonly store: Pick<LocalLog, "blocks" | "offered" | "publish">;
   readonly verified: () => readonly SignedCharter[];
   readonly tell: Tell;
   readonly recover: Recover;

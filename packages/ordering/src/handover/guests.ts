@@ -1,11 +1,11 @@
 import { faultsOf } from "@quorate/consensus";
 import type { Charter, PeerId } from "@quorate/core";
 import type { NodeCharters } from "@quorate/ports";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 
 export interface GuestSources {
   readonly self: PeerId;
-  readonly store: Pick<LogStore, "tally" | "offered">;
+  readonly store: Pick<LocalLog, "tally" | "offered">;
   readonly charters: NodeCharters;
   /** By the wall clock. */
   readonly nowMs: number;

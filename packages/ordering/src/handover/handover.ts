@@ -1,11 +1,11 @@
 import type { Replica } from "@quorate/consensus";
 import type { PeerId, SignedCharter } from "@quorate/core";
 import type { Clock, Logger, NodeCharters } from "@quorate/ports";
-import { fittingOneBlock, maySkipCharters } from "../application/charter-change.ts";
-import type { Mempool } from "../application/mempool.ts";
-import type { TallyDependencies } from "../application/tally.ts";
-import { COST_MS } from "../host/costs.ts";
-import type { LogStore } from "../log-store.ts";
+import { fittingOneBlock, maySkipCharters } from "../replicated/charter-change.ts";
+import type { Mempool } from "../mempool/mempool.ts";
+import type { TallyDependencies } from "../replicated/tally-state.ts";
+import { COST_MS } from "../peers/costs.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import type { NoteOf, Tell } from "../peers/notes.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { CharterRelay } from "./charter-relay.ts";
@@ -18,7 +18,7 @@ export interface HandoverDependencies extends TallyDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly store: LogStore;
+  readonly store: LocalLog;
   readonly tell: Tell;
   readonly network: PeerNetwork;
   readonly mempool: Mempool;

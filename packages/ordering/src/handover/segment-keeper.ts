@@ -1,13 +1,13 @@
 import { emptyJournal, type Journal, type Replica, restore } from "@quorate/consensus";
 import type { Charter, Epoch, SignedCharter } from "@quorate/core";
 import type { Logger } from "@quorate/ports";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import { readHalt, writeHalt } from "./halt.ts";
 import { type Segment, segmentAfter } from "./segments.ts";
 
 export interface SegmentKeeperDependencies {
   readonly logger: Logger;
-  readonly store: Pick<LogStore, "blocks" | "tally">;
+  readonly store: Pick<LocalLog, "blocks" | "tally">;
   /** The charters that this node has found in the contract. */
   readonly verified: () => readonly SignedCharter[];
 }

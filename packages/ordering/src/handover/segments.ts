@@ -1,5 +1,5 @@
 import type { Charter, LogRestart, SignedCharter } from "@quorate/core";
-import type { Head } from "../application/state.ts";
+import type { Head } from "../replicated/state.ts";
 
 /**
  * The blocks between two restarts of the log. Each segment has its own signing domain, so a trustee

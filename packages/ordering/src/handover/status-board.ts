@@ -1,7 +1,7 @@
 import { isPrepared, type Replica, type Statement } from "@quorate/consensus";
 import { type Charter, fromBase64, type PeerId, utf8, type Verify } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import type { NoteOf } from "../peers/notes.ts";
 import type { Survey, NodeStatus } from "./survey.ts";
 import type { SegmentKeeper } from "./segment-keeper.ts";
@@ -11,7 +11,7 @@ export interface StatusBoardDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly verify: Verify;
-  readonly store: Pick<LogStore, "tally" | "isOnline">;
+  readonly store: Pick<LocalLog, "tally" | "isOnline">;
   readonly segments: SegmentKeeper;
 }
 

@@ -2,16 +2,16 @@ import { quorumSizeOf } from "@quorate/consensus";
 import { type Epoch, LIMITS, type PeerId, type ResultItem, type TxId } from "@quorate/core";
 import type { Chain, Clock, Logger, NodeCharters } from "@quorate/ports";
 import { Job, Problems, type Options } from "@quorate/runtime";
-import { awaitsExpiry } from "../application/expiry.ts";
+import { awaitsExpiry } from "../replicated/expiry.ts";
 import type { Exchange } from "../delivery/exchange.ts";
-import type { LogStore } from "../log-store.ts";
-import type { Tx } from "../application/state.ts";
+import type { LocalLog } from "../peers/local-log.ts";
+import type { Tx } from "../replicated/state.ts";
 
 export interface StrandedClaimsDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly store: Pick<LogStore, "tally" | "state" | "isOnline">;
+  readonly store: Pick<LocalLog, "tally" | "state" | "isOnline">;
   readonly chain: Pick<Chain, "recordsOf">;
   readonly exchange: Pick<Exchange, "certify">;
   readonly charters: NodeCharters;

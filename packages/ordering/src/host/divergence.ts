@@ -1,15 +1,15 @@
 import type { Block } from "@quorate/consensus";
 import { LogPace } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/ports";
-import { DivergedError } from "../application/apply-block.ts";
-import { stateHashIn } from "../application/state-hash.ts";
-import type { LogStore } from "../log-store.ts";
+import { DivergedError } from "../replicated/apply-block.ts";
+import { stateHashIn } from "../replicated/state-hash.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 
 export interface DivergenceDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly directory: string;
-  readonly store: Pick<LogStore, "state" | "tally">;
+  readonly store: Pick<LocalLog, "state" | "tally">;
 }
 
 /** Whether this node's state differs from a quorum's. Only a new state ends that. */

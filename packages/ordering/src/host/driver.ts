@@ -17,9 +17,9 @@ import {
 } from "@quorate/core";
 import type { Clock, Logger, VoteSigner } from "@quorate/ports";
 import type { Segment } from "../handover/segments.ts";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
-import { COST_MS } from "./costs.ts";
+import { COST_MS } from "../peers/costs.ts";
 
 /** What consensus asks of the state machine whose blocks it orders. */
 export interface Application {
@@ -50,7 +50,7 @@ export interface DriverDependencies {
   readonly logger: Logger;
   readonly signer: VoteSigner;
   readonly verify: Verify;
-  readonly store: LogStore;
+  readonly store: LocalLog;
   readonly network: PeerNetwork;
   readonly yieldTurn: () => Promise<void>;
 }

@@ -1,6 +1,6 @@
 import type { Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
-import type { ReplicatedTally } from "../application/tally.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { logStatus } from "./log-status.ts";
 

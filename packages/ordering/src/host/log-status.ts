@@ -1,6 +1,6 @@
 import { leaderOf, quorumSizeOf, type Replica } from "@quorate/consensus";
 import type { LogStatus } from "@quorate/ports";
-import type { ReplicatedTally } from "../application/tally.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 
 /** @param nowMs by the monotonic clock */

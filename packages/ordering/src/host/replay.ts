@@ -1,9 +1,9 @@
 import { type Block, type Certified, hashOf } from "@quorate/consensus";
-import { applyBlock, type ReplicatedState } from "../application/apply-block.ts";
+import { applyBlock } from "../replicated/apply-block.ts";
 import type { OwnSnapshots } from "../snapshots/own-snapshots.ts";
-import type { BlockLog } from "../storage/log-storage.ts";
+import type { BlockLog, StoredState } from "../storage/log-storage.ts";
 
-export interface ReplayDependencies extends ReplicatedState {
+export interface ReplayDependencies extends StoredState {
   readonly directory: string;
   readonly blocks: BlockLog;
   readonly own: OwnSnapshots;

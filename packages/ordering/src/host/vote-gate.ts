@@ -1,12 +1,12 @@
 import type { Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "../peers/local-log.ts";
 
 export interface VoteGateDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
-  readonly store: LogStore;
+  readonly store: LocalLog;
 }
 
 /** Another process with this key answers within so long, once the peers know of both. In ms. */

@@ -22,8 +22,8 @@ import {
   wholeNumber,
 } from "@quorate/core";
 import { readPart } from "@quorate/ledger";
-import { readAnchor } from "../reports/reports.ts";
-import { SNAPSHOT_NOTES } from "../snapshots/notes.ts";
+import { readAnchor } from "../replicated/reports.ts";
+import { SNAPSHOT_NOTES } from "./snapshot-notes.ts";
 
 /** Proposed charters that one trustee may hold before the others. */
 export const PROPOSALS_MAX = 8;
@@ -51,6 +51,12 @@ const approvals = listOf(
 const marks = fieldsOf({ settle: wholeNumber, deadline: wholeNumber });
 const proposal = fieldsOf({ charter: readCharter, approvals });
 export type Proposal = ReadBy<typeof proposal>;
+
+/** What a trustee has proposed or approved. `source` is null for this one's own. */
+export interface Offered {
+  readonly source: PeerId | null;
+  readonly proposals: readonly Proposal[];
+}
 
 /** What trustees tell each other beside the log. Nothing of it is ordered, and all of it is a claim. */
 const NOTES = {

@@ -1,7 +1,7 @@
 import { quorumSizeOf, type Replica } from "@quorate/consensus";
 import { type PeerId, utf8 } from "@quorate/core";
 import type { Gossip, PeerLink, Presence } from "@quorate/ports";
-import type { LogStore } from "../log-store.ts";
+import type { LocalLog } from "./local-log.ts";
 
 export interface PeerNetworkDependencies {
   readonly self: PeerId;
@@ -29,7 +29,7 @@ export class PeerNetwork {
   }
 
   /** Also links these peers, which follow the log and sign no blocks. */
-  setGuests(guests: readonly PeerId[], store: LogStore): void {
+  setGuests(guests: readonly PeerId[], store: LocalLog): void {
     if (guests.join() === this.#guests.join()) return;
     this.#guests = guests;
     this.refresh(store);
@@ -43,7 +43,7 @@ export class PeerNetwork {
   }
 
   /** Call it every few seconds. It counts the unbanned trustees that are able to sign. */
-  beat(store: LogStore, { self, standing, peers }: Replica): void {
+  beat(store: LocalLog, { self, standing, peers }: Replica): void {
     const { tally } = store;
     const isAble = (peer: PeerId): boolean =>
       peer === self ? standing !== "rejoining" : store.isOnline(peer) && !peers.get(peer)?.rejoin;
@@ -59,7 +59,7 @@ export class PeerNetwork {
   }
 
   /** A ban with proof ends the link too, unless the log would stop for lack of trustees. */
-  refresh(store: LogStore): void {
+  refresh(store: LocalLog): void {
     const { self, gossip, peers } = this.#deps;
     const members = store.tally.committee;
     const fit = members.filter((peerId) => !store.tally.isKnown({ peerId }));

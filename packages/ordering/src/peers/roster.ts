@@ -1,7 +1,7 @@
 import { charterToJson, type PeerId } from "@quorate/core";
 import type { Change, Clock, PeerLink, Presence } from "@quorate/ports";
-import type { LogReader } from "../log-reader.ts";
-import type { NoteOf, Tell } from "./notes.ts";
+import type { BlockLog } from "../storage/log-storage.ts";
+import type { NoteOf, Offered, Tell } from "./notes.ts";
 
 export interface RosterDependencies {
   readonly self: PeerId;
@@ -11,20 +11,24 @@ export interface RosterDependencies {
 }
 
 /** Where the roster keeps what it has heard, and tells the node of it. */
-type Store = LogReader & { publish(changes: readonly Change[]): void };
+export interface RosterStore {
+  readonly blocks: BlockLog;
+  offered(source?: string): Offered[];
+  publish(changes: readonly Change[]): void;
+}
 
 /** A peer without a hello for so long is offline, in ms. */
 const PRESENCE_MS = 10_000;
 
 /** Which trustees are online, which can deliver, and which charters they propose. All that comes with their hellos. */
 export class Roster {
-  readonly #store: Store;
+  readonly #store: RosterStore;
   readonly #deps: RosterDependencies;
   readonly #online = new Map<PeerId, { readonly presence: Presence; readonly atMs: number }>();
   readonly #unable = new Set<PeerId>();
   #proposals = "[]";
 
-  constructor(store: Store, dependencies: RosterDependencies) {
+  constructor(store: RosterStore, dependencies: RosterDependencies) {
     this.#store = store;
     this.#deps = dependencies;
     store.blocks.note("online", "", []);

@@ -1,6 +1,6 @@
 import type { Anchor, BlockRef, Chain, FinalityMode, ReadAnchorAt } from "@quorate/ports";
 import type { Options } from "@quorate/runtime";
-import { isSameAnchor } from "./reports.ts";
+import { isSameAnchor } from "../replicated/reports.ts";
 
 export interface AnchorWatchDependencies {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt">;

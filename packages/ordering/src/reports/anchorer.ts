@@ -20,11 +20,11 @@ import {
   type TrusteeSigner,
 } from "@quorate/ports";
 import { Job, Problems, runTogether, type Options } from "@quorate/runtime";
-import type { LogLedger } from "../application/log-ledger.ts";
-import type { ReplicatedTally } from "../application/tally.ts";
+import type { LogLedger } from "./log-ledger.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
 import type { Tell } from "../peers/notes.ts";
 import { AnchorWatch, type AnchorWatchDependencies } from "./anchor-watch.ts";
-import type { OwnReports } from "./own-reports.ts";
+import type { OwnReports } from "../mempool/own-reports.ts";
 
 export interface Anchoring extends AnchorWatchDependencies {
   readonly certifier: TrusteeSigner;

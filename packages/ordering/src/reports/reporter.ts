@@ -1,7 +1,7 @@
 import type { PeerId, TxId } from "@quorate/core";
 import type { Check, FindRecords } from "@quorate/ports";
 import type { Options } from "@quorate/runtime";
-import type { Mempool } from "../application/mempool.ts";
+import type { Mempool } from "../mempool/mempool.ts";
 import type { NoteOf } from "../peers/notes.ts";
 import { Anchorer, type AnchorerDependencies, type Anchoring } from "./anchorer.ts";
 import { PlaceSearch } from "./place-search.ts";

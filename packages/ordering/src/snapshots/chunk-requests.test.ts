@@ -1,7 +1,7 @@
 import { SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { ChunkRequests } from "./chunk-requests.ts";
-import { compress, sha256Hex } from "./format.ts";
+import { compress, sha256Hex } from "../storage/snapshot-format.ts";
 
 test("chunks that take too long on a shared link are still taken", async () => {
   const clock = new SimClock();

@@ -1,7 +1,7 @@
 import type { PeerId } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import type { NoteOf, Tell } from "../peers/notes.ts";
-import { type ChunkName, openChunk } from "./format.ts";
+import { type ChunkName, openChunk } from "../storage/snapshot-format.ts";
 
 export interface ChunkRequestDependencies {
   readonly clock: Clock;

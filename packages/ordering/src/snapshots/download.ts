@@ -1,4 +1,4 @@
-import { DivergedError } from "../application/apply-block.ts";
+import { DivergedError } from "../replicated/apply-block.ts";
 import type { SnapshotStore } from "../storage/snapshot-store.ts";
 import {
   type ChunkName,
@@ -8,7 +8,7 @@ import {
   type Manifest,
   partChunksOf,
   type SignedSnapshot,
-} from "./format.ts";
+} from "../storage/snapshot-format.ts";
 
 /** Names that are looked up before their turn. Enough to keep all peers busy. */
 const AHEAD = 128;

@@ -1,10 +1,11 @@
 import { emptySnapshot } from "@quorate/core";
 import type { Change } from "@quorate/ports";
-import { DivergedError, type ReplicatedState } from "../application/apply-block.ts";
-import { changesOf } from "../application/changes.ts";
-import { decodeFields, decodeHead, decodeId, idOfLine } from "../application/state-codec.ts";
+import type { StoredState } from "../storage/log-storage.ts";
+import { DivergedError } from "../replicated/apply-block.ts";
+import { changesOf } from "../replicated/changes.ts";
+import { decodeFields, decodeHead, decodeId, idOfLine } from "../replicated/state-codec.ts";
 import { segmentAfter } from "../handover/segments.ts";
-import type { Head, Tx, Violation } from "../application/state.ts";
+import type { Head, Tx, Violation } from "../replicated/state.ts";
 import type { StateStore } from "../storage/state-store.ts";
 import {
   type ChunkName,
@@ -13,10 +14,10 @@ import {
   type LedgerFile,
   type Manifest,
   partChunksOf,
-} from "./format.ts";
+} from "../storage/snapshot-format.ts";
 import { IDS_PER_TURN } from "./take.ts";
 
-export interface InstallDependencies extends ReplicatedState {
+export interface InstallDependencies extends StoredState {
   /** Tells the running node, as if blocks had made these changes. */
   readonly publish: (changes: readonly Change[]) => void;
   readonly yieldTurn: () => Promise<void>;
@@ -27,7 +28,7 @@ export interface InstallDependencies extends ReplicatedState {
  * The snapshot's own charters tell, because the node may not have found them in the contract yet.
  * @throws DivergedError
  */
-export function checkBuildsOnState(manifest: Manifest, { state, tally }: ReplicatedState): void {
+export function checkBuildsOnState(manifest: Manifest, { state, tally }: StoredState): void {
   const { charters } = decodeHead(state.snapshots.read(manifest.head).toString());
   const { head } = tally;
   if (segmentAfter(head, charters).isDropped)
@@ -95,7 +96,7 @@ function putFiles(files: readonly LedgerFile[], state: StateStore): void {
  * @param writtenBefore the store's last write before the installation
  * @returns what the node must hear. As after a start, it reads a finished id only when it needs it
  */
-function putId(line: string, writtenBefore: number, { state, tally }: ReplicatedState): Change[] {
+function putId(line: string, writtenBefore: number, { state, tally }: StoredState): Change[] {
   const txId = idOfLine(line);
   const written = state.lastWriteOf(txId);
   if (written > writtenBefore) return [];

@@ -1,12 +1,11 @@
 import type { Logger } from "@quorate/ports";
-import type { ReplicatedState } from "../application/apply-block.ts";
-import type { BlockLog } from "../storage/log-storage.ts";
-import { type HeldSnapshot, type Manifest, SNAPSHOT_LIMITS } from "./format.ts";
+import type { BlockLog, StoredState } from "../storage/log-storage.ts";
+import { type HeldSnapshot, type Manifest, SNAPSHOT_LIMITS } from "../storage/snapshot-format.ts";
 import { type SignatureDependencies, withOwnSignature } from "./signatures.ts";
 import { isSnapshotDue, takeSnapshot } from "./take.ts";
 
 export interface OwnSnapshotDependencies
-  extends ReplicatedState,
+  extends StoredState,
     Pick<SignatureDependencies, "self" | "first" | "signer"> {
   readonly logger: Logger;
   readonly blocks: BlockLog;

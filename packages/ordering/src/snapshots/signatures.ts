@@ -1,18 +1,7 @@
 import { faultsOf, quorumSizeOf } from "@quorate/consensus";
-import {
-  type Charter,
-  fromBase64,
-  LIMITS,
-  type PeerId,
-  toBase64,
-  utf8,
-  type Verify,
-} from "@quorate/core";
+import { type Charter, fromBase64, type PeerId, toBase64, utf8, type Verify } from "@quorate/core";
 import type { NodeCharters, VoteSigner } from "@quorate/ports";
-import type { SignedSnapshot } from "./format.ts";
-
-/** The trustees of a few charters. The oldest signature gives way. */
-export const SIGNATURES_MAX = 3 * LIMITS.trusteesMax;
+import { SIGNATURES_MAX, type SignedSnapshot } from "../storage/snapshot-format.ts";
 
 export interface SignatureDependencies {
   readonly self: PeerId;

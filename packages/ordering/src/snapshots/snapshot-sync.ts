@@ -1,12 +1,17 @@
 import { LogPace, type PeerId, toBase64 } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/ports";
-import { DivergedError } from "../application/apply-block.ts";
-import { COST_MS } from "../host/costs.ts";
+import { DivergedError } from "../replicated/apply-block.ts";
+import { COST_MS } from "../peers/costs.ts";
 import type { NoteOf, Tell } from "../peers/notes.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { type ChunkFailure, ChunkRequests } from "./chunk-requests.ts";
 import { Download } from "./download.ts";
-import { type HeldSnapshot, heightOf, type Manifest, type SignedSnapshot } from "./format.ts";
+import {
+  type HeldSnapshot,
+  heightOf,
+  type Manifest,
+  type SignedSnapshot,
+} from "../storage/snapshot-format.ts";
 import { checkBuildsOnState, type InstallDependencies, installSnapshot } from "./install.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
 import { isCertified, type SignatureDependencies, withSignatures } from "./signatures.ts";

@@ -1,9 +1,9 @@
 import { assert, utf8 } from "@quorate/core";
-import type { ReplicatedState } from "../application/apply-block.ts";
-import { toCanonical } from "../application/canonical.ts";
-import { encodeHead, encodeId } from "../application/state-codec.ts";
+import type { StoredState } from "../storage/log-storage.ts";
+import { toCanonical } from "../replicated/canonical.ts";
+import { encodeHead, encodeId } from "../replicated/state-codec.ts";
 import type { SnapshotStore } from "../storage/snapshot-store.ts";
-import type { Head } from "../application/state.ts";
+import type { Head } from "../replicated/state.ts";
 import {
   type ChunkName,
   type HeldSnapshot,
@@ -12,7 +12,7 @@ import {
   type Lifetime,
   type Manifest,
   SNAPSHOT_LIMITS,
-} from "./format.ts";
+} from "../storage/snapshot-format.ts";
 import { ledgerFilesSince } from "./ledger-files.ts";
 
 /** Some 10 ms of work, after which the process's other work may run. */
@@ -30,7 +30,7 @@ export function isSnapshotDue({ logChars }: Head, last: Manifest | null): boolea
  */
 export async function takeSnapshot(
   last: Manifest | null,
-  { state, tally, ledger }: ReplicatedState,
+  { state, tally, ledger }: StoredState,
   yieldTurn: () => Promise<void>,
 ): Promise<HeldSnapshot> {
   const { snapshots } = state;

@@ -1,4 +1,5 @@
 import type { Certified, Journal } from "@quorate/consensus";
+import type { ReplicatedState } from "../replicated/apply-block.ts";
 import type { StateStore } from "./state-store.ts";
 
 /**
@@ -24,6 +25,11 @@ export interface BlockLog {
   /** @param source "%", the default, stands for all */
   notes<T>(kind: string, source?: string): T[];
   close(): void;
+}
+
+/** The replicated state with its whole store, which also holds the snapshots. */
+export interface StoredState extends ReplicatedState {
+  readonly state: StateStore;
 }
 
 /** All that a node keeps of the log. */

@@ -7,7 +7,7 @@ import {
   votesOfPart,
 } from "@quorate/core";
 import { LRUCache } from "lru-cache";
-import type { VotePlace } from "../application/state.ts";
+import type { VotePlace } from "../replicated/state.ts";
 import type { Database } from "./database.ts";
 
 export const PART_SCHEMA =

@@ -9,7 +9,7 @@ import {
   openChunk,
   sha256Hex,
   SNAPSHOT_LIMITS,
-} from "../snapshots/format.ts";
+} from "./snapshot-format.ts";
 import { type Database, pack } from "./database.ts";
 
 export const SNAPSHOT_SCHEMA = `

@@ -17,9 +17,10 @@ import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
 import { PART_SCHEMA, PartStore } from "./part-store.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
-import { CLOCKS, type Clock } from "../application/payload.ts";
-import type { Head, Tx, Violation } from "../application/state.ts";
-import { decodeFields, decodeRow, encodeRow, type StoredId } from "../application/state-codec.ts";
+import { CLOCKS, type Clock } from "../replicated/payload.ts";
+import { type Head, idOf, type Tx, type Violation } from "../replicated/state.ts";
+import type { StateTables } from "../replicated/state-tables.ts";
+import { decodeFields, decodeRow, encodeRow, type StoredId } from "../replicated/state-codec.ts";
 
 /**
  * Under version 1 of the rules an id is a packed row of `tx`, and one of `vote` for each vote, as
@@ -50,7 +51,7 @@ const FORMAT: SqliteFormat = {
  * before the blocks that could rebuild it are pruned. Its owner reads its own writes. A command
  * beside the node reads what was committed.
  */
-export class StateStore {
+export class StateStore implements StateTables {
   readonly db: Database;
   readonly parts: PartStore;
   readonly snapshots: SnapshotStore;
@@ -132,7 +133,6 @@ export class StateStore {
     return { ...tx, snapshot: { ...tx.snapshot, votes } };
   }
 
-  /** Under version 1 of the rules. @param before the votes that are stored already */
   putTx(tx: Tx, before: TxSnapshot["votes"]): void {
     const { txId, votes } = tx.snapshot;
     this.#replace(tx, pack({ ...tx, snapshot: { ...tx.snapshot, votes: null, violations: null } }));
@@ -142,7 +142,6 @@ export class StateStore {
         this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
   }
 
-  /** Under version 2. @param row the id as `encodeRow` writes it */
   putRow(tx: Tx, row: string): void {
     this.#replace(tx, row);
     this.db.run("DELETE FROM vote WHERE tx = ?", tx.snapshot.txId);
@@ -197,7 +196,6 @@ export class StateStore {
     return this.db.column(sql, id, limit);
   }
 
-  /** The ids whose clock began after one height and not after another, oldest first. */
   running(clock: Clock, after: number, through: number, limit: number): TxId[] {
     const sql = `SELECT id FROM tx WHERE ${clock} > ? AND ${clock} <= ? ORDER BY ${clock}, id LIMIT ?`;
     return this.db.column(sql, after, through, limit);
@@ -270,6 +268,3 @@ export class StateStore {
     },
   };
 }
-
-export const idOf = ({ txId, peerId, type }: Pick<Violation, "txId" | "peerId" | "type">): string =>
-  `${txId}/${peerId}/${type}`;

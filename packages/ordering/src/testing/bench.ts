@@ -14,12 +14,12 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
-import { applyBlock } from "../application/apply-block.ts";
-import { LogLedger } from "../application/log-ledger.ts";
-import { Mempool } from "../application/mempool.ts";
-import { formatPayload, type Payload, parsePayload } from "../application/payload.ts";
+import { applyBlock } from "../replicated/apply-block.ts";
+import { LogLedger } from "../reports/log-ledger.ts";
+import { Mempool } from "../mempool/mempool.ts";
+import { formatPayload, type Payload, parsePayload } from "../replicated/payload.ts";
 import { StateStore } from "../storage/state-store.ts";
-import { ReplicatedTally } from "../application/tally.ts";
+import { ReplicatedTally } from "../replicated/tally.ts";
 
 export const DOMAIN = { chainId: 31_337, contract: addressOf("11") };
 

@@ -10,10 +10,10 @@ import {
   quorumSizeOf,
   signedText,
 } from "../../../../packages/consensus/src/messages.ts";
-import { applyBlock } from "../../../../packages/ordering/src/application/apply-block.ts";
-import { LogLedger } from "../../../../packages/ordering/src/application/log-ledger.ts";
-import { formatPayload, NO_MARKS } from "../../../../packages/ordering/src/application/payload.ts";
-import { ReplicatedTally } from "../../../../packages/ordering/src/application/tally.ts";
+import { applyBlock } from "../../../../packages/ordering/src/replicated/apply-block.ts";
+import { LogLedger } from "../../../../packages/ordering/src/reports/log-ledger.ts";
+import { formatPayload, NO_MARKS } from "../../../../packages/ordering/src/replicated/payload.ts";
+import { ReplicatedTally } from "../../../../packages/ordering/src/replicated/tally.ts";
 import { OwnSnapshots } from "../../../../packages/ordering/src/snapshots/own-snapshots.ts";
 import { withOwnSignature } from "../../../../packages/ordering/src/snapshots/signatures.ts";
 import { BlockStore } from "../../../../packages/ordering/src/storage/block-store.ts";

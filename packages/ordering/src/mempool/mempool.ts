@@ -18,12 +18,20 @@ import {
   type VoteRecorder,
 } from "@quorate/ports";
 import { conflictOf, countWrites, News } from "@quorate/runtime";
-import { type Notes, OwnReports } from "../reports/own-reports.ts";
+import { type Notes, OwnReports } from "./own-reports.ts";
 import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
 import { QuotaVotes } from "./quota-votes.ts";
-import { type Clock, CLOCKS, formatPayload, type Marks, PAYLOAD_MAX } from "./payload.ts";
+import {
+  type Clock,
+  CLOCKS,
+  formatPayload,
+  type Marks,
+  PAYLOAD_MAX,
+} from "../replicated/payload.ts";
 import type { StateStore } from "../storage/state-store.ts";
-import { type Executed, keyOf, type ReplicatedTally, type Standing } from "./tally.ts";
+import type { Executed } from "../replicated/block-execution.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
+import { keyOf, type VoteStanding } from "../replicated/tally-state.ts";
 
 export interface MempoolDependencies extends RecorderHooks {
   readonly self: PeerId;
@@ -153,7 +161,7 @@ export class Mempool implements VoteRecorder {
     if (standing !== "NEW" && standing !== "EARLY") this.#settle(waiting, standing);
   }
 
-  #settle(waiting: Waiting, kind: Exclude<Standing, "NEW" | "EARLY"> | "STOPPED"): void {
+  #settle(waiting: Waiting, kind: Exclude<VoteStanding, "NEW" | "EARLY"> | "STOPPED"): void {
     const { vote, waiters } = waiting;
     const rest = this.#byId.get(vote.vote.txId)?.filter((one) => one !== waiting) ?? [];
     if (rest.length > 0) this.#byId.set(vote.vote.txId, rest);

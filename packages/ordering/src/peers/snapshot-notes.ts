@@ -9,8 +9,7 @@ import {
   type Reader,
   textLike,
 } from "@quorate/core";
-import { CHUNK_NAME } from "./format.ts";
-import { SIGNATURES_MAX } from "./signatures.ts";
+import { CHUNK_NAME, SIGNATURES_MAX } from "../storage/snapshot-format.ts";
 
 const name = textLike(CHUNK_NAME, "a chunk's name");
 const signature = fieldsOf({

@@ -1,8 +1,14 @@
 import { parseBytes32, type PeerId, type Receipt, type TxId, unwrap } from "@quorate/core";
 import { type Anchor, type Change, type Clock, type RecordPlace, StoreError } from "@quorate/ports";
-import type { ReplicatedTally } from "../application/tally.ts";
+import type { ReplicatedTally } from "../replicated/tally.ts";
 import type { BlockLog } from "../storage/log-storage.ts";
-import { type Delivery, isSameAnchor, leadingRun, type Reports, REPORTS_MAX } from "./reports.ts";
+import {
+  type Delivery,
+  isSameAnchor,
+  leadingRun,
+  type Reports,
+  REPORTS_MAX,
+} from "../replicated/reports.ts";
 
 export type Notes = Pick<BlockLog, "note" | "notes">;
 

@@ -18,7 +18,7 @@ import {
   wholeNumber,
 } from "@quorate/core";
 import { fieldsOfPart, readPart } from "@quorate/ledger";
-import { readAnchor, readDeliveries, readReceipts } from "../reports/reports.ts";
+import { readAnchor, readDeliveries, readReceipts } from "./reports.ts";
 
 /** An id's settle window, its deadline, and the day after which its votes are archived. */
 export const CLOCKS = ["settle", "deadline", "day"] as const;

@@ -1,5 +1,5 @@
 import type { Clock as MonotonicClock } from "@quorate/ports";
-import { CLOCKS, type Clock, type Marks, NO_MARKS } from "./payload.ts";
+import { CLOCKS, type Clock, type Marks, NO_MARKS } from "../replicated/payload.ts";
 
 interface Timer {
   /** Of the block that started the clock. */

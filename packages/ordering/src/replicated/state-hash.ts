@@ -4,7 +4,7 @@ import { isRecord, ok, parseJson } from "@quorate/core";
 import type { Head } from "./state.ts";
 import { toCanonical } from "./canonical.ts";
 import { encodeRow } from "./state-codec.ts";
-import type { Executed } from "./tally.ts";
+import type { Executed } from "./block-execution.ts";
 
 /**
  * SHA-256 over all that a block has written. The head still holds the hash before the block, so

@@ -1,14 +1,15 @@
 import type { Block } from "@quorate/consensus";
-import type { StateStore } from "../storage/state-store.ts";
-import type { LogLedger } from "./log-ledger.ts";
+import type { Executed } from "./block-execution.ts";
+import type { ReplicatedLedger } from "./ledger.ts";
 import { nextStateHash, stateHashIn } from "./state-hash.ts";
-import type { Executed, ReplicatedTally } from "./tally.ts";
+import type { StateTables } from "./state-tables.ts";
+import type { ReplicatedTally } from "./tally.ts";
 
 /** All that final blocks change. */
 export interface ReplicatedState {
-  readonly state: StateStore;
+  readonly state: StateTables;
   readonly tally: ReplicatedTally;
-  readonly ledger: LogLedger;
+  readonly ledger: ReplicatedLedger;
 }
 
 /** c trustees have signed another state than this node has. */

@@ -12,17 +12,17 @@ import {
 import { fieldsOfPart } from "@quorate/ledger";
 import type { Clock } from "@quorate/ports";
 import { News } from "@quorate/runtime";
-import type { Mempool } from "../application/mempool.ts";
-import { COST_MS } from "../host/costs.ts";
-import type { LogStore } from "../log-store.ts";
-import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "./notes.ts";
+import type { Mempool } from "./mempool.ts";
+import { COST_MS } from "../peers/costs.ts";
+import type { LocalLog } from "../peers/local-log.ts";
+import { type NoteOf, type Tell, WAITING_VOTES_MAX } from "../peers/notes.ts";
 
 export interface ClockPollDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly verify: Verify;
   readonly tell: Tell;
-  readonly store: LogStore;
+  readonly store: LocalLog;
   readonly mempool: Mempool;
   /** During an installation the state lacks ids, so it can't tell which clocks run. */
   readonly snapshots: { readonly isInstalling: boolean };

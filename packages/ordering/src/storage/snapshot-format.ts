@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
-import type { PeerId } from "@quorate/core";
+import { LIMITS, type PeerId } from "@quorate/core";
 import type { LedgerHead } from "@quorate/ports";
 
 // A snapshot is a tree of chunks, each named by its hash:
@@ -68,6 +68,9 @@ export interface Manifest {
   readonly ledger: LedgerHead;
   readonly files: readonly LedgerFile[];
 }
+
+/** The trustees of a few charters. The oldest signature gives way. */
+export const SIGNATURES_MAX = 3 * LIMITS.trusteesMax;
 
 /** What trustees sign. */
 export interface SignedSnapshot {

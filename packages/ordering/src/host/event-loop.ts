@@ -1,0 +1,115 @@
+import { type Event, readPacket } from "@quorate/consensus";
+import { ok, parseJson, type PeerId } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import { News, type Options } from "@quorate/runtime";
+import { COST_MS } from "../peers/costs.ts";
+import { readNote } from "../peers/notes.ts";
+import type { LogApplication } from "./log-application.ts";
+import type { LogParts } from "./parts.ts";
+import { routeNote } from "./route-note.ts";
+
+interface Queued {
+  readonly event: Event;
+  /** Told the work that the event has caused. Its sender's next packet waits for that. */
+  readonly onHandled?: (workMs: number) => void;
+}
+
+const BEAT_MS = 2_000;
+
+/** Takes the peers' messages, and feeds the driver one event at a time. Between two it does the upkeep. */
+export class EventLoop {
+  readonly #parts: LogParts;
+  readonly #application: LogApplication;
+  readonly #clock: Clock;
+  readonly #queue: Queued[] = [];
+  readonly #news = new News();
+  #beatDueMs = 0;
+
+  constructor(parts: LogParts, application: LogApplication, clock: Clock) {
+    this.#parts = parts;
+    this.#application = application;
+    this.#clock = clock;
+  }
+
+  /** A part may have new work. */
+  wake(): void {
+    this.#news.tell();
+  }
+
+  /** Rejects when the disk fails, or the state has diverged. */
+  async run(options: Options): Promise<void> {
+    const { driver, snapshots, store } = this.#parts;
+    const application = this.#application;
+    const clock = this.#clock;
+    while (!options.signal.aborted) {
+      const nowMs = clock.monotonicMs();
+      const upkeepDueMs = Math.min(application.commitDueMs, this.#beatDueMs);
+      if (nowMs >= upkeepDueMs) {
+        await this.#doUpkeep(nowMs);
+      } else if (snapshots.hasWork) {
+        const { height } = store.tally.head;
+        const isInstalled = await snapshots.work(options.signal);
+        if (isInstalled) await driver.handle(application.skipFrom(height), application);
+      } else if (this.#queue.length > 0 || nowMs >= driver.tickDueMs) {
+        // It stays in the queue meanwhile, so that its sender is released even if this throws.
+        const [queued] = this.#queue;
+        const workMs = await driver.handle(queued?.event ?? { kind: "tick" }, application);
+        if (queued !== undefined) this.#queue.shift();
+        queued?.onHandled?.(workMs);
+      } else {
+        const waitMs = Math.ceil(Math.min(upkeepDueMs, driver.tickDueMs) - nowMs);
+        const cancel = clock.schedule(waitMs, () => this.#news.tell());
+        await this.#news.next(options);
+        cancel();
+      }
+    }
+  }
+
+  /** Call it when `run` has ended, so that no peer's stream waits for an answer. */
+  releaseSenders(): void {
+    for (const { onHandled } of this.#queue.splice(0)) onHandled?.(0);
+  }
+
+  onConnect(peer: PeerId): void {
+    const { divergence, store, snapshots, handover } = this.#parts;
+    if (divergence.isFound) return;
+    store.roster.greet(peer);
+    snapshots.offer(peer);
+    handover.onConnect(peer);
+    this.#enqueue({ event: { kind: "connected", peer } });
+  }
+
+  /** @returns the work that the message has caused, in ms */
+  async receive(from: PeerId, data: Uint8Array, { signal }: Options): Promise<number> {
+    if (this.#parts.divergence.isFound) return COST_MS.packet;
+    const json = parseJson(Buffer.from(data).toString(), "", ok);
+    if (!json.ok || signal.aborted) return COST_MS.fault;
+    const packet = readPacket(json.value, "");
+    if (packet.ok) {
+      const event: Event = { kind: "packet", from, packet: packet.value };
+      return new Promise((onHandled) => this.#enqueue({ event, onHandled }));
+    }
+    const note = readNote(json.value);
+    const workMs = note && (await routeNote(from, note, this.#parts));
+    return workMs ?? COST_MS.note + data.length * COST_MS.noteByte;
+  }
+
+  #enqueue(queued: Queued): void {
+    this.#queue.push(queued);
+    this.#news.tell();
+  }
+
+  async #doUpkeep(nowMs: number): Promise<void> {
+    const { store, network, driver, mempool, snapshots, handover, ledger } = this.#parts;
+    if (nowMs >= this.#application.commitDueMs) this.#application.commit();
+    if (nowMs >= this.#beatDueMs) {
+      this.#beatDueMs = nowMs + BEAT_MS;
+      store.roster.beat();
+      network.beat(store, driver.replica);
+      store.blocks.note("day-timers", "", mempool.timers.save("day"));
+      snapshots.beat();
+      handover.beat();
+    }
+    await ledger.certify();
+  }
+}

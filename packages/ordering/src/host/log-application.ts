@@ -1,0 +1,142 @@
+import type { Block, Event, Replica } from "@quorate/consensus";
+import type { PeerId } from "@quorate/core";
+import type { Change, Clock, Logger } from "@quorate/ports";
+import type { Segment } from "../handover/segments.ts";
+import { applyBlock } from "../replicated/apply-block.ts";
+import { commitState } from "./commit-state.ts";
+import type { Application } from "./driver.ts";
+import { EmptyBlocks } from "./empty-blocks.ts";
+import type { LogParts } from "./parts.ts";
+
+export interface LogApplicationDependencies {
+  readonly self: PeerId;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** The state is committed so long after a block, in ms. A restart executes the blocks since then again. */
+const COMMIT_MS = 1_000;
+
+/** Answers what consensus asks, and tells the other parts what each final block has done. */
+export class LogApplication implements Application {
+  readonly #parts: LogParts;
+  readonly #deps: LogApplicationDependencies;
+  readonly #emptyBlocks: EmptyBlocks;
+  #commitDueMs = Infinity;
+
+  constructor(parts: LogParts, dependencies: LogApplicationDependencies) {
+    this.#parts = parts;
+    this.#deps = dependencies;
+    this.#emptyBlocks = new EmptyBlocks(dependencies.clock);
+  }
+
+  /** By the monotonic clock. */
+  get commitDueMs(): number {
+    return this.#commitDueMs;
+  }
+
+  align(replica: Replica): Replica {
+    const { handover, gate } = this.#parts;
+    const aligned = handover.segments.align(replica);
+    if (aligned === replica) return replica;
+    gate.onStanding(replica, aligned);
+    handover.review();
+    return aligned;
+  }
+
+  segment(): Segment {
+    return this.#parts.handover.segments.segment;
+  }
+
+  isHalted(): boolean {
+    return this.#parts.handover.segments.isHalted;
+  }
+
+  hasWork(): boolean {
+    return this.#parts.gate.awaitsBlocks || this.#parts.mempool.hasWork();
+  }
+
+  dueAfter(nowMs: number): number {
+    return this.#parts.mempool.dueAfter(nowMs);
+  }
+
+  propose(): string {
+    return this.#parts.mempool.payload();
+  }
+
+  isValid(block: Block): boolean {
+    const { store, handover, divergence } = this.#parts;
+    const isValid = store.tally.isValid(block, this.#deps.clock.nowMs(), handover.segments.opening);
+    if (!isValid) divergence.onInvalidProposal(block);
+    return isValid;
+  }
+
+  execute(block: Block): void {
+    const { self, clock } = this.#deps;
+    const { store, ledger, gate, mempool, poll } = this.#parts;
+    const executed = applyBlock(block, { state: store.state, tally: store.tally, ledger });
+    const { changes, written } = executed;
+    // A liar can sign any number of receipts.
+    if (written.length === 0 && changes.every(({ kind }) => kind === "receipts"))
+      this.#emptyBlocks.count();
+    mempool.onExecuted(executed, block.proposer === self);
+    poll.wake();
+    this.publish(changes);
+    gate.onExecuted();
+    this.#commitDueMs = Math.min(this.#commitDueMs, clock.monotonicMs() + COMMIT_MS);
+    if (ledger.isFull) this.commit();
+  }
+
+  afterBlock(): Promise<void> {
+    return this.#parts.snapshots.takeIfDue();
+  }
+
+  isIdling(): boolean {
+    return this.#emptyBlocks.areTooMany;
+  }
+
+  onPruned(): void {
+    this.#parts.snapshots.onPruned();
+  }
+
+  onStanding(before: Replica, after: Replica): void {
+    const { logger } = this.#deps;
+    const { standing, height } = after;
+    this.#parts.gate.onStanding(before, after);
+    if (standing !== "rejoining") return logger.info("this node signs blocks", { height });
+    logger.warn("the log's journal is missing or older, so this node rejoins before it signs");
+    this.#parts.node.noteGaps();
+  }
+
+  /** Tells of what a block or a snapshot has changed. */
+  publish(changes: readonly Change[]): void {
+    const { store, deliverer, handover, network } = this.#parts;
+    deliverer.onChanges(changes);
+    store.publish(changes);
+    // First, so that a trustee that leaves the committee keeps its connections.
+    if (changes.some(({ kind }) => kind === "config")) handover.review();
+    if (changes.some(({ kind }) => kind === "ban" || kind === "config")) network.refresh(store);
+  }
+
+  /** The state has jumped from this height to a snapshot. @returns the news for consensus */
+  skipFrom(height: number): Event {
+    const { store, node, mempool, poll, gate } = this.#parts;
+    const { head, committee } = store.tally;
+    // The node has not seen its own votes in the skipped blocks (I6).
+    node.noteGaps();
+    mempool.onSnapshot();
+    poll.wake();
+    gate.onExecuted();
+    const lastOwn = head.said.get(this.#deps.self)?.height ?? 0;
+    const proposedAt = lastOwn > height ? lastOwn : 0;
+    return { kind: "skipped", height: head.height + 1, parent: head.hash, committee, proposedAt };
+  }
+
+  commit(): void {
+    const { store, ledger, deliverer, snapshots } = this.#parts;
+    // An installation that was interrupted has left a head without its ids.
+    if (snapshots.isInstalling) return;
+    this.#commitDueMs = Infinity;
+    commitState(store, ledger, deliverer);
+  }
+}

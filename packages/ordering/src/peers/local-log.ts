@@ -1,0 +1,12 @@
+import type { PeerId } from "@quorate/core";
+import type { ReplicatedTally } from "../replicated/tally.ts";
+import type { StateStore } from "../storage/state-store.ts";
+import type { Roster, RosterStore } from "./roster.ts";
+
+/** What one node knows of the log: its files, the tally, and which peers are online. */
+export interface LocalLog extends RosterStore {
+  readonly state: StateStore;
+  readonly tally: ReplicatedTally;
+  readonly roster: Roster;
+  isOnline(peer: PeerId): boolean;
+}

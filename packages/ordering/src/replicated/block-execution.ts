@@ -1,0 +1,351 @@
+import { type Block, hashOf } from "@quorate/consensus";
+import {
+  addViolation,
+  applyWrites,
+  assert,
+  decide,
+  decideClaim,
+  emptySnapshot,
+  type EvidenceGrade,
+  hasEnded,
+  LIMITS,
+  outweighs,
+  type PeerId,
+  type ResultItem,
+  type Rules,
+  type SignedCharter,
+  statusWrites,
+  type TxId,
+  type TxSnapshot,
+  type TxWrites,
+  type VerifiedVote,
+  type Verify,
+} from "@quorate/core";
+import type { Anchor, BanEntry, Change, StandaloneViolation } from "@quorate/ports";
+import type { Opened } from "./block-validity.ts";
+import { changesOf } from "./changes.ts";
+import { attestationsNeeded } from "./charter-change.ts";
+import { attestExpiry } from "./expiry.ts";
+import { type Clock, CLOCKS, type Payload } from "./payload.ts";
+import { commonPlace, isSameAnchor, type Place, placesOf } from "./reports.ts";
+import { idOf, type Tx, type Violation } from "./state.ts";
+import { encodeRow } from "./state-codec.ts";
+import type { StateTables } from "./state-tables.ts";
+import { TALLY_MAX, type TallyState } from "./tally-state.ts";
+
+interface Commit {
+  readonly writes: TxWrites;
+  readonly before: TxSnapshot["status"];
+}
+
+/** What one block has done. */
+export interface Executed {
+  readonly height: number;
+  readonly timeMs: number;
+  /** As etcd's watch would tell of one commit. */
+  readonly changes: readonly Change[];
+  /** Results that f + 1 proposers have now seen in the contract. */
+  readonly confirmed: readonly ResultItem[];
+  /** Each application of the rules, with the status that its id had before. */
+  readonly commits: readonly Commit[];
+  /** The ids that it has written, as they are now, sorted by id. */
+  readonly written: readonly Tx[];
+  /** Their rows in the state, if version 2 of the rules was in force before the block. */
+  readonly rows: ReadonlyMap<TxId, string>;
+  /** An anchor that f + 1 proposers have now seen in the contract. */
+  readonly anchored: Anchor | null;
+  /** The clocks that it has started, each with the longest time to run, in ms. */
+  readonly started: ReadonlyMap<Clock, number>;
+}
+
+const newRun = (timeMs: number) => ({
+  timeMs,
+  changes: [] as Change[],
+  confirmed: [] as ResultItem[],
+  commits: [] as Commit[],
+  rows: new Map<TxId, string>(),
+  anchored: null as Anchor | null,
+  started: new Map<Clock, number>(),
+});
+
+/** Applies one final block to the tally. Every trustee runs the same `decide` on the same votes. */
+export class BlockExecution {
+  readonly #opened: Opened;
+  readonly #tally: TallyState;
+  readonly #store: StateTables;
+  readonly #verify: Verify;
+  /** The version of the rules that was in force before the block. */
+  readonly #version: Rules["version"];
+  /** Each touched id, as it was and as it is. */
+  readonly #touched = new Map<TxId, { readonly before: Tx; now: Tx }>();
+  /** The stored votes of the touched ids that the store has yet to get. */
+  readonly #unsaved = new Map<TxId, TxSnapshot["votes"]>();
+  /** What else has happened. */
+  readonly #run: ReturnType<typeof newRun>;
+
+  constructor(opened: Opened, tally: TallyState, store: StateTables, verify: Verify) {
+    this.#opened = opened;
+    this.#tally = tally;
+    this.#store = store;
+    this.#verify = verify;
+    this.#version = tally.charter.rules.version;
+    this.#run = newRun(opened.timeMs);
+  }
+
+  /** Call it once, with the block whose payload was opened. */
+  execute(block: Block): Executed {
+    const { head } = this.#tally;
+    const { height, proposer } = block;
+    const opened = this.#opened;
+    const { marks, charter } = opened;
+    if (this.#version >= 2)
+      this.#store.parts.put(
+        height,
+        opened.parts.map(({ part }) => part),
+      );
+    head.height = height;
+    head.hash = hashOf(block);
+    const anchor = opened.anchor ?? head.said.get(proposer)?.anchor;
+    head.said.set(proposer, {
+      height,
+      marks,
+      charter: charter?.charter.fingerprint ?? null,
+      ...(anchor && { anchor }),
+    });
+    for (const [txId, votes] of Map.groupBy(opened.votes, ({ vote }) => vote.txId))
+      this.#decide(txId, votes, false);
+    for (const offence of opened.offences) this.#convict(offence);
+    this.#takeReports(opened, proposer);
+    for (const txId of opened.expired ?? []) this.#expireClaim(txId, proposer);
+    // First, so that a threshold that these votes have lost has no clock any more.
+    this.#save();
+    for (const clock of CLOCKS) this.#endClocks(clock);
+    if (charter !== null) this.#adopt(charter, opened.via ?? []);
+    this.#save();
+    const changes = [...this.#touched.values()].flatMap(changesOf);
+    const written = [...this.#touched.keys()]
+      .sort((a, b) => (a < b ? -1 : 1))
+      .map((txId) => this.#tx(txId));
+    return { height, written, ...this.#run, changes: [...changes, ...this.#run.changes] };
+  }
+
+  #tx(txId: TxId): Tx {
+    return this.#touched.get(txId)?.now ?? this.#tally.tx(txId);
+  }
+
+  #save(): void {
+    for (const [txId, stored] of this.#unsaved) {
+      const tx = this.#tx(txId);
+      if (this.#version < 2) this.#store.putTx(tx, stored);
+      else {
+        const row = encodeRow(tx);
+        this.#store.putRow(tx, row);
+        this.#run.rows.set(txId, row);
+      }
+      this.#tally.remember(tx);
+    }
+    this.#unsaved.clear();
+  }
+
+  #put(txId: TxId, fields: Partial<Tx>): void {
+    const tx = this.#tx(txId);
+    if (!this.#unsaved.has(txId)) this.#unsaved.set(txId, tx.snapshot.votes);
+    const before = this.#touched.get(txId)?.before ?? tx;
+    this.#touched.set(txId, { before, now: { ...tx, ...fields } });
+    const { opener = tx.opener } = fields;
+    const { lone } = this.#tally.head;
+    if (tx.opener !== null) lone.set(tx.opener, (lone.get(tx.opener) ?? 0) - 1);
+    if (opener !== null) lone.set(opener, (lone.get(opener) ?? 0) + 1);
+  }
+
+  #decide(txId: TxId, votes: readonly VerifiedVote[], deadlinePassed: boolean): void {
+    const set = this.#tally.setOf(this.#tx(txId).snapshot);
+    const verify = this.#verify;
+    let input = { votes, nowMs: this.#run.timeMs, deadlinePassed };
+    for (;;) {
+      const bans = new Map<PeerId, EvidenceGrade>();
+      for (const [peerId, { grade }] of this.#tally.head.bans) bans.set(peerId, grade);
+      const decision = decide(this.#tx(txId).snapshot, input, { set, bans, verify });
+      if (decision.writes !== null) this.#apply(decision.writes);
+      if (!decision.more) break;
+      input = { ...input, votes: [] };
+    }
+    if (this.#tx(txId).snapshot.record?.unanimous) this.#claim(txId);
+  }
+
+  #claim(txId: TxId): void {
+    const { snapshot } = this.#tx(txId);
+    const decision = decideClaim(snapshot, this.#tally.setOf(snapshot), this.#verify);
+    if (decision.kind === "claim") this.#apply(decision.writes);
+  }
+
+  #apply(writes: TxWrites): void {
+    const { txId, status, newVotes } = writes;
+    const { snapshot: before, clocks, opener } = this.#tx(txId);
+    const snapshot = applyWrites(before, writes);
+    const { votes, record } = snapshot;
+    this.#run.commits.push({ writes, before: before.status });
+    for (const ban of writes.bans) this.#ban(ban);
+    const { rules, trustees } = this.#tally.setOf(snapshot);
+    const isLone = record?.deadlineAtMs === null;
+    const isAwaited = trustees.some(
+      (t) => !votes.has(t.nodeId) && !this.#tally.head.bans.has(t.peerId),
+    );
+    const isJudged = status === "ABORTED_BYZANTINE" || record?.absent !== null || !isAwaited;
+    const hasDeadline = !isLone && (status === "COLLECTING" || !isJudged);
+    const settles = () =>
+      before.status === status ? clocks.settle : this.#start("settle", rules.settleMs);
+    this.#put(txId, {
+      snapshot,
+      clocks: {
+        settle: status === "THRESHOLD_REACHED" ? settles() : null,
+        deadline: hasDeadline
+          ? (clocks.deadline ?? this.#start("deadline", rules.deadlineMs))
+          : null,
+        day: clocks.day ?? this.#start("day", LIMITS.loneTransactionMs),
+      },
+      opener: isLone && status === "COLLECTING" ? (opener ?? newVotes[0]?.peerId ?? null) : null,
+    });
+    this.#notePlaces(txId, newVotes);
+    for (const violation of writes.violations) this.#accuse(violation);
+  }
+
+  #notePlaces(txId: TxId, votes: readonly VerifiedVote[]): void {
+    if (this.#version < 2 || votes.length === 0) return;
+    const places = new Map(this.#tx(txId).places);
+    for (const one of votes) {
+      const place = this.#opened.places.get(one);
+      assert(place !== undefined, "a new vote is from this block");
+      places.set(one.vote.nodeId, place);
+    }
+    this.#put(txId, { places });
+  }
+
+  #start(clock: Clock, ms: number): number {
+    const { started } = this.#run;
+    started.set(clock, Math.max(ms, started.get(clock) ?? 0));
+    return this.#tally.head.height;
+  }
+
+  #accuse(violation: Violation): void {
+    const { txId, nodeId, type } = violation;
+    const { snapshot } = this.#tx(txId);
+    const violations = new Map([...snapshot.violations].map(([id, types]) => [id, new Set(types)]));
+    if (nodeId !== null) addViolation(violations, nodeId, type);
+    this.#put(txId, { snapshot: { ...snapshot, violations } });
+    this.#store.putViolation(violation);
+    this.#run.changes.push({ kind: "violation", violation });
+  }
+
+  #ban(ban: BanEntry): void {
+    if (hasEnded(ban, { set: this.#tally.charter })) return;
+    if (!outweighs(ban.grade, this.#tally.head.bans.get(ban.peerId)?.grade)) return;
+    this.#tally.head.bans.set(ban.peerId, ban);
+    this.#run.changes.push({ kind: "ban", peerId: ban.peerId, ban });
+  }
+
+  /** An id knows its voters by name, and the name may have another key there. Then only the ban counts. */
+  #convict({ violation, ban }: StandaloneViolation): void {
+    const { txId, peerId } = violation;
+    if (this.#store.violationsOf(txId).some((one) => idOf(one) === idOf(violation))) return;
+    const nodeId = this.#tally.setOf(this.#tx(txId).snapshot).byPeerId.get(peerId)?.nodeId ?? null;
+    this.#accuse({ ...violation, nodeId });
+    this.#ban(ban);
+    this.#decide(txId, [], false);
+  }
+
+  #takeReports(payload: Payload, proposer: PeerId): void {
+    const { confirmed, receipts = [], anchor } = payload;
+    const places = placesOf(payload);
+    for (const txId of confirmed) this.#confirm(txId, proposer, places.get(txId));
+    if (receipts.length > 0) this.#run.changes.push({ kind: "receipts", receipts });
+    if (anchor === undefined) return;
+    const alike = this.#tally.committee.filter((peer) =>
+      isSameAnchor(anchor, this.#tally.head.said.get(peer)?.anchor),
+    );
+    if (alike.length >= this.#tally.witnesses) this.#run.anchored = anchor;
+  }
+
+  #expireClaim(txId: TxId, proposer: PeerId): void {
+    const fields = attestExpiry(this.#tx(txId), proposer, this.#tally.charter);
+    this.#put(txId, fields);
+    if (fields.snapshot === undefined) return;
+    const { record, decision } = fields.snapshot;
+    const writes = statusWrites(txId, "ABORTED_BYZANTINE", { record, decision });
+    this.#run.commits.push({ writes, before: "SUBMITTED" });
+  }
+
+  #confirm(txId: TxId, proposer: PeerId, place: Place | undefined): void {
+    const { byPeerId } = this.#tally.charter;
+    const seenBy = [...this.#tx(txId).seenBy.filter((peer) => byPeerId.has(peer)), proposer];
+    const seenIn = seenBy.length === 1 ? place : commonPlace(this.#tx(txId).seenIn, place);
+    this.#put(txId, { seenBy, seenIn: seenBy.length < this.#tally.witnesses ? seenIn : undefined });
+    const { claim: value, record } = this.#tx(txId).snapshot;
+    if (seenBy.length < this.#tally.witnesses || value === null) return;
+    const named = record && seenIn ? { ...record, chain: seenIn } : null;
+    this.#apply(statusWrites(txId, "CONFIRMED", { record: named, decision: null }));
+    this.#run.confirmed.push({ txId, value });
+  }
+
+  /**
+   * One of f + 1 proposers is honest. Its block holds every vote that it had heard when the clock ran
+   * out. So dissent that reached the honest trustees in time comes before the claim.
+   */
+  #endClocks(clock: Clock): void {
+    for (const txId of this.#store.running(
+      clock,
+      0,
+      this.#tally.agreedMark(clock),
+      TALLY_MAX.ended,
+    )) {
+      const { snapshot, clocks } = this.#tx(txId);
+      if (clocks[clock] === null) continue;
+      this.#put(txId, { clocks: { ...clocks, [clock]: null } });
+      if (clock === "settle") this.#claim(txId);
+      else if (clock === "deadline") this.#decide(txId, [], true);
+      else this.#endDay(snapshot);
+    }
+  }
+
+  /** A lone id leaves, and may open again. One that has ended keeps all but its votes. */
+  #endDay(snapshot: TxSnapshot): void {
+    const { txId, status } = snapshot;
+    const { opener, clocks, places } = this.#tx(txId);
+    // The parts of its blocks may go now.
+    if (places !== undefined) this.#put(txId, { places: undefined });
+    const isOver = status === "CONFIRMED" || status === "ABORTED_BYZANTINE";
+    if (opener !== null) this.#expireLone(snapshot);
+    else if (isOver && clocks.deadline === null)
+      this.#put(txId, { snapshot: { ...snapshot, votes: new Map() } });
+    else
+      this.#put(txId, { clocks: { ...clocks, day: this.#start("day", LIMITS.loneTransactionMs) } });
+  }
+
+  /** Its votes still bind their trustees. From version 2 on they stay known, for a node that loses its journal. */
+  #expireLone(snapshot: TxSnapshot): void {
+    const { txId, votes, violations } = snapshot;
+    this.#put(txId, { snapshot: { ...emptySnapshot(txId), violations }, opener: null });
+    if (this.#tally.charter.rules.version < 2) return;
+    const expiredVotes = new Map(this.#tx(txId).expiredVotes);
+    for (const { nodeId, peerId } of this.#tally.setOf(snapshot).trustees) {
+      const value = votes.get(nodeId)?.vote.value;
+      if (value !== undefined) expiredVotes.set(peerId, value);
+    }
+    this.#put(txId, { expiredVotes });
+  }
+
+  /** Its trustees sign from the next block on. */
+  #adopt(signed: SignedCharter, via: readonly SignedCharter[]): void {
+    const { said, charters, bans } = this.#tally.head;
+    const hasSeen = this.#tally.charter.trustees.filter(
+      ({ peerId }) => said.get(peerId)?.charter === signed.charter.fingerprint,
+    );
+    if (hasSeen.length < attestationsNeeded(this.#tally.charter, signed.charter)) return;
+    charters.push(...via, signed);
+    for (const [peerId, ban] of bans)
+      if (hasEnded(ban, { set: this.#tally.charter })) bans.delete(peerId);
+    for (const peerId of said.keys())
+      if (!this.#tally.charter.byPeerId.has(peerId)) said.delete(peerId);
+    this.#run.changes.push({ kind: "config" });
+  }
+}

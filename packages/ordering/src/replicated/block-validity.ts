@@ -1,0 +1,71 @@
+import type { Block } from "@quorate/consensus";
+import { type Charter, type VerifiedVote, verifyPart } from "@quorate/core";
+import type { StandaloneViolation } from "@quorate/ports";
+import { areChartersValid } from "./charter-change.ts";
+import { CLOCKS, formatPayload, parsePayload, type Payload, PAYLOAD_MAX } from "./payload.ts";
+import { areReportsValid } from "./reports.ts";
+import type { VotePlace } from "./state.ts";
+import { keyOf, type TallyDependencies, type TallyState } from "./tally-state.ts";
+
+/** A payload whose signatures are verified. */
+export interface Opened extends Payload {
+  readonly votes: readonly VerifiedVote[];
+  readonly places: ReadonlyMap<VerifiedVote, VotePlace>;
+  readonly offences: readonly StandaloneViolation[];
+}
+
+/** Reads the next block's payload, and verifies its signatures. Null if any of it is malformed or forged. */
+export function openBlock(
+  block: Block,
+  tally: TallyState,
+  dependencies: TallyDependencies,
+): Opened | null {
+  const { verify } = dependencies;
+  const read = parsePayload(block.payload, tally.charter.rules.version);
+  const charters = tally.charters();
+  // No padding, and no more work than an honest leader causes.
+  if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
+  const { parts, evidence, timeMs } = read.value;
+  if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
+  if (!areReportsValid(read.value, block.proposer, charters, verify)) return null;
+  const places = new Map<VerifiedVote, VotePlace>();
+  for (const [at, { part }] of parts.entries()) {
+    const set = charters.get(part.votes[0].epoch);
+    const genuine = set && verifyPart(part, set, verify);
+    if (!genuine) return null;
+    for (const [index, vote] of genuine.entries()) places.set(vote, [block.height, at, index]);
+  }
+  const offences = evidence.flatMap((one) => tally.offenceOf(one, timeMs) ?? []);
+  const follows = areChartersValid(tally.charter, read.value, block, dependencies);
+  return follows && offences.length === evidence.length
+    ? { ...read.value, votes: [...places.keys()], places, offences }
+    : null;
+}
+
+/**
+ * Every entry must change something, or a lying proposer could fill the disks.
+ * @param opening the charter that restarts the log with this block, if the contract holds one
+ */
+export function fitsState(
+  block: Block,
+  opened: Opened,
+  tally: TallyState,
+  opening?: Charter,
+): boolean {
+  const { votes, confirmed, marks } = opened;
+  const { expired = [], charter: next } = opened;
+  const restarting = next?.charter.restart && next.charter;
+  if (restarting?.fingerprint !== opening?.fingerprint) return false;
+  const distinct = new Set(votes.map(keyOf));
+  return (
+    opened.state === tally.head.stateHash &&
+    block.rejoins.length <= tally.charter.trustees.length &&
+    distinct.size === votes.length &&
+    new Set(confirmed).size === confirmed.length &&
+    votes.every((vote) => tally.standingOf(vote) === "NEW") &&
+    confirmed.every((txId) => tally.awaitsWordOf(block.proposer, txId)) &&
+    new Set(expired).size === expired.length &&
+    expired.every((txId) => tally.awaitsExpiryBy(block.proposer, txId)) &&
+    CLOCKS.every((clock) => marks[clock] < block.height)
+  );
+}

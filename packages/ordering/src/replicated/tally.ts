@@ -1,0 +1,54 @@
+import type { Block } from "@quorate/consensus";
+import { assert, type Charter, type ResultItem } from "@quorate/core";
+import { BlockExecution, type Executed } from "./block-execution.ts";
+import { fitsState, openBlock, type Opened } from "./block-validity.ts";
+import type { StateTables } from "./state-tables.ts";
+import { type TallyDependencies, TallyState } from "./tally-state.ts";
+
+/** A trustee PREPAREs no new block whose time is further from its own wall clock. */
+const TIME_SKEW_MS_MAX = 86_400_000;
+
+/**
+ * The tally as a state machine over final blocks. All trustees must reach the same state, so nothing
+ * in this folder may read a clock, or anything that only this node knows.
+ */
+export class ReplicatedTally extends TallyState {
+  readonly #store: StateTables;
+  readonly #deps: TallyDependencies;
+  readonly #opened = new WeakMap<Block, Opened | null>();
+  /** By the last block. They leave memory with the next one. */
+  #confirmed: readonly ResultItem[] = [];
+
+  constructor(first: Charter, store: StateTables, dependencies: TallyDependencies) {
+    super(first, store, dependencies);
+    this.#store = store;
+    this.#deps = dependencies;
+  }
+
+  /**
+   * Whether this trustee may PREPARE the block. A final block is executed without this question.
+   * @param opening the charter that restarts the log with this block, if the contract holds one
+   */
+  isValid(block: Block, nowMs: number, opening?: Charter): boolean {
+    const opened = this.#open(block);
+    if (opened === null || Math.abs(opened.timeMs - nowMs) > TIME_SKEW_MS_MAX) return false;
+    return fitsState(block, opened, this, opening);
+  }
+
+  /** Executes the next final block. The caller commits the store. */
+  execute(block: Block): Executed {
+    const opened = this.#open(block);
+    assert(block.height === this.head.height + 1, "blocks are executed in order");
+    assert(opened !== null, "honest trustees have verified a final block");
+    for (const { txId } of this.#confirmed) this.forget(txId);
+    const execution = new BlockExecution(opened, this, this.#store, this.#deps.verify);
+    const executed = execution.execute(block);
+    this.#confirmed = executed.confirmed;
+    return executed;
+  }
+
+  #open(block: Block): Opened | null {
+    if (!this.#opened.has(block)) this.#opened.set(block, openBlock(block, this, this.#deps));
+    return this.#opened.get(block) ?? null;
+  }
+}

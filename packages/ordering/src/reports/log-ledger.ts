@@ -1,0 +1,121 @@
+import { bytes32Of, type PeerId } from "@quorate/core";
+import {
+  cosignCheckpoint,
+  headIn,
+  type HealthDependencies,
+  isLonger,
+  LedgerCopy,
+  LedgerHealth,
+  originOf,
+  readText,
+  Round,
+  Shard,
+  type ShardHead,
+} from "@quorate/ledger";
+import type { Anchor, VoteSigner } from "@quorate/ports";
+import { formatCheckpoint, formatNote } from "@quorate/tlog";
+import type { Tell } from "../peers/notes.ts";
+import { ReplicatedLedger, type ReplicatedLedgerDependencies } from "../replicated/ledger.ts";
+
+export interface LogLedgerDependencies extends HealthDependencies, ReplicatedLedgerDependencies {
+  readonly self: PeerId;
+  readonly signer: VoteSigner;
+  readonly tell: Tell;
+}
+
+/** A checkpoint without a quorum by then is a failure, and gives way to a longer one. In ms. */
+const ROUND_MS = 5_000;
+
+/** The replicated ledger with this node's own part: it collects cosignatures for its checkpoint. */
+export class LogLedger extends ReplicatedLedger {
+  readonly health: LedgerHealth;
+  readonly #deps: LogLedgerDependencies;
+  /** Each trustee's newest request that is not answered. */
+  readonly #asked = new Map<PeerId, ShardHead>();
+  #round: Round | null = null;
+
+  private constructor(copy: LedgerCopy, dependencies: LogLedgerDependencies) {
+    super(copy, dependencies);
+    this.#deps = dependencies;
+    this.health = new LedgerHealth(dependencies);
+  }
+
+  static async load(dependencies: LogLedgerDependencies): Promise<LogLedger> {
+    const copy = await LedgerCopy.load(dependencies.store.state.ledger, dependencies);
+    return new LogLedger(copy, dependencies);
+  }
+
+  override async reload(): Promise<void> {
+    await super.reload();
+    this.#round = null;
+  }
+
+  /** The checkpoint that this node serves, as the contract would hold it. Null while this shard has none. */
+  async certifiedAnchor(): Promise<Anchor | null> {
+    const head = headIn((await readText(this.#deps.store.state.ledger, "checkpoint", {})) ?? "");
+    const { fold } = this.copy;
+    if (fold.isEmpty || head?.year !== fold.state.shard.year) return null;
+    return { size: fold.state.shard.before + head.size, root: bytes32Of(head.root) };
+  }
+
+  /** "unknown" if the anchor lies outside the stored entries of the present shard. */
+  async compare(anchor: Anchor): Promise<"included" | "different" | "unknown"> {
+    const { head, fold } = this.copy;
+    if (head === null || head.year !== fold.state.shard.year) return "unknown";
+    const size = anchor.size - fold.state.shard.before;
+    if (size < 1 || size > head.size) return "unknown";
+    const root = await new Shard(this.#deps.store.state.ledger, head, {}).rootAt(size);
+    return bytes32Of(root) === anchor.root ? "included" : "different";
+  }
+
+  /** Asks for cosignatures, and gives those that are due. Call it after `save`, and every few seconds. */
+  async certify(): Promise<void> {
+    const { copy } = this;
+    const { clock, self, tell, domain } = this.#deps;
+    const round = this.#round;
+    const isLate = round?.certified === null && clock.monotonicMs() - round.beganMs > ROUND_MS;
+    if (isLate) this.health.fail(round.progress);
+    const isFree = round === null || round.certified !== null || isLate;
+    const parts = { ...this.#deps, logSigner: this.logSigner, chain: { domain } };
+    if (isFree && copy.head !== null && isLonger(copy.head, round?.head ?? null))
+      this.#round = new Round(copy, false, parts);
+    if (this.#round?.certified === null) {
+      tell(null, { kind: "checkpoint", note: this.#round.request(null).checkpoint });
+      this.#asked.set(self, this.#round.head);
+    }
+    for (const peer of Array.from(this.#asked.keys())) await this.#cosign(peer);
+  }
+
+  async onCheckpoint(from: PeerId, note: string): Promise<void> {
+    const head = headIn(note);
+    if (head !== null) this.#asked.set(from, head);
+    await this.#cosign(from);
+  }
+
+  async #cosign(peer: PeerId): Promise<void> {
+    const { self, signer, clock, tell } = this.#deps;
+    const { copy } = this;
+    const head = this.#asked.get(peer);
+    if (head === undefined || isLonger(head, copy.head)) return;
+    this.#asked.delete(peer);
+    const { charter } = copy.fold;
+    const { shard } = copy.fold.state;
+    const own = charter?.byPeerId.get(self);
+    if (!charter || !own || !(await copy.includes(head))) return;
+    const text = formatCheckpoint({ ...head, origin: originOf({ ...shard, year: head.year }) });
+    const signature = cosignCheckpoint(text, own, charter, { signer, clock });
+    const note = formatNote({ text, signatures: [signature] });
+    if (peer === self) await this.onCosignature(self, note);
+    else tell(peer, { kind: "cosignature", note });
+  }
+
+  async onCosignature(from: PeerId, checkpoint: string): Promise<void> {
+    const round = this.#round;
+    const trustee = this.copy.fold.charter?.byPeerId.get(from);
+    if (round?.certified !== null || trustee === undefined) return;
+    round.take(trustee.nodeId, { checkpoint, certified: null, anchor: null, rollCall: null });
+    if (round.certified === null) return;
+    await this.copy.publish(round.certified);
+    this.health.succeed();
+  }
+}
