@@ -1,5 +1,5 @@
 import type { NodeClient, NodeStatus } from "@quorate/api";
-import { valueBitsOf } from "@quorate/core";
+import { formatValue, valueBitsOf } from "@quorate/core";
 import { streamInput, type FileVote, readVotes } from "@quorate/files/votes";
 import { formatDuration } from "@quorate/settings/duration";
 import { COMMAND } from "../command-name.ts";
@@ -50,7 +50,13 @@ export async function voteFile(
 
   if (options.dryRun) {
     const conflicts = await findConflicts(client, votes, out);
-    answerDryRun(votes.length, conflicts, out, { duplicates });
+    const rows = votes
+      .toSorted((a, b) => a.line - b.line)
+      .map(({ line, txId, value }) => ({ line, txId, value: value.toString() }));
+    if (!out.json)
+      for (const { line, txId, value } of rows)
+        out.data(`line ${line}: ${txId} = ${formatValue(value)}`);
+    answerDryRun(votes.length, conflicts, out, { duplicates, rows });
     return exitCodeIf(conflicts.length === 0);
   }
   if (options.asks) await confirmConflicts(await findConflicts(client, votes, out), out);

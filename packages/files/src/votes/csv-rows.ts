@@ -2,18 +2,11 @@ import { pipeline } from "node:stream";
 import { err, ok, parseTxId, parseValueInput } from "@quorate/core";
 import { CsvError, parse as createParser, type Info } from "csv-parse";
 import { parse } from "csv-parse/sync";
-import { type ColumnNames, type Columns, findColumns, type Row, wantedColumns } from "./columns.ts";
+import { type ColumnNames, findColumns, type Row, wantedColumns } from "./columns.ts";
+import { type Header, ShiftedCells } from "./shifted-cells.ts";
 import { InputError, ROW_CHARS_MAX } from "./stream.ts";
 
-interface Header extends Columns {
-  readonly line: number;
-  readonly delimiter: string;
-  readonly names: readonly string[];
-}
-
 const DELIMITERS = [",", ";", "\t", "|"];
-/** 1,000 fits a row that leaves out its last cell. Only the leading zero tells it from two numbers. */
-const SPLIT_NUMBER = /^[1-9]\d{0,2},0\d\d(?:\.\d+)?$/;
 /** A spreadsheet's sum has the form of a vote. */
 const TOTAL = /^(?:(?:sub|grand)?totals?|sum|summe|gesamt):?$/i;
 
@@ -41,6 +34,7 @@ export async function* csvRows(
   }
   // Counted as the parser goes: on an error it drops the records that were not taken yet.
   let parsedLines = 0;
+  const shifted = new ShiftedCells(header);
   const parser = createParser({
     delimiter: header.delimiter,
     record_delimiter: "\n",
@@ -48,19 +42,27 @@ export async function* csvRows(
     relax_column_count: true,
     // The library would trim a tab that delimits an empty cell.
     trim: header.delimiter !== "\t",
-    on_record: (record: string[], { lines }: Info) => {
+    raw: true,
+    on_record: (parsed: unknown, { lines }: Info) => {
+      // The library's types leave out what `raw` makes of a record.
+      const { record, raw } = parsed as { record: string[]; raw: string };
       const line = header.line + parsedLines + 1;
       parsedLines = lines;
       const cells = record.map((cell) => cell.trim());
       const problem = findSwallowedVote(record, line, header);
       if (problem !== null) parser.push({ line, cells: err(problem) });
-      else if (isData(cells, header)) parser.push({ line, cells: pickCells(cells, header) });
+      else if (isData(cells, header)) {
+        const picked = pickCells(cells, header);
+        if (picked.ok) shifted.add(line, cells, raw);
+        parser.push({ line, cells: picked });
+      }
       return null;
     },
   });
   try {
     // An error of either side surfaces in this iteration.
     yield* pipeline(body, parser, () => {});
+    yield* shifted.problems();
   } catch (cause) {
     if (!(cause instanceof CsvError)) throw cause;
     const line = header.line + parsedLines + 1;
@@ -116,7 +118,7 @@ function isData(cells: readonly string[], { names }: Header): boolean {
 }
 
 function pickCells(cells: readonly string[], header: Header): Row["cells"] {
-  const { names, delimiter, idAt, valueAt } = header;
+  const { names, idAt, valueAt } = header;
   const id = cells[idAt] ?? "";
   const value = cells[valueAt] ?? "";
   // An unquoted 1,000 becomes two cells. It then overflows the row, or fills a nameless column.
@@ -130,11 +132,6 @@ function pickCells(cells: readonly string[], header: Header): Row["cells"] {
   if (cells.length < names.findLastIndex((name) => name !== "") + 1)
     return err(
       `it has ${cells.length} of the header's ${names.length} cells: complete or remove it`,
-    );
-  const withNextCell = `${value}${delimiter}${cells[valueAt + 1] ?? ""}`;
-  if (SPLIT_NUMBER.test(withNextCell))
-    return err(
-      `"${withNextCell}" may be one number: write it without the comma, or move the next column`,
     );
   if (TOTAL.test(id))
     return err(`"${id}" looks like a sum and not an id: remove the row, or vote on that id alone`);

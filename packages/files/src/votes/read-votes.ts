@@ -34,6 +34,7 @@ const VOTES_MAX = 1_000_000;
 const PROBLEMS_SHOWN_MAX = 20;
 /** How far down the header may stand. */
 const HEAD_LINES = 100;
+const BLANK_OR_COMMENT = /^\s*(?:$|\/\/|#)/;
 
 /** What spreadsheets make of numbers, and what to do about it. The first match counts. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
@@ -93,7 +94,8 @@ async function* rowsOf(bytes: Bytes, names: ColumnNames): AsyncGenerator<Row> {
       throw new InputError(
         "it is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
       );
-    yield* first.startsWith("{") ? jsonRows(head, lines, names) : csvRows(head, lines, names);
+    const isJson = head.find((text) => !BLANK_OR_COMMENT.test(text))?.trimStart().startsWith("{");
+    yield* isJson ? jsonRows(head, lines, names) : csvRows(head, lines, names);
   } finally {
     await lines.return(undefined);
   }
