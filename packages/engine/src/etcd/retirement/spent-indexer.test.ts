@@ -15,7 +15,7 @@ function setUp(provider) {
   const endpoints = overriding(chain, {
     recordedIn: async (from, to, options) => {
       const { keys } = await chain.recordedIn(from, to, options);
-      return provider({ keys, hasDeployment: from <= 1_500n && 1_500n <= to }, from);
+      return provider({ keys, hasDeployment: from <= 1_500n && 1_500n <= to }, from, to);
     },
   });
   const index = memorySpentIndex();
@@ -88,4 +88,39 @@ test("a busy chain's events are read about once", async () => {
   }
   expect(indexed("id-40")).toBe(7n);
   expect(events).toBeLessThanOrEqual(45 * 500);
+});
+
+test("a provider's limit of ten blocks is remembered", async () => {
+  let refused = 0;
+  const { indexer, step } = setUp((read, from, to) => {
+    if (to - from < 10n) return read;
+    refused++;
+    throw new Error("up to a 10 block range");
+  });
+  await step(170);
+  expect(indexer.covers(3_000n)).toBe(true);
+  expect(refused).toBeLessThanOrEqual(12);
+});
+
+test("an outage is not remembered as a limit", async () => {
+  let failures = 15;
+  const { indexer, step } = setUp((read) => {
+    if (failures-- > 0) throw new Error("bad gateway");
+    return read;
+  });
+  await step(45);
+  expect(indexer.covers(3_000n)).toBe(true);
+});
+
+test("a long backfill slows to a step a second, until the index is complete", async () => {
+  const { indexer, step } = setUp((read, from, to) => {
+    if (to > from) throw new Error("one block at a time");
+    return read;
+  });
+  await step(900);
+  expect(indexer.catchUpPauseMs).toBe(50);
+  await step(300);
+  expect(indexer.catchUpPauseMs).toBe(1_000);
+  await step(400);
+  expect([indexer.covers(3_000n), indexer.catchUpPauseMs]).toEqual([true, 50]);
 });

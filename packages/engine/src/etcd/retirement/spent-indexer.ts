@@ -9,6 +9,7 @@ import {
 } from "@quorate/ports";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
+import { BlockSpan } from "./block-span.ts";
 
 export interface IndexerDependencies extends Uses<"clock"> {
   readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
@@ -24,15 +25,18 @@ const FRESH_MS = 15_000;
 const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
 /** On a chain without new blocks, the time of the last reading is stored this often. */
 const SAVE_MS = 60_000;
-/** Blocks in one request. Providers allow from ten to all. */
-const SPAN = { first: 1_000n, max: 100_000n } as const;
 /**
  * A larger answer is read again in narrower spans: some providers silently cut one at 1,000 logs, and
  * storing a large one blocks the event loop.
  */
 const KEYS_PER_READ = 900;
-/** The next span is chosen for so many, so that a busy chain's events are seldom read twice. */
-const KEYS_AIMED_AT = 450n;
+/** A read with so many keys is worth its requests, and is not paced. */
+const KEYS_OF_A_BUSY_READ = 100;
+/**
+ * Catching up uses the quota that voting needs too. After a burst, which completes most indexes, it
+ * makes one step a second: about four requests to each endpoint.
+ */
+const PACE = { burstReads: 1_000, burstMs: 50, steadyMs: 1_000 } as const;
 
 type Direction = "newer" | "older";
 
@@ -47,11 +51,13 @@ const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 export class SpentIndexer {
   readonly #deps: IndexerDependencies;
   /** One for each direction: an endpoint that refuses old blocks may well serve new ones. */
-  readonly #spans: Record<Direction, bigint> = { newer: SPAN.first, older: SPAN.first };
+  readonly #spans: Record<Direction, BlockSpan> = { newer: new BlockSpan(), older: new BlockSpan() };
   /** The values of the events that were read last as they became final, oldest first. */
   readonly #recent = new Map<Hex, Value>();
   #lastStep: Promise<unknown> = Promise.resolve();
   #steps = 0;
+  /** Since the index was last current. */
+  #sparseReads = 0;
   #hasSearchedAgain = false;
   /** By the monotonic clock. */
   #currentAtMs = Number.NEGATIVE_INFINITY;
@@ -80,6 +86,11 @@ export class SpentIndexer {
     this.#currentAtMs = Number.NEGATIVE_INFINITY;
     if (coverage !== null && coverage.currentAtMs > 0)
       index.add([], { ...coverage, currentAtMs: 0 });
+  }
+
+  /** The pause before the next step while more is to be read, in ms. */
+  get catchUpPauseMs(): number {
+    return this.#sparseReads < PACE.burstReads ? PACE.burstMs : PACE.steadyMs;
   }
 
   /** A further step would have to wait. */
@@ -120,6 +131,7 @@ export class SpentIndexer {
     if (coverage.fromBlock > 0n) coverage = await this.#readOlder(coverage, options);
     if (coverage.fromBlock > 0n || coverage.throughBlock < final) return true;
     this.#currentAtMs = startMs;
+    this.#sparseReads = 0;
     return false;
   }
 
@@ -146,7 +158,7 @@ export class SpentIndexer {
       index.add([], renewed);
       return renewed;
     }
-    const throughBlock = min(final, before.throughBlock + this.#spans.newer);
+    const throughBlock = min(final, before.throughBlock + this.#spans.newer.blocks);
     const read = await this.#read("newer", before.throughBlock + 1n, throughBlock, options);
     if (read === null) return before;
     const { keys, hasDeployment } = read;
@@ -162,7 +174,7 @@ export class SpentIndexer {
   }
 
   async #readOlder(before: SpentCoverage, options: Options): Promise<SpentCoverage> {
-    const fromBlock = before.fromBlock - min(before.fromBlock, this.#spans.older);
+    const fromBlock = before.fromBlock - min(before.fromBlock, this.#spans.older.blocks);
     const read = await this.#read("older", fromBlock, before.fromBlock - 1n, options);
     if (read === null) return before;
     const { keys, hasDeployment } = read;
@@ -187,19 +199,15 @@ export class SpentIndexer {
     return coverage;
   }
 
-  /**
-   * Endpoints refuse a wide range in many different words, so every failure halves the span.
-   * @returns null when the answer may have been cut
-   */
+  /** @returns null when the answer may have been cut */
   async #read(
     direction: Direction,
     fromBlock: bigint,
     toBlock: bigint,
     options: Options,
   ): Promise<RecordedKeys | null> {
-    const spans = this.#spans;
+    const span = this.#spans[direction];
     const blocks = toBlock - fromBlock + 1n;
-    const half = (blocks + 1n) / 2n;
     const ask = (): Promise<RecordedKeys> =>
       this.#deps.chain.recordedIn(fromBlock, toBlock, { ...options, agreed: true });
     try {
@@ -208,14 +216,11 @@ export class SpentIndexer {
       // up notices that when the result leaves etcd. One that catches up may have missed the moment.
       const isEmpty = read.keys.length === 0 && !read.hasDeployment;
       if (isEmpty && !this.isFresh) read = await ask();
-      if (blocks === spans[direction]) spans[direction] = min(SPAN.max, blocks + blocks / 4n + 1n);
-      if (read.keys.length > 0) {
-        const fitting = (blocks * KEYS_AIMED_AT) / BigInt(read.keys.length);
-        spans[direction] = min(spans[direction], fitting > 0n ? fitting : 1n);
-      }
+      span.onServed(blocks, read.keys.length);
+      this.#sparseReads += Number(read.keys.length < KEYS_OF_A_BUSY_READ);
       return read.keys.length > KEYS_PER_READ && blocks > 1n ? null : read;
     } catch (error) {
-      spans[direction] = half;
+      span.onFailed(blocks);
       throw error;
     }
   }

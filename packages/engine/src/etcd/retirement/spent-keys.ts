@@ -38,8 +38,6 @@ export interface Caution {
 }
 
 const POLL_MS = 5_000;
-/** The pause between two spans of blocks while the index catches up. */
-const CATCH_UP_MS = 50;
 /** Votes wait this long for the contract, and confirmations for its events, at most. */
 const ASK_MS = 3_000;
 
@@ -101,7 +99,7 @@ export class SpentKeys {
     const shared = { clock: this.#deps.clock, problems: this.#problems };
     const indexing = {
       name: "indexing spent keys",
-      everyMs: () => (this.#isCatchingUp ? CATCH_UP_MS : POLL_MS),
+      everyMs: () => (this.#isCatchingUp ? this.#indexer.catchUpPauseMs : POLL_MS),
       work: (call: Options) => this.#followChain(call),
     };
     const marking = {
