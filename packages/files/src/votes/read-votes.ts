@@ -94,7 +94,10 @@ async function* rowsOf(bytes: Bytes, names: ColumnNames): AsyncGenerator<Row> {
       throw new InputError(
         "it is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
       );
-    const isJson = head.find((text) => !BLANK_OR_COMMENT.test(text))?.trimStart().startsWith("{");
+    const isJson = head
+      .find((text) => !BLANK_OR_COMMENT.test(text))
+      ?.trimStart()
+      .startsWith("{");
     yield* isJson ? jsonRows(head, lines, names) : csvRows(head, lines, names);
   } finally {
     await lines.return(undefined);

@@ -51,7 +51,10 @@ const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 export class SpentIndexer {
   readonly #deps: IndexerDependencies;
   /** One for each direction: an endpoint that refuses old blocks may well serve new ones. */
-  readonly #spans: Record<Direction, BlockSpan> = { newer: new BlockSpan(), older: new BlockSpan() };
+  readonly #spans: Record<Direction, BlockSpan> = {
+    newer: new BlockSpan(),
+    older: new BlockSpan(),
+  };
   /** The values of the events that were read last as they became final, oldest first. */
   readonly #recent = new Map<Hex, Value>();
   #lastStep: Promise<unknown> = Promise.resolve();
