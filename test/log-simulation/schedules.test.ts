@@ -1,7 +1,7 @@
 import { utf8 } from "@quorate/core";
 import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
 import { expect, test } from "vitest";
-import { after, Laws } from "./lib/laws.ts";
+import { after } from "./lib/laws.ts";
 import { makeLiar, partsOf } from "./lib/liar.ts";
 import { MISTAKES } from "./lib/mistakes.ts";
 import { inWorld } from "./lib/world.ts";
@@ -179,7 +179,7 @@ schedule("restarts do not reset an id's day", { limits: DAY }, async (world, sea
     await clock.advance(4_500);
     statuses.push(txAt(seats[0]).status);
     // An idle log syncs nothing, and the kernel writes its pages within seconds.
-    for (const seat of seats) seat.disk.storage.blocks.sync();
+    for (const seat of seats) seat.blocks.sync();
     for (const seat of seats) seat.crash();
     for (const seat of seats) seat.start();
   }
@@ -221,11 +221,11 @@ schedule(
 
     for (const seat of seats) seat.loseBlocks();
     // The heights begin again.
-    world.laws = new Laws(world);
+    world.laws.dropAbove(0);
     for (const seat of seats) seat.start();
-    for (const { disk } of seats) writeHalt(disk.storage.blocks, 1);
+    for (const { blocks } of seats) writeHalt(blocks, 1);
     await clock.advance(10_000);
-    const plan = planRestart(readSurvey(dissenter.disk.storage.blocks), world.charter);
+    const plan = planRestart(readSurvey(dissenter.blocks), world.charter);
     expect(plan).toMatchObject({ restart: { height: 0 }, missing: [], mayLoseBlocks: true });
     world.putInForce(await world.approve({ restart: plan.restart }));
     await world.settle();

@@ -33,6 +33,11 @@ export class HeardVotes {
     this.#taken.set(vote.txId, [...(this.#taken.get(vote.txId) ?? []), taken]);
   }
 
+  /** The log has lost blocks, and with them votes that no node holds any more. */
+  forget() {
+    this.#taken.clear();
+  }
+
   /** The votes of an expired lone id were ordered, and are owed no second time. */
   forgetOrdered(now, { changes }) {
     for (const { kind, txId } of changes) {

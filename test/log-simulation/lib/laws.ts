@@ -1,5 +1,7 @@
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
+import { auditLedger, exportEvidence } from "./proofs.ts";
+import { BLOCKS } from "./seat.ts";
 
 export const LAWS = {
   state: "equal state at each height",
@@ -8,6 +10,9 @@ export const LAWS = {
   synced: "nothing is sent before its journal is synced",
   honest: "an honest trustee never contradicts itself",
   contract: "the log follows the contract",
+  abort: "no final abort is paid",
+  audit: "the audit passes",
+  evidence: "evidence exports",
   bug: "nothing throws",
 };
 
@@ -23,18 +28,18 @@ function textOf(value) {
   return `{${sorted(defined.map(([key, one]) => `${key}:${textOf(one)}`)).join()}}`;
 }
 
-const texts = new WeakMap();
-
 /** The order of an id's votes is part of the state: evidence follows it. */
 function textOfTx(tx) {
-  if (!texts.has(tx)) {
-    const votes = Array.from(
-      tx.snapshot.votes.values(),
-      ({ vote }) => `${vote.nodeId}=${vote.value}@${vote.issuedAtMs}`,
-    );
-    texts.set(tx, textOf({ ...tx, snapshot: { ...tx.snapshot, votes } }));
-  }
-  return texts.get(tx);
+  const votes = Array.from(
+    tx.snapshot.votes.values(),
+    ({ vote }) => `${vote.nodeId}=${vote.value}@${vote.issuedAtMs}`,
+  );
+  return textOf({ ...tx, snapshot: { ...tx.snapshot, votes } });
+}
+
+function textOfHead({ hash, charters, bans, lone, said }) {
+  const banned = sorted(bans.values().map((ban) => `${ban.peerId} ${ban.grade}`));
+  return textOf([hash, charters.length, banned, lone, said]);
 }
 
 /** Sees all that the honest processes execute and send. It does not rely on the product's state hash. */
@@ -45,10 +50,13 @@ export class Laws {
   readonly txIds = new Set<string>();
   readonly #world;
   readonly #heard: HeardVotes;
-  /** By height: the ids so far, and the state at the first node that got there. */
+  /** By height: the head and the written ids, as the first node that got there had them. */
   readonly #states = new Map();
   readonly #ledgerRoots = new Map();
   readonly #signed = new Map();
+  /** The ids of blocks that a restart has dropped. The log may lack their claims. */
+  readonly #dropped = new Set<string>();
+  readonly #finalAborts = new Set<string>();
 
   constructor(world) {
     this.#world = world;
@@ -69,26 +77,39 @@ export class Laws {
     this.#signed.clear();
   }
 
+  /** A restart with `--accept-loss` keeps the blocks up to this height. */
+  dropAbove(height: number) {
+    for (const [at, { txs }] of this.#states) {
+      if (at <= height) continue;
+      for (const txId of txs.keys()) this.#dropped.add(txId);
+      this.#states.delete(at);
+    }
+    this.#ledgerRoots.clear();
+    this.#heard.forget();
+    this.forgetStatements();
+  }
+
   watch(seat, now) {
     const { tally, state } = now.log.store;
+    const isSynced = watchSyncs(seat.disk, now);
     after(tally, "execute", (executed) => this.#executed(seat, now, executed));
-    if (!Object.hasOwn(state, "appendLedger"))
-      after(state, "appendLedger", (_, { head }) => this.#appended(seat, head));
-    after(now.gossip, "publish", (_, frame) => this.#published(seat, frame));
+    after(state, "appendLedger", (_, { head }) => this.#appended(seat, head));
+    after(now.gossip, "publish", (_, frame) => this.#published(seat, frame, isSynced));
     let last = null;
-    after(now.link, "send", (_, _to, data) => {
-      if (data !== last) this.#sent(seat, Buffer.from(data).toString());
+    const onSend = (_, _to, data) => {
+      if (data !== last) this.#sent(seat, Buffer.from(data).toString(), isSynced);
       last = data;
-    });
+    };
+    for (const method of ["send", "sendConsensus"]) after(now.link, method, onSend);
     now.onWire.push((mempool) =>
       after(mempool, "offer", (isTaken, vote) => isTaken && this.#heard.note(now, vote)),
     );
   }
 
-  /** Why the cluster is not at rest. Null if it is. */
-  openWork() {
-    const { members, charter } = this.#world;
-    for (const { name, now } of members) {
+  /** Why these seats are not at rest. Null if they are. */
+  openWork(seats = this.#world.members) {
+    const { charter } = this.#world;
+    for (const { name, now } of seats) {
       if (now?.log.hasDiverged) this.accuse("state", `${name} has diverged`);
       if (!now?.isUp || !now.log.mayVote) return `${name} may not vote`;
       const { tally } = now.log.store;
@@ -96,33 +117,60 @@ export class Laws {
       if (tally.charter.epoch < charter.epoch) return `${name} lacks charter ${charter.epoch}`;
       if (now.node.pendingVotes > 0) return `${name} has pending votes`;
       if (now.mempool.hasWork()) return `${name} still asks for blocks`;
-      for (const txId of this.txIds) {
-        const { status, record } = tally.tx(txId).snapshot;
-        const hasDeadline = status === "COLLECTING" && record.deadlineAtMs !== null;
-        if (hasDeadline || status === "THRESHOLD_REACHED" || status === "SUBMITTED")
-          return `${txId} is ${status} at ${name}`;
-      }
     }
-    return null;
+    const [open] = this.openIds(seats[0]);
+    return open === undefined ? null : `${open.txId} is ${open.status}`;
   }
 
-  /** Compares the databases, past their caches, with each other and with the contract. */
-  async checkEnd() {
-    const { members, chain } = this.#world;
-    for (const seat of members) this.#compare(seat, seat.now.log.store.state);
+  /** The ids that are neither confirmed, aborted nor lone. */
+  *openIds({ tally }) {
     for (const txId of this.txIds) {
+      const { snapshot } = tally.tx(txId);
+      const { status, record } = snapshot;
+      const hasDeadline = status === "COLLECTING" && record.deadlineAtMs !== null;
+      if (hasDeadline || status === "THRESHOLD_REACHED" || status === "SUBMITTED") yield snapshot;
+    }
+  }
+
+  /** Compares the databases, past their caches, with the blocks' results and with the contract. */
+  async checkRest() {
+    const { members, chain } = this.#world;
+    const newest = new Map(this.#states.values().flatMap(({ txs }) => txs));
+    for (const seat of members)
+      this.#compare(seat, newest, (txId) => textOfTx(seat.now.log.store.state.tx(txId)));
+    for (const txId of this.txIds) {
+      const { snapshot } = members[0].tally.tx(txId);
+      const { claim } = snapshot;
+      for (const { now } of members) {
+        const { status, final } = now.node.standingOf(snapshot);
+        if (final && status === "ABORTED_BYZANTINE") this.#finalAborts.add(txId);
+      }
       const [record] = await chain.recordsOf([txId], "latest");
-      const { claim } = members[0].tally.tx(txId).snapshot;
-      if ((record?.value ?? null) !== claim)
+      if (record !== null && this.#finalAborts.has(txId)) this.accuse("abort", txId);
+      const isLost = claim === null && this.#dropped.has(txId);
+      if ((record?.value ?? null) !== claim && !isLost)
         this.accuse("contract", `${txId} is claimed as ${claim}, and recorded as ${record?.value}`);
     }
   }
 
+  /** What an auditor and a court get from a node, once its ledger's checkpoint is cosigned. */
+  async checkProofs(seat) {
+    const problem = await auditLedger(this.#world, seat);
+    if (problem !== null) this.accuse("audit", `${seat.name}: ${problem}`);
+    for (const failure of await exportEvidence(this.#world, seat))
+      this.accuse("evidence", `${seat.name}: ${failure}`);
+  }
+
   #executed(seat, now, executed) {
     const { tally } = seat;
-    if (!this.#states.has(executed.height)) this.#executedFirst(tally, executed);
+    const { height, written } = executed;
+    const txs = new Map(written.map((tx) => [tx.snapshot.txId, textOfTx(tx)]));
+    if (!this.#states.has(height)) {
+      this.#states.set(height, { head: textOfHead(tally.head), txs });
+      this.#executedFirst(tally, executed);
+    }
     this.#heard.forgetOrdered(now, executed);
-    this.#compare(seat, tally);
+    this.#compare(seat, this.#states.get(height).txs, (txId) => txs.get(txId));
   }
 
   #executedFirst(tally, { height, changes, confirmed }) {
@@ -132,7 +180,6 @@ export class Laws {
     world.note(`block ${height} ${tally.head.hash.slice(0, 8)} ${news}`);
     world.count("blocks");
     for (const { txId } of statuses) this.txIds.add(txId);
-    this.#states.set(height, { txIds: [...this.txIds], lines: null });
     this.#heard.judge(tally, changes);
     for (const { kind, decision, ban } of changes) {
       if (kind === "decision" && decision)
@@ -151,17 +198,14 @@ export class Laws {
       });
   }
 
-  #compare({ name, tally }, source) {
-    const { height, hash, charters, bans, lone, said } = tally.head;
-    const first = this.#states.get(height);
-    if (first === undefined) return;
-    const banned = sorted(bans.values().map((ban) => `${ban.peerId} ${ban.grade}`));
-    const head = textOf([hash, charters.length, banned, lone, said]);
-    const lines = [head, ...first.txIds.map((txId) => textOfTx(source.tx(txId)))];
-    first.lines ??= lines;
-    const at = lines.findIndex((line, i) => line !== first.lines[i]);
-    if (at >= 0)
-      this.accuse("state", `at ${height} ${name} has ${lines[at]}, not ${first.lines[at]}`);
+  /** @param expected the text of each id that is to be compared */
+  #compare({ name, tally }, expected, textAt) {
+    const { height } = tally.head;
+    const check = (own, first) => {
+      if (own !== first) this.accuse("state", `at ${height} ${name} has ${own}, not ${first}`);
+    };
+    if (height > 0) check(textOfHead(tally.head), this.#states.get(height)?.head);
+    for (const [txId, text] of expected) check(textAt(txId), text);
   }
 
   #appended({ name }, { year, size, root }) {
@@ -169,20 +213,44 @@ export class Laws {
       this.accuse("state", `${name} has another ledger of ${size} entries`);
   }
 
-  #published({ name, disk }, frame) {
-    for (const { txId, value } of readFrame(frame).leaves.map(readVote))
-      if (disk.journals.votes.get(txId)?.value !== value)
-        this.accuse("synced", `${name} publishes its vote on ${txId}`);
+  #published({ name }, frame, isSynced) {
+    for (const vote of readFrame(frame).leaves.map(readVote))
+      if (!isSynced.vote(vote)) this.accuse("synced", `${name} publishes its vote on ${vote.txId}`);
   }
 
-  #sent({ name, disk }, json) {
+  #sent({ name }, json, isSynced) {
     if (!/^\{"kind":"(statement|proposal)"/.test(json)) return;
     const { type, height, round, signature } = JSON.parse(json).statement;
     const what = `${name} sends a ${type} for round ${round} of block ${height}`;
-    const { statements = [] } = disk.storage.blocks.durableJournal ?? {};
-    if (!statements.some((one) => one.signature === signature)) this.accuse("synced", what);
+    if (!isSynced.statement(signature)) this.accuse("synced", what);
     if (!isSameAsBefore(this.#signed, what, signature)) this.accuse("honest", `${what} twice`);
   }
+}
+
+/** Tells whether a process's vote or statement would outlast a power cut. What it has found at its start would. */
+function watchSyncs(disk, { journal, log }) {
+  const { blocks } = log.store;
+  const votes = new Map();
+  const statements = new Map();
+  const { append } = journal;
+  journal.append = (entries) => {
+    const fresh = entries.filter(({ txId }) => journal.get(txId) === undefined);
+    const appended = append(entries);
+    const isSynced = disk.watch("votes-wal");
+    for (const { txId } of fresh) votes.set(txId, isSynced);
+    return appended;
+  };
+  const note = (stored) => {
+    const isSynced = disk.watch(`${BLOCKS}log.db-wal`);
+    for (const { signature } of stored?.statements ?? [])
+      if (!statements.has(signature)) statements.set(signature, isSynced);
+  };
+  after(blocks, "loadJournal", note);
+  after(blocks, "persist", (_, stored) => note(stored));
+  return {
+    vote: ({ txId, value }) => journal.get(txId)?.value === value && (votes.get(txId)?.() ?? true),
+    statement: (signature) => statements.get(signature)?.() ?? false,
+  };
 }
 
 function isSameAsBefore(seen, key, value) {

@@ -1,12 +1,18 @@
 import { MemoryNetwork, prng } from "@quorate/testkit";
+import { COST_MS, SHARES } from "../../../packages/network-libp2p/src/options.ts";
+import { WorkBudget } from "../../../packages/network-libp2p/src/work-budget.ts";
 
 /** Each message begins with `{"kind":"`. */
 export const kindOf = (data: Uint8Array) =>
   String.fromCharCode(...data.subarray(9, data.indexOf(34, 9)));
 
+/** Consensus has a stream and a budget of its own. */
+const forEachLane = (make) => ({ notes: make(), consensus: make() });
+
 /**
  * Gossip and direct links between the seats. As with libp2p, two processes are connected while each
- * admits the other, and a link hands over one message at a time, in order.
+ * admits the other, and a link hands over one message at a time, in order, and no faster than
+ * the product's budget of work allows.
  */
 export class Network {
   readonly gossip: MemoryNetwork;
@@ -14,6 +20,8 @@ export class Network {
   readonly cuts = new Set<(one, other) => boolean>();
   /** Each returns how much longer a message takes, in ms. Infinity loses it. Frames have the kind "gossip". */
   readonly delays = new Set<(from, to, kind: string) => number>();
+  /** By seat: what replaces each message that it sends. */
+  readonly forgers = new Map<unknown, (data: Uint8Array, to) => Uint8Array[]>();
   readonly #world;
   /** Its own, so that one more message does not change which faults a seed has. */
   readonly #random;
@@ -48,7 +56,8 @@ export class Network {
   }
 
   linkOf(seat, process, gossip) {
-    const end = { seat, process, gossip, peers: new Set(), streams: new Map() };
+    const budgets = forEachLane(() => new WorkBudget(SHARES.gossip, process.clock));
+    const end = { seat, process, gossip, budgets, peers: new Set(), streams: new Map() };
     process.onEnd(() => {
       this.#ends.delete(end);
       end.streams.clear();
@@ -64,7 +73,8 @@ export class Network {
         this.#ends.add(Object.assign(end, { onMessage, onConnect }));
         this.reconnect();
       },
-      send: (peer, data) => this.#send(end, peer, data),
+      send: (peer, data) => this.#send(end, peer, data, "notes"),
+      sendConsensus: (peer, data) => this.#send(end, peer, data, "consensus"),
     };
   }
 
@@ -76,7 +86,8 @@ export class Network {
       for (const to of this.#ends) {
         const { peerId } = to.seat;
         if (end.streams.has(peerId) || !this.#mayConnect(end, to)) continue;
-        end.streams.set(peerId, { to, dueMs: 0, handled: Promise.resolve() });
+        const lanes = forEachLane(() => ({ dueMs: 0, handled: Promise.resolve() }));
+        end.streams.set(peerId, { to, lanes });
         end.process.after(1, () => end.onConnect(peerId));
       }
     }
@@ -98,16 +109,31 @@ export class Network {
     return ms;
   }
 
-  #send(end, peer, data) {
-    const stream = end.streams.get(peer);
-    if (stream === undefined) return;
-    const latencyMs = this.#latencyMs(end.seat, stream.to.seat, kindOf(data));
+  #send(end, peer, data, lane) {
+    const connection = end.streams.get(peer);
+    if (connection === undefined) return;
+    const forge = this.forgers.get(end.seat);
+    for (const one of forge?.(data, connection.to.seat) ?? [data])
+      this.#write(end.seat, connection, lane, one);
+  }
+
+  #write(from, { to, lanes }, lane, data) {
+    const latencyMs = this.#latencyMs(from, to.seat, kindOf(data));
     if (latencyMs === Infinity) return;
+    const stream = lanes[lane];
     const nowMs = this.#world.clock.monotonicMs();
     stream.dueMs = Math.max(stream.dueMs, Math.ceil(nowMs + latencyMs));
     // A message outlives its sender's crash.
-    stream.to.process.after(stream.dueMs - nowMs, () => {
-      stream.handled = stream.handled.then(() => stream.to.onMessage(end.seat.peerId, data));
+    to.process.after(stream.dueMs - nowMs, () => {
+      stream.handled = stream.handled.then(() => read(to, to.budgets[lane], from.peerId, data));
     });
   }
+}
+
+/** As `DirectLink` reads a stream. */
+async function read({ process, onMessage }, budget, from, data) {
+  const waitMs = budget.waitMs(from);
+  if (waitMs > 0) await process.clock.sleep(Math.ceil(waitMs));
+  budget.charge(from, COST_MS.rpc + COST_MS.chunk + data.length * COST_MS.byte);
+  budget.charge(from, await onMessage(from, data));
 }

@@ -1,21 +1,21 @@
+import { writeFileSync } from "node:fs";
 import { NodeCourier, overriding, TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { TrusteesLog } from "@quorate/ordering";
 import {
-  createMemorySubmissionStore,
   MemoryGossip,
   MemoryNetwork,
   memoryChainSigner,
   memoryCharterFile,
-  memoryOutcomeJournal,
   quietMetrics,
-  SimDisk,
   SimProcess,
-  simAccusationJournal,
   simVerify,
-  simVoteJournal,
   simVoteSigner,
 } from "@quorate/testkit";
-import { crashStorage, MemoryState, memoryStorage } from "../../ordering/memory-storage.ts";
+import { createAccusationJournal } from "../../../packages/node/src/journals/accusation-journal.ts";
+import { createOutcomeJournal } from "../../../packages/node/src/journals/outcome-journal.ts";
+import { createVoteJournal } from "../../../packages/node/src/journals/vote-journal.ts";
+import { openSenderStore } from "../../../packages/node/src/sender-store/sqlite-sender-store.ts";
+import { LossyDisk } from "../../lib/lossy-disk.ts";
 
 const FINALITY = { kind: "confirmations", blocks: 1 };
 const NODE = {
@@ -27,7 +27,6 @@ const NODE = {
 };
 const COURIER = {
   finality: FINALITY,
-  batchMax: 5,
   batchWindowMs: 100,
   windowMax: 4,
   resendMs: 3_000,
@@ -37,6 +36,8 @@ const COURIER = {
   requeuesMax: 50,
   resetAdvice: "",
 };
+/** The folder of the log's files. The journals lie beside it. */
+export const BLOCKS = "blocks/";
 const NO_WAIT = { signal: AbortSignal.abort() };
 
 /** A trustee's machine. Its disk outlives the processes, each a real node with a real log and courier. */
@@ -47,7 +48,11 @@ export class Seat {
   now = null;
   /** Called with each new process before its start, to watch it or to plant a fault in it. */
   readonly onBuild = [];
+  readonly disk = new LossyDisk();
+  syncMs = 3;
   readonly #world;
+  #charterFile = memoryCharterFile();
+  #hasRun = false;
 
   constructor(world, identity, { isTwin = false } = {}) {
     this.#world = world;
@@ -55,7 +60,12 @@ export class Seat {
     this.peerId = identity.peerId;
     this.name = isTwin ? `${identity.nodeId}'s twin` : identity.nodeId;
     this.isTwin = isTwin;
-    this.disk = this.#emptyDisk({ isNew: true });
+    this.disk.restore(new Map([[`${BLOCKS}new`, ""]]));
+    this.#beginOutcomes();
+  }
+
+  get blocks() {
+    return this.now.log.store.blocks;
   }
 
   get tally() {
@@ -68,6 +78,7 @@ export class Seat {
     world.note(`${this.name} starts`);
     const now = this.#build(new SimProcess({ name: this.name }, world));
     this.now = now;
+    this.#hasRun = true;
     const wire = now.log.wire.bind(now.log);
     now.log.wire = (...parts) => {
       now.mempool = wire(...parts);
@@ -87,7 +98,7 @@ export class Seat {
     const world = this.#world;
     this.now.process.kill();
     this.now = null;
-    const lost = crashStorage(this.disk.storage, (unsynced) => world.random.below(unsynced + 1));
+    const lost = this.disk.powerCut((unsynced) => world.random.below(unsynced + 1));
     world.note(`${this.name} crashes, and loses ${lost} writes`);
     world.count("crashes");
     world.count("lost writes", lost);
@@ -95,37 +106,30 @@ export class Seat {
 
   /** Only the keys are left. */
   loseDisk() {
-    this.crash();
-    this.#world.count("lost disks");
-    this.disk.storage.state.db.close();
-    this.disk = this.#emptyDisk({ isNew: false });
+    this.loseBlocks();
+    this.disk.erase();
+    this.#charterFile = memoryCharterFile();
+    this.#beginOutcomes();
   }
 
   /** Keys and journals are left. */
   loseBlocks() {
-    const kept = this.disk;
-    this.loseDisk();
-    this.disk = { ...kept, storage: this.disk.storage, sender: this.disk.sender };
+    this.crash();
+    this.#world.count("lost disks");
+    this.disk.erase(BLOCKS);
   }
 
   /** The operator moves state.db aside. That is allowed only while all blocks are there. */
   loseState() {
+    const hasAllBlocks = this.now !== null && this.blocks.oldest() === 1;
     this.crash();
-    if (this.disk.storage.blocks.oldest() !== 1) return;
+    if (!hasAllBlocks) return;
     this.#world.count("lost states");
-    this.disk.storage.state.db.close();
-    this.disk.storage = { ...this.disk.storage, state: new MemoryState() };
+    this.disk.erase(`${BLOCKS}state.db`);
   }
 
-  #emptyDisk(options) {
-    const { clock } = this.#world;
-    return {
-      storage: memoryStorage(clock, options),
-      journals: new SimDisk(),
-      outcomes: memoryOutcomeJournal(),
-      charters: memoryCharterFile(),
-      sender: createMemorySubmissionStore({ nowMs: () => clock.nowMs() }),
-    };
+  #beginOutcomes() {
+    writeFileSync(this.disk.path("outcomes"), `${this.#world.first.fingerprint}\n`);
   }
 
   #build(process) {
@@ -134,6 +138,7 @@ export class Seat {
     const { nodeId, signer, certifier } = identity;
     const { clusterId, fingerprint: first } = world.first;
     const { clock } = process;
+    disk.syncDelay = () => clock.sleep(this.syncMs);
     const chain = overriding(world.chain, {
       watchHeads: (onHead, call) =>
         world.chain.watchHeads((head) => process.enter(() => onHead(head)), call),
@@ -155,8 +160,7 @@ export class Seat {
     const log = new TrusteesLog({
       ...shared,
       self: this.peerId,
-      directory: "memory",
-      storage: disk.storage,
+      directory: disk.path(BLOCKS),
       randomBytes: (length) => world.random.bytes(length),
       yieldTurn: () => clock.sleep(0),
       gossip: { link, setAddresses: () => {} },
@@ -170,9 +174,10 @@ export class Seat {
     const { store, deliverer } = log;
     const charters = new TrustedCharters(
       { clusterId, first, finality: FINALITY },
-      { ...shared, store, addressOf: () => chain.contractAddress, file: disk.charters },
+      { ...shared, store, addressOf: () => chain.contractAddress, file: this.#charterFile },
     );
-    const journal = simVoteJournal(disk.journals, process);
+    const owner = { cluster: first };
+    const journal = createVoteJournal(disk.path("votes"), owner, this.#hasRun);
     const node = new TrusteeNode(
       { ...NODE, clusterId, nodeId },
       {
@@ -183,9 +188,9 @@ export class Seat {
         certifier,
         gossip,
         journal,
-        outcomes: disk.outcomes.restarted(),
-        accusations: simAccusationJournal(disk.journals, process, "accusations"),
-        bans: simAccusationJournal(disk.journals, process, "bans"),
+        outcomes: createOutcomeJournal(disk.path("outcomes"), owner),
+        accusations: createAccusationJournal(disk.path("accusations"), () => {}),
+        bans: createAccusationJournal(disk.path("bans"), () => {}),
         onFatal: (error) => world.laws.threw(this, error),
       },
     );
@@ -193,11 +198,11 @@ export class Seat {
       ...shared,
       charters,
       signer: memoryChainSigner(certifier.address),
-      openStore: () => ({ ...disk.sender, prune: async () => {}, close: async () => {} }),
+      openStore: () => openSenderStore(disk.path(`${BLOCKS}sender.db`), clock),
       isPresent: (peerId) => store.isOnline(peerId),
       watchResult: (txId) => void node.lookAtContract(txId, NO_WAIT),
     };
-    const options = { ...COURIER, clusterId, delivers: this.isHonest };
+    const options = { ...COURIER, batchMax: world.batchMax, clusterId, delivers: this.isHonest };
     deliverer.attach(
       (outcomes, requests) => new NodeCourier(options, { ...delivery, outcomes, requests }),
     );

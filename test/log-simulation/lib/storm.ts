@@ -29,7 +29,7 @@ const FAULTS = {
   "crash in a sync": ({ clock }, seat) => {
     let isArmed = true;
     const crash = () => isArmed && seat.crash();
-    after(seat.disk.storage.blocks, "persist", () => clock.schedule(1, crash));
+    if (seat.now) after(seat.blocks, "persist", () => clock.schedule(1, crash));
     return () => {
       isArmed = false;
       seat.start();
@@ -39,9 +39,9 @@ const FAULTS = {
   // More than N − c lost journals stop the log, and a twin leaves one.
   "lost disk": ({ counts }, seat) =>
     restart([seat], counts["lost disks"] || counts.twins ? "crash" : "loseDisk"),
-  "slow disk": (_, { disk: { storage } }) => {
-    storage.blocks.syncMs = 200;
-    return () => (storage.blocks.syncMs = 3);
+  "slow disk": (_, seat) => {
+    seat.syncMs = 200;
+    return () => (seat.syncMs = 3);
   },
   pause: (_, { now }) => {
     now?.process.pause();
@@ -166,10 +166,10 @@ async function restartLog(world) {
   for (const seat of members.slice(0, charter.threshold)) world.cast(seat, "interrupted", 7);
   await clock.advance(random.below(150));
   restart(random.shuffled(members).slice(0, 2), "loseBlocks")();
-  for (const { disk } of members) writeHalt(disk.storage.blocks, charter.epoch);
+  for (const { blocks } of members) writeHalt(blocks, charter.epoch);
   for (let beats = 0; beats < 20; beats++) {
     await clock.advance(2_000);
-    const plan = planRestart(readSurvey(members[0].disk.storage.blocks), charter);
+    const plan = planRestart(readSurvey(members[0].blocks), charter);
     if (plan.missing.length > 0) continue;
     world.count("restarts by charter");
     laws.forgetStatements();

@@ -19,7 +19,7 @@ import { Network } from "./network.ts";
 import { Seat } from "./seat.ts";
 
 export const KEYS = {
-  ...testCluster({ trustees: 9, threshold: 5, signerOf: simVoteSigner }),
+  ...testCluster({ trustees: 16, threshold: 5, signerOf: simVoteSigner }),
   verify: simVerify,
 };
 /** The product's tables of limits, which a world may shrink while it runs. */
@@ -31,6 +31,7 @@ const SMALL_CACHES = {
 };
 const BLOCK_MS = 500;
 const STEP_MS = 250;
+const PATIENCE_MS = 90_000;
 
 export interface WorldOptions {
   readonly seed?: number;
@@ -40,6 +41,8 @@ export interface WorldOptions {
   /** For example `{ PAYLOAD_MAX: { votes: 2 } }`. */
   readonly limits?: object;
   readonly startMs?: number;
+  /** Results in one transaction. */
+  readonly batchMax?: number;
   /** Plants a mistake in each process. */
   readonly mistake?: (now, seat: Seat) => void;
   readonly say?: (line: string) => void;
@@ -64,7 +67,7 @@ export async function inWorld(options: WorldOptions, play: (world: World) => Pro
     setLimits(before);
     process.off("unhandledRejection", stray);
     restoreSignals();
-    for (const { disk } of world.seats) disk.storage.state.db.close();
+    for (const { disk } of world.seats) disk[Symbol.dispose]();
   }
 }
 
@@ -76,11 +79,15 @@ export class World {
   readonly counts = {};
   /** Of all that was noted. */
   readonly trace = createHash("sha256");
+  /** While set, no endpoint answers. */
+  isChainAway = false;
   readonly #options;
+  #stopMining;
 
   constructor(options: WorldOptions) {
     const { seed = 1, trustees = 4, threshold = trustees - 1, startMs } = options;
     this.#options = options;
+    this.batchMax = options.batchMax ?? 5;
     this.random = prng(seed);
     this.clock = new SimClock({ startMs });
     const founders = KEYS.nodes.slice(0, trustees);
@@ -89,7 +96,8 @@ export class World {
     this.first = unwrap(makeCharter({ ...KEYS.set, trustees: members, threshold, rules }));
     /** The one that the contract has in force. */
     this.charter = this.first;
-    this.chain = new MemoryChain({ cluster: { ...KEYS, set: this.first } }, this);
+    const fault = () => (this.isChainAway ? { fail: true } : null);
+    this.chain = new MemoryChain({ cluster: { ...KEYS, set: this.first }, fault }, this);
     this.network = new Network(this);
     this.laws = new Laws(this);
     for (const identity of founders) this.addSeat(identity);
@@ -118,6 +126,17 @@ export class World {
   async start() {
     for (const seat of this.seats) seat.start();
     await this.clock.advance(STEP_MS);
+  }
+
+  /** Lets hours pass at no cost: all processes stand still meanwhile, and the chain makes no block. */
+  async skip(ms: number) {
+    this.note(`${Math.round(ms / 60_000)} minutes pass`);
+    const processes = this.seats.flatMap(({ now }) => now?.process ?? []);
+    for (const process of processes) process.pause();
+    this.#stopMining();
+    await this.clock.advance(ms);
+    this.#mine();
+    for (const process of processes) process.resume();
   }
 
   /** A client's request. @returns its outcome, whose `kind` is set once the node has answered */
@@ -149,8 +168,9 @@ export class World {
     };
     const next = unwrap(makeCharter({ ...this.charter, ...terms, ...change }));
     const by = trustees.map(({ peerId }) => KEYS.nodes.findIndex((one) => one.peerId === peerId));
-    for (const { store } of this.seats.flatMap(({ now }) => now?.log ?? [])) {
-      if (store.tally.charter.fingerprint !== previous) continue;
+    for (const { log, node } of this.seats.flatMap(({ now }) => (now?.isUp ? now : []))) {
+      const { store } = log;
+      if (node.set.fingerprint !== previous) continue;
       await store.propose(next);
       for (const index of by) {
         const [signature] = signedCharter(KEYS, next, this.chain.domain, [index]).signatures;
@@ -169,15 +189,24 @@ export class World {
     this.chain.putInForce(charter);
   }
 
-  /** Lets time pass until all work has ended. Work that is left after `patienceMs` breaks a law. */
-  async settle(patienceMs = 90_000) {
+  /**
+   * Lets time pass until `awaited` returns null. What it still names after `patienceMs` breaks a law.
+   * @returns whether all laws hold
+   */
+  async until(awaited, patienceMs = PATIENCE_MS) {
     const { laws, clock } = this;
     for (let ms = 0; laws.broken.length === 0; ms += STEP_MS) {
       await clock.advance(STEP_MS);
-      const open = laws.openWork();
-      if (open === null) return laws.checkEnd();
+      const open = await awaited();
+      if (open === null) break;
       if (ms >= patienceMs) laws.accuse("ends", open);
     }
+    return laws.broken.length === 0;
+  }
+
+  /** Lets time pass until all work has ended, and checks the laws of a cluster at rest. */
+  async settle(patienceMs = PATIENCE_MS) {
+    if (await this.until(() => this.laws.openWork(), patienceMs)) await this.laws.checkRest();
   }
 
   note(text: string) {
@@ -194,6 +223,6 @@ export class World {
     this.chain.mine();
     // Gossip's bans and authors change who is admitted.
     this.network.reconnect();
-    this.clock.schedule(BLOCK_MS, () => this.#mine());
+    this.#stopMining = this.clock.schedule(BLOCK_MS, () => this.#mine());
   }
 }
