@@ -290,6 +290,7 @@ function certifierQueue(store: OwnSenderStore, outcomes: OpenOutcomes): Certifie
       return queued.filter(({ txId }) => !expired.includes(txId));
     },
     peekCertified: (sender, limit, call) => store.peekCertified(sender, limit, call),
+    get: (txId, call) => store.get(txId, call),
     peekAborted: async (limit) => outcomes.dueAborts(limit),
     certify: async (lease, certificate, call) => {
       if (certificate.batch.kind === "results") return store.certify(lease, certificate, call);

@@ -40,6 +40,7 @@ class Stage extends Tally {
   readonly recorded: string[] = [];
   counting: readonly Charter[] = [cluster.set];
   certified = 0;
+  readonly absent = new Set<string>();
 
   /** Starts a process that leads. */
   async lead() {
@@ -54,7 +55,7 @@ class Stage extends Tally {
         charters: { counting: () => this.counting },
         recover: cluster.recover,
         batchSize: new BatchSize(BATCH_MAX),
-        isPresent: () => this.trustees.isRunning,
+        isPresent: (peerId) => this.trustees.isRunning && !this.absent.has(peerId),
         metrics: submitterMetrics(memoryMetrics()),
         onCertified: () => void this.certified++,
         onRecorded: (txIds) => void this.recorded.push(...txIds),
@@ -223,6 +224,39 @@ describe("queued results", () => {
     await queue(["a"], MINUTE_MS);
     await expectState("CERTIFIED", "a");
     expect((await certificateOf("a")).batch.charter).toBe(cluster.set.fingerprint);
+  });
+
+  const charterOf = async (id: string) => (await certificateOf(id)).batch.charter;
+
+  test("are certified under their own charter at once and in whole batches, while newcomers are late", async () => {
+    stage.counting = [next, cluster.set];
+    trustees.away.add(0);
+    stage.absent.add(cluster.nodes[0].peerId);
+    await queue(names(BATCH_MAX));
+    await expectState("CERTIFIED", ...names(BATCH_MAX));
+    expect(trustees.asked).toEqual([names(BATCH_MAX)]);
+    expect(await charterOf(names(1)[0])).toBe(cluster.set.fingerprint);
+  });
+
+  test("of two charters go into a batch for each", async () => {
+    stage.counting = [next, cluster.set];
+    await stage.submissions.enqueue([{ ...queuedRow("new"), epoch: next.epoch }], leader.lease);
+    await queue(["old"]);
+    expect([await charterOf("old"), await charterOf("new")]).toEqual([
+      cluster.set.fingerprint,
+      next.fingerprint,
+    ]);
+  });
+
+  test("go back to their own charter when enough of its trustees have returned", async () => {
+    stage.counting = [next, cluster.set];
+    trustees.isRunning = false;
+    await queue(["a", "b"], MINUTE_MS);
+    trustees.away.add(0);
+    stage.absent.add(cluster.nodes[0].peerId);
+    await trustees.start();
+    await stage.pass(20_000);
+    await expectState("CERTIFIED", "a", "b");
   });
 
   test("that the contract holds already are not asked for", async () => {

@@ -35,7 +35,7 @@ export interface CertifierOptions {
 export type CertifierExchange = Pick<SignatureExchange, "ask" | "asked" | "withdraw">;
 export type CertifierQueue = Pick<
   SubmissionStore,
-  "peekQueued" | "peekCertified" | "peekAborted" | "certify"
+  "peekQueued" | "peekCertified" | "peekAborted" | "certify" | "get"
 >;
 
 export interface CertifierDependencies
@@ -90,6 +90,9 @@ const STORED_MAX = 16;
  *
  * A batch is signed as a whole. When enough trustees run and do not sign, something in it is not as they see it: it is asked
  * for again in halves, until what is right is signed and what is not is alone.
+ *
+ * Newcomers sign no result that was voted before their time. So while the contract takes the previous charter, its results
+ * are asked for under that one, unless too few of its trustees run.
  */
 export class Certifier implements Running {
   readonly #options: CertifierOptions;
@@ -250,7 +253,7 @@ export class Certifier implements Running {
     const [charter] = charters.counting();
     if (charter === undefined) return;
     await this.#withdrawStored(options);
-    await this.#reviewLate(charter, options);
+    await this.#reviewLate(options);
     await this.#askResults(charter, options);
     await this.#askAborts(charter, options);
     for (const [txId, { untilMs }] of this.#putOff) if (untilMs <= nowMs) this.#putOff.delete(txId);
@@ -272,14 +275,13 @@ export class Certifier implements Running {
   }
 
   /** Takes back what can't be signed as it is, and asks for it in another way. */
-  async #reviewLate(current: Charter, options: Options): Promise<void> {
-    const { clock, charters, isPresent, logger } = this.#deps;
+  async #reviewLate(options: Options): Promise<void> {
+    const { clock, charters } = this.#deps;
     const nowMs = clock.monotonicMs();
     const counting = new Set(charters.counting().map(({ fingerprint }) => fingerprint));
-    const present = current.trustees.filter(({ peerId }) => isPresent(peerId)).length;
     const back: Asked[] = [];
     const otherwise: Batch[] = [];
-    for (const asked of this.#asked.values()) {
+    for (const asked of [...this.#asked.values()]) {
       const { batch, charter } = asked;
       const isVoid = charter === null || !counting.has(batch.charter);
       if (isVoid) back.push(asked);
@@ -287,31 +289,66 @@ export class Certifier implements Running {
       asked.dueMs = nowMs + PATIENCE_MS;
       if (isSigned(asked)) continue;
       asked.isLate = true;
-      const txIds = txIdsOf(batch);
-      // Who has left with the charter before may not answer any more.
-      if (batch.charter !== current.fingerprint) back.push(asked);
-      // While too few run there is nothing wrong with the batch.
-      else if (present >= signaturesNeeded(batch.kind, current)) {
+      if (this.#areEnoughPresent(batch.kind, charter)) {
         back.push(asked);
-        const half = Math.ceil(txIds.length / 2);
-        if (txIds.length > 1) otherwise.push(partOf(batch, 0, half), partOf(batch, half));
-        else this.#putOffFor(REFUSED_MS, txIds, true);
-        // What was voted under the charter before newcomers do not sign, and that one may need fewer.
-        const [, before] = charters.counting();
-        if (txIds.length === 1 && batch.kind === "results" && before !== undefined)
-          otherwise.push({ ...batch, charter: before.fingerprint });
-        if (txIds.length === 1)
-          logger.error("trustees run and do not sign the stored outcome of a transaction", {
-            txIds,
-            kind: batch.kind,
-          });
-      }
+        otherwise.push(...this.#afterRefusal(batch));
+      } else if (await this.#belongsElsewhere(batch, options)) back.push(asked);
     }
     await this.#withdraw(back, options);
     for (const next of otherwise) await this.#askFor(next, options);
   }
 
-  async #askResults({ fingerprint }: Charter, options: Options): Promise<void> {
+  #areEnoughPresent(kind: Batch["kind"], charter: Charter): boolean {
+    const present = charter.trustees.filter(({ peerId }) => this.#deps.isPresent(peerId));
+    return present.length >= signaturesNeeded(kind, charter);
+  }
+
+  /** While too few trustees run there is nothing wrong with a batch. But those of the other charter may sign its ids. */
+  async #belongsElsewhere(batch: Batch, options: Options): Promise<boolean> {
+    const [current] = this.#deps.charters.counting();
+    if (batch.charter !== current?.fingerprint) return true;
+    if (batch.kind === "aborts") return false;
+    const byCharter = await this.#byCharter(current, batch.items, options);
+    return byCharter.keys().some((charter) => charter !== batch.charter);
+  }
+
+  /** Enough trustees run and have not signed the batch. @returns what to ask for in its place */
+  #afterRefusal(batch: Batch): readonly Batch[] {
+    const { charters, logger } = this.#deps;
+    const txIds = txIdsOf(batch);
+    const half = Math.ceil(txIds.length / 2);
+    const counting = charters.counting();
+    // An abort is signed only under the charter in force, and so goes back to the queue.
+    if (batch.kind === "aborts" && batch.charter !== counting[0]?.fingerprint) return [];
+    if (txIds.length > 1) return [partOf(batch, 0, half), partOf(batch, half)];
+    if (txIds.some((txId) => this.#putOff.get(txId)?.isRefused)) return [];
+    this.#putOffFor(REFUSED_MS, txIds, true);
+    logger.error("trustees run and do not sign the stored outcome of a transaction", {
+      txIds,
+      kind: batch.kind,
+    });
+    // The other charter may need fewer signatures, and the stored epoch may be false.
+    const other = counting.find(({ fingerprint }) => fingerprint !== batch.charter);
+    return batch.kind === "results" && other ? [{ ...batch, charter: other.fingerprint }] : [];
+  }
+
+  /** Groups results by the charter under which they are asked for. Only a day of grace needs their epochs read. */
+  async #byCharter(
+    current: Charter,
+    items: readonly ResultItem[],
+    options: Options,
+  ): Promise<ReadonlyMap<Bytes32, readonly ResultItem[]>> {
+    const { charters, submissions } = this.#deps;
+    const [, previous] = charters.counting();
+    if (previous === undefined || !this.#areEnoughPresent("results", previous))
+      return Map.groupBy(items, () => current.fingerprint);
+    const rows = await Promise.all(items.map(({ txId }) => submissions.get(txId, options)));
+    return Map.groupBy(items, (_, i) =>
+      rows[i]?.epoch === previous.epoch ? previous.fingerprint : current.fingerprint,
+    );
+  }
+
+  async #askResults(current: Charter, options: Options): Promise<void> {
     const { submissions, batchSize, clock } = this.#deps;
     const { asked, busy } = this.#busy("results");
     const room = Math.min(ASKED_MAX - asked, this.#allowance);
@@ -324,7 +361,7 @@ export class Certifier implements Running {
     const free = queued.filter(({ txId }) => !busy.has(txId));
     let at = 0;
     for (; at + batchSize.max <= free.length && at < room * batchSize.max; at += batchSize.max)
-      await this.#askUnrecorded(fingerprint, free.slice(at, at + batchSize.max), options);
+      await this.#askUnrecorded(current, free.slice(at, at + batchSize.max), options);
     const rest = free.slice(at, at + batchSize.max);
     if (rest.length === 0 || at > 0) this.#gatherSinceMs = null;
     if (rest.length === 0 || at >= room * batchSize.max) return;
@@ -336,12 +373,12 @@ export class Certifier implements Running {
     this.#gatherSinceMs ??= clock.monotonicMs();
     if (clock.monotonicMs() - this.#gatherSinceMs < this.#gatherMs) return;
     this.#gatherSinceMs = null;
-    await this.#askUnrecorded(fingerprint, rest, options);
+    await this.#askUnrecorded(current, rest, options);
   }
 
   /** Asks for what the contract does not hold already. */
   async #askUnrecorded(
-    charter: Bytes32,
+    current: Charter,
     items: readonly ResultItem[],
     options: Options,
   ): Promise<void> {
@@ -351,7 +388,8 @@ export class Certifier implements Running {
     const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
     if (unrecorded.length === 0) return;
     this.#allowance = Math.max(0, this.#allowance - 1);
-    await this.#askFor({ kind: "results", charter, items: unrecorded }, options);
+    for (const [charter, some] of await this.#byCharter(current, unrecorded, options))
+      await this.#askFor({ kind: "results", charter, items: some }, options);
   }
 
   async #askAborts({ fingerprint }: Charter, options: Options): Promise<void> {
