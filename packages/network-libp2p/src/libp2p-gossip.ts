@@ -100,7 +100,7 @@ export class Libp2pGossip implements Gossip {
     this.#cipher = deps.cipher;
     this.#logger = deps.logger;
     this.#door = new FrontDoor((peer) => this.#mayConnect(peer), deps.clock);
-    this.link = new DirectLink(`/quorate/${options.clusterId}/log/1`, deps.clock, () =>
+    this.link = new DirectLink(options.clusterId, deps.clock, () =>
       this.#refreshPeers(),
     );
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));

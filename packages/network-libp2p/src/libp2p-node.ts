@@ -66,7 +66,7 @@ const WINDOW_BYTES = GOSSIP_LIMITS.windowBytes;
 const STORED_ADDRESSES_MAX = 64;
 const PROTOCOL_PREFIX = "ipfs";
 /** Protocols that `RpcReader` reads. */
-const PACED = /^\/meshsub\/|\/log\/1$/;
+const PACED = /^\/meshsub\/|\/(log|consensus)\/1$/;
 
 const nothing = (): void => {};
 const members = { error: nothing, trace: nothing, enabled: false, newScope: (): Logger => silent };

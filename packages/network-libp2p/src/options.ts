@@ -42,7 +42,7 @@ export const GOSSIP_LIMITS = {
     circuitsPerConnectionMax: 20,
     /** About eight round trips, each through the relay. */
     dialMs: 8_000,
-    /** What a relay holds for one connection. An honest circuit has at most two windows under way. */
+    /** What a relay holds for one connection. An honest circuit has at most three windows under way. */
     backlogBytesMax: 8 * 1_024 * 1_024,
   },
   /** The answer may take a time-out of 3 s for each address. */

@@ -116,6 +116,11 @@ export interface PeerLink {
   ): void;
   /** At most 768 KiB. @param everywhere on each connection, and not only on the newest */
   send(peer: PeerId, data: Uint8Array, everywhere?: boolean): void;
+  /**
+   * Like `send`, for the packets of consensus. They keep their order among themselves, and wait for
+   * no message of `send`, nor for the work that it causes. Absent: `send` carries them too.
+   */
+  sendConsensus?(peer: PeerId, data: Uint8Array): void;
   isConnected(peer: PeerId): boolean;
 }
 
