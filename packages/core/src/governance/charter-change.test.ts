@@ -43,7 +43,7 @@ it.each([
 
 it("a refused change says all problems at once, and what would do", () => {
   expect(problemsOf(addTrustee(FOUR, trustee(2, 3), withThreshold(9)))).toEqual([
-    `t-2 is a trustee of epoch 1 already, with another key (${trustee(2).peerId}): remove it first, or take another name`,
+    `t-2 is a trustee of epoch 1 already, with another key (${trustee(2).peerId}): replace it, or take another name`,
     `peer id ${trustee(3).peerId} is that of trustee t-3 already`,
     "threshold 9 is more than the 5 trustees, so nothing could ever be decided; a threshold of 3 to 5 is more than half of 5, and 4 is recommended",
   ]);

@@ -28,7 +28,7 @@ export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): 
     problems.push(
       named.peerId === peerId
         ? `${nodeId} is a trustee of epoch ${set.epoch} already, with this key`
-        : `${nodeId} is a trustee of epoch ${set.epoch} already, with another key (${named.peerId}): remove it first, or take another name`,
+        : `${nodeId} is a trustee of epoch ${set.epoch} already, with another key (${named.peerId}): replace it, or take another name`,
     );
   const keyed = set.byPeerId.get(peerId);
   // Two names for one key would be two votes for one party.

@@ -17,6 +17,9 @@ import type { Output } from "../../terminal.ts";
 /** A running node stores its status every 2 s. */
 const STATUS_AGE_MS_MAX = 15_000;
 
+/** The least that tolerate one liar. */
+const TRUSTEES_MIN = 4;
+
 export const LOSS =
   "too many journals of blocks are lost or missing, so the newest final blocks may be lost too";
 
@@ -55,6 +58,15 @@ export function ownPlan(next: Charter, cluster: ClusterAccess): RestartPlan {
   if (readHalt(logOf(cluster).blocks) === null || !status.nodes.get(status.self)?.isHalted)
     throw new CliError(`this node still signs blocks: run ${COMMAND} log halt first`);
   return planRestart(status, next);
+}
+
+/** A cluster that is too small already may still make any other change. @throws CliError */
+export function checkLogSize({ trustees }: Charter, { log, config }: ClusterAccess): void {
+  const shrinks = trustees.length < config.set.trustees.length;
+  if (log !== undefined && shrinks && trustees.length < TRUSTEES_MIN)
+    throw new CliError(
+      `the trustees' order needs four trustees: among ${trustees.length}, one liar can split the log. Add a trustee first, or swap one with ${COMMAND} trustee replace NAME CARD`,
+    );
 }
 
 /** A trustee signs a restart only if its own node finds the same last block. @throws CliError */

@@ -27,6 +27,7 @@ import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 import { type ApproveOptions, approveAction, signerOf } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
+import { replaceAction } from "./replace-trustee.ts";
 
 type Edit = Parameters<typeof proposeAction>[0];
 
@@ -291,6 +292,54 @@ describe("trustee list", () => {
     const config = { ...cluster.config, set: all };
     await listTrustees({}, terminal, { ...cluster, config });
     expect(terminal.stderr()).toContain("one lost machine ends results and changes for good");
+  });
+});
+
+describe("trustee replace", () => {
+  const NEW_BEN = { ...FRIDA.trustee, nodeId: idOf("ben") };
+  const replace = async (name: string, successor = NEW_BEN) =>
+    replaceAction(idOf(name), successor, OPTIONS, terminal, await as("anna"));
+
+  it("swaps the keys in one charter, and names the way to end their day of grace", async () => {
+    await replace("ben");
+    const [{ charter }] = await store.readProposals();
+    expect(charter).toMatchObject({ epoch: 2, threshold: 4 });
+    expect(charter.trustees).toEqual(first.trustees.with(1, NEW_BEN));
+    expect(terminal.stdout()).toMatch(/^changes +ben gets other keys$/m);
+    expect(terminal.stderr()).toContain("trustee renew");
+
+    const cluster = await as("anna");
+    const signed = [...cluster.config.signed, { charter, signatures: [] }];
+    const config = { ...cluster.config, set: charter, signed };
+    await drainAction(idOf("ben"), terminal, { ...cluster, config });
+    expect(terminal.stdout()).toContain("nothing needs the former keys of ben any more");
+  });
+
+  it("refuses a stranger's name, the same keys, and another trustee's keys or name", async () => {
+    await expect(replace("frida")).rejects.toThrow("frida is not a trustee");
+    await expect(replace("ben", MEMBERS[1].trustee)).rejects.toThrow("has the present keys of ben");
+    const twice = { ...MEMBERS[0].trustee, nodeId: idOf("ben") };
+    await expect(replace("ben", twice)).rejects.toThrow("the same peer id");
+    await expect(replace("cleo")).rejects.toThrow("the same node id");
+    expect(await proposed()).toEqual([]);
+  });
+});
+
+describe("fewer than four trustees", () => {
+  const dryRun = async (size: number, edit: Edit, log?: object) => {
+    const { config } = await as("anna");
+    const trustees = first.trustees.slice(0, size);
+    const set = unwrap(makeCharter({ ...first, trustees, threshold: 2 }));
+    const cluster = await as("anna", { config: { ...config, set }, log });
+    return proposeAction(edit, { ...OPTIONS, dryRun: true }, terminal, cluster);
+  };
+
+  it("are refused in the trustees' order, unless the cluster is that small already", async () => {
+    await expect(dryRun(4, without("ben"), {})).rejects.toThrow("needs four trustees");
+    await dryRun(5, without("ben"), {});
+    await dryRun(3, renewCharter, {});
+    await dryRun(4, without("ben"));
+    expect(terminal.stdout().match(/nothing is proposed: a dry run/g)).toHaveLength(3);
   });
 });
 

@@ -14,6 +14,7 @@ import {
 import { drainTrustee, isIndexFilled } from "@quorate/engine";
 import { systemClock } from "@quorate/telemetry";
 import type { ClusterAccess } from "../../cluster-access.ts";
+import { COMMAND } from "../../command-name.ts";
 import { CliError, usageError } from "../../failure.ts";
 import { boundsText, changesOf, charterSummary, sizeOf } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
@@ -140,7 +141,7 @@ export async function liftAction(
   if (ban === undefined) throw new CliError(`${name} is not banned`);
   if (ban.grade === "PROOF")
     throw new CliError(
-      `the key of ${name} is banned for ever (${ban.reason}): remove the trustee, and add it again with new keys`,
+      `the key of ${name} is banned for ever (${ban.reason}): give it new keys with ${COMMAND} trustee replace`,
     );
   return await proposeAction(renewCharter, options, out, cluster);
 }
@@ -176,18 +177,24 @@ export async function proposalsAction(
     );
 }
 
-/** Waits until no open transaction needs a trustee that has left. */
+/** Waits until no open transaction needs a trustee that has left, or the keys that it has replaced. */
 export async function drainAction(
   nodeId: NodeId,
   out: Output,
   { store, config, log }: ClusterAccess,
 ): Promise<void> {
   const { set: current, sets, signed } = config;
-  if (current.byNodeId.has(nodeId))
+  const successor = current.byNodeId.get(nodeId);
+  const trustee = signed
+    .flatMap(({ charter }) => charter.byNodeId.get(nodeId) ?? [])
+    .findLast(
+      ({ peerId, evmAddress }) =>
+        peerId !== successor?.peerId || evmAddress !== successor.evmAddress,
+    );
+  if (trustee === undefined && successor !== undefined)
     throw new CliError(`${nodeId} is a trustee: propose first to go on without it`);
-  const left = signed.findLast(({ charter }) => charter.byNodeId.has(nodeId));
-  const trustee = left?.charter.byNodeId.get(nodeId);
   if (trustee === undefined) throw new CliError(`${nodeId} never was a trustee`);
+  const leaver = successor === undefined ? nodeId : `the former keys of ${nodeId}`;
   await drainTrustee(trustee, {
     store,
     sets,
@@ -195,11 +202,11 @@ export async function drainAction(
     awaitsDelivery: log !== undefined,
     clock: systemClock(),
     onProgress: (open) => {
-      if (open > 0) out.note(`open transactions that need ${nodeId}: ${open}`);
+      if (open > 0) out.note(`open transactions that need ${leaver}: ${open}`);
     },
   });
   out.answer(
     { nodeId, drained: true },
-    `nothing needs ${nodeId} any more: its node may be stopped`,
+    `nothing needs ${leaver} any more: ${successor ? "their" : "its"} node may be stopped`,
   );
 }

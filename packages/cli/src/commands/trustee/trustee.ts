@@ -4,6 +4,7 @@ import {
   changeThreshold,
   parseNodeId,
   removeTrustee,
+  renewCharter,
   type Rules,
 } from "@quorate/core";
 import { CONFIG, onCluster, PAY_WITH, withCluster } from "../../cluster-access.ts";
@@ -21,6 +22,7 @@ import {
   proposeAction,
 } from "./charter-actions.ts";
 import { listFromEtcd } from "./list-from-etcd.ts";
+import { replaceAction } from "./replace-trustee.ts";
 import { createTrustee } from "./trustee-create.ts";
 
 const NAME = argument("<name>", "the trustee's name", parsedBy(parseNodeId));
@@ -108,6 +110,35 @@ const remove = command({
   ),
 });
 
+const replace = command({
+  about: "propose to swap a trustee's keys, or the trustee, in one charter",
+  inputs: {
+    name: NAME,
+    card: argument("<card>", "the card.json with the new keys, under this name or another"),
+    ...PROPOSING,
+    threshold: THRESHOLD,
+  },
+  examples: [
+    "quorate trustee replace trustee-2 card.json --dry-run",
+    "quorate trustee replace trustee-2 card.json",
+  ],
+  notes:
+    "The contract takes the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped.",
+  run: onCluster(async (given, ...rest) => {
+    const { trustee } = await readCard(given.card);
+    await replaceAction(given.name, trustee, given, ...rest);
+  }),
+});
+
+const renew = command({
+  about: "propose the same charter again, which ends the day of grace of the one before",
+  inputs: PROPOSING,
+  examples: ["quorate trustee renew --dry-run", "quorate trustee renew"],
+  notes:
+    "The contract takes signatures under the last two charters only. Ids that are still open under the\none before may never be recorded: `quorate trustee drain NAME` waits for them.",
+  run: onCluster((given, ...rest) => proposeAction(renewCharter, given, ...rest)),
+});
+
 const drain = command({
   about: "wait until the node of a trustee that has left may be stopped",
   inputs: { name: NAME, config: CONFIG },
@@ -184,7 +215,7 @@ const lift = command({
 });
 
 export const COMMANDS = {
-  trustee: group({ list, create: createTrustee, add, remove, drain, threshold, rules }),
+  trustee: group({ list, create: createTrustee, add, remove, replace, renew, drain, threshold, rules }),
   proposals,
   approve,
   ban: group({ lift }),
