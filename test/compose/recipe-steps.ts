@@ -84,12 +84,11 @@ export const MORE_RECIPE_STEPS: Steps = {
     await machine.type(stop);
     return decided;
   },
-  "it leaves, and comes back with new keys": async (scene) => {
+  "it replaces its keys": async (scene) => {
     const machine = await openMachine(scene, "second");
     await machine.type(["docker compose up -d"]);
-    await leaveContainer(scene);
     await machine.type(recipe("Replace the keys").flat());
-    await admit(scene, machine);
+    await admit(scene, machine, "replace frida");
     await machine.type(["docker compose exec node quorate healthcheck --ready # repeat until"]);
     await voteByThree(scene, "new-keys");
     return await decides(scene, machine, "new-keys");
@@ -143,14 +142,15 @@ export const SYSTEMD_STEPS: Steps = {
     await next.type(lines.slice(there));
     return await unitDecides(scene, next, "unit-moved");
   },
-  "systemd: it leaves, and comes back with new keys": async (scene) => {
+  "systemd: it replaces its keys, and leaves": async (scene) => {
     const host = openHost(scene, "new");
     const before = await host.readCard();
+    await typeAround(host, "Replace the keys", () => admit(scene, host, "replace frida"));
+    assert.notEqual(JSON.parse(await host.readCard()).publicKey, JSON.parse(before).publicKey);
+    const decided = await unitDecides(scene, host, "unit-new-keys");
     await typeAround(host, "Leave", () => approve(scene, { isTrustee: false }));
     assert.equal(await host.ask(STATE), "inactive\ndisabled");
-    await typeAround(host, "Replace the keys", () => admit(scene, host));
-    assert.notEqual(JSON.parse(await host.readCard()).publicKey, JSON.parse(before).publicKey);
-    return await unitDecides(scene, host, "unit-new-keys");
+    return decided;
   },
 };
 
@@ -188,10 +188,10 @@ async function containerOf({ engine, project }: Scene) {
 }
 
 /** A trustee proposes the card on this machine, and three more approve. */
-async function admit(scene: Scene, newcomer: Newcomer): Promise<void> {
+async function admit(scene: Scene, newcomer: Newcomer, change = "add"): Promise<void> {
   const card = await newcomer.readCard();
-  const add = "cat > /tmp/card.json && quorate trustee add /tmp/card.json";
-  await scene.stack.mustExec("trustee-4", ["sh", "-c", add], card);
+  const propose = `cat > /tmp/card.json && quorate trustee ${change} /tmp/card.json`;
+  await scene.stack.mustExec("trustee-4", ["sh", "-c", propose], card);
   await approve(scene, { isTrustee: true });
 }
 
@@ -200,11 +200,11 @@ async function approve(scene: Scene, { isTrustee }: { readonly isTrustee: boolea
   const quorate = (name: string, ...words: string[]) =>
     scene.stack.mustExec(name, ["quorate", ...words, "--json"]);
   const { proposals } = JSON.parse(await quorate("trustee-1", "proposals"));
-  const { fingerprint } = proposals.find(({ problem }: { problem: unknown }) => problem === null);
+  const { fingerprint, epoch } = proposals.find(({ problem }: { problem: unknown }) => problem === null);
   // In turn: the last one must see the other signatures.
   for (const name of THREE) await quorate(name, "approve", fingerprint);
-  const follows = ({ trustees }: { readonly trustees: readonly { readonly nodeId: string }[] }) =>
-    trustees.some(({ nodeId }) => nodeId === "frida") === isTrustee;
+  const follows = (seen: { epoch: number; trustees: readonly { readonly nodeId: string }[] }) =>
+    seen.epoch === epoch && seen.trustees.some(({ nodeId }) => nodeId === "frida") === isTrustee;
   // This command notes a final charter in etcd. An idle node would look at the contract a minute later.
   await until(scene, "the new charter to be final", async () =>
     follows(JSON.parse(await quorate("trustee-1", "trustee", "list"))),

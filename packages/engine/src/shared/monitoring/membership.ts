@@ -26,5 +26,6 @@ export function describeMembership(nodeId: NodeId, self: PeerId, membership: Mem
     return `${outside}, but transactions of an epoch in which it was are still open: let it run until they are over`;
   if ([...sets.values()].some((s) => s.epoch < epoch && s.byPeerId.has(self)))
     return `${outside} any more, and nothing that it had a say in is open: it may be stopped`;
-  return `${outside}; to join, hand its card.json to a trustee, who proposes it: quorate trustee add card.json`;
+  const proposal = set.byNodeId.has(nodeId) ? `replace ${nodeId}` : "add";
+  return `${outside}; to join, hand its card.json to a trustee, who proposes it: quorate trustee ${proposal} card.json`;
 }
