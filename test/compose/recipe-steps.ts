@@ -200,7 +200,9 @@ async function approve(scene: Scene, { isTrustee }: { readonly isTrustee: boolea
   const quorate = (name: string, ...words: string[]) =>
     scene.stack.mustExec(name, ["quorate", ...words, "--json"]);
   const { proposals } = JSON.parse(await quorate("trustee-1", "proposals"));
-  const { fingerprint, epoch } = proposals.find(({ problem }: { problem: unknown }) => problem === null);
+  const { fingerprint, epoch } = proposals.find(
+    ({ problem }: { problem: unknown }) => problem === null,
+  );
   // In turn: the last one must see the other signatures.
   for (const name of THREE) await quorate(name, "approve", fingerprint);
   const follows = (seen: { epoch: number; trustees: readonly { readonly nodeId: string }[] }) =>

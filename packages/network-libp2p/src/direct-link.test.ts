@@ -32,7 +32,7 @@ it("consensus goes on while a peer's other messages have used up their budget", 
 });
 
 it("a peer without the protocol of consensus gets every packet on the other stream", async () => {
-  const { attach } = DirectLink.prototype;
+  const attach = Reflect.get(DirectLink.prototype, "attach");
   const asReleased = vi.spyOn(DirectLink.prototype, "attach");
   onTestFinished(() => asReleased.mockRestore());
   asReleased.mockImplementationOnce(async function (node) {

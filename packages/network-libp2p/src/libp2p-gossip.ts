@@ -100,9 +100,7 @@ export class Libp2pGossip implements Gossip {
     this.#cipher = deps.cipher;
     this.#logger = deps.logger;
     this.#door = new FrontDoor((peer) => this.#mayConnect(peer), deps.clock);
-    this.link = new DirectLink(options.clusterId, deps.clock, () =>
-      this.#refreshPeers(),
-    );
+    this.link = new DirectLink(options.clusterId, deps.clock, () => this.#refreshPeers());
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
     this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
     this.#metrics =

@@ -215,7 +215,17 @@ const lift = command({
 });
 
 export const COMMANDS = {
-  trustee: group({ list, create: createTrustee, add, remove, replace, renew, drain, threshold, rules }),
+  trustee: group({
+    list,
+    create: createTrustee,
+    add,
+    remove,
+    replace,
+    renew,
+    drain,
+    threshold,
+    rules,
+  }),
   proposals,
   approve,
   ban: group({ lift }),

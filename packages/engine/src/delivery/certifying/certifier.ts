@@ -281,7 +281,7 @@ export class Certifier implements Running {
     const counting = new Set(charters.counting().map(({ fingerprint }) => fingerprint));
     const back: Asked[] = [];
     const otherwise: Batch[] = [];
-    for (const asked of [...this.#asked.values()]) {
+    for (const asked of this.#asked.values()) {
       const { batch, charter } = asked;
       const isVoid = charter === null || !counting.has(batch.charter);
       if (isVoid) back.push(asked);
