@@ -9,16 +9,23 @@ import { stopAll, waitUntil } from "@quorate/devkit";
 import { startCluster, startLocalServers } from "@quorate/localcluster";
 import { checkLive } from "./live-check.ts";
 import { startPrometheus } from "./prometheus-server.ts";
+import { runTools } from "./promtool.ts";
 
-const HELP = `Usage: npm run check:observability -- [--json]
+const HELP = `Usage: npm run check:observability -- [--short] [--json]
 
-Starts a cluster of four trustees on this machine, a real Prometheus that scrapes it, and votes for half a
-minute. Then it asks Prometheus for every panel and every alert, holds what is served against the catalogue
-of metrics, runs the tests of the alerts, and stops a node and the submitter to see who notices. Exit code 0: all is well. 1: something is wrong. Takes about
-a minute.
+Starts a cluster of four trustees with a ledger, and a real Prometheus that scrapes it, and votes for half
+a minute. Then it asks Prometheus for every panel and every alert, compares the served metrics with the
+catalogue, runs the tests of the alerts, and stops a node and the submitter to see which alerts notice.
+It takes about a minute.
+
+  --short  vote for three seconds, and leave out the tests of the alerts, which need no cluster
+  --json   print one JSON document
+
+Exit code 0: all is well. 1: something is wrong.
 `;
 const TRUSTEES = 4;
-const LOAD = { transactions: 60, everyMs: 500 };
+const LOAD = { transactions: 60, transactionsShort: 6, everyMs: 500 };
+const ANCHOR_MS = 5_000;
 // Longer than the submitter and the collector wait between two looks.
 const SETTLE_MS = 6_000;
 /** What a person must be told when one of four nodes and the only submitter are gone. */
@@ -31,7 +38,11 @@ const say = (text: string): void => void process.stderr.write(`${text}\n`);
 const hostOf = (url: string): string => new URL(url).host;
 
 /** @returns one sentence per fault */
-async function check(directory: string, signal: AbortSignal): Promise<readonly string[]> {
+async function check(
+  directory: string,
+  isShort: boolean,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   const servers = await startLocalServers({
     directory: join(directory, "servers"),
     etcdMembers: 1,
@@ -44,6 +55,7 @@ async function check(directory: string, signal: AbortSignal): Promise<readonly s
     clusterId: unwrap(parseClusterId("watched")),
     trustees: TRUSTEES,
     threshold: TRUSTEES - 1,
+    ledger: { anchorMs: ANCHOR_MS },
     signal,
   });
   const prometheus = await startPrometheus(join(directory, "prometheus"), {
@@ -51,6 +63,9 @@ async function check(directory: string, signal: AbortSignal): Promise<readonly s
     "quorate-submitter": [hostOf(cluster.submitter.url)],
     etcd: servers.etcd.endpoints.map(hostOf),
   });
+  // An alert on a counter's increase needs a sample from before it.
+  const isScraped = async () => (await prometheus.count('up{job=~"quorate-.*"} == 1')) > TRUSTEES;
+  await waitUntil(isScraped, { ...RINGING, what: "the first scrape of each process", signal });
   say(`a cluster of ${TRUSTEES} is up, Prometheus scrapes it at ${prometheus.url}`);
   const voteAll = async (txId: string, valueOf: (trustee: number) => number, pauseMs: number) => {
     const votes = cluster.nodes.map((node, i) =>
@@ -59,8 +74,9 @@ async function check(directory: string, signal: AbortSignal): Promise<readonly s
     await Promise.allSettled(votes);
     await sleep(pauseMs, undefined, { signal });
   };
-  for (let n = 0; n < LOAD.transactions; n++) await voteAll(`watched-${n}`, () => n, LOAD.everyMs);
-  say(`voted on ${LOAD.transactions} transactions; now two disagree, and that must ring`);
+  const transactions = isShort ? LOAD.transactionsShort : LOAD.transactions;
+  for (let n = 0; n < transactions; n++) await voteAll(`watched-${n}`, () => n, LOAD.everyMs);
+  say(`voted on ${transactions} transactions; now two disagree, and that must ring`);
   // Two against two: neither value can get three votes.
   await voteAll("disputed", (trustee) => trustee % 2, SETTLE_MS);
   const faults = await checkLive(prometheus, cluster);
@@ -79,12 +95,18 @@ async function check(directory: string, signal: AbortSignal): Promise<readonly s
   await prometheus.stop();
   await cluster.stop();
   await servers.stop();
+  for (const { command, ok, output } of isShort ? [] : await runTools())
+    if (ok === false) faults.push(`${command}: ${output}`);
   return faults;
 }
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
-    options: { json: { type: "boolean" }, help: { type: "boolean", short: "h" } },
+    options: {
+      short: { type: "boolean" },
+      json: { type: "boolean" },
+      help: { type: "boolean", short: "h" },
+    },
   });
   if (values.help === true) {
     process.stdout.write(HELP);
@@ -95,7 +117,7 @@ async function main(): Promise<number> {
     process.once(name, () => stopped.abort(new Error(name)));
   const directory = await mkdtemp(join(tmpdir(), "quorate-observability-"));
   try {
-    const faults = await check(directory, stopped.signal);
+    const faults = await check(directory, values.short === true, stopped.signal);
     const ok = faults.length === 0;
     const text = ok ? "all is well" : faults.map((fault) => `FAULT  ${fault}`).join("\n");
     process.stdout.write(`${values.json === true ? JSON.stringify({ ok, faults }) : text}\n`);

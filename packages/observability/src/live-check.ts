@@ -4,7 +4,6 @@ import { catalogue, type MetricApp, processMetricNames, seriesNames } from "./ca
 import { readDashboards } from "./dashboards.ts";
 import { FOREIGN_METRICS, lintObservability } from "./lint.ts";
 import type { PrometheusServer } from "./prometheus-server.ts";
-import { runTools } from "./promtool.ts";
 import { ROOT } from "./root.ts";
 
 /**
@@ -39,8 +38,6 @@ export async function checkLive(
   const [node] = cluster.nodes;
   if (node !== undefined) faults.push(...(await checkNames("node", node.url)));
   faults.push(...(await checkNames("submitter", cluster.submitter.url)));
-  for (const { command, ok, output } of await runTools())
-    if (ok === false) faults.push(`${command}: ${output}`);
   return faults;
 }
 
