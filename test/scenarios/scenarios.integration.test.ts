@@ -17,8 +17,15 @@ const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
  * a double vote, the soak covers crashes, and submitter-gauges.test.ts an empty account.
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
-/** These judge no speed, so they may run beside the others. */
-const BESIDE = ["upgrade-trustees", "arbitrum", "load-balanced", "bridge"];
+/** These judge no speed, and get a process each. The longest come first, so that both lanes end together. */
+const APART = [
+  ["upgrade-0.2.0-etcd"],
+  ["upgrade-0.2.0-trustees"],
+  ["bridge"],
+  ["arbitrum", "load-balanced"],
+];
+/** These judge speed or depend on it, so they come last, with the machine to themselves. */
+const ALONE = ["baseline", "soak", "send-before-commit", "storm"];
 
 /** Plays them in a process of its own, for a process has one order. */
 async function playApart(
@@ -37,22 +44,32 @@ async function playApart(
 }
 
 let directory: string;
-let results: readonly ScenarioResult[];
+const results: ScenarioResult[] = [];
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-scenarios-test-"));
   const signal = AbortSignal.timeout(RUN_MS_MAX - 10_000);
-  const apart = [...WITH_TRUSTEES, ...BESIDE];
-  const scenarios = short.filter(({ scenario }) => !apart.includes(scenario.name));
-  const playBeside = async () => [
-    ...(await playApart(WITH_TRUSTEES, "trustees", signal)),
-    ...(await playApart(BESIDE, "etcd", signal)),
-  ];
-  const lanes = await Promise.all([
-    runScenarios({ scenarios, directory, short: true, settings: {}, say, signal }),
-    playBeside(),
-  ]);
-  results = lanes.flat();
+  const playHere = (folder: string, isChosen: (name: string) => boolean) =>
+    runScenarios({
+      scenarios: short.filter(({ scenario }) => isChosen(scenario.name)),
+      directory: join(directory, folder),
+      short: true,
+      settings: {},
+      say,
+      signal,
+    });
+  const placed = [...WITH_TRUSTEES, ...APART.flat(), ...ALONE];
+  const jobs = [
+    () => playHere("beside", (name) => !placed.includes(name)),
+    () => playApart(WITH_TRUSTEES, "trustees", signal),
+    ...APART.map((names) => () => playApart(names, "etcd", signal)),
+  ].values();
+  // Each lane takes the next job from the one iterator.
+  const lane = async () => {
+    for (const job of jobs) results.push(...(await job()));
+  };
+  await Promise.all([lane(), lane()]);
+  results.push(...(await playHere("alone", (name) => ALONE.includes(name))));
 }, RUN_MS_MAX);
 
 afterAll(() => rm(directory, { recursive: true, force: true }));

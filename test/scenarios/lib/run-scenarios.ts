@@ -134,7 +134,7 @@ function contextOf(
         ...options,
         servers: options.servers ?? (await base.servers()),
         directory: join(directory, `cluster-${number}`),
-        clusterId: `${name}-${process.pid}-${number}`,
+        clusterId: `${name.replaceAll(".", "-")}-${process.pid}-${number}`,
         signal,
       });
       atEnd(() => cluster.stop());

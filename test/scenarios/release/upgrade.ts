@@ -1,53 +1,108 @@
 import assert from "node:assert/strict";
 import type { LocalNode } from "@quorate/localcluster";
-import { CURRENT, FIRST, type Release } from "../../release/lib/releases.ts";
+import { CURRENT, FIRST, type Release, SECOND, type Tag } from "../../release/lib/releases.ts";
+import type { ClusterOptions } from "../lib/cluster/cluster.ts";
+import type { Addition, AdditionSteps } from "../lib/release/addition.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";
-import { restoreOldBackup } from "../lib/release/old-backup.ts";
-import { type OldCluster, type Order, startOldCluster } from "../lib/release/old-cluster.ts";
+import { observers } from "../lib/release/observers.ts";
+import { copyKeys, restoreOldBackup } from "../lib/release/old-backup.ts";
+import { type Order, startOldCluster } from "../lib/release/old-cluster.ts";
 import {
   expectBound,
+  expectOldReadersRefuse,
   readPast,
   useOldClient,
   useOldCommandLine,
+  useOldReaders,
 } from "../lib/release/old-programs.ts";
-import { expectRaiseBlocked, raiseRules } from "../lib/release/raise-rules.ts";
+import { retiredIds } from "../lib/release/retired-ids.ts";
+import { snapshots } from "../lib/release/snapshots.ts";
 import { lostFields, readUnparsedRecords } from "../lib/release/stored-fields.ts";
+import { switchOf } from "../lib/release/switches.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
 import { LOAD } from "../lib/under-load.ts";
+
+/** Where a drill starts. */
+interface Origin {
+  readonly tag: Tag;
+  readonly order: Order;
+  readonly options?: ClusterOptions;
+  readonly additions?: readonly Addition[];
+}
+
+/** An observer needs 256 bits, and a retired id a collector that looks often. */
+const SINCE_SECOND: ClusterOptions = {
+  valueBits: 256,
+  submitterSettings: { retention: { intervalMs: 2_000 } },
+};
 
 export const scenarios: readonly Scenario[] = [
   {
     name: "upgrade-etcd",
-    summary: `a cluster of ${FIRST.version} is upgraded under load, and one node rolled back: nothing is lost, old programs work, the old backup restores`,
-    short: true,
+    summary: `a cluster of ${FIRST.version} is upgraded under load, one node rolled back, and etcd switched: nothing is lost, old programs work, the old backup restores`,
+    short: false,
     needs: "etcd",
     settings: LOAD,
-    play: (context) => upgrade(context, "etcd"),
+    play: (context) => upgrade(context, { tag: FIRST, order: "etcd" }),
   },
   {
     name: "upgrade-trustees",
-    summary: `a cluster of ${FIRST.version} without servers is upgraded under load, one node rolled back, and the rules raised to version 2: nothing is lost, old programs work`,
+    summary: `a cluster of ${FIRST.version} without servers is upgraded under load, one node rolled back, and the rules raised: nothing is lost, old programs work, a node rejoins without its blocks`,
+    short: false,
+    settings: LOAD,
+    play: (context) => upgrade(context, { tag: FIRST, order: "trustees" }),
+  },
+  {
+    name: "upgrade-0.2.0-etcd",
+    summary: `a cluster of ${SECOND.version} with observers and retired ids is upgraded under load, and a node, an observer and the submitters rolled back: nothing is lost, old programs work, the old backup restores`,
+    short: true,
+    needs: "etcd",
+    settings: LOAD,
+    play: (context) =>
+      upgrade(context, {
+        tag: SECOND,
+        order: "etcd",
+        options: SINCE_SECOND,
+        additions: [retiredIds, observers],
+      }),
+  },
+  {
+    name: "upgrade-0.2.0-trustees",
+    summary: `a cluster of ${SECOND.version} without servers, with observers and a snapshot, is upgraded under load, and a node and an observer rolled back: nothing is lost, old programs work, a node rejoins without its blocks`,
     short: true,
     settings: LOAD,
-    play: (context) => upgrade(context, "trustees"),
+    play: (context) =>
+      upgrade(context, {
+        tag: SECOND,
+        order: "trustees",
+        options: SINCE_SECOND,
+        additions: [snapshots, observers],
+      }),
   },
 ];
 
 /** How long the load runs on each mix of releases, except in the short form. */
 const MIX_MS = 5_000;
+/** The short form's share of the rate. */
+const SHORT_LOAD = 0.4;
 
-async function upgrade(context: ScenarioContext, order: Order): Promise<ScenarioOutcome> {
+async function upgrade(context: ScenarioContext, origin: Origin): Promise<ScenarioOutcome> {
+  const { tag, order } = origin;
   // Bundling blocks this process, so it must not fall into the load.
   for (const app of ["node", "submitter", "cli"] as const) CURRENT.programOf(`@quorate/${app}`);
-  const drill = await startOldCluster(context, order);
+  const drill = await startOldCluster(context, order, tag, origin.options);
   const { old, stage, cluster, nodes } = drill;
   await makeHistory(drill);
+  const additions: AdditionSteps[] = [];
+  for (const add of origin.additions ?? []) additions.push(await add(drill));
   await exportFiles(drill);
+  if (order === "trustees") await copyKeys(drill);
   const past = await readPast(drill, nodes[0]);
-  // In this order the old release names no chain transaction for a result, and the new one does.
-  if (order === "trustees")
+  // In this order the first release names no chain transaction for a result, and later ones do.
+  if (order === "trustees" && tag === FIRST)
     for (const one of past.transactions) if (one.status === "CONFIRMED") delete one.chain;
   const oldRecords = readUnparsedRecords(drill, nodes[0]);
+  const theSwitch = await switchOf(drill);
 
   let newestResult = RESULT.txId;
   let results = 0;
@@ -66,40 +121,42 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   };
 
   stage.hasTakeover = true;
-  stage.putLoad({ ...context.settings, prefix: "during" }).start();
+  const rate = context.settings["rate"] * (context.short ? SHORT_LOAD : 1);
+  stage.putLoad({ ...context.settings, rate, prefix: "during" }).start();
   await replaceNode(nodes[0], CURRENT);
   // This one finds the write-ahead logs of a crash.
   await replaceNode(nodes[1], CURRENT, "kill");
   await stage.vote(OPEN[0], nodes.slice(2));
+  for (const { whileMixed } of additions) await whileMixed();
   await replaceNode(nodes[2], CURRENT);
   await replaceNode(nodes[3], CURRENT);
   if (order === "etcd") {
-    await expectSwitchBlocked(drill, ["submitter", "submitter"]);
-    await drill.replace(cluster.submitters, CURRENT);
-    await expectWork();
+    await theSwitch?.expectBlocked(cluster.submitters);
+    // The first release refuses the migrated schema. Later ones can be rolled back on it.
+    for (const release of tag === FIRST ? [CURRENT] : [CURRENT, old, CURRENT]) {
+      await drill.replace(cluster.submitters, release);
+      await expectWork();
+    }
   }
   const lost = lostFields(oldRecords, readUnparsedRecords(drill, nodes[0]));
   stage.expect(lost.length === 0, `stored fields are gone: ${lost.join(", ")}`);
 
   await replaceNode(nodes[0], old);
-  // This command reads the store itself.
-  assert.match(await drill.cli(old, nodes[1]).run("trustee", "list"), /trustee-4/);
-  if (order === "etcd") await expectSwitchBlocked(drill, ["node"]);
-  else await expectRaiseBlocked(drill, nodes[0]);
+  await theSwitch?.expectBlocked([nodes[0]]);
   await replaceNode(nodes[0], CURRENT);
-  const sinceCopy = ["--since", drill.path("ledger-copy")];
-  if (order === "etcd") await switchCluster(drill);
-  else {
-    // A third charter ends the first one's day of grace, and the old audit can't read it.
+  if (order === "trustees") {
+    // A third charter would end the first one's day of grace.
     await stage.vote(LONE, nodes.slice(1));
     await stage.reached(LONE, "confirmed");
-    await audit(drill, old, ...sinceCopy);
-    const { epoch, charter, rules } = await raiseRules(drill);
-    Object.assign(past, { epoch, charter, rules });
   }
-  await expectWork();
-  // The first start on switched data, with ids that the old release left open.
-  await replaceNode(nodes[2], CURRENT);
+  if (theSwitch !== null) {
+    await useOldReaders(drill);
+    Object.assign(past, await theSwitch.make());
+    await expectWork();
+    // The first start on switched data, with ids that the old release left open.
+    await replaceNode(nodes[2], CURRENT);
+  }
+  for (const { afterUpgrade } of additions) await afterUpgrade?.();
 
   stage.say(`the client and the command line of ${old.version}`);
   if (order === "etcd") await stage.vote(LONE, nodes.slice(1));
@@ -113,38 +170,11 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   const outcome = { problems: stage.problems, detail: figures };
   if (stage.problems.length > 0) return outcome;
 
-  await audit(drill, CURRENT, ...sinceCopy);
-  if (order === "etcd") {
-    await audit(drill, old, ...sinceCopy);
-    await restoreOldBackup(drill);
-    assert.partialDeepStrictEqual(await readPast(drill, nodes[0]), past);
-  }
+  await audit(drill, CURRENT, "--since", drill.path("ledger-copy"));
+  const hasNewerRules = order === "trustees" && theSwitch !== null;
+  await (hasNewerRules ? expectOldReadersRefuse(drill) : useOldReaders(drill));
+  await restoreOldBackup(drill);
+  assert.partialDeepStrictEqual(await readPast(drill, nodes[0]), past);
+  for (const { afterRestore } of additions) await afterRestore?.();
   return outcome;
-}
-
-const SWITCH = ["cluster", "upgrade", "--config", "submitter.json"];
-
-const dataVersionOf = async ({ stage }: OldCluster) =>
-  (await stage.under("config/")).get("data_version");
-
-/** @param outdated the kind of each process that still runs the old release */
-async function expectSwitchBlocked(drill: OldCluster, outdated: readonly string[]): Promise<void> {
-  const { attempt } = drill.cli(CURRENT, drill.cluster.submitter);
-  const { code, stdout, output } = await attempt(...SWITCH, "--json");
-  assert.equal(code, 1, `cluster upgrade was not refused: ${output}`);
-  const named = JSON.parse(stdout).processes.filter(({ state }) => state === "outdated");
-  assert.deepEqual(
-    named.map(({ kind }) => kind),
-    outdated,
-  );
-  assert.equal(await dataVersionOf(drill), "2");
-}
-
-async function switchCluster(drill: OldCluster): Promise<void> {
-  const { run } = drill.cli(CURRENT, drill.cluster.submitter);
-  drill.stage.say("quorate cluster upgrade");
-  await run(...SWITCH, "--dry-run");
-  assert.equal(await dataVersionOf(drill), "2");
-  await run(...SWITCH);
-  assert.equal(await dataVersionOf(drill), "3");
 }

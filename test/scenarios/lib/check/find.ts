@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "pg";
 import { toEventSelector } from "viem";
 import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
-import { readPrefix, readPrefixes } from "./etcd-gateway.ts";
+import { readPrefixes } from "./etcd-gateway.ts";
 import { withOwnProofs } from "./frame-parts.ts";
 import { forksIn, readKeys } from "./log-files.ts";
 
@@ -19,6 +19,8 @@ export interface Places {
   readonly rpcUrl: string;
   readonly contract: { readonly address: string; readonly blockNumber: bigint };
   readonly senderAddress: string;
+  /** The last keys of the ids that a scenario has retired. They are judged as if etcd still held them. */
+  readonly retiredKeys?: Map<string, string> | undefined;
 }
 
 /** One of the contract's events. */
@@ -46,25 +48,25 @@ export async function readTally<Name extends string>(
   places: Places,
   paths: Readonly<Record<Name, string>>,
 ) {
-  const each = <T>(read: (path: string) => T) =>
+  const each = <T>(read: (path: string, name: Name) => T) =>
     Object.fromEntries(
-      Object.entries<string>(paths).map(([name, path]) => [name, read(path)]),
+      Object.entries<string>(paths).map(([name, path]) => [name, read(path, name as Name)]),
     ) as Record<Name, T>;
-  if (places.logs === null)
-    return await readPrefixes(
-      places.etcd,
-      each((path) => `/quorate/${places.clusterId}/${path}`),
-    );
-  const keys = [...(await readKeys(places.logs))];
-  return each(
-    (path): ReadonlyMap<string, string> =>
-      new Map(
-        keys.flatMap(([key, value]) =>
-          key.startsWith(path) ? [[key.slice(path.length), value]] : [],
-        ),
-      ),
-  );
+  if (places.logs !== null) {
+    const keys = [...(await readKeys(places.logs))];
+    return each((path) => below(path, keys));
+  }
+  const prefixes = each((path) => `/quorate/${places.clusterId}/${path}`);
+  const stored = await readPrefixes(places.etcd, prefixes);
+  const retired = [...(places.retiredKeys ?? [])];
+  if (retired.length === 0) return stored;
+  return each((path, name) => new Map([...below(path, retired), ...stored[name]]));
 }
+
+const below = (path: string, keys: readonly [string, string][]): ReadonlyMap<string, string> =>
+  new Map(
+    keys.flatMap(([key, value]) => (key.startsWith(path) ? [[key.slice(path.length), value]] : [])),
+  );
 
 export async function find(places: Places) {
   // As of one revision: what is still being written would contradict itself.
@@ -99,8 +101,7 @@ export async function find(places: Places) {
  */
 export async function isQuiet(places: Places): Promise<boolean> {
   if (places.logs !== null) return true;
-  const { etcd, clusterId } = places;
-  const votes = await readPrefix(etcd, `/quorate/${clusterId}/votes/`);
+  const { votes } = await readTally(places, { votes: "votes/" });
   // First: what is stored before it is sent has its row when the nonce it uses is counted.
   const used = await readUsed(places);
   const { slots, history, nextNonce } = await readDatabase(places);

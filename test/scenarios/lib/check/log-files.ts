@@ -44,6 +44,15 @@ export const storedIn = (directory: string): number =>
 export const oldestIn = (directory: string): number =>
   readFile(directory, "log", (rows) => rows("SELECT min(height) AS n FROM block")[0]?.["n"] ?? 0);
 
+/** The snapshots that a node holds, oldest first, each with the number of its verified signatures. */
+export const snapshotsIn = (directory: string) =>
+  readFile(directory, "state", (rows) =>
+    rows("SELECT value FROM snapshot ORDER BY height").map((row) => {
+      const { manifest, root, signatures } = unpack(row);
+      return { height: manifest.height, root, signers: signatures.length };
+    }),
+  );
+
 /** A node whose state has every block that was final anywhere at the call. */
 async function furthest(directories: readonly string[]): Promise<string> {
   const height = Math.max(...directories.map(storedIn));

@@ -159,6 +159,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
       rpcUrl: servers.anvil.rpcUrl,
       contract: recorder,
       senderAddress: submitterAddress,
+      retiredKeys: new Map(),
     },
     leader: async () => {
       for (const app of cluster.submitters)

@@ -118,6 +118,16 @@ const UNFINISHED = 2;
 
 /** A release's `quorate audit` must pass on the ledger, compared with the chain. */
 export async function audit(drill: OldCluster, release: Release, ...flags: readonly string[]) {
+  const { code, output } = await attemptAudit(drill, release, ...flags);
+  if (code !== 0) throw new Error(`the audit by ${release.version}: ${output}`);
+}
+
+/** Resolves with any verdict. */
+export async function attemptAudit(
+  drill: OldCluster,
+  release: Release,
+  ...flags: readonly string[]
+) {
   const source = ledgerSource(drill);
   const trusted = ["--charter", drill.path("charter.json"), "--rpc", drill.cluster.places.rpcUrl];
   const { attempt } = drill.cli(release, source);
@@ -128,5 +138,5 @@ export async function audit(drill: OldCluster, release: Release, ...flags: reado
     return last.code !== UNFINISHED;
   };
   await drill.until("a verdict", hasVerdict).catch(() => {});
-  if (last.code !== 0) throw new Error(`the audit by ${release.version}: ${last.output}`);
+  return last;
 }

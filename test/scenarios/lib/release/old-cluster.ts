@@ -1,8 +1,15 @@
 import { join } from "node:path";
 import { waitUntil } from "@quorate/devkit";
 import { type LocalApp, startLocalServers } from "@quorate/localcluster";
-import { buildFirstRelease, commandLine, type Release } from "../../../release/lib/releases.ts";
+import {
+  buildRelease,
+  commandLine,
+  FIRST,
+  type Release,
+  type Tag,
+} from "../../../release/lib/releases.ts";
 import { Stage } from "../attack/stage.ts";
+import type { ClusterOptions } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
 
 export type Order = "etcd" | "trustees";
@@ -15,11 +22,16 @@ const DEADLINE_MS = 1_200_000;
 const WAIT = { timeoutMs: 60_000, pollMs: 250 };
 
 /**
- * Starts a cluster of five trustees, with t = 3, that the first release has created: keys,
+ * Starts a cluster of five trustees, with t = 3, that an old release has created: keys,
  * configurations, contract and stores. It has servers of its own, because a restore replaces them.
  */
-export async function startOldCluster(context: ScenarioContext, order: Order) {
-  const old = await buildFirstRelease(context.say);
+export async function startOldCluster(
+  context: ScenarioContext,
+  order: Order,
+  tag: Tag = FIRST,
+  options: ClusterOptions = {},
+) {
+  const old = await buildRelease(tag, context.say);
   const { startCluster } = await old.load("localcluster/src/index.ts");
   const servers = await startLocalServers({
     directory: join(context.directory, "servers"),
@@ -39,6 +51,7 @@ export async function startOldCluster(context: ScenarioContext, order: Order) {
     protocol: { deadlineMs: DEADLINE_MS },
     nodeSettings: order === "trustees" ? { consensus: { turnMs: 5_000 } } : {},
     stepsDirectory: null,
+    ...options,
     startCluster: (parameters) =>
       startCluster({ ...parameters, programOf: (app) => installed.programOf(app) }),
   });

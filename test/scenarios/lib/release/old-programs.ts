@@ -1,6 +1,15 @@
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
-import { ABORTED, certifierFlags, evidenceId, LATER_RESULT, RESULT } from "./history.ts";
+import {
+  ABORTED,
+  attemptAudit,
+  audit,
+  certifierFlags,
+  evidenceId,
+  LATER_RESULT,
+  RESULT,
+} from "./history.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
 
 // What a user of the old release does, against whichever release runs.
@@ -98,4 +107,31 @@ export async function useOldCommandLine(drill: OldCluster, txId: string): Promis
   const submitter = ["--submitter", cluster.submitter.url];
   assert.match(await run("submissions", "list", ...submitter), /FINALIZED/);
   assert.match(await run("submissions", "show", RESULT.txId, ...submitter), /FINALIZED/);
+}
+
+/** These read a node's files and the store, and ask no API. */
+const READING_COMMANDS = [["trustee", "list"], ["proposals"]];
+
+/** The old auditor, and the old commands that read stored data themselves. */
+export async function useOldReaders(drill: OldCluster): Promise<void> {
+  const { old, nodes, path } = drill;
+  await audit(drill, old, "--since", path("ledger-copy"));
+  const [trustees] = await Promise.all(
+    READING_COMMANDS.map((words) => drill.cli(old, nodes[1]).run(...words)),
+  );
+  assert.match(trustees, /trustee-4/);
+}
+
+/** The same under rules that the old release can't read. They must fail as the upgrade guide warns, and change nothing. */
+export async function expectOldReadersRefuse(drill: OldCluster): Promise<void> {
+  const { old, nodes, path } = drill;
+  assert.match((await attemptAudit(drill, old)).output, /FAIL \(RULES\)/);
+  const charters = path(nodes[1].name, "charters.json");
+  const before = await readFile(charters, "utf8");
+  for (const words of READING_COMMANDS) {
+    const { code, output } = await drill.cli(old, nodes[1]).attempt(...words);
+    assert.notEqual(code, 0, output);
+    assert.match(output, /charters\.json/);
+  }
+  assert.equal(await readFile(charters, "utf8"), before);
 }
