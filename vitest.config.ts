@@ -18,22 +18,32 @@ const REAL = {
 };
 const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
-const WORLDS = ["test/{fuzz,integration,outages,simulation,tla,trace}/**/*.test.ts"];
+const WORLDS = ["test/{fuzz,integration,outages}/**/*.test.ts"];
+/** Simulators, quick enough for `npm test`. */
+const SEEDED = ["test/{consensus,log-simulation}/**/*.test.ts"];
+/** Simulator and model checks that run for minutes. */
+const MODELS = ["test/{simulation,tla,trace}/**/*.test.ts"];
+/**
+ * Those two only compute, and `test:all` runs them at a low priority beside other tests. So none of
+ * their tests may wait on the real clock, or set a timeout of its own.
+ */
+const COMPUTING = { maxWorkers: "100%", testTimeout: 1_200_000, hookTimeout: 1_200_000 };
 /** Each adapter's contract suite on the real thing, the contract itself, and one cluster end to end. */
 const SERVERS = [
   "packages/chain-evm/src/recorder/recorder.integration.test.ts",
   "packages/*/src/**/*.contract.integration.test.ts",
   "packages/localcluster/src/local-cluster.integration.test.ts",
 ];
-/** Clusters under load, the compose stack, and a second `dev` on the usual ports: each has the machine to itself. */
+/** Each starts `dev up` on the usual ports, so they run one at a time. */
+const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
+/** Clusters under load, and the compose stack: each has the machine to itself. */
 const ALONE = [
-  "test/integration/{clients,dev-keep,package}.test.ts",
   "test/scenarios/scenarios.integration.test.ts",
   "test/compose/**/*.integration.test.ts",
 ];
 const NEVER = ["**/node_modules/**", "**/dist/**"];
 
-// `npm test` runs "unit" and "servers", `npm run test:all` the others too (scripts/lib/tests.mjs).
+// `npm test` runs "unit", "seeded" and "servers", `npm run test:all` the others too (scripts/lib/tests.mjs).
 export default defineConfig({
   resolve,
   ssr,
@@ -45,7 +55,7 @@ export default defineConfig({
         test: {
           name: "unit",
           include: ["packages/*/{src,page}/**/*.test.ts", "test/**/*.test.ts"],
-          exclude: [INTEGRATION, ...WORLDS, ...NEVER],
+          exclude: [INTEGRATION, ...WORLDS, ...SEEDED, ...MODELS, ...NEVER],
           // The slowest property takes 20 s of a slow core.
           testTimeout: 90_000,
           // The default leaves one core idle, which is half of a small machine.
@@ -58,6 +68,22 @@ export default defineConfig({
       {
         resolve,
         ssr,
+        test: {
+          name: "seeded",
+          include: SEEDED,
+          exclude: [INTEGRATION, ...NEVER],
+          ...COMPUTING,
+          isolate: false,
+        },
+      },
+      {
+        resolve,
+        ssr,
+        test: { name: "models", include: MODELS, exclude: [INTEGRATION, ...NEVER], ...COMPUTING },
+      },
+      {
+        resolve,
+        ssr,
         test: { name: "servers", include: SERVERS, ...REAL },
       },
       {
@@ -66,9 +92,14 @@ export default defineConfig({
         test: {
           name: "long",
           include: [INTEGRATION, ...WORLDS],
-          exclude: [...SERVERS, ...ALONE, ...NEVER],
+          exclude: [...SERVERS, ...DEV, ...ALONE, ...NEVER],
           ...REAL,
         },
+      },
+      {
+        resolve,
+        ssr,
+        test: { name: "dev", include: DEV, maxWorkers: 1, sequence: { groupOrder: 2 } },
       },
       {
         resolve,

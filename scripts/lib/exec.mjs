@@ -10,11 +10,13 @@ const TAIL_LINES = 40;
  *
  * Resolves to `{code, output}`; a program that cannot be started has code 127.
  */
-export function capture(command, args, { cwd = ROOT, env = process.env, timeoutMs = 0 } = {}) {
+export function capture(command, args, options = {}) {
+  const { cwd = ROOT, env = process.env, timeoutMs = 0, detached = false } = options;
   return new Promise((resolve) => {
     const child = spawn(command, args, {
       cwd,
       env,
+      detached,
       stdio: ["ignore", "pipe", "pipe"],
     });
     // Not spawn's own timeout: that one keeps us alive when the program does not exist.
@@ -27,12 +29,22 @@ export function capture(command, args, { cwd = ROOT, env = process.env, timeoutM
     const chunks = [];
     child.stdout.on("data", (chunk) => chunks.push(chunk));
     child.stderr.on("data", (chunk) => chunks.push(chunk));
-    const unforward = forwardSignals(child);
+    const unforward = forwardSignals(child, detached);
     child.on("error", (error) => settle({ code: 127, output: error.message }));
     child.on("close", (code, signal) =>
       settle({ code: exitCode(code, signal), output: Buffer.concat(chunks).toString("utf8") }),
     );
   });
+}
+
+// Linux shares the CPU among sessions first, and each test server is a session. So the program
+// gets a session of its own, and lowers that too.
+const AT_LOW_PRIORITY = '{ echo 10 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 10 "$@"';
+
+/** Like `capture`, with the CPU time that other programs leave over. */
+export function captureAtLowPriority(command, args, options) {
+  const line = ["-c", AT_LOW_PRIORITY, "sh", command, ...args];
+  return capture("sh", line, { ...options, detached: true });
 }
 
 /** Like `capture`, but a failure ends the set-up with the program's last lines and its command. */
@@ -67,11 +79,11 @@ export function runAttached(command, args, { cwd = ROOT, env = process.env } = {
 
 // While a child runs, the signals are its own to answer; we live until it ends
 // and then report its exit code.
-function forwardSignals(child) {
+function forwardSignals(child, detached = false) {
   const forward = (signal) => {
     // Ctrl-C at a terminal reaches the whole foreground group, the child
     // included; a second one would look like an impatient user's.
-    if (signal === "SIGINT" && process.stdin.isTTY === true) return;
+    if (signal === "SIGINT" && process.stdin.isTTY === true && !detached) return;
     child.kill(signal);
   };
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"];

@@ -22,6 +22,8 @@ Commands:
             npm test -- packages/settings
   test:all  the same, then all that takes long: faults, simulator, model, scenarios,
             containers, browser
+  test:release
+            play all long suites in full and in both orders, for hours, and print one table
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
   attacks, chaos, chaos:submitter, load, profiles, bench:chain
             one group of them each: attacks on a cluster, ways to break it, submitters that are
@@ -50,7 +52,7 @@ Needs Node 20 or newer. Messages of this script go to standard error.
 const USAGE_ERROR = 2;
 const PROGRAMS = ["cli", "node", "submitter"];
 const BUNDLING_TOLD_MS = 1_500;
-const COMMANDS = {
+export const COMMANDS = {
   setup: runSetup,
   demo: (args) => runCommandLine(["demo", ...args]),
   quorate: (args) => runCommandLine(args),
@@ -79,6 +81,7 @@ const COMMANDS = {
   check: runStaticChecks,
   test: (args) => runTestCommand(args, { all: false }),
   "test:all": (args) => runTestCommand(args, { all: true }),
+  "test:release": (args) => runSource("test/suites/main.ts", args),
 };
 
 /** Runs one command; resolves to the exit code. */

@@ -1,22 +1,18 @@
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 
-import { capture, failureText, runAttached } from "./exec.mjs";
+import { capture, captureAtLowPriority, failureText, runAttached } from "./exec.mjs";
 import { elapsed, say } from "./log.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
-const STATIC_CHECKS = [
-  { name: "format", command: "biome", args: ["format", "."] },
-  { name: "types", command: "tsc", args: ["-b"] },
-  { name: "lint", command: "oxlint", args: ["--type-aware"] },
-];
+const FORMAT = { name: "format", command: "biome", args: ["format", "."] };
+const TYPES = { name: "types", command: "tsc", args: ["-b"] };
+const LINT = { name: "lint", command: "oxlint", args: ["--type-aware"] };
+const STATIC_CHECKS = [FORMAT, TYPES, LINT];
 
-/** Projects of vitest.config.ts, in order: those of `npm test`, and those that `npm run test:all` adds. */
-const QUICK = ["unit", "servers"];
-const LONG = ["long", "alone"];
-/** Programs that `npm run test:all` adds; each counts as one test. */
-const PROGRAMS = [{ name: "browser", file: "test/browser/main.ts" }];
-/** Their exit code when this machine lacks what they need; they say what. */
+/** It counts as one test. */
+const BROWSER = { name: "browser", file: "test/browser/main.ts" };
+/** A program's exit code when this machine lacks what it needs; it says what. */
 const NOT_RUN = 3;
 const SLOWEST_SHOWN = 10;
 const FAILURE_CHARS_SHOWN = 600;
@@ -35,18 +31,23 @@ export async function runTests({ node, args, env, all }) {
     total.failed += failed;
   };
   const files = [];
-  const vitest = async (label, extra) => {
-    const result = await runVitest({ node, label, extra, env });
+  const vitest = async (label, extra, run = runAttached) => {
+    const result = await runVitest({ node, label, extra, env, run });
     files.push(...result.files);
     add(result);
   };
+  const steps = {
+    check: async (check, run) => add(await runCheck(check, env, run)),
+    projects: (names, run) =>
+      vitest(
+        names.join("+"),
+        names.flatMap((name) => ["--project", name]),
+        run,
+      ),
+    program: async (program) => add(await runProgram({ node, env, ...program })),
+  };
   if (args.length > 0) await vitest("selected", args);
-  else {
-    for (const check of STATIC_CHECKS) add(await runCheck(check, env));
-    for (const project of all ? [...QUICK, ...LONG] : QUICK)
-      await vitest(project, ["--project", project]);
-    if (all) for (const program of PROGRAMS) add(await runProgram({ node, env, ...program }));
-  }
+  else await (all ? runAll(steps) : runQuick(steps));
   if (files.length === 0) {
     say("no test ran");
     total.failed += 1;
@@ -58,6 +59,37 @@ export async function runTests({ node, args, env, all }) {
     for (const failure of failures) say(`FAIL ${name} > ${failure.slice(0, FAILURE_CHARS_SHOWN)}`);
   process.stdout.write(`${summaryLine(total)}\n`);
   return total.failed === 0 ? 0 : 1;
+}
+
+/** `npm test`. The projects are those of vitest.config.ts. */
+async function runQuick({ check, projects }) {
+  for (const one of STATIC_CHECKS) await check(one);
+  await projects(["unit", "seeded"]);
+  await projects(["servers"]);
+}
+
+/** `npm run test:all`. Tests of real processes wait much, so what only computes runs in their pauses. */
+async function runAll({ check, projects, program }) {
+  await check(FORMAT);
+  await check(TYPES);
+  await projects(["unit"]);
+  const compute = async () => {
+    await check(LINT, captureAtLowPriority);
+    await projects(["seeded", "models"], runInBackground);
+  };
+  const useProcesses = async () => {
+    await projects(["servers", "long"]);
+    await Promise.all([projects(["dev"]), program(BROWSER)]);
+  };
+  await Promise.all([compute(), useProcesses()]);
+  await projects(["alone"]);
+}
+
+/** Prints the output when the program has ended. Resolves to the exit code. */
+async function runInBackground(command, args, options) {
+  const { code, output } = await captureAtLowPriority(command, args, options);
+  process.stdout.write(output);
+  return code;
 }
 
 /** Format, types and lint alone. Resolves to the exit code. */
@@ -79,10 +111,10 @@ function slowest(files) {
     .map(({ name, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${name}`);
 }
 
-async function runCheck({ name, command, args }, env) {
+async function runCheck({ name, command, args }, env, run = capture) {
   const startedMs = performance.now();
   const file = join(ROOT, "node_modules", ".bin", command);
-  const { code, output } = await capture(file, args, { env });
+  const { code, output } = await run(file, args, { env });
   say(`${code === 0 ? "ok  " : "FAIL"} ${name} ${elapsed(startedMs)}`);
   if (code !== 0) say(failureText(command, args, code, output));
   return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
@@ -99,14 +131,16 @@ async function runProgram({ node, env, name, file }) {
   return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
 }
 
-async function runVitest({ node, label, extra, env }) {
+async function runVitest({ node, label, extra, env, run }) {
+  const startedMs = performance.now();
   const report = join(CACHE, `vitest-${label}.json`);
   mkdirSync(CACHE, { recursive: true });
   // A report left by an earlier run must not speak for a run that crashed.
   rmSync(report, { force: true });
   const vitest = join(ROOT, "node_modules", "vitest", "vitest.mjs");
   const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
-  const code = await runAttached(node, [vitest, "run", ...extra, ...reporters], { env });
+  const code = await run(node, [vitest, "run", ...extra, ...reporters], { env });
+  say(`${code === 0 ? "ok  " : "FAIL"} vitest (${label}) ${elapsed(startedMs)}`);
   let text = null;
   try {
     text = readFileSync(report, "utf8");

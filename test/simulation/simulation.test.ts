@@ -88,14 +88,10 @@ test.each([
   ["outcomes-forgotten", "one outcome a transaction"],
   ["contract-not-read", "what is said for good is true"],
   ["charters-of-etcd", "charters are the contract's"],
-])(
-  "under an etcd that lies, the mutant %s breaks the law that %s",
-  async (name, law) => {
-    const lying = PLANS.filter(({ storeLies }) => storeLies);
-    await hunt(name, lying, law);
-  },
-  90_000,
-);
+])("under an etcd that lies, the mutant %s breaks the law that %s", async (name, law) => {
+  const lying = PLANS.filter(({ storeLies }) => storeLies);
+  await hunt(name, lying, law);
+});
 
 /** Two transactions while requests to etcd are lost, beside two faults that do no harm. */
 function withLostRequests(drawn: Plan): Plan {
@@ -115,7 +111,7 @@ test("a failing plan is cut down to the fault that it needs, and fails again fro
   );
   expect(read.plan).toEqual(shrunk);
   await hunt(name, [read.plan], law);
-}, 90_000);
+});
 
 test("cutting down keeps what is needed together and nothing else", async () => {
   const all = Array.from({ length: 23 }, (_, i) => i);

@@ -1,0 +1,47 @@
+import { expect, test } from "vitest";
+import { read } from "../architecture/lint.ts";
+import { findScenarios } from "../scenarios/lib/find-scenarios.ts";
+import { SHORT_FORMS } from "./short-forms.ts";
+import { SUITES } from "./suites.ts";
+
+const { scripts } = JSON.parse(read("package.json"));
+const { COMMANDS } = await import("../../scripts/lib/main.mjs");
+const SCENARIOS = await findScenarios();
+
+test("every script of package.json has a short form in test/suites/short-forms.ts", () => {
+  expect(Object.keys(SHORT_FORMS).toSorted()).toEqual(Object.keys(scripts).toSorted());
+});
+
+test("what is said to run elsewhere in CI is there", () => {
+  const missing = Object.entries(SHORT_FORMS).filter(([, form]) => {
+    if ("file" in form) return !read(form.file).includes(form.text);
+    if (!("group" in form)) return false;
+    return !SCENARIOS.some(({ group, scenario }) => group === form.group && scenario.short);
+  });
+  expect(missing).toEqual([]);
+});
+
+test("bootstrap.mjs knows each command that a script or a suite gives it", () => {
+  const ofScripts = Object.values<string>(scripts).flatMap(
+    (line) => /bootstrap\.mjs (\S+)/.exec(line)?.[1] ?? [],
+  );
+  const given = [...ofScripts, ...SUITES.map(({ command }) => command[0])];
+  expect(given.filter((command) => !Object.hasOwn(COMMANDS, command))).toEqual([]);
+});
+
+test("test:release plays every group of scenarios, and names only those that exist", () => {
+  const played = SUITES.filter(({ command }) => command[0] === "scenarios").flatMap(({ command }) =>
+    command.slice(1),
+  );
+  const groups = new Set(SCENARIOS.map(({ group }) => group));
+  const names = new Set(SCENARIOS.map(({ scenario }) => scenario.name));
+  expect([...groups].filter((group) => !played.includes(group))).toEqual([]);
+  expect(played.filter((word) => !groups.has(word) && !names.has(word))).toEqual([]);
+});
+
+test("test:release plays every simulator and check, each under a name of its own", () => {
+  const played = SUITES.map(({ command }) => command[0]);
+  const long = Object.keys(scripts).filter((script) => /^(sim|check:)/.test(script));
+  expect(long.filter((script) => !played.includes(script))).toEqual([]);
+  expect(new Set(SUITES.map(({ name }) => name)).size).toBe(SUITES.length);
+});

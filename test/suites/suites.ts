@@ -1,0 +1,50 @@
+/** One run of an npm script that takes too long for CI. */
+export interface Suite {
+  readonly name: string;
+  /** Who orders the votes. Null for a suite that has no order, or plays both itself. */
+  readonly order: "etcd" | "trustees" | null;
+  /** The script's name and its arguments. */
+  readonly command: readonly string[];
+}
+
+/** As an argument: a folder of the suite's own that does not exist yet. */
+export const NEW_FOLDER = "NEW_FOLDER";
+
+const suite = (name: string, order: Suite["order"], line: string): Suite => ({
+  name: order === null ? name : `${name}-${order}`,
+  order,
+  command: line.split(" "),
+});
+
+const inBothOrders = (group: string): Suite[] => [
+  suite(group, "etcd", `scenarios ${group}`),
+  suite(group, "trustees", `scenarios ${group}`),
+];
+
+/** Roughly by the time that they take, so that a failure shows early. */
+export const SUITES: readonly Suite[] = [
+  suite("observability", "etcd", "check:observability"),
+  suite("trace", "etcd", `check:trace --demo ${NEW_FOLDER}`),
+  suite("fuzz", null, "fuzz"),
+  suite("tla", null, "check:tla"),
+  suite("sim", "etcd", "sim"),
+  suite("sim-mutants", "etcd", "sim --mutants"),
+  suite("sim-consensus", "trustees", "sim:consensus"),
+  suite("sim-log", "trustees", "sim:log"),
+  suite("sim-blocks", "trustees", "sim:log --blocks"),
+  suite("release", null, "scenarios release"),
+  ...inBothOrders("bridge"),
+  ...inBothOrders("incidents"),
+  ...inBothOrders("profiles"),
+  suite("compose", "etcd", "test:compose --all-recipes"),
+  suite("compose", "trustees", "test:compose --order trustees"),
+  ...inBothOrders("attacks"),
+  ...inBothOrders("chaos"),
+  suite("submitter", "etcd", "scenarios submitter"),
+  suite("load", "etcd", "scenarios load"),
+  suite("costs", "etcd", "scenarios bench"),
+  suite("costs", "trustees", "scenarios size"),
+  suite("ci", null, "test:all"),
+  ...inBothOrders("soak"),
+  suite("bench", null, "bench"),
+];
