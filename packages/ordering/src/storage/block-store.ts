@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { type Certified, emptyJournal, FINALS_MAX, type Journal } from "@quorate/consensus";
 import type { SqliteFormat } from "@quorate/sqlite";
 import { Database, pack } from "./database.ts";
+import { decodeJournal, encodeJournal } from "./journal-codec.ts";
 import type { BlockLog } from "./log-storage.ts";
 
 const SCHEMA = `
@@ -39,11 +40,16 @@ export class BlockStore implements BlockLog {
 
   /** A new trustee's folder has the file `new`, until its empty journal is on disk. Without either, it must rejoin. */
   loadJournal(): Journal | null {
-    const isNew = existsSync(this.#marker) && !this.notes("journal")[0];
+    const isNew = existsSync(this.#marker) && this.#storedJournal() === null;
     if (isNew) this.note("journal", "", emptyJournal(0));
     this.sync();
     rmSync(this.#marker, { force: true });
-    return this.notes<Journal | null>("journal")[0] ?? null;
+    return this.#storedJournal();
+  }
+
+  #storedJournal(): Journal | null {
+    const sql = "SELECT value FROM note WHERE kind = 'journal'";
+    return this.#db.decodedColumn(decodeJournal, sql)[0] ?? null;
   }
 
   persist(journal: Journal | null): Promise<void> {
@@ -80,7 +86,8 @@ export class BlockStore implements BlockLog {
   }
 
   note(kind: string, source: string, value: unknown): void {
-    this.#db.run("REPLACE INTO note VALUES (?, ?, ?)", kind, source, pack(value));
+    const bytes = kind === "journal" ? encodeJournal(value as Journal | null) : pack(value);
+    this.#db.run("REPLACE INTO note VALUES (?, ?, ?)", kind, source, bytes);
   }
 
   notes<T>(kind: string, source = "%"): T[] {

@@ -2,6 +2,7 @@ import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { deserialize, serialize } from "node:v8";
+import { NewerFormatError } from "@quorate/core";
 import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
 /** SQLite's result code for a damaged file. */
@@ -36,13 +37,23 @@ export class Database {
     }
   }
 
-  /** The first column of each row, as this process wrote it. Blobs are what `pack` has made. */
+  /**
+   * The first column of each row, as this process wrote it. Blobs are what `pack` has made.
+   * @throws NewerV8Error
+   */
   column<T>(sql: string, ...values: SQLInputValue[]): T[] {
+    return this.decodedColumn(unpack<T>, sql, ...values);
+  }
+
+  /** The same for blobs of another encoding. */
+  decodedColumn<T>(decode: (blob: Uint8Array) => T, sql: string, ...values: SQLInputValue[]): T[] {
     try {
       const firsts = this.#prepared(sql)
         .all(...values)
         .map((row) => Object.values(row)[0]);
-      return firsts.map((value) => (value instanceof Uint8Array ? unpack(value) : value));
+      return firsts.map((value) =>
+        value instanceof Uint8Array ? decoded(value, decode) : (value as T),
+      );
     } catch (cause) {
       throw this.#named(cause);
     }
@@ -86,10 +97,33 @@ export class Database {
 /** V8's format keeps bigints, maps and bytes, and later versions of Node read it. */
 export const pack: (value: unknown) => Uint8Array = serialize;
 
-function unpack(bytes: Uint8Array): ReturnType<typeof deserialize> {
+/** V8 begins with this byte, and the version of its format. */
+const V8_TAG = 0xff;
+const V8_VERSION = serialize(null).readUInt8(1);
+
+/** A newer Node has written the row. The file is whole, so it must not be replaced. */
+export class NewerV8Error extends Error {
+  override readonly name = "NewerV8Error";
+
+  constructor(version: number) {
+    super(
+      `the log's files have a row in version ${version} of V8's format, and Node ${process.version} reads up to version ${V8_VERSION}: keep the files, and run a Node as new as the one that wrote them`,
+    );
+  }
+}
+
+/** @throws NewerV8Error */
+export function unpack<T>(bytes: Uint8Array): T {
+  const [tag, version = 0] = bytes;
+  if (tag === V8_TAG && version > V8_VERSION) throw new NewerV8Error(version);
+  return deserialize(bytes);
+}
+
+function decoded<T>(blob: Uint8Array, decode: (blob: Uint8Array) => T): T {
   try {
-    return deserialize(bytes);
+    return decode(blob);
   } catch (cause) {
+    if (cause instanceof NewerV8Error || cause instanceof NewerFormatError) throw cause;
     throw corrupt("a row is damaged", cause);
   }
 }
