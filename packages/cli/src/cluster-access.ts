@@ -19,6 +19,7 @@ import type {
   ClusterConfig,
   Hex,
   TallyStore,
+  TransactionLists,
 } from "@quorate/ports";
 import { toolDependencies, withClusterStore } from "@quorate/provision";
 import {
@@ -42,7 +43,8 @@ import type { Output } from "./terminal.ts";
 /** What commands about charters and certificates work with. */
 export interface ClusterAccess {
   readonly store: CharterProposals &
-    Pick<TallyStore, "readConfig" | "readPresence" | "listOpen" | "listStored" | "read">;
+    Pick<TallyStore, "readConfig" | "readPresence" | "read"> &
+    TransactionLists;
   /** The same store where it is etcd; absent with the trustees' order. */
   readonly etcd?: EtcdTallyStore | undefined;
   /** The same store where it is the trustees' log. */

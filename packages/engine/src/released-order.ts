@@ -1,12 +1,14 @@
-import type { TxId } from "@quorate/core";
+import type { TxId, TxSnapshot } from "@quorate/core";
 import type {
   ClusterConfig,
   Lifecycle,
   Ordering,
   OrderingHost,
-  RecorderHooks,
+  RecorderHooks as PortHooks,
+  WatchOptions,
   VoteRecorder,
 } from "@quorate/ports";
+import type { Standing } from "./trustee/outcomes/confirmations.ts";
 import type { CommittedFeed } from "./trustee/tally/committed-feed.ts";
 import type { NodeMetrics } from "./shared/monitoring/metrics.ts";
 import { overriding } from "./shared/util/port-overrides.ts";
@@ -20,9 +22,18 @@ export interface Order extends Ordering {
 export interface OrderedNode extends OrderingHost {
   readonly committed: CommittedFeed;
   readonly metrics: NodeMetrics;
+  standingOf(snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">): Standing;
+}
+
+export interface RecorderHooks extends PortHooks {
+  readonly metrics: NodeMetrics;
 }
 
 export interface Recorder extends VoteRecorder {
+  /** Not read: an ordering reports its trouble in `checks`. */
+  readonly failingSinceMs?: number | null;
+  /** Not called: it only spared the decoding of a vote. */
+  readonly expected?: NonNullable<WatchOptions["expected"]>;
   setConfig?(config: ClusterConfig): void;
   judgeDeadline?(txId: TxId, sinceMs: number): void;
 }

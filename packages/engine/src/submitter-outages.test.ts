@@ -11,6 +11,7 @@ import {
 import { expect, onTestFinished, test } from "vitest";
 import { SubmitterService } from "./submitter-service.ts";
 import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS } from "./testing/fixtures.ts";
+import { asInFirstRelease } from "./testing/first-ports.ts";
 import { ETHER, GWEI } from "./testing/sender-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TestTrustees } from "./testing/test-trustees.ts";
@@ -57,7 +58,7 @@ const METHODS = {
 } as const satisfies Partial<Record<keyof Chain | "sign", "confirmed" | "recorded" | "queued">>;
 
 /** A running submitter with its cluster, on a chain of which one method can fail. */
-async function start(tally = new Tally()) {
+async function start(tally = new Tally(), wrap = (port) => port) {
   const { clock } = tally;
   const real = new MemoryChain({ cluster: CLUSTER }, tally);
   real.fund(ADDRESS, ETHER);
@@ -66,8 +67,8 @@ async function start(tally = new Tally()) {
   const broken: Record<string, () => Promise<unknown>> = {};
   const watchHeads: Chain["watchHeads"] = (onHead, options) =>
     real.watchHeads((head) => ("watchHeads" in broken ? undefined : onHead(head)), options);
-  const chain = overriding<Chain>(overriding<Chain>(real, broken), { watchHeads });
-  const store = tally.client();
+  const chain = wrap(overriding<Chain>(overriding<Chain>(real, broken), { watchHeads }));
+  const store = wrap(tally.client());
   const fatal: unknown[] = [];
   const service = new SubmitterService(OPTIONS, {
     store,
@@ -152,4 +153,14 @@ test("a new leader pays what the index of open ids lacks, and leaves the index e
   await pass(3 * MINUTE_MS);
   expect(await real.recordedEvents(0n, real.tip.number)).toHaveLength(2);
   expect([...tally.shared.openIndex]).toEqual([]);
+});
+
+test("a submitter delivers on ports that a program of release 0.1.0 implements", async () => {
+  const tally = new Tally();
+  await tally.vote("before", "77777");
+  const { pass, fatal } = await start(tally, asInFirstRelease);
+  await tally.vote("after", "77777");
+  await pass(3 * MINUTE_MS);
+  const statuses = [await tally.status("before"), await tally.status("after")];
+  expect([statuses, fatal]).toEqual([["CONFIRMED", "CONFIRMED"], []]);
 });

@@ -11,6 +11,7 @@ import type {
   SignatureExchange,
   TallyStore,
   Tracer,
+  TransactionLists,
 } from "@quorate/ports";
 import { Job, NEEDS, Problems, runTogether, untilDone } from "@quorate/runtime";
 import type { SubmitterUses } from "./delivery/uses.ts";
@@ -20,6 +21,7 @@ import { type SubmitterMetrics, submitterMetrics } from "./shared/monitoring/met
 import { readChangedConfig } from "./shared/contract/changed-config.ts";
 import { unfinishedSweep } from "./submitter/claims/unfinished-sweep.ts";
 import { pagesOf } from "./shared/tally/open-index.ts";
+import { withLists } from "./shared/tally/with-lists.ts";
 import { Finality } from "./delivery/sending/finality.ts";
 import { leadAccount, refreshAccount } from "./delivery/sending/account.ts";
 import { Muted } from "./shared/evidence/muted.ts";
@@ -91,7 +93,7 @@ const EVERY_MS = 10_000;
 export class SubmitterService {
   readonly view = new TallyView();
   readonly #options: SubmitterOptions;
-  readonly #deps: SubmitterDependencies;
+  readonly #deps: SubmitterDependencies & { readonly store: TransactionLists };
   readonly #metrics: SubmitterMetrics;
   readonly #running = new AbortController();
   /** Not the controller itself: a spread would drop its `signal`, which is a getter. */
@@ -118,7 +120,8 @@ export class SubmitterService {
   constructor(options: SubmitterOptions, dependencies: SubmitterDependencies) {
     this.#options = options;
     const verify = verifyOnce(dependencies.verify);
-    this.#deps = { ...dependencies, verify, recover: recoverOnce(dependencies.recover) };
+    const recover = recoverOnce(dependencies.recover);
+    this.#deps = { ...dependencies, store: withLists(dependencies.store), verify, recover };
     this.problems = new Problems(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
     const { charters, audit, clock, logger } = dependencies;

@@ -25,11 +25,12 @@ import {
   SEVEN,
   tx,
 } from "./testing/fixtures.ts";
+import { asInFirstRelease } from "./testing/first-ports.ts";
 import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
-function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds } = {}) {
+function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, wrap = (port) => port } = {}) {
   const tally = new Tally(cluster);
   const { clock } = tally;
   const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
@@ -62,11 +63,11 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds } = {}) {
       version: "0",
     },
     {
-      store,
-      chain,
+      store: wrap(store),
+      chain: wrap(chain),
       charters: chartersOf(cluster, { clock, store, chain }),
       recover: CLUSTER.recover,
-      outcomes: memoryOutcomeJournal(),
+      outcomes: wrap(memoryOutcomeJournal()),
       gossip,
       signer,
       certifier,
@@ -392,6 +393,18 @@ describe("ids from before the start", () => {
     resume();
     await tally.pass(6_000);
     expect([journal.get(tx("old"))?.value, journal.hasGaps]).toEqual([7n, true]);
+  });
+
+  test("a node works on ports that a program of release 0.1.0 implements", async () => {
+    const { tally, node, journal } = stage(undefined, { wrap: asInFirstRelease });
+    await tally.vote("open", ".7");
+    await tally.vote("old", "....7");
+    await tally.confirm("old");
+    await Promise.all([node.start(), tally.pass(6_000)]);
+    expect(journal.get(tx("old"))?.value).toBe(7n);
+    const cast = peek(node.cast(tx("open"), SEVEN));
+    await tally.pass(100);
+    expect(cast.value()).toMatchObject({ kind: "RECORDED" });
   });
 
   test("a vote needs a read of its id until the sweep has ended, and none afterwards", async () => {

@@ -9,6 +9,7 @@ import {
   type MetricsFactory,
   type NodeFeed,
   type NodeObservation,
+  type NodeTally,
   type Ordering,
   type OutcomeJournal,
   type Tracer,
@@ -44,6 +45,7 @@ import { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
 import { verifyOnce } from "./shared/util/verify-once.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 import {
+  type NodeStore,
   type OrderingOptions,
   type OrderingPorts,
   type WiredOrdering,
@@ -89,8 +91,8 @@ const AUTHORS_INTERVAL_MS = 5_000;
 /** A trustee: hears votes, judges them, records them, casts its own, and disconnects banned peers. */
 export class TrusteeNode {
   readonly view = new TallyView();
-  /** The tally, without forged violations. A retired id looks archived in it. */
-  readonly store: WiredOrdering["store"];
+  /** The tally, without forged violations. A retired id looks archived in it. It has the methods of the given store. */
+  readonly store: NodeStore & NodeTally;
   readonly retired: RetiredIds | undefined;
   readonly #options: TrusteeNodeOptions;
   readonly #deps: CommonDependencies & Pick<WiredOrdering, "store">;
@@ -148,7 +150,7 @@ export class TrusteeNode {
     const { store, retired } = wired;
     this.#ordering = wired.ordering;
     this.#feed = wired.feed;
-    this.store = store;
+    this.store = store as NodeStore & NodeTally;
     this.retired = retired;
     this.witness = wired.witness;
     this.#deps = { ...dependencies, store };

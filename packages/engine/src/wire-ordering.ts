@@ -19,6 +19,7 @@ import { type Order, withReleasedCalls } from "./released-order.ts";
 import { RetiredIds, type RetiredIdsDependencies } from "./etcd/retirement/retired-ids.ts";
 import type { SpentPorts } from "./etcd/retirement/spent-keys.ts";
 import type { NodeMetrics } from "./shared/monitoring/metrics.ts";
+import { withLists } from "./shared/tally/with-lists.ts";
 import { overriding } from "./shared/util/port-overrides.ts";
 import type { PipelineOptions } from "./etcd/pipeline/vote-pipeline-options.ts";
 
@@ -37,7 +38,7 @@ interface EtcdPorts {
 /** An ordering that computes its tally in this process: the trustees' log. */
 interface LogPorts {
   readonly order: Order;
-  readonly store: NodeTally & Partial<Lifecycle>;
+  readonly store: NodeStore | (NodeTally & Partial<Lifecycle>);
 }
 
 export type OrderingPorts = EtcdPorts | LogPorts;
@@ -73,14 +74,14 @@ export function wireOrdering(
   shared: Shared,
 ): WiredOrdering {
   if (ports.order === undefined) return wireEtcd(options, ports, shared);
-  const store = withVerifiedReads(ports.store, shared.config, shared.verify);
+  const store = withVerifiedReads(withLists(ports.store), shared.config, shared.verify);
   return { ordering: withReleasedCalls(ports.order, store), feed: store, store, isOwnTally: true };
 }
 
 function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): WiredOrdering {
   const { clusterId, nodeId, chain, pipeline } = options;
   const { spent, ledger } = ports;
-  const verified = withVerifiedViolations(ports.store, shared.config, shared.verify);
+  const verified = withVerifiedViolations(withLists(ports.store), shared.config, shared.verify);
   const retired =
     spent &&
     new RetiredIds(

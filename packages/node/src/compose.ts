@@ -14,7 +14,7 @@ import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
-import { type AccusationJournal, httpOrigin, isRemoteSigner, type NodeTally } from "@quorate/ports";
+import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
 import { OldIdList } from "@quorate/precharter/old-ids";
 import {
   type App,
@@ -44,7 +44,7 @@ import {
 } from "@quorate/telemetry";
 import { composeEtcd } from "./compose-etcd.ts";
 import { composeLog } from "./compose-log.ts";
-import type { NodePorts } from "./composed-order.ts";
+import type { NodePorts, OwnStore } from "./composed-order.ts";
 import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
@@ -74,7 +74,7 @@ export type { NodePorts };
 export function composeNode(
   settings: NodeSettings,
   version: string,
-  wrap = <Store extends NodeTally>(ports: NodePorts<Store>): NodePorts<Store> => ports,
+  wrap = (ports: NodePorts<OwnStore>): NodePorts => ports,
 ): App {
   const { clusterId, nodeId, api } = settings;
   const submitter = linkOf(settings);

@@ -27,6 +27,9 @@ export interface NodePorts<Store = NodeStore & CharterProposals> {
   readonly accusations: AccusationJournal;
 }
 
+/** The store of either order, before a caller's decorators. */
+export type OwnStore = NodeStore & NodeTally & CharterProposals;
+
 /** What `composeEtcd` and `composeLog` are given. */
 export interface OrderParts {
   readonly clock: Clock;
@@ -39,7 +42,7 @@ export interface OrderParts {
   readonly payer: ChainSigner;
   readonly gossip: Gossip & { readonly link: PeerLink };
   /** Adds the accusation journal, and the decorators of `composeNode`'s caller. */
-  readonly portsOf: <Store extends NodeTally>(store: Store) => NodePorts<Store>;
+  readonly portsOf: (store: OwnStore) => NodePorts;
 }
 
 /** All of a node's composition that depends on the setting `order`. */

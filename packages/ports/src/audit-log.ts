@@ -92,7 +92,7 @@ export interface ReputationRow {
   /** Violations that are supported. */
   readonly violationsCount: number;
   /** Stretches of absence. Each lowers the score once, however many silences it has. */
-  readonly absences: number;
+  readonly absences?: number;
   /** When its newest vote was issued; for a peer that never voted, the earliest time that a row about it has. */
   readonly lastSeenMs: number;
 }

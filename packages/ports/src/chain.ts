@@ -213,7 +213,7 @@ export interface Chain extends Lifecycle {
     options?: ReadOptions,
   ): Promise<readonly (ChainRecord | null)[]>;
   /** The `Recorded` events of these blocks, both included. Rejects for a future block, and for a span that endpoints find too wide. */
-  recordedIn(fromBlock: bigint, toBlock: bigint, options?: ReadOptions): Promise<RecordedKeys>;
+  recordedIn?(fromBlock: bigint, toBlock: bigint, options?: ReadOptions): Promise<RecordedKeys>;
   /** What each endpoint says, for a person who looks for trouble. Never rejects for an endpoint. */
   endpointReports(
     address: EvmAddress,
@@ -239,7 +239,7 @@ export interface Chain extends Lifecycle {
   /** The gas limit for a transfer of nothing from the account to itself, as the chain estimates it. Never below 21,000. */
   emptyTransferGas(address: EvmAddress, options?: AbortOptions): Promise<bigint>;
   /** About the gas that one more new result adds to a batch, as the chain estimates it. Null if endpoints refuse to. */
-  resultGas(address: EvmAddress, options?: AbortOptions): Promise<bigint | null>;
+  resultGas?(address: EvmAddress, options?: AbortOptions): Promise<bigint | null>;
   /** Sends raw bytes to every endpoint. Never rejects for what an endpoint answers. Sending again is harmless. */
   send(raw: Uint8Array, options?: AbortOptions): Promise<SendOutcome>;
   /** Calls back at each new head, the highest that any endpoint names; resolves when aborted. Heads may be skipped; never called concurrently. */

@@ -47,9 +47,9 @@ export interface RetentionStore {
   /** Notes that the tally holds these no more at this level. "all" implies "votes". */
   notePurged(txIds: readonly TxId[], level: PurgeLevel, options?: AbortOptions): Promise<void>;
   /** Those of these ids that are final with a tombstone, and were noted as purged at level "all". In any order. */
-  purgedResults(txIds: readonly TxId[], options?: AbortOptions): Promise<readonly PurgedResult[]>;
+  purgedResults?(txIds: readonly TxId[], options?: AbortOptions): Promise<readonly PurgedResult[]>;
   /** The block of the active submission that was confirmed last; 0 when there is none. */
-  newestResultBlock(options?: AbortOptions): Promise<bigint>;
+  newestResultBlock?(options?: AbortOptions): Promise<bigint>;
   /** Overdue transactions that `noteDropped` was not told of since they last opened, in the order of ids. */
   overdue(
     query: Overdue & { readonly after: TxId | null; readonly limit: number },

@@ -247,7 +247,7 @@ export interface WatchOptions extends AbortOptions {
 }
 
 /** Reads the tally, in either order. Every answer is a claim: the store verifies no signature. */
-export interface TallyReader extends TransactionLists {
+interface TallyReads {
   /**
    * What the store says of the charters. Without `known` it rejects with StoreError REFUSED when the cluster was never
    * initialised, SCHEMA when another release wrote it, and CORRUPT when it holds no readable charter.
@@ -293,8 +293,13 @@ export interface TallyReader extends TransactionLists {
   revision(options?: AbortOptions): Promise<bigint>;
 }
 
-/** etcd's tally with its history, which any number of readers may follow from any revision. */
-export interface TallyFeed extends TallyReader {
+export interface TallyReader extends TallyReads, TransactionLists {}
+
+/**
+ * etcd's tally with its history, which any number of readers may follow from any revision.
+ * A store without `listOpen` and `listStored` is read through `listTransactions`.
+ */
+export interface TallyFeed extends TallyReads, Partial<TransactionLists> {
   /**
    * Which store it is, and its current revision. The id is another one after a snapshot was restored under a token of its
    * own: then revisions from before mean nothing any more.
@@ -410,7 +415,7 @@ export interface TallyStorage {
  * What an operator's collector does to the tally. Needs no more than the tally's own
  * rights, but `storage`, `compact`, `defragment` and `disarm` concern the whole store, whoever else uses it.
  */
-export interface TallyMaintenance extends OpenIndex {
+export interface TallyMaintenance extends Partial<OpenIndex> {
   /**
    * Purges settled transactions, each in one guarded step: a commit that comes first wins and the transaction is kept,
    * one that comes later finds its guard void. Writes the decision if it is missing. Idempotent. One outcome per request, in order.

@@ -7,13 +7,15 @@ import {
   type Clock,
   type Election,
   type Logger,
-  type PastVotes,
   type MetricsFactory,
+  type OpenIndex,
+  type PastVotes,
   type SignatureExchange,
   StoreError,
   type TallyMaintenance,
   type TallyRetirement,
   type TallyStore,
+  type TransactionLists,
 } from "@quorate/ports";
 import { mayRaiseDataVersion, raiseDataVersion } from "./admin/data-version.ts";
 import { maintenanceOf } from "./admin/maintenance.ts";
@@ -73,6 +75,8 @@ export type EtcdTallyStore = TallyStore &
   Election &
   TallyMaintenance &
   TallyRetirement &
+  TransactionLists &
+  OpenIndex &
   CharterProposals &
   CheckpointExchange &
   PastVotes &

@@ -1,4 +1,5 @@
-import type { AuditBatch, AuditLog, AuditRow, HistoryLineage } from "@quorate/ports";
+import type { AuditBatch, AuditRow, HistoryLineage } from "@quorate/ports";
+import type { FullAuditLog } from "@quorate/ports/internal";
 import type { Pool } from "pg";
 import { foldAbsences } from "./audit/absences.ts";
 import { noteContradictions } from "./audit/contradictions.ts";
@@ -56,7 +57,7 @@ async function readPosition(queries: Queries, lock: "" | "FOR UPDATE" = ""): Pro
  * A batch that ends before `expected`, or holds rows past its own revision, rejects
  * with StoreError REFUSED.
  */
-export function createAuditLog(pool: Pool): AuditLog {
+export function createAuditLog(pool: Pool): FullAuditLog {
   const db = new Database(pool);
   return {
     position: async (options = {}) => (await withSession(pool, options, readPosition)).revision,

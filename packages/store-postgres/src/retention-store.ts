@@ -1,4 +1,5 @@
-import type { PurgeLevel, RetentionStore } from "@quorate/ports";
+import type { PurgeLevel } from "@quorate/ports";
+import type { FullRetentionStore } from "@quorate/ports/internal";
 import type { Pool } from "pg";
 import { bigintOrNull, numberOf, textOf, txIdOf, valueOf } from "./row.ts";
 import { Database } from "./session.ts";
@@ -123,7 +124,7 @@ const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission
  * What PostgreSQL knows of when things may go, and what of its own it lets go, in the schema that the pool was opened
  * with. Each call is one statement, and so all or nothing; what others hold locked is left for the next call.
  */
-export function createRetentionStore(pool: Pool): RetentionStore {
+export function createRetentionStore(pool: Pool): FullRetentionStore {
   const db = new Database(pool);
   return {
     purgeable: async ({ level, settledForMs, after, limit }, options) => {

@@ -6,9 +6,9 @@ import type {
   JournalEntry,
   KeptCharters,
   Outcome,
-  OutcomeJournal,
   VoteJournal,
 } from "@quorate/ports";
+import type { FullOutcomeJournal } from "@quorate/ports/internal";
 
 // Each of these outlives `close` and a crash, as a disk does, as long as the test holds on to it.
 
@@ -58,7 +58,7 @@ export function memoryVoteJournal(): VoteJournal {
   };
 }
 
-export interface MemoryOutcomeJournal extends OutcomeJournal {
+export interface MemoryOutcomeJournal extends FullOutcomeJournal {
   /** What is durable. */
   readonly kept: ReadonlyMap<TxId, Outcome>;
   /** While set, the disk takes nothing. */

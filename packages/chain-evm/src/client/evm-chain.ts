@@ -8,7 +8,8 @@ import {
   recordKeyOf,
   type TxId,
 } from "@quorate/core";
-import { type BlockRef, type Chain, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
+import { type BlockRef, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
+import type { FullChain } from "@quorate/ports/internal";
 import { LRUCache } from "lru-cache";
 import { bytesToHex } from "viem";
 import { addressHex } from "../rpc/hex.ts";
@@ -62,7 +63,10 @@ const DEPLOYMENT_LAG_MS = 10_000;
  * raw transactions go to all.
  * @throws TypeError when an RPC URL is none; AssertionError when there is no URL.
  */
-export function createEvmChain(options: EvmChainOptions, dependencies: PoolDependencies): Chain {
+export function createEvmChain(
+  options: EvmChainOptions,
+  dependencies: PoolDependencies,
+): FullChain {
   assert(options.rpcUrls.length > 0, "a chain needs at least one RPC URL");
   assert(
     Number.isSafeInteger(options.chainId) && options.chainId > 0,

@@ -1,4 +1,4 @@
-import type { Chain, Hex } from "@quorate/ports";
+import type { Hex, RecordedKeys } from "@quorate/ports";
 import { eventOf } from "../recorder/read-events.ts";
 import { malformed, type RpcCall } from "../rpc/json-rpc.ts";
 import { quantity, readLogs } from "../rpc/rpc-shapes.ts";
@@ -11,7 +11,7 @@ export async function recordedIn(
   address: Hex,
   fromBlock: bigint,
   toBlock: bigint,
-): ReturnType<Chain["recordedIn"]> {
+): Promise<RecordedKeys> {
   // Many endpoints answer with an empty list for blocks that they don't have yet.
   if ((await blockByNumber(call, toBlock)) === null)
     throw passing("RPC_ERROR", `the endpoint does not have block ${toBlock} yet`);

@@ -13,7 +13,8 @@ import {
   type TxId,
 } from "@quorate/core";
 import { toolDependencies } from "@quorate/localcluster";
-import { type Chain, ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
+import { ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
+import type { FullChain } from "@quorate/ports/internal";
 import { CONFIG, settingsIn } from "../cluster-access.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
 import { runningState } from "../dev/state.ts";
@@ -155,7 +156,7 @@ async function untilFinal(
   return await read();
 }
 
-async function readResult(chain: Chain, place: Place, txId: TxId): Promise<Reading> {
+async function readResult(chain: FullChain, place: Place, txId: TxId): Promise<Reading> {
   await chain.start();
   const [record = null] = await chain.recordsOf([txId], "latest", AGREED);
   const block = record === null ? null : await chain.finalizedHead(place.finality, AGREED);

@@ -1,5 +1,6 @@
 import { assert, type EvmAddress, type ValueBits } from "@quorate/core";
 import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
+import type { FullChain } from "@quorate/ports/internal";
 import {
   type DoctorCheck,
   PART_TIMEOUT_MS,
@@ -20,7 +21,7 @@ export interface ChainWorld {
   readonly feeCapWei: bigint;
   /** Asks whichever endpoint answers. */
   readonly chain: Pick<
-    Chain,
+    FullChain,
     "chainId" | "contractAddress" | "suggestFees" | "resultGas" | "finalizedHead" | "blockAt"
   >;
   /** One each, in the order of the configuration. */

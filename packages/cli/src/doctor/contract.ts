@@ -1,5 +1,6 @@
 import { recorderAddressOf } from "@quorate/chain-evm";
 import type { Chain, ClusterConfig } from "@quorate/ports";
+import type { FullChain } from "@quorate/ports/internal";
 import type { NodeSettings } from "@quorate/settings";
 import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
@@ -44,7 +45,7 @@ export async function checkContract(
 
 /** Whether a node can read the events for its index of spent keys. It asks for the newest block only. */
 export async function checkChainLogs(
-  chain: Pick<Chain, "finalizedHead" | "recordedIn">,
+  chain: Pick<FullChain, "finalizedHead" | "recordedIn">,
 ): Promise<DoctorCheck> {
   const { ok, warn } = verdicts("chain logs");
   const block = await probe(async (signal) => {

@@ -11,7 +11,7 @@ import {
   type SubmissionStore,
 } from "@quorate/ports";
 import type { Need, Problems } from "@quorate/runtime";
-import { LeastCost } from "../shared/util/least-cost.ts";
+import { LeastCost, type LeastCostDependencies } from "../shared/util/least-cost.ts";
 
 const WATCHED = ["chain", "postgres", "backup"] as const;
 
@@ -60,10 +60,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
 
 export interface SubmitterGaugesDependencies {
   readonly submissions: Pick<SubmissionStore, "senderState" | "list">;
-  readonly chain: Pick<
-    Chain,
-    "chainId" | "endpointReports" | "suggestFees" | "emptyTransferGas" | "resultGas"
-  >;
+  readonly chain: Pick<Chain, "chainId" | "endpointReports"> & LeastCostDependencies["chain"];
   readonly signer: Pick<ChainSigner, "address">;
   /** When the newest backup was taken, in seconds since the Unix epoch; 0 when none ever was. */
   readonly lastBackupSeconds: (options: AbortOptions) => Promise<number>;

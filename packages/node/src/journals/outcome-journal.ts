@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import type { Bytes32, TxId } from "@quorate/core";
 import type { OutcomeLine } from "@quorate/files/journals";
-import type { Outcome, OutcomeJournal } from "@quorate/ports";
+import type { Outcome } from "@quorate/ports";
+import type { FullOutcomeJournal } from "@quorate/ports/internal";
 import { replaceFile } from "@quorate/settings";
 import { OutcomeFiles } from "./outcome-files.ts";
 
@@ -19,7 +20,7 @@ export async function beginJournal(path: string, { cluster }: JournalOwner): Pro
 }
 
 /** An outcome journal in a text file with an index beside it. Only unwritten changes are in memory. */
-export function createOutcomeJournal(path: string, owner: JournalOwner): OutcomeJournal {
+export function createOutcomeJournal(path: string, owner: JournalOwner): FullOutcomeJournal {
   let files: OutcomeFiles | null = null;
   /** They stay here after a failed write, and go with the next one. */
   const unwritten = new Map<TxId, Change>();

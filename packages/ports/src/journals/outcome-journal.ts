@@ -31,7 +31,7 @@ export interface OutcomeJournal {
   /** Everything that `get` knows. It reads the whole journal into memory, so a node never calls it. */
   all(): ReadonlyMap<TxId, Outcome>;
   /** The aborts with `certifiedUnder`, which wait to become final. */
-  certifiedAborts(): readonly TxId[];
+  certifiedAborts?(): readonly TxId[];
   /** The highest block that `remove` was given. */
   readonly recordedAt: bigint;
   /** Known to `get` at once, also when it rejects. Only when it has resolved may a signature leave. */

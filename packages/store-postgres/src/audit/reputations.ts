@@ -123,7 +123,9 @@ async function goodConduct(
 }
 
 /** By peer id. */
-export async function readReputations(queries: Queries): Promise<readonly ReputationRow[]> {
+export async function readReputations(
+  queries: Queries,
+): Promise<readonly Required<ReputationRow>[]> {
   const rows = await queries.query("reading reputations", READ, [LIMITS.reputationsMax]);
   return rows
     .map((row) => ({

@@ -23,6 +23,7 @@ import {
   type ReadOptions,
   type SendOutcome,
 } from "@quorate/ports";
+import type { FullChain } from "@quorate/ports/internal";
 import { addressOf } from "../builders.ts";
 import { Changes } from "../stand-in.ts";
 import {
@@ -274,7 +275,7 @@ export class MemoryChain implements Chain {
     );
   }
 
-  recordedIn: Chain["recordedIn"] = async (fromBlock, toBlock, options) => {
+  recordedIn: FullChain["recordedIn"] = async (fromBlock, toBlock, options) => {
     if (toBlock > this.tip.number)
       throw new ChainError("RPC_ERROR", `there is no block ${toBlock} yet`, { retryable: true });
     const events = await this.recordedEvents(fromBlock, toBlock, options);
@@ -329,7 +330,7 @@ export class MemoryChain implements Chain {
       throw new ChainError("BATCH_TOO_LARGE", message, { retryable: false });
     });
 
-  resultGas: Chain["resultGas"] = (_address, options) =>
+  resultGas: FullChain["resultGas"] = (_address, options) =>
     this.#call("simulate", options, () => this.terms.resultGas);
 
   emptyTransferGas: Chain["emptyTransferGas"] = (_address, options) =>

@@ -198,7 +198,10 @@ function recordLaws(): void {
     expect(await chain.recordsOf([], "latest")).toEqual([]);
   });
 
-  test("a span of blocks tells the keys first recorded in it, and whether the contract began there", async () => {
+  test("a span of blocks tells the keys first recorded in it, and whether the contract began there", async ({
+    skip,
+  }) => {
+    if (chain.recordedIn === undefined) return skip();
     const first = (await mined([item("a", 7n)])).blockNumber;
     const second = (await mined([item("a", 8n), item("b", 0n)])).blockNumber;
     expect(await chain.recordedIn(0n, first, AGREED)).toEqual({
@@ -403,7 +406,10 @@ function sendingLaws(): void {
     },
   );
 
-  test("the gas of a result is within a tenth of what one more in a batch uses", async () => {
+  test("the gas of a result is within a tenth of what one more in a batch uses", async ({
+    skip,
+  }) => {
+    if (chain.resultGas === undefined) return skip();
     const one = await mined("alone");
     const used = Number((await mined(items(11))).gasUsed - one.gasUsed) / 10;
     const estimate = Number(await chain.resultGas(signer.address));

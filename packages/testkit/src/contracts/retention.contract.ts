@@ -73,7 +73,10 @@ function laws(makeWorld: () => Promise<RetentionWorld>): void {
     expect(await store.unpurgedCount?.()).toEqual({ count: 1, isExact: true });
   });
 
-  test("a result counts as purged once its record is, also from the archive, and an abort never", async () => {
+  test("a result counts as purged once its record is, also from the archive, and an abort never", async ({
+    skip,
+  }) => {
+    if (store.purgedResults === undefined || store.newestResultBlock === undefined) return skip();
     expect(await store.newestResultBlock()).toBe(0n);
     await confirm(A, B);
     expect(await store.newestResultBlock()).toBe(5n);

@@ -88,7 +88,7 @@ export function createMemoryAuditLog({ faults }: { faults?: Faults } = {}): Memo
   };
 }
 
-type Reputation = Mutable<ReputationRow>;
+type Reputation = Mutable<Required<ReputationRow>>;
 
 class HistoryTables {
   /** Is added to etcd's revisions. Rows up to it are of an earlier etcd. */
@@ -112,7 +112,7 @@ class HistoryTables {
     };
   }
 
-  reputations(): readonly ReputationRow[] {
+  reputations(): readonly Required<ReputationRow>[] {
     const scoreOf = ({ state }: ReputationRow): number => scoreAt(state, state.penaltyAtMs);
     return [...this.#reputations.values()]
       .map((row) => ({ ...row }))

@@ -2,10 +2,12 @@ import type {
   AbortOptions,
   CharterProposals,
   Election,
+  OpenIndex,
   SignatureExchange,
   TallyMaintenance,
   TallyRetirement,
   TallyStore,
+  TransactionLists,
 } from "@quorate/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
@@ -14,6 +16,8 @@ export type TallyClient = TallyStore &
   Election &
   TallyMaintenance &
   TallyRetirement &
+  TransactionLists &
+  OpenIndex &
   CharterProposals &
   SignatureExchange;
 

@@ -211,8 +211,10 @@ export class SpentIndexer {
   ): Promise<RecordedKeys | null> {
     const span = this.#spans[direction];
     const blocks = toBlock - fromBlock + 1n;
+    const recordedIn = this.#deps.chain.recordedIn?.bind(this.#deps.chain);
+    if (recordedIn === undefined) throw new Error("a spent index needs a chain with `recordedIn`");
     const ask = (): Promise<RecordedKeys> =>
-      this.#deps.chain.recordedIn(fromBlock, toBlock, { ...options, agreed: true });
+      recordedIn(fromBlock, toBlock, { ...options, agreed: true });
     try {
       let read = await ask();
       // Behind a load balancer, a server that lacks the logs answers with none. A node that keeps

@@ -1,9 +1,10 @@
 import type { Charters, Trustee, TxId, TxRecord, TxSnapshot, TxStatus } from "@quorate/core";
-import type { AbortOptions, Clock, TallyFeed } from "@quorate/ports";
+import type { AbortOptions, Clock } from "@quorate/ports";
 import { pagesOf } from "../tally/open-index.ts";
+import { type ListingStore, withLists } from "../tally/with-lists.ts";
 
 interface DrainDependencies {
-  readonly store: Pick<TallyFeed, "listOpen" | "listStored" | "read">;
+  readonly store: ListingStore;
   /** Whether the index has all open ids. By default every stored id is read. */
   readonly isIndexFilled?: boolean;
   /** Also wait until its results are confirmed: they may need its signature. */
@@ -40,7 +41,8 @@ export async function drainTrustee(
     awaitsDelivery && (status === "THRESHOLD_REACHED" || status === "SUBMITTED");
   // First what the list alone does not rule out. It does not show the votes.
   let open: TxId[] = [];
-  for await (const page of pagesOf(store, isIndexFilled ? "listOpen" : "listStored", options))
+  const list = isIndexFilled ? "listOpen" : "listStored";
+  for await (const page of pagesOf(withLists(store), list, options))
     for (const { txId, status, record } of page)
       if (
         sets.get(record.epoch)?.byPeerId.has(peerId) &&

@@ -34,13 +34,13 @@ export function withVerifiedReads<Store extends TallyReader>(
 }
 
 /** The same for etcd, where a failed commit returns a snapshot too. */
-export function withVerifiedViolations<Store extends TallyStore>(
+export function withVerifiedViolations<Store extends TallyStore & TallyReader>(
   store: Store,
   config: () => ClusterConfig,
   verify: Verify,
 ): Store {
   const verified = snapshotVerifier(store, config, verify);
-  return overriding<TallyStore>(withVerifiedReads(store, config, verify), {
+  return overriding<TallyStore & TallyReader>(withVerifiedReads(store, config, verify), {
     commit: async (commits, epochVersion, options) => {
       const outcomes = await store.commit(commits, epochVersion, options);
       return Promise.all(

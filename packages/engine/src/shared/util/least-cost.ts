@@ -1,7 +1,8 @@
 import type { AbortOptions, Chain, ChainSigner, Clock, Logger } from "@quorate/ports";
 
 export interface LeastCostDependencies {
-  readonly chain: Pick<Chain, "suggestFees" | "emptyTransferGas" | "resultGas">;
+  readonly chain: Pick<Chain, "suggestFees"> &
+    Partial<Pick<Chain, "emptyTransferGas" | "resultGas">>;
   readonly signer: Pick<ChainSigner, "address">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -30,8 +31,8 @@ export class LeastCost {
     const { chain, signer, clock, logger } = this.#deps;
     if (clock.monotonicMs() < this.#leastGas.untilMs) return this.#leastGas.gas;
     try {
-      const transfer = await chain.emptyTransferGas(signer.address, options);
-      const result = (await chain.resultGas(signer.address, options)) ?? 0n;
+      const transfer = (await chain.emptyTransferGas?.(signer.address, options)) ?? 1n;
+      const result = (await chain.resultGas?.(signer.address, options)) ?? 0n;
       this.#leastGas = { gas: transfer + result, untilMs: clock.monotonicMs() + LEAST_GAS_MS };
     } catch (error) {
       logger.debug("the gas of a delivery can't be estimated", { error });

@@ -1,5 +1,5 @@
 import type { TxId, TxStatus } from "@quorate/core";
-import type { ListedTransaction } from "@quorate/ports";
+import type { ListedTransaction, TransactionLists } from "@quorate/ports";
 import type { SubmitterUses } from "../../delivery/uses.ts";
 import type { Options } from "../../shared/uses.ts";
 import { isIndexFilled } from "../../shared/tally/open-index.ts";
@@ -7,7 +7,7 @@ import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
 
 type Dependencies = SubmitterUses<
   "clock" | "logger" | "problems" | "store" | "submissions" | "config"
->;
+> & { readonly store: TransactionLists };
 
 /** An abort stays in the index for at most this long after PostgreSQL has stored it. */
 const PRUNE_EVERY_MS = 60_000;

@@ -1,5 +1,6 @@
 import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
 import { pagesOf } from "../../shared/tally/open-index.ts";
+import { withLists } from "../../shared/tally/with-lists.ts";
 
 /** Transactions read one after another between two yields: their votes are held in memory together. */
 const PAGE_MAX = 100;
@@ -17,7 +18,7 @@ export async function* presentState(
   options: AbortOptions,
 ): AsyncGenerator<readonly Change[], void, void> {
   const { sets } = await store.readConfig(options);
-  for await (const page of pagesOf(store, "listStored", options, PAGE_MAX)) {
+  for await (const page of pagesOf(withLists(store), "listStored", options, PAGE_MAX)) {
     const changes: Change[] = [];
     for (const { txId, status, record } of page) {
       const { snapshot } = await store.read(txId, options);

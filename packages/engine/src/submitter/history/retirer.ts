@@ -4,11 +4,12 @@ import type {
   Chain,
   FinalityMode,
   ListedTransaction,
-  RetentionStore,
   TallyFeed,
   TallyMaintenance,
   TallyRetirement,
+  TransactionLists,
 } from "@quorate/ports";
+import type { FullRetentionStore } from "@quorate/ports/internal";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Uses } from "../../shared/uses.ts";
@@ -16,10 +17,11 @@ import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
 
 export interface RetirerDependencies extends Uses<"logger"> {
   readonly store: TallyRetirement &
-    Pick<TallyFeed, "listOpen" | "revision"> &
+    Pick<TransactionLists, "listOpen"> &
+    Pick<TallyFeed, "revision"> &
     Pick<TallyMaintenance, "drop">;
   readonly charters: Pick<TrustedCharters, "readConfig">;
-  readonly retention: Pick<RetentionStore, "purgedResults" | "newestResultBlock">;
+  readonly retention: Pick<FullRetentionStore, "purgedResults" | "newestResultBlock">;
   readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
 }
 

@@ -154,7 +154,7 @@ export class Cosigner {
 
   /** Signs until aborted. */
   run(options: { readonly signal: AbortSignal }): Promise<void> {
-    for (const txId of this.#deps.journal.certifiedAborts()) this.#certified.add(txId);
+    for (const txId of certifiedAbortsIn(this.#deps.journal)) this.#certified.add(txId);
     return this.#job.run(options);
   }
 
@@ -406,4 +406,11 @@ function isAborted(snapshot: TxSnapshot): boolean {
   const { status, claim, decision } = withClaim(snapshot);
   if (claim !== null) return false;
   return status === "ABORTED_BYZANTINE" || (status === null && decision?.kind === "ABORT");
+}
+
+function certifiedAbortsIn(journal: OutcomeJournal): readonly TxId[] {
+  if (journal.certifiedAborts !== undefined) return journal.certifiedAborts();
+  return [...journal.all()].flatMap(([txId, outcome]) =>
+    outcome.kind === "abort" && outcome.certifiedUnder !== undefined ? [txId] : [],
+  );
 }

@@ -1,0 +1,18 @@
+import type { AuditLog, ReputationRow } from "./audit-log.ts";
+import type { Chain } from "./chain.ts";
+import type { OutcomeJournal } from "./journals/outcome-journal.ts";
+import type { AbortOptions } from "./lifecycle.ts";
+import type { RetentionStore } from "./retention.ts";
+
+// A released port gains only optional members, so that a program's own implementation stays valid.
+// Quorate's adapters have those members, and say so with these types.
+
+type With<Port, Member extends keyof Port> = Port & Required<Pick<Port, Member>>;
+
+export type FullChain = With<Chain, "recordedIn" | "resultGas">;
+export type FullOutcomeJournal = With<OutcomeJournal, "certifiedAborts">;
+export type FullRetentionStore = With<RetentionStore, "purgedResults" | "newestResultBlock">;
+
+export interface FullAuditLog extends AuditLog {
+  reputations(options?: AbortOptions): Promise<readonly With<ReputationRow, "absences">[]>;
+}

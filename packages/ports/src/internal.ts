@@ -1,0 +1,6 @@
+export type {
+  FullAuditLog,
+  FullChain,
+  FullOutcomeJournal,
+  FullRetentionStore,
+} from "./full-ports.ts";
