@@ -50,6 +50,25 @@ test("a node with a lost disk rejoins before it votes, and a seed repeats the bl
   expect(await blocksOf(2)).not.toEqual(first);
 });
 
+test("a node that has rejoined votes only once f + 1 others have proposed since", async () => {
+  const { order, clock, cast, start, stop } = await openWorld(trusteesOrder);
+  await cast("before", 7);
+  await stop(3);
+  order.disks[3] = memoryStorage(clock, { isNew: false });
+  let rejoinedAt = Infinity;
+  order.links.isLost = (_, { block, statement }) => {
+    if (block?.rejoins.length > 0) rejoinedAt = Math.min(rejoinedAt, block.height);
+    return statement?.height > rejoinedAt;
+  };
+  await start(3);
+  await clock.advance(8_000);
+  expect(rejoinedAt).toBeLessThan(Infinity);
+  expect(await cast("a", 7, [3])).toEqual(["REJOINING"]);
+  order.links.isLost = () => false;
+  await clock.advance(15_000);
+  expect(await cast("a", 7, [3])).toEqual(["RECORDED"]);
+});
+
 test("a node that has lost its vote journal votes only once it has the blocks that it missed", async () => {
   const { order, clock, seats, cast, start, stop } = await openWorld(trusteesOrder);
   const away = CLUSTER.nodes[3].peerId;

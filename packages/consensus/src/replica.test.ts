@@ -43,6 +43,7 @@ const bare = (statement: Statement): Packet => ({ kind: "statement", statement, 
 /** Trustee A at height 1. C leads round 1, D round 2, and A round 3. */
 function trustee(
   journal: Journal | null = { height: 1, statements: [], proposal: null, lock: null },
+  recalledBy = [B, C],
 ) {
   let state = restore({
     log: "log",
@@ -70,7 +71,8 @@ function trustee(
     effects.push(...done.effects);
   };
   const hear = (from: PeerId, packet: Packet): void => feed({ kind: "packet", from, packet });
-  for (const from of [B, C]) hear(from, { kind: "recall", nonce: "n", height: 1, newest: null });
+  for (const from of recalledBy)
+    hear(from, { kind: "recall", nonce: "n", height: 1, newest: null });
   const signed = () => state.journal?.statements.map(({ type, round }) => `${type} ${round}`);
   const ofKind = <K extends Effect["kind"]>(kind: K) =>
     effects.filter((one): one is Effect & { kind: K } => one.kind === kind);
@@ -87,6 +89,7 @@ test("two quorums share an honest trustee, and the honest ones are a quorum", ()
 describe("a proposal", () => {
   const Y = blockBy(D, "y");
   const locked = [say(B, "CHANGE", 2, X, 1), ...all("CHANGE", 2).slice(1)];
+  const twoLocks = [say(B, "CHANGE", 6, X, 1), say(C, "CHANGE", 6, Y, 2), say(D, "CHANGE", 6)];
   const of = (
     from: PeerId,
     round: number,
@@ -117,6 +120,8 @@ describe("a proposal", () => {
     ["with a forged CHANGE", of(D, 2, Y, all("CHANGE", 2).with(0, forged)), false],
     ["with the CHANGEs of an earlier round", of(D, 6, Y, all("CHANGE", 2)), false],
     ["that passes over a lock", of(D, 2, Y, locked, all("PREPARE", 1, X)), false],
+    ["of the higher of two locks", of(D, 6, Y, twoLocks, all("PREPARE", 2, Y)), true],
+    ["of the lower of two locks", of(D, 6, X, twoLocks, all("PREPARE", 1, X)), false],
     ["of a lock without its PREPAREs", of(D, 2, X, locked), false],
   ] as const)("%s", ([, proposal, isPrepared]) => {
     const { hear, signed } = trustee();
@@ -133,6 +138,23 @@ describe("a proposal", () => {
       (one) => one.kind === "persist" || (one.kind === "send" && "statement" in one.packet),
     );
     expect(order.map(({ kind }) => kind)).toEqual(["persist", "send", "persist", "send"]);
+  });
+
+  test("that a trustee has committed is its lock, also after a restart", () => {
+    const before = trustee();
+    before.hear(C, of(C, 1, X));
+    before.hear(B, bare(say(B, "PREPARE", 1, X)));
+    const after = trustee(before.ofKind("persist").at(-1).journal);
+    for (const from of [B, C]) after.hear(from, bare(say(from, "CHANGE", 2)));
+    expect(after.state().journal.statements).toContainEqual(say(A, "CHANGE", 2, X, 1));
+  });
+
+  test("waits after a start until c − 1 peers have told what this trustee signed last", () => {
+    const { hear, signed } = trustee(undefined, [B]);
+    hear(C, of(C, 1, X));
+    expect(signed()).toEqual([]);
+    hear(D, { kind: "recall", nonce: "n", height: 1, newest: null });
+    expect(signed()).toEqual(["PREPARE 1"]);
   });
 
   test("is final with c COMMITs of one round, and not of two", () => {

@@ -69,6 +69,16 @@ describe("a certificate", () => {
     expect(check(signed(results, ...by))).toContain(sentence);
   });
 
+  it("of aborts needs so many signers that no t are left for a result", () => {
+    const loose = charterOf(5, 2);
+    const isGood = (batch: Batch, ...by: readonly number[]): boolean => {
+      const certificate = signed({ ...batch, charter: loose.fingerprint }, ...by);
+      return checkCertificate(certificate, loose, DOMAIN, recover).ok;
+    };
+    expect(isGood(results, 0, 1)).toBe(true);
+    expect([isGood(aborts, 0, 1, 2), isGood(aborts, 0, 1, 2, 3)]).toEqual([false, true]);
+  });
+
   it("is of one charter, one contract and one batch", () => {
     const good = signed(results, 0, 1, 2);
     const other = charterOf(5, 3);

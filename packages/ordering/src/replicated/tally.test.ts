@@ -3,7 +3,9 @@ import {
   doubleVotingEvidence,
   framePartsOf,
   LIMITS,
+  makeCharter,
   renewCharter,
+  restartLog,
   type TxId,
   type TxSnapshot,
   unwrap,
@@ -143,6 +145,34 @@ describe("one lying proposer", () => {
     at(0).mempool.attest([TX]);
     run();
     expect(tx().status).toBe("CONFIRMED");
+  });
+
+  test("can't expire a claim, and c proposers can", async () => {
+    const { hear, run, propose, finalize, at, tx } = await begin();
+    hear(cast("11111"));
+    run();
+    const next = unwrap(renewCharter(cluster.set, { validUntilSeconds: 1 }));
+    const renewed = unwrap(makeCharter({ ...next, rules: { ...next.rules, version: 2 } }));
+    for (const index of HONEST)
+      at(index).mempool.attest([], signedCharter(cluster, renewed, DOMAIN));
+    run();
+    const statuses = [LIAR, 0, 1, 2].map((index) => {
+      finalize(propose(index, { expired: [TX] }));
+      return tx().status;
+    });
+    expect(statuses).toEqual(["SUBMITTED", "SUBMITTED", "SUBMITTED", "ABORTED_BYZANTINE"]);
+  });
+
+  test("can't restart the log with a charter that the contract does not hold", async () => {
+    const { hear, run, propose, at, clock } = await begin();
+    hear(cast("1"));
+    run();
+    const { tally } = at(0);
+    const last = { segment: 1, height: tally.head.height, hash: tally.head.hash };
+    const next = unwrap(restartLog(cluster.set, last, { validUntilSeconds: 1 }));
+    const block = propose(LIAR, { charter: signedCharter(cluster, next, DOMAIN) });
+    expect(tally.isValid(block, clock.nowMs(), next)).toBe(true);
+    expect(tally.isValid(block, clock.nowMs())).toBe(false);
   });
 
   test("gets no block accepted with an entry that is forged, or changes nothing", async () => {

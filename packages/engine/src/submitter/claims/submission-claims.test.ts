@@ -96,6 +96,14 @@ describe("a tally is never trusted", () => {
     expect(logged(submitter.logger)).toContain(UNBACKED);
   });
 
+  test("a forged mark of unanimity does not shorten the settle window", async () => {
+    await stage.votes("tx", "7777");
+    await stage.forge("tx", "THRESHOLD_REACHED", SETTLE_MS / 2);
+    expect([await stage.status("tx"), submitter.queued]).toEqual(["THRESHOLD_REACHED", []]);
+    await stage.pass(SETTLE_MS);
+    await expectQueued();
+  });
+
   test("forgeries that were there before the start are not queued either", async () => {
     submitter.crash();
     await stage.votes("real", "77777");
