@@ -1,25 +1,26 @@
 import { expect, test } from "vitest";
 import { playBlocks } from "./lib/any-blocks.ts";
-import { runSeed } from "./lib/storm.ts";
+import { runBadDay } from "./lib/bad-day.ts";
+import { runStorm } from "./lib/storm.ts";
 
 // The short version of `npm run sim:log`.
 
-const SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
-
-test("a dozen runs break no law", async () => {
-  const runs = [];
-  for (const seed of SEEDS) runs.push(await runSeed(seed));
+function expectClean(runs, seen: string[]) {
   expect(runs.filter(({ broken }) => broken.length > 0)).toEqual([]);
-  for (const seen of ["claims", "aborts", "lies", "lost writes"])
-    expect(
-      runs.some(({ counts }) => counts[seen] > 0),
-      seen,
-    ).toBe(true);
+  expect(seen.filter((what) => !runs.some(({ counts }) => counts[what] > 0))).toEqual([]);
+}
+
+test("six storms break no law, and a seed repeats its run", async () => {
+  const runs = [];
+  for (const seed of [1, 2, 3, 4, 5, 6]) runs.push(await runStorm(seed));
+  expectClean(runs, ["claims", "aborts", "lies", "forgeries", "lost writes", "audits"]);
+  expect(await runStorm(1)).toEqual(runs[0]);
 });
 
-test("a seed repeats its run", async () => {
-  expect(await runSeed(1)).toEqual(await runSeed(1));
-});
+test.for([["chain outage", 1, "lost writes"]])(
+  "a bad day breaks no law: %s",
+  async ([incident, seed, ...seen]) => expectClean([await runBadDay(seed, { incident })], seen),
+);
 
 test.for([1, 2, 3, 4, 5, 6])("no valid block makes execution throw: seed %i", async (seed) => {
   const { broken, counts } = await playBlocks(seed);

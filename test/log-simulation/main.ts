@@ -1,16 +1,29 @@
 import { Command, Option } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
 import { playBlocks } from "./lib/any-blocks.ts";
+import { INCIDENTS, runBadDay } from "./lib/bad-day.ts";
 import { MISTAKES } from "./lib/mistakes.ts";
-import { runSeed } from "./lib/storm.ts";
+import { runStorm } from "./lib/storm.ts";
 
 /** The first seed, and each so many after it, runs twice. */
 const REPEAT_EVERY = 100;
 
+/** A bad day costs as much as three storms. */
+const BAD_DAY_EVERY = 4;
+const KINDS = { storms: runStorm, "bad-days": runBadDay };
+
+function playerOf({ blocks, only, incident }) {
+  if (blocks) return playBlocks;
+  if (incident !== undefined) return (seed, options) => runBadDay(seed, { ...options, incident });
+  const mixed = (seed, options) =>
+    (seed % BAD_DAY_EVERY === 0 ? runBadDay : runStorm)(seed, options);
+  return KINDS[only] ?? mixed;
+}
+
 async function simulate(options) {
   const { seeds, firstSeed, trace } = options;
   const mistake = MISTAKES[options.mistake]?.plant;
-  const play = options.blocks ? playBlocks : runSeed;
+  const play = playerOf(options);
   const counts: Record<string, number> = {};
   const failed = [];
   for (let done = 0; done < seeds; done++) {
@@ -31,22 +44,34 @@ async function simulate(options) {
   printReport(options, { seeds, cpuSeconds, counts, failed }, [
     sums.join(", "),
     `${seeds - failed.length} of ${seeds} runs are clean, in ${cpuSeconds} s of CPU`,
-    ...failed.slice(0, 1).map(({ seed }) => `To see one: --first-seed ${seed} --seeds 1 --trace`),
+    ...failed
+      .slice(0, 1)
+      .map(({ seed }) => `To see one, add: --first-seed ${seed} --seeds 1 --trace`),
   ]);
   return failed.length === 0;
 }
 
 const program = new Command("npm run sim:log --")
   .description(
-    "Runs whole nodes in the trustees' order with liars, twins, crashes, lost disks and new charters.",
+    "Runs whole nodes in the trustees' order through storms of liars and crashes, and through bad days of outages, new charters and restarts.",
   )
   .option("--seeds <n>", "how many runs", wholeNumberFrom(1), 2_000)
   .option("--first-seed <n>", "the first one's seed", wholeNumberFrom(0), 1)
   .addOption(
     new Option("--mistake <name>", "plant one: runs must then fail").choices(Object.keys(MISTAKES)),
   )
+  .addOption(new Option("--only <kind>", "one kind of run").choices(Object.keys(KINDS)))
   .addOption(
-    new Option("--blocks", "only execute random valid blocks, without nodes").conflicts("mistake"),
+    new Option("--incident <name>", "only bad days, each with this one incident")
+      .choices(Object.keys(INCIDENTS))
+      .conflicts("only"),
+  )
+  .addOption(
+    new Option("--blocks", "only execute random valid blocks, without nodes").conflicts([
+      "mistake",
+      "only",
+      "incident",
+    ]),
   )
   .option("--trace", "say all that happens")
   .option("--json", "print one JSON document")

@@ -42,6 +42,8 @@ function textOfHead({ hash, charters, bans, lone, said }) {
   return textOf([hash, charters.length, banned, lone, said]);
 }
 
+const describe = (snapshot) => (snapshot ? `${snapshot.txId} is ${snapshot.status}` : null);
+
 /** Sees all that the honest processes execute and send. It does not rely on the product's state hash. */
 export class Laws {
   /** Each is "law: what happened". */
@@ -56,6 +58,7 @@ export class Laws {
   readonly #signed = new Map();
   /** The ids of blocks that a restart has dropped. The log may lack their claims. */
   readonly #dropped = new Set<string>();
+  readonly #expectedVoters = new Map<string, string>();
   readonly #finalAborts = new Set<string>();
 
   constructor(world) {
@@ -72,8 +75,14 @@ export class Laws {
     if (isHonest) this.accuse("bug", `${name}: ${error?.stack ?? error}`);
   }
 
-  /** A restarted log signs in another domain, so it may use a round again. */
-  forgetStatements() {
+  /** The seat votes on this id in good time, so no claim may come without its vote. */
+  expectVote(txId: string, { identity }) {
+    this.#expectedVoters.set(txId, identity.nodeId);
+  }
+
+  /** A restart keeps the blocks up to this height. It signs in another domain, and may use a round again. */
+  keepUpTo(height: number) {
+    if (this.#states.has(height + 1)) this.accuse("state", `a restart drops block ${height + 1}`);
     this.#signed.clear();
   }
 
@@ -86,7 +95,7 @@ export class Laws {
     }
     this.#ledgerRoots.clear();
     this.#heard.forget();
-    this.forgetStatements();
+    this.keepUpTo(height);
   }
 
   watch(seat, now) {
@@ -106,24 +115,47 @@ export class Laws {
     );
   }
 
-  /** Why these seats are not at rest. Null if they are. */
-  openWork(seats = this.#world.members) {
-    const { charter } = this.#world;
-    for (const { name, now } of seats) {
-      if (now?.log.hasDiverged) this.accuse("state", `${name} has diverged`);
-      if (!now?.isUp || !now.log.mayVote) return `${name} may not vote`;
-      const { tally } = now.log.store;
-      if (this.#states.has(tally.head.height + 1)) return `${name} is behind`;
-      if (tally.charter.epoch < charter.epoch) return `${name} lacks charter ${charter.epoch}`;
+  /** Why this seat does not work at the log's head. Null if it does. */
+  whyUnready({ name, now }) {
+    const { members, charter } = this.#world;
+    for (const seat of members)
+      if (seat.now?.log.hasDiverged && !seat.mayHaveDroppedBlocks)
+        this.accuse("state", `${seat.name} has diverged`);
+    if (!now?.isUp || !now.log.mayVote) return `${name} may not vote`;
+    const { tally } = now.log.store;
+    if (this.#states.has(tally.head.height + 1)) return `${name} is behind`;
+    return tally.charter.epoch < charter.epoch ? `${name} lacks charter ${charter.epoch}` : null;
+  }
+
+  /** Why the cluster is not at rest. Null if it is. */
+  openWork() {
+    const { members } = this.#world;
+    for (const seat of members) {
+      const { name, now } = seat;
+      const why = this.whyUnready(seat);
+      if (why !== null) return why;
       if (now.node.pendingVotes > 0) return `${name} has pending votes`;
       if (now.mempool.hasWork()) return `${name} still asks for blocks`;
     }
-    const [open] = this.openIds(seats[0]);
-    return open === undefined ? null : `${open.txId} is ${open.status}`;
+    return describe(this.#openIds(members[0]).next().value);
+  }
+
+  /** Names an id that waits for its claim or abort. Null if there is none. */
+  undecided(seat) {
+    return describe(this.#openIds(seat).find(({ decision }) => decision === null));
+  }
+
+  /** Names a claim that the contract lacks. Null if there is none. */
+  async unpaid(seat) {
+    for (const { txId, claim } of this.#openIds(seat)) {
+      const record = await this.#world.recordOf(txId);
+      if (claim !== null && record === null) return `${txId} is not paid while its charter counts`;
+    }
+    return null;
   }
 
   /** The ids that are neither confirmed, aborted nor lone. */
-  *openIds({ tally }) {
+  *#openIds({ tally }) {
     for (const txId of this.txIds) {
       const { snapshot } = tally.tx(txId);
       const { status, record } = snapshot;
@@ -134,7 +166,7 @@ export class Laws {
 
   /** Compares the databases, past their caches, with the blocks' results and with the contract. */
   async checkRest() {
-    const { members, chain } = this.#world;
+    const { members } = this.#world;
     const newest = new Map(this.#states.values().flatMap(({ txs }) => txs));
     for (const seat of members)
       this.#compare(seat, newest, (txId) => textOfTx(seat.now.log.store.state.tx(txId)));
@@ -145,7 +177,7 @@ export class Laws {
         const { status, final } = now.node.standingOf(snapshot);
         if (final && status === "ABORTED_BYZANTINE") this.#finalAborts.add(txId);
       }
-      const [record] = await chain.recordsOf([txId], "latest");
+      const record = await this.#world.recordOf(txId);
       if (record !== null && this.#finalAborts.has(txId)) this.accuse("abort", txId);
       const isLost = claim === null && this.#dropped.has(txId);
       if ((record?.value ?? null) !== claim && !isLost)
@@ -153,16 +185,20 @@ export class Laws {
     }
   }
 
-  /** What an auditor and a court get from a node, once its ledger's checkpoint is cosigned. */
-  async checkProofs(seat) {
-    const problem = await auditLedger(this.#world, seat);
-    if (problem !== null) this.accuse("audit", `${seat.name}: ${problem}`);
-    for (const failure of await exportEvidence(this.#world, seat))
-      this.accuse("evidence", `${seat.name}: ${failure}`);
+  /** What an auditor and a court get from the nodes. All have the same ledger, so one is audited. */
+  async checkProofs() {
+    const world = this.#world;
+    const audited = world.members[world.random.below(world.members.length)];
+    const problem = await auditLedger(world, audited);
+    if (problem !== null) this.accuse("audit", `${audited.name}: ${problem}`);
+    for (const seat of world.members)
+      for (const failure of await exportEvidence(world, seat))
+        this.accuse("evidence", `${seat.name}: ${failure}`);
   }
 
   #executed(seat, now, executed) {
     const { tally } = seat;
+    if (seat.mayHaveDroppedBlocks) return;
     const { height, written } = executed;
     const txs = new Map(written.map((tx) => [tx.snapshot.txId, textOfTx(tx)]));
     if (!this.#states.has(height)) {
@@ -181,7 +217,10 @@ export class Laws {
     world.count("blocks");
     for (const { txId } of statuses) this.txIds.add(txId);
     this.#heard.judge(tally, changes);
-    for (const { kind, decision, ban } of changes) {
+    for (const { kind, txId, decision, ban } of changes) {
+      const voter = kind === "decision" && this.#expectedVoters.get(txId);
+      if (voter && decision?.kind === "SUBMIT" && !tally.tx(txId).snapshot.votes.has(voter))
+        this.accuse("dissent", `${txId} is claimed without the vote of ${voter}`);
       if (kind === "decision" && decision)
         world.count(decision.kind === "SUBMIT" ? "claims" : "aborts");
       if (kind !== "ban" || !ban) continue;
@@ -193,7 +232,7 @@ export class Laws {
     if (tally.charter.epoch > world.charter.epoch)
       this.accuse("contract", `the log has charter ${tally.charter.epoch} before the contract`);
     for (const { txId, value } of confirmed)
-      void world.chain.recordsOf([txId], "latest").then(([record]) => {
+      void world.recordOf(txId).then((record) => {
         if (record?.value !== value) this.accuse("contract", `${txId} is confirmed, and unpaid`);
       });
   }
@@ -208,7 +247,8 @@ export class Laws {
     for (const [txId, text] of expected) check(textAt(txId), text);
   }
 
-  #appended({ name }, { year, size, root }) {
+  #appended({ name, mayHaveDroppedBlocks }, { year, size, root }) {
+    if (mayHaveDroppedBlocks) return;
     if (!isSameAsBefore(this.#ledgerRoots, `${year} ${size}`, root))
       this.accuse("state", `${name} has another ledger of ${size} entries`);
   }

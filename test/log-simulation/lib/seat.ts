@@ -44,6 +44,8 @@ const NO_WAIT = { signal: AbortSignal.abort() };
 export class Seat {
   /** The laws hold for honest seats only. */
   isHonest = true;
+  /** A restart may have dropped its newest blocks, so they are not compared with the others'. */
+  mayHaveDroppedBlocks = false;
   /** The present process: `{ process, node, log, link, gossip, mempool, isUp }`, or null. */
   now = null;
   /** Called with each new process before its start, to watch it or to plant a fault in it. */

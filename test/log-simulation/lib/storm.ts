@@ -1,11 +1,13 @@
 import { RULES_VERSION } from "@quorate/core";
-import { planRestart, readSurvey, writeHalt } from "@quorate/ordering";
 import { prng } from "@quorate/testkit";
+import { pick } from "../../lib/pick.ts";
+import { FORGERIES, forge } from "./forgeries.ts";
 import { after } from "./laws.ts";
 import { addTwin, LIES, makeLiar } from "./liar.ts";
-import { inWorld, type WorldOptions } from "./world.ts";
+import { restartLog } from "./operator.ts";
+import { playRun, type WorldOptions } from "./world.ts";
 
-// One seed's run: a cluster, its clients and its faults. Then calm, in which all work must end.
+// One seed's storm: a cluster, its clients and its faults. Then calm, in which all work must end.
 
 const STORM_MS = 4_000;
 const TINY = {
@@ -14,8 +16,6 @@ const TINY = {
   LIMITS: { loneTransactionMs: 2_500 },
 };
 const TINY_SNAPSHOTS = { intervalChars: 4_000, chunkBytes: 4_000, layerBytes: 6_000, kept: 1 };
-
-const pick = (random, items) => items[random.below(items.length)];
 
 function restart(seats, stop) {
   for (const seat of seats) seat[stop]();
@@ -105,7 +105,8 @@ function corrupt(world) {
   return faulty.flatMap((seat) => {
     const lies = ["hurry", ...random.shuffled(Object.keys(LIES)).slice(0, random.below(4))];
     const draw = random.next();
-    if (draw < 0.5) return makeLiar(world, seat, lies);
+    const forgeries = random.shuffled(Object.keys(FORGERIES)).slice(0, random.below(4));
+    if (draw < 0.5) return [makeLiar(world, seat, lies), forge(world, seat, forgeries)];
     return draw < 0.7 ? addTwin(world, seat) : [];
   });
 }
@@ -161,35 +162,21 @@ async function changeCharter(world) {
 }
 
 /** Two trustees lose their blocks in the middle of work. The operators restart the log by charter. */
-async function restartLog(world) {
-  const { random, clock, members, charter, laws } = world;
+async function loseLog(world) {
+  const { random, clock, members, charter } = world;
   for (const seat of members.slice(0, charter.threshold)) world.cast(seat, "interrupted", 7);
   await clock.advance(random.below(150));
   restart(random.shuffled(members).slice(0, 2), "loseBlocks")();
-  for (const { blocks } of members) writeHalt(blocks, charter.epoch);
-  for (let beats = 0; beats < 20; beats++) {
-    await clock.advance(2_000);
-    const plan = planRestart(readSurvey(members[0].blocks), charter);
-    if (plan.missing.length > 0) continue;
-    world.count("restarts by charter");
-    laws.forgetStatements();
-    const rules = { ...charter.rules, version: RULES_VERSION };
-    world.putInForce(await world.approve({ restart: plan.restart, rules }));
-    return world.settle();
-  }
-  laws.accuse("ends", "the halted nodes do not reach one height");
+  await restartLog(world, members);
 }
 
 /** A node comes back with an empty disk, perhaps after its peers have pruned their blocks. */
-async function rejoin(world) {
+function rejoin(world) {
   restart([pick(world.random, world.members)], "loseDisk")();
-  await world.settle();
 }
 
-export async function runSeed(seed: number, options: WorldOptions = {}) {
-  const drawn = drawOptions(seed);
-  const { laws, counts, trace } = await inWorld({ ...drawn, ...options }, async (world) => {
-    world.note(JSON.stringify(drawn));
+export function runStorm(seed: number, options: WorldOptions = {}) {
+  return playRun({ ...drawOptions(seed), ...options }, async (world) => {
     const ends = corrupt(world);
     await world.start();
     scheduleVotes(world);
@@ -202,7 +189,6 @@ export async function runSeed(seed: number, options: WorldOptions = {}) {
     await world.settle();
     if (ends.length > 0 || world.laws.broken.length > 0) return;
     const draw = world.random.next();
-    if (draw < 0.3) await (draw < 0.15 ? restartLog(world) : rejoin(world));
+    if (draw < 0.3) await (draw < 0.15 ? loseLog(world) : rejoin(world));
   });
-  return { seed, broken: laws.broken, counts, digest: trace.digest("hex") };
 }

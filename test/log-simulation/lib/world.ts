@@ -62,6 +62,8 @@ export async function inWorld(options: WorldOptions, play: (world: World) => Pro
   setLimits(options.limits ?? {});
   try {
     await play(world);
+    // What is under way must reach its next wait while its files are open.
+    await world.clock.advance(0);
     return world;
   } finally {
     setLimits(before);
@@ -69,6 +71,22 @@ export async function inWorld(options: WorldOptions, play: (world: World) => Pro
     restoreSignals();
     for (const { disk } of world.seats) disk[Symbol.dispose]();
   }
+}
+
+/** One seed's run. After `play` comes calm, in which all work must end and all proofs must hold. */
+export async function playRun(options: WorldOptions, play: (world: World) => Promise<void>) {
+  const { laws, counts, trace } = await inWorld(options, async (world) => {
+    world.note(JSON.stringify(options));
+    try {
+      await play(world);
+    } catch (error) {
+      // A script may stumble over a cluster that has broken a law.
+      if (world.laws.broken.length === 0) throw error;
+    }
+    await world.settle();
+    if (world.laws.broken.length === 0) await world.laws.checkProofs();
+  });
+  return { seed: options.seed, broken: laws.broken, counts, digest: trace.digest("hex") };
 }
 
 /** A cluster in the trustees' order with its chain, in one thread under virtual time. */
@@ -180,6 +198,15 @@ export class World {
     }
     this.approved = signedCharter(KEYS, next, this.chain.domain, by);
     return this.approved;
+  }
+
+  /** What the contract holds, also while no endpoint answers. */
+  async recordOf(txId) {
+    const { isChainAway } = this;
+    this.isChainAway = false;
+    const records = this.chain.recordsOf([txId], "latest");
+    this.isChainAway = isChainAway;
+    return (await records)[0];
   }
 
   putInForce({ charter }) {
