@@ -29,6 +29,11 @@ export interface ViolationHistory {
     query: ViolationQuery,
     options?: AbortOptions,
   ): Promise<{ readonly violations: readonly PastViolation[]; readonly next: string | null }>;
+  /** One verified violation with its evidence, which is as it was stored. @throws StoreError */
+  read?(
+    id: Pick<Violation, "txId" | "peerId" | "type">,
+    options?: AbortOptions,
+  ): Promise<(PastViolation & { readonly evidence: unknown }) | null>;
 }
 
 /** At most `limit` rows, oldest first, that are older than this by the store's own clock. */

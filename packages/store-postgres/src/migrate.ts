@@ -3,11 +3,20 @@ import type { AbortOptions, Logger } from "@quorate/ports";
 import { Pool } from "pg";
 import { withConnection } from "./connect/one-connection.ts";
 import type { PostgresServer } from "./connect/server.ts";
-import { migrationFrom, SCHEMA_VERSION, schemaAt, versionProblem } from "./migrations.ts";
+import {
+  ADDITIONS,
+  migrationFrom,
+  SCHEMA_VERSION,
+  schemaAt,
+  versionProblem,
+} from "./migrations.ts";
+import { readDependents } from "./operator/dependents.ts";
+import { shareNewTable } from "./operator/grants.ts";
+import { whileSetAside } from "./operator/set-aside.ts";
 import { booleanOf, numberOf, textOf } from "./row.ts";
 import { DEFAULT_SCHEMA } from "./schema-name.ts";
 import { type Queries, type Session, withSession } from "./session.ts";
-import { lasting } from "./store-error.ts";
+import { lasting, toStoreError } from "./store-error.ts";
 
 /** The user must be allowed to create the schema, or to create in it where it is there already. */
 export interface MigrateParameters extends PostgresServer, AbortOptions {
@@ -20,13 +29,21 @@ export interface MigrateParameters extends PostgresServer, AbortOptions {
 
 /** A migration may take as long as its tables need, but it waits only so long for another session. */
 const LOCK_TIMEOUT_MS = 60_000;
+/** The additions are not needed to work, and a running submitter's writes would queue up behind their lock. */
+const ADDITIONS_LOCK_TIMEOUT_MS = 1_000;
 
 export type SchemaState =
   | { readonly kind: "current" }
   /** `mayCreate`: whether this user may create the schema, or tables in it where it exists. */
   | { readonly kind: "missing"; readonly exists: boolean; readonly mayCreate: boolean }
-  /** `mayMigrate`: whether this user owns the tables. */
-  | { readonly kind: "older"; readonly version: number; readonly mayMigrate: boolean }
+  | {
+      readonly kind: "older";
+      readonly version: number;
+      /** Whether this user owns the tables. */
+      readonly mayMigrate: boolean;
+      /** The operator's own objects that the migration can't keep, each with what to do. */
+      readonly obstacles?: readonly string[];
+    }
   | { readonly kind: "other"; readonly problem: string };
 
 // The search path is the schema's name.
@@ -46,7 +63,12 @@ const FACTS = `
  * @throws StoreError UNAVAILABLE, TIMEOUT, REFUSED
  */
 export function schemaState(pool: Pool, options: AbortOptions = {}): Promise<SchemaState> {
-  return withSession(pool, options, readSchemaState);
+  return withSession(pool, options, async (session) => {
+    const state = await readSchemaState(session);
+    if (state.kind !== "older") return state;
+    const { obstacles } = await readDependents(session, state.version);
+    return obstacles.length === 0 ? state : { ...state, obstacles };
+  });
 }
 
 export async function readSchemaState(queries: Queries): Promise<SchemaState> {
@@ -86,6 +108,7 @@ export async function migrate(parameters: MigrateParameters): Promise<boolean> {
     if (state.kind === "other") throw lasting("SCHEMA", state.problem);
     if (state.kind === "older") await migrateOlder(connection, state, where);
     if (state.kind === "missing") await create(connection, state, where);
+    if (state.kind === "current") await addWhatLacks(connection, where);
     return state.kind === "missing";
   };
   const options = { applicationName: "quorate-migrate", lockTimeoutMs: LOCK_TIMEOUT_MS };
@@ -108,6 +131,10 @@ async function migrateOlder(
       "SCHEMA",
       `${doing} needs the owner of its tables: start the submitter once with that user in postgres.url, then run sql/grants.sql again`,
     );
+  // Before the wait for older submitters, so that the operator need not stop them to learn of it.
+  const { movable, obstacles } = await readDependents(connection, version);
+  if (obstacles.length > 0)
+    throw lasting("SCHEMA", `${doing} has not begun, because ${obstacles.join("; and ")}`);
   await beforeMigrating?.();
   logger.info("migrating the schema", { schema, from: version, to: SCHEMA_VERSION });
   const sessions = await sessionsUsingSchema(connection);
@@ -117,8 +144,10 @@ async function migrateOlder(
       { schema, sessions },
     );
   await connection.query(doing, "BEGIN");
-  await connection.query(doing, migrationFrom(version));
-  await giveNewTablesToOwner(connection, version);
+  await whileSetAside(connection, movable, () => connection.query(doing, migrationFrom(version)));
+  const before = schemaAt(version).tables;
+  for (const table of schemaAt(SCHEMA_VERSION).tables.filter((name) => !before.includes(name)))
+    await shareNewTable(connection, table);
   await connection.query(doing, "COMMIT");
   logger.info("schema migrated", { schema, version: SCHEMA_VERSION });
 }
@@ -140,17 +169,25 @@ async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]>
   return rows.map((row) => textOf(row, "session"));
 }
 
-/** An administrator who migrates would own them, and the usual user could not read them. */
-async function giveNewTablesToOwner(queries: Queries, fromVersion: number): Promise<void> {
-  const doing = "giving the new tables to the owner of the others";
-  // A regrole's text is a quoted identifier.
-  const [row = {}] = await queries.query(
-    doing,
-    "SELECT relowner::regrole::text AS owner FROM pg_class WHERE oid = 'schema_version'::regclass",
-  );
-  const before = schemaAt(fromVersion).tables;
-  for (const table of schemaAt(SCHEMA_VERSION).tables.filter((name) => !before.includes(name)))
-    await queries.query(doing, `ALTER TABLE ${table} OWNER TO ${textOf(row, "owner")}`);
+/** Applies `sql/additions.sql` to a schema that release 0.2.0 has made. A failure stops no start. */
+async function addWhatLacks(
+  queries: Queries,
+  { schema, logger }: MigrateParameters,
+): Promise<void> {
+  const doing = `applying sql/additions.sql to schema ${schema}`;
+  const lacks = "SELECT to_regprocedure('vote_proof(text, text)') IS NULL AS lacks";
+  const [row = {}] = await queries.query(doing, lacks);
+  if (!booleanOf(row, "lacks")) return;
+  try {
+    const timeout = `SET LOCAL lock_timeout = ${ADDITIONS_LOCK_TIMEOUT_MS}`;
+    await queries.query(doing, `BEGIN; ${timeout}; ${ADDITIONS} COMMIT`);
+    logger.info("the schema has got its additions", { schema });
+  } catch (error) {
+    logger.warn(
+      "the schema lacks vote_proof and the replica identities: start a submitter once as the owner of the tables, while no dump runs",
+      { schema, error: toStoreError(error, doing).message },
+    );
+  }
 }
 
 async function create(
@@ -168,6 +205,7 @@ async function create(
   // Even "IF NOT EXISTS" takes the right to create one.
   if (!state.exists) await connection.query(doing, `CREATE SCHEMA "${schema}"`);
   await connection.query(doing, schemaAt(SCHEMA_VERSION).text);
+  await connection.query(doing, ADDITIONS);
   await connection.query(doing, "INSERT INTO schema_version VALUES ($1)", [SCHEMA_VERSION]);
   await connection.query(doing, "COMMIT");
   logger.info("schema created", { schema, version: SCHEMA_VERSION });

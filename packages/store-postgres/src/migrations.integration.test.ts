@@ -151,14 +151,127 @@ test("values are widened without a rewrite, and the views keep their readers", a
   ]);
 });
 
-test.for(["blockchain_submissions", "vote_history"])(
-  "an operator's view of %s is named, and never dropped",
-  async (source) => {
-    await createReleased(source);
-    await admin.query(`CREATE VIEW ${source}.report AS SELECT value FROM ${source}.${source}`);
-    await expect(run(source)).rejects.toThrow(/view report depends .* Drop that object/);
-    await admin.query(`DROP VIEW ${source}.report`);
-    await run(source);
-    await expectMigrated(source);
-  },
-);
+/** All that an operator can have said about the views and functions of two schemas. */
+async function objectsOf(...schemas) {
+  const text = `
+    SELECT oid::regclass::text AS name, relowner::regrole::text AS owner, reloptions::text AS options,
+      obj_description(oid) AS comment, COALESCE(relacl, acldefault('r', relowner))::text AS grants,
+      (SELECT array_agg(concat(attname, attacl, col_description(attrelid, attnum)) ORDER BY attnum)
+        FROM pg_attribute WHERE attrelid = pg_class.oid) AS columns
+    FROM pg_class WHERE relkind = 'v' AND relnamespace = ANY ($1::regnamespace[])
+    UNION ALL SELECT oid::regprocedure::text, proowner::regrole::text, prosecdef::text,
+      obj_description(oid), COALESCE(proacl, acldefault('f', proowner))::text, NULL
+    FROM pg_proc WHERE pronamespace = ($1::regnamespace[])[2] ORDER BY name`;
+  return (await admin.query(text, [schemas])).rows;
+}
+
+/** Runs statements as a role, and gives the last one's rows. */
+const as = async (role, schema, text) =>
+  (await server.pool(schema).query(`SET LOCAL ROLE ${role}; ${text}`)).at(-1).rows;
+
+test("an operator's views, functions, comments and column grants survive", async () => {
+  await createReleased("kept");
+  await server.pool("kept").query(`
+    CREATE ROLE analyst; CREATE ROLE narrow; CREATE ROLE newcomer;
+    CREATE SCHEMA "My Reports" AUTHORIZATION analyst;
+    GRANT USAGE ON SCHEMA kept, "My Reports" TO analyst, narrow;
+    GRANT SELECT ON tombstone, blockchain_submissions TO analyst WITH GRANT OPTION;
+    GRANT SELECT (tx_id, value) ON blockchain_submissions TO narrow;
+    ALTER VIEW blockchain_submissions SET (security_barrier);
+    COMMENT ON VIEW blockchain_submissions IS 'it''s ours';
+    COMMENT ON COLUMN blockchain_submissions.value IS 'cents';
+    CREATE INDEX by_value ON tombstone (value);
+    ALTER DEFAULT PRIVILEGES IN SCHEMA "My Reports" GRANT SELECT ON TABLES TO newcomer;
+    SET LOCAL ROLE analyst; SET LOCAL search_path TO "My Reports", kept;
+    CREATE VIEW paid (id, cents) WITH (security_barrier) AS SELECT tx_id, value FROM tombstone;
+    CREATE FUNCTION above(least_cents numeric) RETURNS SETOF paid LANGUAGE sql SECURITY DEFINER
+      AS 'SELECT * FROM "My Reports".paid WHERE cents > least_cents';
+    CREATE FUNCTION sent() RETURNS SETOF blockchain_submissions LANGUAGE plpgsql
+      AS 'BEGIN RETURN QUERY SELECT * FROM kept.blockchain_submissions; END';
+    CREATE VIEW a_total AS SELECT sum(cents) AS total, (SELECT count(*) FROM paid) AS ids FROM above(0);
+    REVOKE ALL ON FUNCTION above FROM PUBLIC; GRANT EXECUTE ON FUNCTION above TO narrow;
+    COMMENT ON FUNCTION above IS 'large ones'; GRANT SELECT (total) ON a_total TO narrow`);
+  const before = await objectsOf("kept", '"My Reports"');
+  expect(await schemaState(server.pool("kept"))).not.toHaveProperty("obstacles");
+  await run("kept");
+  expect(await objectsOf("kept", '"My Reports"')).toEqual(before);
+  expect(await as("narrow", "kept", 'SELECT total::int FROM "My Reports".a_total')).toEqual([
+    { total: 7 },
+  ]);
+  expect(await as("narrow", "kept", "SELECT value FROM blockchain_submissions")).toEqual([]);
+  expect(await as("analyst", "kept", 'SELECT * FROM "My Reports".sent()')).toEqual([]);
+});
+
+test("a role keeps its work: new tables get the grants of their older relatives", async () => {
+  await createReleased("shared");
+  await server.pool("shared").query(`
+    CREATE ROLE saver LOGIN PASSWORD 'saver'; CREATE ROLE collector; CREATE ROLE outsider;
+    GRANT USAGE ON SCHEMA shared TO saver, collector, outsider;
+    GRANT SELECT ON ALL TABLES IN SCHEMA shared TO saver;
+    GRANT SELECT ON ALL SEQUENCES IN SCHEMA shared TO saver;
+    GRANT SELECT, DELETE, UPDATE (received_at, proof) ON vote_history TO collector;
+    GRANT SELECT ON blockchain_submissions TO outsider`);
+  await run("shared");
+  const security = { user: { name: "saver", password: "saver" } };
+  const where = { url, schema: "shared", security, env: await postgresClientEnvironment() };
+  const { tables } = await dumpPostgres(where, (content) => Array.fromAsync(content));
+  expect(tables).toContainEqual({ name: "absence", rows: 0 });
+  await as("collector", "shared", "SELECT FROM frame_part FOR UPDATE; DELETE FROM frame_part");
+  for (const table of ["absence", "frame_part", "frame_part_archive"])
+    await expect(as("outsider", "shared", `TABLE ${table}`)).rejects.toThrow("permission denied");
+});
+
+test("all that can't be kept is named at once, before anything changes", async () => {
+  const pool = server.pool("blocked");
+  await pool.query(`CREATE ROLE keeper LOGIN PASSWORD 'keeper'; CREATE ROLE stranger;
+    CREATE SCHEMA blocked AUTHORIZATION keeper; SET LOCAL ROLE keeper;
+    ${schemaAt(BASE_VERSION).text}; INSERT INTO schema_version VALUES (${BASE_VERSION});
+    CREATE VIEW own AS SELECT value FROM vote_history;
+    CREATE MATERIALIZED VIEW stored AS SELECT * FROM own;
+    CREATE POLICY small ON tombstone USING (value < 9);
+    CREATE TABLE copies (old_row submission);
+    CREATE FUNCTION value_of() RETURNS TABLE (v u64) LANGUAGE plpgsql
+      AS 'BEGIN RETURN QUERY SELECT s.value FROM blockchain_submissions s; END';
+    CREATE FUNCTION nonces() RETURNS SETOF u64 LANGUAGE plpgsql
+      AS 'BEGIN RETURN QUERY SELECT nonce FROM submission; END';
+    RESET ROLE; CREATE VIEW theirs AS TABLE blockchain_submissions; ALTER VIEW theirs OWNER TO stranger`);
+  const security = { user: { name: "keeper", password: "keeper" } };
+  const { obstacles } = await schemaState(server.pool("blocked", { security }));
+  expect(obstacles.map((text) => text.split(/ (?:depends|must|seems) /)[0]).toSorted()).toEqual([
+    "function blocked.value_of()",
+    "materialized view blocked.stored",
+    "policy small on blocked.tombstone",
+    "table blocked.copies",
+    "view blocked.theirs",
+  ]);
+  const before = await shapeOf("blocked");
+  await expect(run("blocked", { security })).rejects.toThrow(obstacles.join("; and "));
+  expect(await shapeOf("blocked")).toEqual(before);
+  await pool.query(`DROP FUNCTION value_of; DROP MATERIALIZED VIEW stored; DROP TABLE copies;
+    DROP POLICY small ON tombstone; DROP VIEW theirs`);
+  await run("blocked", { security });
+  expect(await as("keeper", "blocked", "TABLE own")).toEqual([]);
+});
+
+test("a schema of 0.2.0 gets its additions from the owner, and keeps its version", async () => {
+  const pool = server.pool("added");
+  await pool.query(`CREATE SCHEMA added; ${schemaAt(7).text}; INSERT INTO schema_version VALUES (7);
+    CREATE ROLE worker LOGIN PASSWORD 'worker'; GRANT USAGE ON SCHEMA added TO worker;
+    GRANT SELECT (version) ON schema_version TO worker; CREATE VIEW report AS TABLE frame_part;
+    CREATE PUBLICATION added FOR TABLE ${schemaAt(7).tables.join(", ")}`);
+  const logger = memoryLogger();
+  await run("added", { security: { user: { name: "worker", password: "worker" } }, logger });
+  expect(JSON.stringify(logger.records)).toContain("start a submitter once as the owner");
+  await expect(pool.query("DELETE FROM frame_part")).rejects.toThrow("replica identity");
+
+  await run("added");
+  await pool.query("DELETE FROM frame_part");
+  const unidentified = await pool.query(`SELECT relname FROM pg_class
+    WHERE relnamespace = 'added'::regnamespace AND relkind = 'r' AND relreplident <> 'f'
+      AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = pg_class.oid AND indisprimary)`);
+  expect(unidentified.rows).toEqual([]);
+  const { rows } = await pool.query(
+    "SELECT version, vote_proof('a', 'b'), (SELECT count(*)::int FROM report) FROM schema_version",
+  );
+  expect(rows).toEqual([{ version: 7, vote_proof: null, count: 0 }]);
+});

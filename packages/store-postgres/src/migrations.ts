@@ -15,6 +15,12 @@ const SCRIPTS: readonly string[] = [
   readFileSync(new URL("../../../sql/migrations/007-frame-parts.sql", import.meta.url), "utf8"),
 ];
 
+/** What the newest version has gained without a new number. The script may be repeated. */
+export const ADDITIONS: string = readFileSync(
+  new URL("../../../sql/additions.sql", import.meta.url),
+  "utf8",
+);
+
 /** The version that this release works on. */
 export const SCHEMA_VERSION: number = BASE_VERSION + SCRIPTS.length - 1;
 
@@ -31,7 +37,9 @@ export function schemaAt(version: number): { text: string; tables: readonly stri
 /** The SQL that brings a schema of this version to the newest, and marks it. Run it in one transaction. */
 export function migrationFrom(version: number): string {
   const scripts = SCRIPTS.slice(scriptsThrough(version).length);
-  return [...scripts, `UPDATE schema_version SET version = ${SCHEMA_VERSION}`].join("\n");
+  return [...scripts, ADDITIONS, `UPDATE schema_version SET version = ${SCHEMA_VERSION}`].join(
+    "\n",
+  );
 }
 
 /** Why this release refuses a schema or a backup of that version; null when it can migrate or use it. */

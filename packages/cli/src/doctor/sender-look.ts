@@ -73,6 +73,11 @@ function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
   const state = schema.value;
   if (state.kind === "other")
     return fail(state.problem, "see postgres.schema and quorate --version");
+  if (state.kind === "older" && state.obstacles !== undefined)
+    return fail(
+      `schema ${name} has version ${state.version}, and objects of your own stop its migration`,
+      state.obstacles.join("; and "),
+    );
   if (state.kind === "older")
     return fail(
       `schema ${name} has version ${state.version}, which this release has yet to migrate`,

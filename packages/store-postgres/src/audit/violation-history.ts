@@ -17,6 +17,10 @@ const OF_ONE_ID = `
   SELECT ${COLUMNS} FROM (SELECT * FROM byzantine_violations WHERE tx_id = $3 OFFSET 0) v
   WHERE id > $1 ORDER BY id LIMIT $2`;
 
+const ONE = `
+  SELECT ${COLUMNS}, evidence_json FROM byzantine_violations v
+  WHERE tx_id = $1 AND peer_id = $2 AND violation_type = $3 AND verified`;
+
 const GROUPED = `
   (SELECT ${COLUMNS}, number, missed, last_missed_at, returned_at
     FROM absence, LATERAL (SELECT * FROM byzantine_violations WHERE id = first_violation OFFSET 0) v
@@ -49,6 +53,10 @@ export function createViolationHistory(pool: Pool): ViolationHistory {
         if (isWanted && col.booleanOf(row, "verified")) violations.push(violationOf(row));
       }
       return { violations, next: null };
+    },
+    read: async ({ txId, peerId, type }, options) => {
+      const [row] = await db.rows(options, "reading a violation", ONE, [txId, peerId, type]);
+      return row === undefined ? null : { ...violationOf(row), evidence: row["evidence_json"] };
     },
   };
 }

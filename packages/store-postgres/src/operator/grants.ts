@@ -1,0 +1,72 @@
+import { textOf } from "../row.ts";
+import type { Queries } from "../session.ts";
+
+/**
+ * For each table that a migration adds, the older one whose grants it gets. The same roles read and
+ * write both, so a role that could back up or project before still can.
+ */
+const GRANTED_LIKE: Readonly<Record<string, string>> = {
+  absence: "node_reputation",
+  frame_part: "vote_history",
+  frame_part_archive: "vote_history_archive",
+};
+
+const GRANTEE = `CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END`;
+
+/** The grants on the relation or function $1, each with its column if it has one. */
+const GRANTS = `
+  SELECT attname, acl.* FROM (
+    SELECT NULL::name, COALESCE(relacl, acldefault('r', relowner)) FROM pg_class WHERE oid = $1
+    UNION ALL SELECT attname, attacl FROM pg_attribute WHERE attrelid = $1 AND NOT attisdropped
+    UNION ALL SELECT NULL, COALESCE(proacl, acldefault('f', proowner)) FROM pg_proc WHERE oid = $1
+  ) AS lists (attname, list), aclexplode(list) AS acl`;
+
+/**
+ * The statements that give `target` the grants that an object has now.
+ * @param target as it follows `ON` in a GRANT
+ * @param columns if given, grants on other columns are left out
+ */
+export async function grantsLike(
+  queries: Queries,
+  oid: string,
+  target: string,
+  columns: readonly string[] | null = null,
+): Promise<readonly string[]> {
+  const rows = await queries.query(
+    `reading the grants for ${target}`,
+    `SELECT format('GRANT %s %s ON %s TO %s %s', privilege_type, '(' || quote_ident(attname) || ')',
+       $2::text, ${GRANTEE}, CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END) AS statement
+     FROM (${GRANTS}) AS grants WHERE COALESCE(attname = ANY ($3::name[]), true)`,
+    [oid, target, columns],
+  );
+  return rows.map((row) => textOf(row, "statement"));
+}
+
+/** Takes back what a new object has got by default, so that it gets only its former grants. */
+export async function revokeAll(queries: Queries, oid: string, target: string): Promise<void> {
+  const doing = `resetting the grants on ${target}`;
+  const grantees = `SELECT DISTINCT ${GRANTEE} AS grantee FROM (${GRANTS}) AS grants`;
+  for (const row of await queries.query(doing, grantees, [oid]))
+    await queries.query(doing, `REVOKE ALL ON ${target} FROM ${textOf(row, "grantee")}`);
+}
+
+/** Gives a table that a migration has added the owner and the grants of its older relative. */
+export async function shareNewTable(queries: Queries, table: string): Promise<void> {
+  const doing = `giving table ${table} its owner and its grants`;
+  // A regrole's text is a quoted identifier.
+  const [older = {}] = await queries.query(
+    doing,
+    "SELECT oid::text, relowner::regrole::text AS owner FROM pg_class WHERE oid = $1::regclass",
+    [GRANTED_LIKE[table] ?? "schema_version"],
+  );
+  // An administrator who migrates would own it, and the usual user could not read it.
+  await queries.query(doing, `ALTER TABLE ${table} OWNER TO ${textOf(older, "owner")}`);
+  const columns = await queries.query(
+    doing,
+    "SELECT attname::text FROM pg_attribute WHERE attrelid = $1::regclass",
+    [table],
+  );
+  const names = columns.map((row) => textOf(row, "attname"));
+  for (const grant of await grantsLike(queries, textOf(older, "oid"), `TABLE ${table}`, names))
+    await queries.query(doing, grant);
+}
