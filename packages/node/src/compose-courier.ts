@@ -4,7 +4,13 @@ import type { Recover } from "@quorate/core";
 import { NodeCourier, type TrustedCharters, type TrusteeNode } from "@quorate/engine";
 import type { TrusteesLog } from "@quorate/ordering";
 import type { Chain, ChainSigner, Clock, Logger, MetricsFactory } from "@quorate/ports";
-import { type NodeSettings, nodeSenderOf, payerKeySourceOf, weiOfGwei } from "@quorate/settings";
+import {
+  type NodeSettings,
+  nodeSenderOf,
+  payerKeySourceOf,
+  readFirstCharter,
+} from "@quorate/settings";
+import { nodeFeeCapWei } from "@quorate/settings/internal";
 import { openSenderStore } from "./sender-store/sqlite-sender-store.ts";
 
 export interface CourierParts {
@@ -25,10 +31,9 @@ export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: C
   const file = join(settings.consensus.directory, "sender.db");
   const payerKey = payerKeySourceOf(settings);
   const payer = payerKey && openKey(payerKey, parts);
-  const sender = nodeSenderOf(settings);
   const options = {
-    ...sender,
-    feeCapWei: weiOfGwei(sender.feeCapGwei),
+    ...nodeSenderOf(settings),
+    feeCapWei: nodeFeeCapWei(settings, readFirstCharter(settings)),
     clusterId: settings.clusterId,
     finality: settings.chain.finality,
     delivers: settings.consensus.delivers,

@@ -257,11 +257,21 @@ const sender = z.strictObject({
   }),
 });
 
-const nodeSender = sender.extend({
-  bumpAfterMs: whole(100, 86_400_000).optional().meta({
-    help: "with order trustees: an unmined transaction is replaced after so long; without it after half of consensus.turnMs, from 5 s to 60 s",
-  }),
-});
+const nodeSender = sender
+  .extend({
+    bumpAfterMs: whole(100, 86_400_000).optional().meta({
+      help: "with order trustees: an unmined transaction is replaced after so long; without it after half of consensus.turnMs, from 5 s to 60 s",
+    }),
+    feeCapGwei: sender.shape.feeCapGwei.unwrap().optional().meta({
+      default: FEE_CAP_GWEI_DEFAULT,
+      help: "with order trustees: most ever offered as max fee, in gwei per gas; the default holds only if the cluster's first charter has rules version 2 or later",
+    }),
+  })
+  .transform(({ feeCapGwei, ...rest }) => ({
+    ...rest,
+    feeCapGwei: feeCapGwei ?? FEE_CAP_GWEI_DEFAULT,
+    ...(feeCapGwei === undefined && { hasDefaultFeeCap: true }),
+  }));
 
 const node = z.strictObject({
   ...common,

@@ -18,6 +18,7 @@ import {
   readFirstCharter,
   weiOfGwei,
 } from "@quorate/settings";
+import { nodeFeeCapWei } from "@quorate/settings/internal";
 import { lookAtChain } from "./chain-look.ts";
 import { type DoctorCheck, probe, verdicts } from "./check.ts";
 import { checkClock } from "./clock.ts";
@@ -139,8 +140,9 @@ async function checkDelivery(
   const endpoints = place.rpcUrls.map((url) =>
     createEvmChain({ ...place, rpcUrls: [url] }, dependencies),
   );
-  const { batchMax, feeCapGwei } = nodeSenderOf(settings);
-  const sender = { batchMax, feeCapWei: weiOfGwei(feeCapGwei), valueBits: valueBitsOf(config.set) };
+  const { batchMax } = nodeSenderOf(settings);
+  const feeCapWei = nodeFeeCapWei(settings, config.signed[0]?.charter ?? config.set);
+  const sender = { batchMax, feeCapWei, valueBits: valueBitsOf(config.set) };
   const source = payerKeySourceOf(settings) ?? evmKeySourceOf(settings);
   try {
     const payer = await probe(async () => openKey(source, dependencies).signer.address);

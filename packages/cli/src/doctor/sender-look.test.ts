@@ -1,4 +1,5 @@
 import { LIMITS, parseEvmAddress, recordKeyOf, unwrap } from "@quorate/core";
+import { NO_FEE_CAP_WEI } from "@quorate/settings/internal";
 import {
   certifiedBatch,
   createMemorySubmissionStore,
@@ -203,6 +204,17 @@ test("where gas costs nothing an account without money is well", async () => {
   holding(0n)(world);
   expect(await world.lines()).toContain("ok fees: gas costs nothing here → null");
   expect(await world.lines()).toContain("ok balance: 0 ETH; gas costs nothing here → null");
+});
+
+test("a sender without a fee cap is told to set one", async () => {
+  const lines = await (await newWorld()).lines({ feeCapWei: NO_FEE_CAP_WEI });
+  expect(lines).toContainEqual(line(/^warn fees: .*no fee cap.* → set sender.feeCapGwei/));
+});
+
+test("it names the operator's objects that stop a migration", async () => {
+  const older = { kind: "older", version: 4, mayMigrate: true, obstacles: ["view a", "view b"] };
+  const lines = await (await newWorld()).lines({ schema: async () => older });
+  expect(lines).toContainEqual(line(/^fail postgres: .*version 4.* → view a; and view b$/));
 });
 
 test("gas above the fee cap is a failure, and a batch above geth's cap a warning", async () => {
