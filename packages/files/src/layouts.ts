@@ -2,14 +2,12 @@ import {
   err,
   isRecord,
   markedVersion,
-  newerFormatMessage,
   ok,
-  RULES_VERSION,
   VIOLATION_TYPES,
   type ViolationType,
-  whyNewer,
   precharterMessage,
 } from "@quorate/core";
+import { newerCharterError } from "@quorate/core/internal";
 import { asIs, each, hex, marked, type Normaliser, ordered, time } from "./normalise.ts";
 
 // The key order of each signed file, and which of its values are hexadecimal or times.
@@ -32,12 +30,7 @@ export const CERTIFICATE: Normaliser = marked("certificate", {
 
 /** Says that a charter's format or its rules are of a newer release, or else gives null. */
 export function whyCharterIsNewer(json: unknown, subject: string): string | null {
-  const document = isRecord(json) ? json["document"] : null;
-  const rules = isRecord(document) ? document["rules"] : null;
-  const version = isRecord(rules) ? rules["version"] : null;
-  if (typeof version === "number" && version > RULES_VERSION)
-    return newerFormatMessage(`${subject}: the section "rules"`, version, RULES_VERSION);
-  return whyNewer(json, "charter", subject);
+  return newerCharterError(json, subject)?.message ?? null;
 }
 
 const DOCUMENT_FIELDS = {

@@ -12,6 +12,7 @@ import {
   type TxId,
   toBase64,
 } from "@quorate/core";
+import { newerCharterError } from "@quorate/core/internal";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
 import { type Policy, verifyCheckpoint } from "@quorate/tlog";
 import { auditChain } from "./audit-chain.ts";
@@ -24,6 +25,7 @@ import {
 } from "./audit-index.ts";
 import { beginsWith } from "./copy.ts";
 import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
+import { textOf } from "./entry.ts";
 import { type Crypto, Fold, type Invariant } from "./fold.ts";
 import { applyOutcomes, type Outcome } from "./outcomes.ts";
 import { readManifest } from "./read-manifest.ts";
@@ -104,10 +106,11 @@ export async function auditWithIndex(
   crypto: Crypto,
 ): Promise<{ readonly report: AuditReport; readonly progress: AuditProgress | null }> {
   const run = new Audit(files, index, options, crypto);
-  const error = await run.all().then(
+  const stop = await run.all().then(
     () => null,
     (thrown: unknown) => (thrown instanceof Error ? thrown : new Error(String(thrown))),
   );
+  const error = (stop instanceof LedgerError ? await run.newerFormatAt(stop) : null) ?? stop;
   options.signal?.throwIfAborted();
   const failure = error instanceof LedgerError ? error : null;
   const report: AuditReport = {
@@ -411,12 +414,25 @@ class Audit {
     return null;
   }
 
-  async receiptOf({ at, invariant, message }: LedgerError): Promise<Finding> {
+  async #bytesAt(at: LedgerError["at"]): Promise<Uint8Array | undefined> {
     const shard = this.#shards.find(({ head }) => head.year === at?.year);
-    const [bytes] =
-      at && shard && at.entry < shard.head.size
-        ? await shard.bundleFrom(at.entry).catch(() => [])
-        : [];
+    if (at === null || shard === undefined || at.entry >= shard.head.size) return undefined;
+    const [bytes] = await shard.bundleFrom(at.entry).catch(() => []);
+    return bytes;
+  }
+
+  /** This release can't judge a charter of a newer one, so such an entry accuses no ledger. */
+  async newerFormatAt({ at, invariant }: LedgerError): Promise<Error | null> {
+    const bytes = invariant === "RULES" ? await this.#bytesAt(at) : undefined;
+    if (at === null || bytes === undefined) return null;
+    const json = parseJson(textOf(bytes), "the entry", ok);
+    if (!json.ok || !isRecord(json.value) || json.value["type"] !== "charter") return null;
+    const subject = `the charter in entry ${at.entry} of shard ${at.year}`;
+    return newerCharterError(json.value["charter"], subject);
+  }
+
+  async receiptOf({ at, invariant, message }: LedgerError): Promise<Finding> {
+    const bytes = await this.#bytesAt(at);
     return {
       eventHash: bytes === undefined ? null : `sha256:${bytesToHex(sha256(bytes))}`,
       reason: message,

@@ -531,3 +531,14 @@ describe("wide values", () => {
     expect(offer(final, copy, true)).toContain("64 bits");
   });
 });
+
+test("an audit that meets a charter with newer rules says so, and accuses no ledger", async () => {
+  const { store, copy, offer } = await begin({ ...set, rules: { ...set.rules, version: 7 } });
+  offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
+  await certify(copy, 0);
+  expect((await audit(store, {}, cluster)).report).toMatchObject({
+    verdict: "UNFINISHED",
+    problem: expect.stringMatching(/the charter in entry 1 of shard 2027.* version 7/),
+    receipt: null,
+  });
+});

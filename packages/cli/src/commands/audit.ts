@@ -170,6 +170,10 @@ async function verifyProof(file: string, policy: Policy | undefined, out: Output
     verifyProofFile(proof.value, extra, policy, crypto.verify),
     parseEntry(extra),
   ];
+  if (verified.ok && !entry.ok)
+    throw new Error(
+      `entry ${index} is certified, but this release can't read it (${entry.error}): try a newer one`,
+    );
   const claim = verified.ok && entry.ok ? entry.value.claim : null;
   const decisions = (claim?.type === "decisions" ? claim.decisions : []).map((one) => ({
     ...one,

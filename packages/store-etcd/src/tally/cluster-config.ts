@@ -3,10 +3,12 @@ import {
   charterToJson,
   type ClusterId,
   DATA_VERSIONS,
+  type Epoch,
   err,
   isNextOf,
   LIMITS,
   newerFormatMessage,
+  parseJson,
   ok,
   parseCharterFile,
   parseEpoch,
@@ -16,7 +18,9 @@ import {
   type Trustee,
   precharterMessage,
 } from "@quorate/core";
+import { newerCharterError } from "@quorate/core/internal";
 import {
+  type AbortOptions,
   type ClusterConfig,
   type ReadConfigOptions,
   StoreError,
@@ -160,7 +164,9 @@ async function readClusterConfig(
   const unusable = isPrecharter
     ? lasting("SCHEMA", precharterMessage(`cluster ${clusterId} in etcd`))
     : loss;
-  const problem = version.ok ? unusable : version.error;
+  const isUnread = epoch.ok && signed.at(-1)?.charter.epoch !== epoch.value;
+  const newer = isUnread ? await refusalOfNewer(etcd, epoch.value, options) : null;
+  const problem = version.ok ? (newer ?? unusable) : version.error;
   const set = (signed.at(-1) ?? known.at(-1))?.charter;
   if (set === undefined || (problem !== null && known.length === 0))
     throw problem ?? lossOf(clusterId, named);
@@ -178,6 +184,19 @@ async function readClusterConfig(
     dataVersion: version.ok ? version.value : undefined,
     ...(problem === null ? {} : { problem }),
   };
+}
+
+/** Null unless a newer release wrote this charter. Then it is not lost, and an earlier one must not stand in for it. */
+async function refusalOfNewer(
+  { hosts, keys, clusterId }: Etcd,
+  epoch: Epoch,
+  options: AbortOptions,
+): Promise<StoreError | null> {
+  const { kvs } = await hosts.range("config", { key: op.keyBytes(keys.charter(epoch)) }, options);
+  const json = parseJson(kvs[0] === undefined ? "" : op.textOf(kvs[0].value), "the charter", ok);
+  const subject = `charter ${epoch} of cluster ${clusterId} in etcd`;
+  const newer = json.ok ? newerCharterError(json.value, subject) : null;
+  return newer && lasting("SCHEMA", newer.message);
 }
 
 /** The pre-charter release kept unsigned trustee sets where the charters are now. */

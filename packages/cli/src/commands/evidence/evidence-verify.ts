@@ -1,11 +1,13 @@
 import {
   type EvidenceVerdict,
+  isRecord,
   markedVersion,
   parseBytes32,
   verifyEvidenceFile,
+  whyNewer,
 } from "@quorate/core";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
-import { loadEvidence, readJson } from "@quorate/files";
+import { loadEvidence, readJson, whyCharterIsNewer } from "@quorate/files";
 import * as precharter from "@quorate/precharter/evidence";
 import { argument, command, flag, repeated } from "../../command.ts";
 import { exitCodeIf, must, usageError } from "../../failure.ts";
@@ -20,7 +22,16 @@ export type FileVerdict =
       /** The pre-charter release exported it, so `sets` are trustee sets. */
       readonly precharter?: true;
     } & EvidenceVerdict)
-  | { readonly file: string; readonly ok: false; readonly problem: string };
+  | {
+      readonly file: string;
+      readonly ok: false;
+      readonly problem: string;
+      /** A newer release exported it, so this says nothing against the file. */
+      readonly newer?: true;
+    };
+
+/** As for an audit that has not finished. */
+const EXIT_NOT_CHECKED = 2;
 
 /** Checks each file, and says of each in one sentence what it proves. */
 export const verifyFiles = command({
@@ -48,7 +59,7 @@ export const verifyFiles = command({
   ],
   notes: `The charter inside a file may be made up. Without one to compare with, the answer names the
 fingerprint under which it holds; with --charter every charter of the file must be one that you
-named. Exit code 0: every file is good, 1: one is not.`,
+named. Exit code 0: every file is good, 1: one is not, 2: one needs a newer release.`,
   run: async ({ files, charter, setFingerprint, cluster }, out) => {
     const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];
     const pins = named.length === 0 ? null : new Set(named);
@@ -56,7 +67,8 @@ named. Exit code 0: every file is good, 1: one is not.`,
     const ok = verdicts.every((verdict) => verdict.ok);
     const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
     out.answer({ ok, files: verdicts }, sentences.join("\n"));
-    return exitCodeIf(ok);
+    const isAnyBad = verdicts.some((verdict) => !verdict.ok && !verdict.newer);
+    return ok || isAnyBad ? exitCodeIf(ok) : EXIT_NOT_CHECKED;
   },
 });
 
@@ -88,7 +100,20 @@ async function setPins(
 
 function judgeFile(file: string, pins: ReadonlySet<string> | null): FileVerdict {
   const bytes = loadEvidence(file);
-  return bytes.ok ? judgeBytes(file, bytes.value, pins) : { file, ok: false, problem: bytes.error };
+  if (bytes.ok) return judgeBytes(file, bytes.value, pins);
+  const newer = whyEvidenceIsNewer(file);
+  return { file, ok: false, problem: newer ?? bytes.error, ...(newer !== null && { newer: true }) };
+}
+
+function whyEvidenceIsNewer(file: string): string | null {
+  const json = readJson(file);
+  if (!json.ok || !isRecord(json.value)) return null;
+  const charters = [json.value["charters"]].flat();
+  return (
+    whyNewer(json.value, "evidence", "the file") ??
+    charters.map((one) => whyCharterIsNewer(one, "a charter in the file")).find(Boolean) ??
+    null
+  );
 }
 
 /** @param pins fingerprints of the charters that are trusted; null to take the file's own as they are */
@@ -117,6 +142,8 @@ export function judgeBytes(
 
 /** One sentence on one file. */
 export function sentenceOf(verdict: FileVerdict, style: Style): string {
+  if (!verdict.ok && verdict.newer)
+    return `${verdict.file}: ${style.warn("NOT CHECKED")}: ${verdict.problem}`;
   if (!verdict.ok) return `${verdict.file}: ${style.bad("NOT GOOD")}: ${verdict.problem}`;
   const { file, grade, finding, pinned, sets } = verdict;
   const proven = finding.replace(/\.$/, "");

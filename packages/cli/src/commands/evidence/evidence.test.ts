@@ -69,6 +69,17 @@ describe("quorate evidence verify", () => {
     });
   });
 
+  it.each([
+    ["format", GOOD.replace("quorate-evidence/2", "quorate-evidence/7")],
+    ["charter", GOOD.replace("quorate-charter/1", "quorate-charter/7")],
+    ["rules", GOOD.replace(/"version": \d/, '"version": 7')],
+  ])("does not accuse a file whose %s a newer release wrote", async (_, text) => {
+    await writeFile(at("newer.json"), text);
+    const { code, stdout } = await quorate("evidence", "verify", at("newer.json"), at("good.json"));
+    expect([code, stdout]).toEqual([2, expect.stringMatching(/NOT CHECKED: .*version 7/)]);
+    expect((await quorate("evidence", "verify", at("newer.json"), at("bad.json"))).code).toBe(1);
+  });
+
   it("names a charter file that is missing or no JSON", async () => {
     expect(await under(["none.json"])).toEqual(failure(1, "none.json does not exist"));
     await writeFile(at("cut.json"), "{");
