@@ -85,6 +85,8 @@ async function desk({
       journal: { ...disk, ...journal, append },
       record: async (one) => {
         recorded.push(one);
+        const { epoch } = (await tally.snapshot(one.vote.txId)).record ?? one.vote;
+        if (epoch !== one.vote.epoch) return { kind: "WRONG_EPOCH" };
         if (pipeline.outcome === RECORDED) await tally.write(one.vote.txId, { newVotes: [one] });
         return pipeline.outcome;
       },
@@ -321,6 +323,18 @@ test.for([
   );
   expect(under).toEqual(epochs.map((epoch) => charters[epoch - 1]?.fingerprint));
 });
+
+test.for([1, 2])(
+  "a late vote on an id that only the store has is recorded, %i charters later",
+  async (later) => {
+    const charters = [CLUSTER, second, nextOf(second)].slice(0, 1 + later).map(({ set }) => set);
+    const { cast, tally } = await desk({ charters });
+    await tally.vote("late", ".7777");
+    expect(await cast(["late"], 100)).toEqual([RECORDED]);
+    const { votes } = await tally.snapshot("late");
+    expect(votes.get(nodeAt(CLUSTER, 0).nodeId).vote).toMatchObject({ epoch: 1, value: 7n });
+  },
+);
 
 test("a journal is completed by own signatures alone, and its votes are cast again under the same charter alone", async () => {
   const { publisher, view, tally, heard, disk } = await desk({

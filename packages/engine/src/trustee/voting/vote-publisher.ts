@@ -62,7 +62,7 @@ const INTERVALS_MAX = 8;
 interface Waiting {
   readonly txId: TxId;
   readonly value: Value;
-  /** Of a vote that no client asked for. */
+  /** Of a vote that no client asked for, or whose charter only the store could tell. */
   readonly onlyUnder: Charter | undefined;
   readonly resolve: (outcome: CastOutcome) => void;
 }
@@ -315,10 +315,24 @@ export class VotePublisher {
   #settle(vote: Vote, outcome: CastOutcome, waiting: Waiting): void {
     if (outcome.kind !== "WRONG_EPOCH") return waiting.resolve(outcome);
     const set = waiting.onlyUnder ?? this.#setFor(vote.txId);
-    if (set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
+    if (set.epoch === vote.epoch && waiting.onlyUnder === undefined)
+      void this.#signAsStored(vote, waiting);
+    else this.#signAgain(vote, set, waiting);
+  }
+
+  /** The view lacks an id that was decided before this node started, perhaps under an earlier charter. */
+  async #signAsStored(refused: Vote, waiting: Waiting): Promise<void> {
+    const read = await this.#deps.store.read(refused.txId).catch(() => null);
+    if (read === null) return waiting.resolve({ kind: "WRONG_EPOCH" });
+    const set = this.#setFor(refused.txId, read.snapshot);
+    this.#signAgain(refused, set, { ...waiting, onlyUnder: set });
+  }
+
+  #signAgain(refused: Vote, set: Charter, waiting: Waiting): void {
+    if (set.epoch !== refused.epoch && this.#isMember(set) && !this.#stopped) {
       this.#waiting.push(waiting);
       this.#arm();
-    } else waiting.resolve(outcome);
+    } else waiting.resolve({ kind: "WRONG_EPOCH" });
   }
 
   #split(waiting: readonly Signing[]): readonly (readonly Signing[])[] {
