@@ -37,6 +37,7 @@ import {
   type RunningSubmitter,
   type SubmitterFormats,
 } from "./presence/submitters.ts";
+import { LostProofs } from "./layout/lost-proofs.ts";
 import { abortRequestsIn } from "./tally/abort-requests.ts";
 import { chartersIn } from "./tally/cluster-config.ts";
 import { commitsIn } from "./tally/commit.ts";
@@ -141,16 +142,19 @@ export function createEtcdTallyStore(
           lead,
         ),
       ),
-    watch: (after, onChanges, options) =>
-      untilStopped(options, (signal) =>
+    watch: (after, onChanges, options) => {
+      const lostProofs = new LostProofs(keys);
+      return untilStopped(options, (signal) =>
         watchRevisions(etcd, { target: keys.root, after, signal, lineage }, async (next) => {
           const changes = changesOfEvents(keys, next.events, options)
             // A change of the charter writes many keys and is one change.
             .filter(({ kind }, at, all) => kind !== "config" || all[at - 1]?.kind !== "config");
+          changes.push(...lostProofs.follow(next.events));
           await onChanges({ revision: next.revision, changes });
           return "go on";
         }),
-      ),
+      );
+    },
   };
 
   for (const [name, call] of Object.entries(calls))

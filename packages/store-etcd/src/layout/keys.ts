@@ -38,6 +38,7 @@ export function keysOf(clusterId: ClusterId) {
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
     vote: (txId: TxId, nodeId: NodeId) => `${root}votes/${txId}/${nodeId}`,
     votesOf: (txId: TxId) => `${root}votes/${txId}/`,
+    allVotes: `${root}votes/`,
     /** What the votes of one Txn share. */
     proofs: (name: string) => `${root}proofs/${name}`,
     allProofs: `${root}proofs/`,

@@ -1,9 +1,15 @@
+import { exec } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { promisify } from "node:util";
 import { batchIdOf, type Charter, charterToJson, LIMITS, type PeerId } from "@quorate/core";
+import { locateEtcd } from "@quorate/devkit";
 import { type LogRecord, type TallyFixture, txIdOf } from "@quorate/testkit";
 import type { Etcd3 } from "etcd3";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import type { Keys } from "../layout/keys.ts";
+import { writeSubmitterFormats } from "../presence/submitters.ts";
 import { castFirstVote, changesAfter, newCluster, useEtcd } from "../testing/use-etcd.ts";
 
 /** What only the real store can get into: keys that are not ours, are missing, or that etcd itself removes. */
@@ -244,6 +250,28 @@ test("an election is not held up by a key that ends with no process", async () =
   await lease.revoke();
 });
 
+test("the runbook's query lists the projector's candidates, and nothing else", async () => {
+  const runbook = new URL("../../../../deploy/runbooks/ProjectorStuck.md", import.meta.url);
+  const [query] = /^etcdctl [^`]+/m.exec(readFileSync(runbook, "utf8"));
+  await store.moveRetiredThrough(null, 5n);
+  for (const [election, lease, name] of [
+    ["projector", "9", "leader"],
+    ["projector", "1", "standby"],
+    ["submitter", "2", "other"],
+  ]) {
+    const key = keys.candidate(election, lease);
+    await raw.put(key).value(name);
+    await raw
+      .put(keys.formatsOf(key))
+      .value(writeSubmitterFormats({ data: 3, rules: 2, schema: 7 }));
+  }
+  const PATH = `${dirname((await locateEtcd()).etcd)}:${process.env.PATH}`;
+  const { stdout } = await promisify(exec)(query.replace("/quorate/CLUSTER/", keys.root), {
+    env: { PATH, ETCDCTL_ENDPOINTS: endpoints.join() },
+  });
+  expect(stdout).toBe("leader\nstandby\n");
+});
+
 describe("the version of what is in etcd", () => {
   test("of a newer release refuses an older one that knows no charter, and is told to one that does", async () => {
     const { signed: known, set } = await store.readConfig();
@@ -256,6 +284,18 @@ describe("the version of what is in etcd", () => {
     await raw.delete().prefix(keys.charters);
     await store.restoreCharters(known);
     expect(await store.readConfig({ known })).toMatchObject({ set, signed: [], problem: newer });
+  });
+
+  test("a charter in force with newer rules is not called lost, and no earlier one stands in", async () => {
+    const { signed: known, set } = await store.readConfig();
+    const text = await raw.get(keys.charter(set.epoch)).string();
+    const newer = { code: "SCHEMA", message: expect.stringMatching(/"rules" .*version 7/) };
+    for (const epoch of [set.epoch + 1, set.epoch]) {
+      await raw.put(keys.charter(epoch)).value(text.replace(/"version": ?\d/, '"version":7'));
+      await raw.put(keys.epoch).value(String(epoch));
+      await expect(store.readConfig()).rejects.toMatchObject(newer);
+      expect(await store.readConfig({ known })).toMatchObject({ set, problem: newer });
+    }
   });
 
   test("is no number only by damage, and stops nobody when it is missing", async () => {

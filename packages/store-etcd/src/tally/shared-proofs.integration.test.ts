@@ -137,3 +137,20 @@ test("a vote counts only with proofs of its own revision, as in a watch", async 
   await raw.delete().key((await proofs())[0]);
   expect(await storedVotes(txIds[1])).toEqual([]);
 });
+
+test("a watch reports proofs that are deleted before their votes, and no others", async () => {
+  const txIds = idsOf(32);
+  const { store, raw, keys, record, proofs } = await begin(txIds);
+  const watched = new Watched(store, await store.revision());
+  await record(txIds.slice(0, 16));
+  const [released] = await proofs();
+  await raw.delete().prefix(keys.allVotes);
+  await raw.delete().key(released);
+  await record(txIds.slice(16));
+  const [key] = await proofs();
+  await raw.delete().key(key);
+  const reports = () => watched.changes.filter(({ kind }) => kind === "unreadable");
+  await watched.until(() => reports().length > 0, "the report");
+  await watched.stop();
+  expect(reports()).toMatchObject([{ key, problem: expect.stringContaining("80 votes need it") }]);
+});
