@@ -50,6 +50,23 @@ test("a result leaves etcd with its silence, history keeps that, and an abort st
   expect(rows).toEqual([{ type: "SILENT_FAILURE" }]);
 }, 120_000);
 
+test("a retired silence still answers on the node's routes, and each silence is listed once", async () => {
+  const client = clientAt(0);
+  const { evidence, next } = await client.evidence();
+  const paid = evidence.filter(({ txId }) => txId === "paid");
+  expect([paid, next]).toMatchObject([[{ nodeId: "trustee-3", type: "SILENT_FAILURE" }], null]);
+  const ids = (list) => list.map(({ id }) => id).toSorted();
+  expect(ids(evidence)).toEqual(ids((await client.evidence({ source: "history" })).evidence));
+  expect((await client.evidence({ tx: "paid" })).evidence).toEqual(paid);
+  expect(await client.evidenceOf(paid[0].id)).toMatchObject({
+    ...paid[0],
+    evidence: { voted: ["trustee-1", "trustee-2"] },
+  });
+  await expect(client.evidenceOf(paid[0].id.replace("paid", "never"))).rejects.toMatchObject({
+    code: "EVIDENCE_UNKNOWN",
+  });
+});
+
 test("a voter and a late trustee refuse the id, and tell its value", async () => {
   for (const index of [0, 2]) await expectRetired(index);
 });
@@ -63,6 +80,19 @@ test("so does a trustee that has lost its vote journal and its index", async () 
   await world.settle("next", "9", "in turn");
   await world.expectOnChain({ paid: "7", next: "9" });
   expect([await keysOf("paid"), (await world.inEtcd("banned/")).size]).toEqual([[], 0]);
+});
+
+test("a vote that shares its proof has the same proof of its own in SQL and from the client", async () => {
+  const txIds = ["b1", "b2", "b3", "b4", "b5"];
+  await clientAt(0).voteBatch(txIds.map((txId) => ({ txId, value: "3" })));
+  const { votes } = await clientAt(0).votes("b3");
+  expect(votes).toMatchObject([{ nodeId: "trustee-1", vote: { value: "3" } }]);
+  const stored = `SELECT proof ? 'path' AS has_path, vote_proof(tx_id, node_id) AS vote
+    FROM vote_history WHERE tx_id = 'b3'`;
+  await soon(async () => (await world.database.query(stored)).rows).toEqual([
+    { has_path: false, vote: votes[0].vote },
+  ]);
+  expect(await clientAt(0).votes("never")).toEqual({ votes: [] });
 });
 
 test("a backup with a retired result verifies", async () => {

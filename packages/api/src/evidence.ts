@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { grade, limit, text, time, trustee, txId, violationType, whole } from "./fields.ts";
+import { grade, limit, peerId, text, time, trustee, txId, violationType, whole } from "./fields.ts";
 
 // Lists of violations. A node has those of the tally, and the submitter those of history.
 
@@ -24,7 +24,17 @@ const listed = evidenceSummary.extend({
   absence: absence.optional().describe("With `group`: the stretch that this silence begins."),
 });
 
-export const evidencePage = z.object({ evidence: z.array(listed), next: text.nullable() });
+export const evidencePage = z.object({
+  evidence: z.array(listed),
+  next: text.nullable(),
+  lacking: text.optional().describe("Why the silences that have left etcd are not listed."),
+});
+
+export const violationId = z.object({ tx: txId, peer: peerId, type: violationType });
+
+export const storedViolation = evidenceSummary.extend({
+  evidence: z.unknown().describe("As it is stored."),
+});
 
 export const EVIDENCE_FILTERS = {
   // 300 bytes each.

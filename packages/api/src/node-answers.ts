@@ -150,6 +150,23 @@ export const submitterOverview = z.object({
 });
 export type SubmitterOverview = Json<typeof submitterOverview>;
 
+const storedVote = z.object({
+  value: text,
+  timestamp: text,
+  signature: text.describe("Ed25519 over the frame's size and Merkle root, in base64."),
+  peer_id: text,
+  leaf: text.describe("The vote's signed bytes, in base64."),
+  index: whole.describe("Its place in the frame."),
+  size: whole.describe("Votes of the frame."),
+  path: text.describe("The hashes from the leaf to the root, joined, in base64."),
+});
+
+export const provenVotes = z.object({
+  votes: z.array(
+    z.object({ nodeId: text, vote: storedVote.describe("In the form of an evidence file.") }),
+  ),
+});
+
 const ban = z.object({
   peerId: text,
   nodeId: text.nullable(),

@@ -1,17 +1,15 @@
 import { z } from "zod";
-import { EVIDENCE_FILTERS, evidencePage } from "./evidence.ts";
+import { EVIDENCE_FILTERS, evidencePage, violationId } from "./evidence.ts";
 import {
   API_LIMITS,
   cursor,
   limit,
   listOf,
-  peerId,
   receiptReason,
   text,
   trustee,
   txId,
   txStatus,
-  violationType,
   votedValue,
   WAIT_MS_MAX,
 } from "./fields.ts";
@@ -45,8 +43,8 @@ const READ = { method: "GET", access: "read" } as const;
 const ONE_VIOLATION = {
   ...READ,
   costly: true,
-  params: z.object({ tx: txId, peer: peerId, type: violationType }),
-  refusals: ["EVIDENCE_UNKNOWN", "STORE_UNAVAILABLE"],
+  params: violationId,
+  refusals: ["EVIDENCE_UNKNOWN", "STORE_UNAVAILABLE", "SUBMITTER_UNAVAILABLE"],
 } as const;
 
 /** A node's HTTP API. */
@@ -100,6 +98,16 @@ export const NODE_API = {
       }),
       answer: answers.transaction,
       refusals: ["TX_UNKNOWN", "TX_ARCHIVED", "STORE_UNAVAILABLE", "UNCHECKED"],
+    },
+    votes: {
+      ...READ,
+      path: "/v1/transactions/:txId/votes",
+      summary: "Its votes in the tally, each with a proof of its own",
+      description: "The list is empty for an unknown id, and once retention has removed the votes.",
+      costly: true,
+      params: z.object({ txId }),
+      answer: answers.provenVotes,
+      refusals: ["STORE_UNAVAILABLE"],
     },
     certificate: {
       ...READ,
@@ -163,7 +171,8 @@ export const NODE_API = {
       ...READ,
       path: "/v1/evidence",
       summary: "Recorded violations",
-      description: "A page may be short or even empty: only `next: null` is the end.",
+      description:
+        "Those in the tally, and then the silences that have left etcd, from the configured submitter. A page may be short or even empty: only `next: null` is the end.",
       costly: true,
       query: z.object({
         after: cursor(/^.{1,1000}$/),
@@ -171,7 +180,7 @@ export const NODE_API = {
         source: z
           .enum(["history"], "must be history")
           .optional()
-          .describe("Asks the submitter, which also has the silences that have left etcd."),
+          .describe("Asks only the submitter, and lists in the order of recording."),
       }),
       answer: evidencePage,
       refusals: ["STORE_UNAVAILABLE", "NO_SUBMITTER", "SUBMITTER_UNAVAILABLE"],

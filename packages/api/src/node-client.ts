@@ -86,6 +86,9 @@ export function createNodeClient(access: ApiAccess) {
     },
     transactions: (query: Query<typeof routes.transactions> = {}, options?: CallOptions) =>
       ask(routes.transactions, { ...options, query }),
+    /** A transaction's votes, each with a Merkle proof of its own. Empty once retention has removed them. */
+    votes: (txId: string, options?: CallOptions) =>
+      ask(routes.votes, { ...options, params: { txId } }),
     /** Only where the trustees order the votes. */
     certificate: (txId: string, options?: CallOptions) =>
       ask(routes.certificate, { ...options, params: { txId } }),

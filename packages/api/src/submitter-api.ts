@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { EVIDENCE_FILTERS, evidencePage } from "./evidence.ts";
+import { EVIDENCE_FILTERS, evidencePage, storedViolation, violationId } from "./evidence.ts";
 import { API_LIMITS, cursor, type Json, limit, listOf, submissionState, txId } from "./fields.ts";
 import { POSTGRES_REFUSALS } from "./refusals.ts";
 import { type Api, OPERATIONS_ROUTES } from "./route.ts";
@@ -64,6 +64,14 @@ export const SUBMITTER_API = {
       costly: true,
       query: z.object({ after: cursor(/^[0-9]{1,18}$/), ...EVIDENCE_FILTERS }),
       answer: evidencePage,
+    },
+    evidenceOf: {
+      ...READ,
+      path: "/v1/evidence/:tx/:peer/:type",
+      summary: "One verified violation in history, with its evidence",
+      params: violationId,
+      answer: storedViolation,
+      refusals: ["EVIDENCE_UNKNOWN", ...POSTGRES_REFUSALS],
     },
     submissions: {
       ...READ,

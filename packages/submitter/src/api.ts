@@ -14,6 +14,7 @@ import {
   type EvmAddress,
   evidenceIdText,
   isoTime,
+  parsePeerId,
   parseTxId,
   scoreAt,
   unwrap,
@@ -97,6 +98,15 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
     const { violations, next } = await context.violations.list(query, within());
     const evidence = violations.map((one) => jsonOf({ id: evidenceIdText(one), ...one }));
     return { evidence, next };
+  });
+  add(routes.evidenceOf, async ({ params: { tx, peer, type } }) => {
+    const peerId = parsePeerId(peer);
+    const key = peerId.ok ? { txId: unwrap(parseTxId(tx)), peerId: peerId.value, type } : null;
+    const found = key && (await context.violations.read?.(key, within()));
+    const id = `${tx}/${peer}/${type}`;
+    if (!found) return refuse("EVIDENCE_UNKNOWN", { id });
+    const { evidence, ...summary } = found;
+    return { ...jsonOf({ id, ...summary }), evidence };
   });
   addSubmissionRoutes(add, context);
   addSenderRoutes(add, context);

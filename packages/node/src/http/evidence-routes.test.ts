@@ -1,7 +1,9 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { type PeerId, unwrap, utf8, verifyEvidenceFile } from "@quorate/core";
 import type { BanEntry } from "@quorate/ports";
 import { castVotes, minorityOffence, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { refused, testServer, testTally } from "../testing/test-server.ts";
 import { addEvidenceRoutes } from "./evidence-routes.ts";
 
@@ -21,16 +23,17 @@ async function afterDoubleVotes(...txIds: readonly string[]) {
       await castVotes(store, set, epochVersion, { txId: txIdOf(txId), votes });
     }
   const banRecords = new Map<PeerId, BanEntry>((await store.readBans()).bans);
+  const submitter = { url: null, token: null };
   const node = {
-    config: { set, signed: [{ charter: set, signatures: [] }] },
+    config: { set, signed: [{ charter: set, signatures: [] }], dataVersion: 3 },
     view: { banRecords },
   };
   const { app, ask } = testServer();
-  addEvidenceRoutes(app, { ...nodeAt(cluster, 0), node, store, verify, clock });
+  addEvidenceRoutes(app, { ...nodeAt(cluster, 0), node, store, verify, clock, submitter });
   const json = async (url: string) => (await ask(url)).json;
   const verdictOf = async (url: string) =>
     unwrap(verifyEvidenceFile(utf8((await ask(`${url}/file`)).text), verify));
-  return { ...tally, banRecords, ask, json, verdictOf };
+  return { ...tally, banRecords, submitter, ask, json, verdictOf };
 }
 
 it("lists violations page by page, each once, and by transaction or trustee", async () => {
@@ -126,4 +129,42 @@ it("a ban names who, since when, why, how sure, and the evidence", async () => {
   const [bannedAt, evidenceId] = ["1970-01-01T00:00:01.000Z", idOf("earlier", reason)];
   const ban = { peerId, nodeId, reason, grade: "OPINION", bannedAt, evidenceId };
   expect(await json("/v1/bans")).toEqual({ bans: [ban] });
+});
+
+it("pages on into the retired silences, and lists the tally while the submitter is down", async () => {
+  const { store, epochVersion, submitter, ask, json } = await afterDoubleVotes();
+  const input = { txId: txIdOf("kept"), nowMs: 1_700_000_000_000 };
+  const votes = [0, 1, 2, 3].map((node) => vote(cluster, node, "kept", 7));
+  await castVotes(store, set, epochVersion, { ...input, votes });
+  await castVotes(store, set, epochVersion, { ...input, votes: [], deadlinePassed: true });
+  const [kept] = (await json("/v1/evidence")).evidence;
+  const history = ["old-1", "kept", "old-2"].map((txId) => ({
+    ...kept,
+    txId,
+    id: idOf(txId, "SILENT_FAILURE"),
+  }));
+  const server = createServer((request, response) => {
+    const query = new URL(request.url, submitter.url).searchParams;
+    const from = Number(query.get("after"));
+    const to = from + Number(query.get("limit"));
+    const next = to < history.length ? String(to) : null;
+    response.end(JSON.stringify({ evidence: history.slice(from, to), next }));
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  submitter.url = `http://127.0.0.1:${server.address().port}`;
+  for (const limit of [1, 2, 100]) {
+    const pages = [await json(`/v1/evidence?limit=${limit}`)];
+    for (let after; (after = pages.at(-1).next) !== null; )
+      pages.push(await json(`/v1/evidence?limit=${limit}&after=${encodeURIComponent(after)}`));
+    const listed = pages.flatMap(({ evidence }) => evidence.map(({ txId }) => txId));
+    expect(listed, `by ${limit}`).toEqual(["kept", "old-1", "old-2"]);
+  }
+
+  await once(server.close(), "close");
+  const lacking = expect.stringContaining("does not answer");
+  expect(await json("/v1/evidence")).toEqual({ evidence: [kept], next: null, lacking });
+  expect(await ask(urlOf("old-1", "SILENT_FAILURE"))).toMatchObject({
+    json: { error: { code: "SUBMITTER_UNAVAILABLE" } },
+  });
 });

@@ -5,20 +5,25 @@ import {
   type EvidencePage,
   type EvidenceSummary,
   NODE_API,
-  type Refusal,
+  Refusal,
   refuse,
 } from "@quorate/api";
 import {
   evidenceIdText,
   evidenceTxId,
   isoTime,
+  isUpgraded,
+  LIMITS,
   makeEvidenceFile,
   type PeerId,
+  parsePeerId,
   parseTxId,
+  type TxId,
   unwrap,
   utf8,
   verifyEvidenceFile,
   type Verify,
+  VIOLATION_TYPES,
 } from "@quorate/core";
 import { everyCharter } from "@quorate/engine";
 import { type OpsServer, serve } from "@quorate/http";
@@ -33,8 +38,9 @@ import {
 } from "@quorate/ports";
 import type { OldIdList } from "@quorate/precharter/old-ids";
 import { liftsOf } from "./precharter.ts";
+import { FIRST_RETIRED, isAmongRetired, retiredSilences } from "./retired-silences.ts";
 import { inTime, storeRefusal } from "./store-reads.ts";
-import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
+import { evidenceInHistory, type SubmitterLink, silenceInHistory } from "./submitter-routes.ts";
 import type { StatusContext } from "./views.ts";
 
 const { routes } = NODE_API;
@@ -53,7 +59,7 @@ export interface EvidenceContext {
   readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read" | "readBans">;
   /** Not the store's word: whoever writes there could make genuine evidence look forged. */
   readonly node: {
-    readonly config: Pick<ClusterConfig, "set" | "signed">;
+    readonly config: Pick<ClusterConfig, "set" | "signed" | "dataVersion">;
     readonly view: { readonly banRecords: ReadonlyMap<PeerId, BanEntry> };
   };
   /** Of this node, which signs what it exports. */
@@ -78,7 +84,7 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.liftBan, () => refuse("CHARTER_NEEDED"));
   const list = ({ source, ...query }: Query) =>
     source === undefined && query.group === undefined
-      ? listed(context, query)
+      ? listedWithRetired(context, query)
       : evidenceInHistory(context.submitter, query);
   serve(app, routes.evidence, ({ query }) => list(query), listRefusal);
   serve(app, routes.evidenceOf, ({ params }) => withOne(context, params, told), storeRefusal);
@@ -134,6 +140,34 @@ async function told(context: EvidenceContext, violation: Violation): Promise<Evi
   };
 }
 
+/** The submitter that has the silences which have left etcd. Null where none leave, or none is configured. */
+function keeperOfRetired({ node, submitter, logStatus }: EvidenceContext): SubmitterLink | null {
+  const doSilencesLeave = logStatus === undefined && isUpgraded(node.config);
+  return doSilencesLeave && submitter !== undefined && submitter.url !== null ? submitter : null;
+}
+
+/** The tally's violations, and after the last of them the retired silences. */
+async function listedWithRetired(
+  context: EvidenceContext,
+  query: Query,
+): Promise<EvidencePage | Refusal> {
+  const { after, limit, tx } = query;
+  const keeper = keeperOfRetired(context);
+  if (keeper === null) return listed(context, query);
+  if (isAmongRetired(after)) return retiredSilences(keeper, context.store, { ...query, after });
+  const own = await listed(context, query);
+  if (own.next !== null) return own;
+  // One id's violations are never paged.
+  const room =
+    tx === undefined ? limit - own.evidence.length : LIMITS.trusteesMax * VIOLATION_TYPES.length;
+  if (room <= 0) return { ...own, next: FIRST_RETIRED };
+  const rest = { ...query, after: FIRST_RETIRED, limit: room };
+  const retired = await retiredSilences(keeper, context.store, rest);
+  // The tally's violations are what matters in an incident, and the submitter may be down then.
+  if (retired instanceof Refusal) return { ...own, lacking: retired.body.error.message };
+  return { evidence: [...own.evidence, ...retired.evidence], next: retired.next };
+}
+
 /** One transaction's, or a page of all. A page may be short or even empty, and a filtered one longer than asked for: only `next: null` is the end. */
 async function listed(
   { store }: EvidenceContext,
@@ -172,10 +206,19 @@ async function withOne<T>(
   { tx, peer, type }: Checked<typeof routes.evidenceOf>["params"],
   answer: (context: EvidenceContext, violation: Violation) => Promise<T>,
 ): Promise<T | Refusal> {
-  const violations = await context.store.readViolations(unwrap(parseTxId(tx)), inTime());
-  const violation = violations.find((v) => v.peerId === peer && v.type === type);
-  if (violation === undefined) return refuse("EVIDENCE_UNKNOWN", { id: `${tx}/${peer}/${type}` });
-  return answer(context, violation);
+  const txId = unwrap(parseTxId(tx));
+  const violations = await context.store.readViolations(txId, inTime());
+  const violation =
+    violations.find((v) => v.peerId === peer && v.type === type) ??
+    (type === "SILENT_FAILURE" ? await retiredSilence(context, txId, peer) : null);
+  if (violation === null) return refuse("EVIDENCE_UNKNOWN", { id: `${tx}/${peer}/${type}` });
+  return violation instanceof Refusal ? violation : answer(context, violation);
+}
+
+async function retiredSilence(context: EvidenceContext, txId: TxId, peer: string) {
+  const keeper = keeperOfRetired(context);
+  const peerId = parsePeerId(peer);
+  return keeper !== null && peerId.ok ? silenceInHistory(keeper, txId, peerId.value) : null;
 }
 
 async function fileOf(context: EvidenceContext, violation: Violation): Promise<string | Refusal> {

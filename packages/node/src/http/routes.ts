@@ -21,10 +21,11 @@ import {
   unwrap,
   valueBitsOf,
 } from "@quorate/core";
-import type { Standing, TrusteeNode } from "@quorate/engine";
+import { everyCharter, type Standing, type TrusteeNode } from "@quorate/engine";
 import type { FindRecords, TallyReader } from "@quorate/ports";
 import { describeOldId } from "@quorate/precharter/old-ids";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
+import { provenVotes } from "./proven-votes.ts";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, withReceipt } from "./local-refusal.ts";
 import { nonTrusteesOf, withPolicy } from "./precharter.ts";
@@ -99,6 +100,11 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
       txId,
       withPolicy(node, transactionJson(snapshot, standing)),
     );
+  });
+
+  add(routes.votes, async ({ params }) => {
+    const { snapshot } = await context.store.read(unwrap(parseTxId(params.txId)), inTime());
+    return { votes: provenVotes(snapshot, everyCharter(node.config), context.verify) };
   });
 
   add(routes.transactions, ({ query }) => {

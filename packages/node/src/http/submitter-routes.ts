@@ -14,7 +14,16 @@ import {
   type SubmissionDetailView,
   type SubmitterOverview,
 } from "@quorate/api";
-import { ok, parseJson } from "@quorate/core";
+import {
+  evidenceOf,
+  ok,
+  type PeerId,
+  parseJson,
+  parseNodeId,
+  type TxId,
+  unwrap,
+  type Violation,
+} from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/http";
 import { proxyAdvice } from "@quorate/ports";
 
@@ -123,6 +132,29 @@ export async function evidenceInHistory(
   const why =
     answer.httpStatus === 404 ? "the submitter lists no history: upgrade it" : answer.problem;
   return refuse("SUBMITTER_UNAVAILABLE", { why });
+}
+
+/**
+ * One silence in history, as the submitter tells it. Null if it has none, as a submitter before
+ * release 0.3.0 says of each.
+ */
+export async function silenceInHistory(
+  link: SubmitterLink,
+  txId: TxId,
+  peerId: PeerId,
+): Promise<Violation | Refusal | null> {
+  const type = "SILENT_FAILURE";
+  const path = `/v1/evidence/${encodeURIComponent(txId)}/${peerId}/${type}`;
+  const answer = await ask(link, path, routes.evidenceOf.answer);
+  if (!answer.ok && answer.httpStatus === 404) return null;
+  if (!answer.ok) return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
+  const evidence = evidenceOf(answer.body.evidence, "its evidence");
+  const detectedAtMs = Date.parse(answer.body.detectedAt);
+  if (!evidence.ok || evidence.value.type !== type || Number.isNaN(detectedAtMs))
+    return refuse("SUBMITTER_UNAVAILABLE", { why: "the submitter's answer is not readable" });
+  // The reader of evidence has checked it.
+  const nodeId = unwrap(parseNodeId(evidence.value.nodeId));
+  return { txId, peerId, nodeId, type, grade: "OPINION", detectedAtMs, evidence: evidence.value };
 }
 
 type Answered<Body> =

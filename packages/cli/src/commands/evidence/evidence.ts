@@ -34,7 +34,7 @@ const list = command({
   inputs: {
     tx: flag("--tx <tx>", "only this transaction's", parsedBy(parseTxId)),
     trustee: flag("--trustee <id>", "only this trustee's: its node id or its peer id"),
-    history: toggle("--history", "from the submitter, with the silences that have left etcd"),
+    history: toggle("--history", "only from the submitter, in the order of recording"),
     grouped: toggle("--group-absences", "the same, with one row for each stretch of absence"),
     limit: flagOr(1_000, "--limit <n>", "maximum number of rows", wholeNumber(1, 100_000)),
     node: NODE,
@@ -57,6 +57,8 @@ const list = command({
       const left = Math.min(PAGE, limit - found.length);
       const page = await client.evidence({ after, tx, node: trustee, limit: left, ...view });
       found.push(...page.evidence);
+      if (page.lacking !== undefined)
+        out.warn(`silences that have left etcd are not listed: ${page.lacking}`);
       after = page.next ?? undefined;
     } while (after !== undefined && found.length < limit);
     const more = after !== undefined || found.length > limit;

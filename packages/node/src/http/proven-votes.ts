@@ -1,0 +1,26 @@
+import {
+  type Charters,
+  type NodeId,
+  type TxSnapshot,
+  type Verify,
+  type VoteJson,
+  verifyVote,
+  voteToJson,
+} from "@quorate/core";
+
+/** An id's genuine votes by node id, each with a proof of its own, however the store keeps them. */
+export function provenVotes(
+  { txId, votes }: TxSnapshot,
+  charters: Charters,
+  verify: Verify,
+): { readonly nodeId: NodeId; readonly vote: VoteJson }[] {
+  return [...votes]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([nodeId, signed]) => {
+      const charter = charters.get(signed.vote.epoch);
+      const verified = charter && verifyVote(signed, charter, verify);
+      const isInPlace = signed.vote.txId === txId && signed.vote.nodeId === nodeId;
+      if (!verified?.ok || !isInPlace) return [];
+      return [{ nodeId, vote: voteToJson(signed, verified.value.peerId) }];
+    });
+}

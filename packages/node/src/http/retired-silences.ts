@@ -1,0 +1,57 @@
+import { type EvidencePage, type EvidenceSummary, Refusal } from "@quorate/api";
+import { evidenceIdText, parseTxId } from "@quorate/core";
+import type { TallyStore } from "@quorate/ports";
+import { inTime } from "./store-reads.ts";
+import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
+
+/** Marks a place in the second part of a node's list of violations. No place in the tally begins so. */
+const IN_HISTORY = "~history-";
+/** Reads of the tally that one request has under way. */
+const READS_AT_ONCE = 20;
+
+/** Where the second part begins. */
+export const FIRST_RETIRED = `${IN_HISTORY}0`;
+
+export const isAmongRetired = (place: string | undefined): place is string =>
+  place?.startsWith(IN_HISTORY) === true;
+
+export interface RetiredQuery {
+  readonly after: string;
+  readonly limit: number;
+  readonly tx?: string | undefined;
+  readonly node?: string | undefined;
+}
+
+/** A page of the silences that history has and the tally has not: those that left etcd with their result. */
+export async function retiredSilences(
+  submitter: SubmitterLink,
+  store: Pick<TallyStore, "readViolations">,
+  query: RetiredQuery,
+): Promise<EvidencePage | Refusal> {
+  const after = query.after.slice(IN_HISTORY.length);
+  const page = await evidenceInHistory(submitter, { ...query, after });
+  if (page instanceof Refusal) return page;
+  const silences = page.evidence.filter(({ type }) => type === "SILENT_FAILURE");
+  const inTally = await idsInTally(store, silences);
+  return {
+    evidence: silences.filter(({ id }) => !inTally.has(id)),
+    next: page.next === null ? null : IN_HISTORY + page.next,
+  };
+}
+
+async function idsInTally(
+  store: Pick<TallyStore, "readViolations">,
+  silences: readonly EvidenceSummary[],
+): Promise<ReadonlySet<string>> {
+  const txIds = [...new Set(silences.map(({ txId }) => txId))]
+    .map(parseTxId)
+    .flatMap((parsed) => (parsed.ok ? [parsed.value] : []));
+  const deadline = inTime();
+  const ids = new Set<string>();
+  for (let at = 0; at < txIds.length; at += READS_AT_ONCE) {
+    const some = txIds.slice(at, at + READS_AT_ONCE);
+    const found = await Promise.all(some.map((txId) => store.readViolations(txId, deadline)));
+    for (const violation of found.flat()) ids.add(evidenceIdText(violation));
+  }
+  return ids;
+}
