@@ -71,11 +71,12 @@ export class EventLoop {
   }
 
   onConnect(peer: PeerId): void {
-    const { divergence, store, snapshots, handover } = this.#parts;
+    const { divergence, store, snapshots, handover, poll } = this.#parts;
     if (divergence.isFound) return;
     store.roster.greet(peer);
     snapshots.offer(peer);
     handover.onConnect(peer);
+    poll.onConnect(peer);
     this.#enqueue({ event: { kind: "connected", peer } });
   }
 

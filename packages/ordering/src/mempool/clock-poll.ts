@@ -1,5 +1,6 @@
 import { quorumSizeOf } from "@quorate/consensus";
 import {
+  backoffMs,
   type FramePart,
   framePartsOf,
   type PeerId,
@@ -33,8 +34,22 @@ const POLLED = ["settle", "deadline"] as const;
 type Polled = (typeof POLLED)[number];
 type PolledMarks = Record<Polled, number>;
 
-/** Between two polls, in ms: the least time between two blocks. */
-const POLL_MS = 100;
+/** The polls to one peer. Times are by the monotonic clock. */
+interface Polling {
+  /** When the next one may go. */
+  dueMs: number;
+  /** When the unanswered one went, or null. */
+  sentAtMs: number | null;
+  /** Polls in a row that have brought no higher marks. */
+  fruitless: number;
+}
+
+/** Between two polls to one peer, in ms. The first is the least time between two blocks. */
+const PAUSE_MS = { first: 100, longest: 5_000 } as const;
+/** A poll counts as lost after so long, in ms. */
+const LOST_MS = { first: 1_000, longest: 8_000 } as const;
+/** An answer that has votes and falls short is repeated no sooner, unless a block has come. In ms. */
+const REPEAT_MS = 1_000;
 /** Ids of one clock that one answer covers. It must exceed the ids of one block. */
 const IDS_MAX = 2_500;
 
@@ -42,6 +57,9 @@ const IDS_MAX = 2_500;
  * A node that was down, paused or cut off has missed votes, and its timers can't tell. So before it
  * reports that a clock has run out, it asks c − 1 peers for their waiting votes on those ids.
  * A vote that N − c + 1 honest trustees hold is then in its block. @see tla/Clocks.tla
+ *
+ * An answer can cost its reader 100 ms, and only a block makes room for more votes in the next. So
+ * each peer has one poll outstanding, and polls that bring nothing new back off.
  *
  * An answer repeats the poll's marks. It needs no nonce: any poll for them was sent after they ran out.
  */
@@ -51,7 +69,9 @@ export class ClockPoll {
   readonly #answered = new Map<PeerId, PolledMarks>();
   readonly #cleared: PolledMarks = { settle: 0, deadline: 0 };
   readonly #news = new News();
-  #pollDueMs = 0;
+  readonly #polling = new Map<PeerId, Polling>();
+  /** The last short answer to each peer. Release 0.2.0 would ask for it again every 100 ms. */
+  readonly #shortAnswers = new Map<PeerId, { readonly height: number; readonly atMs: number }>();
 
   constructor(dependencies: ClockPollDependencies) {
     this.#deps = dependencies;
@@ -73,6 +93,12 @@ export class ClockPoll {
     this.#news.tell();
   }
 
+  /** An earlier poll may have been lost with the last connection. */
+  onConnect(peer: PeerId): void {
+    this.#polling.delete(peer);
+    this.wake();
+  }
+
   /**
    * The answer names lower marks than the poll if this node lacks blocks, or its votes do not fit.
    * @returns the work that it has caused, in ms
@@ -80,7 +106,10 @@ export class ClockPoll {
   onPoll(from: PeerId, poll: NoteOf<"poll">): number {
     const { store, mempool, tell, verify, snapshots } = this.#deps;
     let workMs: number = COST_MS.note;
-    if (snapshots.isInstalling) return workMs;
+    const now = { height: store.tally.head.height, atMs: this.#deps.clock.monotonicMs() };
+    const last = this.#shortAnswers.get(from);
+    const isRepeated = last?.height === now.height && now.atMs - last.atMs < REPEAT_MS;
+    if (snapshots.isInstalling || isRepeated) return workMs;
     const marks = { ...poll.marks };
     const votes: VerifiedVote[] = [];
     for (const clock of POLLED) {
@@ -91,6 +120,8 @@ export class ClockPoll {
       if (leftOut !== null) marks[clock] = (store.tally.tx(leftOut).clocks[clock] ?? 1) - 1;
       workMs += txIds.length * COST_MS.polledId;
     }
+    if (votes.length > 0 && POLLED.some((clock) => marks[clock] < poll.marks[clock]))
+      this.#shortAnswers.set(from, now);
     tell(from, { kind: "waiting", marks, parts: framePartsOf(votes, verify).map(fieldsOfPart) });
     return workMs + votes.length * COST_MS.polledVote;
   }
@@ -100,27 +131,46 @@ export class ClockPoll {
     const count = parts.reduce((sum, { part }) => sum + part.votes.length, 0);
     if (count > WAITING_VOTES_MAX || !this.#deps.store.tally.charter.byPeerId.has(from)) return;
     if (!parts.every(({ part }) => this.#take(part))) return;
+    this.#endPoll(
+      from,
+      POLLED.some((clock) => marks[clock] > this.#answerOf(from, clock)),
+    );
     this.#answered.set(from, marks);
     this.wake();
   }
 
+  #endPoll(peer: PeerId, hasProgress: boolean): void {
+    const polling = this.#polling.get(peer);
+    if (polling === undefined || polling.sentAtMs === null) return;
+    if (hasProgress) polling.fruitless = 0;
+    const pauseMs = backoffMs(polling.fruitless, PAUSE_MS.first, PAUSE_MS.longest);
+    polling.dueMs = (hasProgress ? polling.sentAtMs : this.#deps.clock.monotonicMs()) + pauseMs;
+    polling.sentAtMs = null;
+  }
+
+  /** Polls the peer if that is due. @returns when the next poll is */
+  #poll(peer: PeerId, marks: PolledMarks, nowMs: number): number {
+    const { dueMs = 0, fruitless = 0 } = this.#polling.get(peer) ?? {};
+    if (nowMs < dueMs) return dueMs;
+    const lostAtMs = nowMs + backoffMs(fruitless, LOST_MS.first, LOST_MS.longest);
+    this.#polling.set(peer, { dueMs: lostAtMs, sentAtMs: nowMs, fruitless: fruitless + 1 });
+    this.#deps.tell(peer, { kind: "poll", marks });
+    return lostAtMs;
+  }
+
   /** Clears the marks that it can, and polls for the rest. @returns when to look again */
   #review(nowMs: number): number {
-    const { self, store, mempool, tell, snapshots } = this.#deps;
+    const { self, store, mempool, snapshots } = this.#deps;
     const { committee } = store.tally;
     if (!committee.includes(self) || snapshots.isInstalling) return Infinity;
     const ended = mempool.timers.endedAt(nowMs);
     for (const clock of POLLED) this.#clear(clock, ended[clock]);
     const open = POLLED.filter((clock) => this.#cleared[clock] < ended[clock]);
-    if (open.length === 0) return mempool.dueAfter(nowMs);
-    if (nowMs >= this.#pollDueMs) {
-      this.#pollDueMs = nowMs + POLL_MS;
-      const marks = { settle: ended.settle, deadline: ended.deadline };
-      for (const peer of committee)
-        if (open.some((clock) => this.#answerOf(peer, clock) < marks[clock]))
-          tell(peer, { kind: "poll", marks });
-    }
-    return this.#pollDueMs;
+    const marks = { settle: ended.settle, deadline: ended.deadline };
+    const pollsDueMs = committee
+      .filter((peer) => open.some((clock) => this.#answerOf(peer, clock) < marks[clock]))
+      .map((peer) => this.#poll(peer, marks, nowMs));
+    return Math.min(mempool.dueAfter(nowMs), ...pollsDueMs);
   }
 
   #clear(clock: Polled, ended: number): void {
