@@ -161,7 +161,7 @@ export class Driver {
     const { logger, clock, store, network } = this.#deps;
     switch (effect.kind) {
       case "send":
-        network.send(effect.to, JSON.stringify(effect.packet));
+        network.sendPacket(effect.to, JSON.stringify(effect.packet));
         return 0;
       case "final":
         store.blocks.append(effect.final);
@@ -177,7 +177,7 @@ export class Driver {
         const json = isPruned
           ? JSON.stringify({ kind: "pruned", height })
           : `{"kind":"finals","finals":[${finals.join()}]}`;
-        network.send(effect.to, json);
+        network.sendPacket(effect.to, json);
         return json.length * COST_MS.servedByte;
       }
       case "equivocation":

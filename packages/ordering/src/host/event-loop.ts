@@ -87,6 +87,7 @@ export class EventLoop {
     if (!json.ok || signal.aborted) return COST_MS.fault;
     const packet = readPacket(json.value, "");
     if (packet.ok) {
+      this.#parts.store.roster.onPacket(from);
       const event: Event = { kind: "packet", from, packet: packet.value };
       return new Promise((onHandled) => this.#enqueue({ event, onHandled }));
     }

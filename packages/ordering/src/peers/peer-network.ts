@@ -42,6 +42,15 @@ export class PeerNetwork {
       this.#deps.gossip.link.send(peer, data, everywhere);
   }
 
+  /** Like `send`, for a packet of consensus, which waits for no note. */
+  sendPacket(to: PeerId | null, json: string): void {
+    const { link } = this.#deps.gossip;
+    const data = utf8(json);
+    for (const peer of to ? [to] : this.#linked)
+      if (link.sendConsensus) link.sendConsensus(peer, data);
+      else link.send(peer, data, false);
+  }
+
   /** Call it every few seconds. It counts the unbanned trustees that are able to sign. */
   beat(store: LocalLog, { self, standing, peers }: Replica): void {
     const { tally } = store;

@@ -17,7 +17,7 @@ export interface RosterStore {
   publish(changes: readonly Change[]): void;
 }
 
-/** A peer without a hello for so long is offline, in ms. */
+/** A peer without a hello or a packet for so long is offline, in ms. */
 const PRESENCE_MS = 10_000;
 
 /** Which trustees are online, which can deliver, and which charters they propose. All that comes with their hellos. */
@@ -42,6 +42,13 @@ export class Roster {
 
   isOnline(peer: PeerId): boolean {
     return this.#online.has(peer);
+  }
+
+  /** A packet shows that the peer runs, while its hellos may wait behind other notes. */
+  onPacket(peer: PeerId): void {
+    const presence = this.#online.get(peer)?.presence;
+    if (presence !== undefined)
+      this.#online.set(peer, { presence, atMs: this.#deps.clock.monotonicMs() });
   }
 
   /** By its own word, and true until it says otherwise. */
