@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type Batch,
   type Bytes32,
   batchIdOf,
@@ -39,8 +40,10 @@ export interface ExchangeDependencies {
 const ASKED_MAX = 4;
 /** Own batches that wait at the others at once. One place stays free for a certificate of aborts. */
 const IN_FLIGHT_MAX = ASKED_MAX - 1;
-/** A batch that is not signed after so long is asked for again, or makes room for another. */
+/** A batch that is not signed after so long makes room for another. */
 const AGAIN_MS = 1_000;
+/** The time between two asks for one batch doubles up to this. A certifier waits 10 s for a trustee that has returned. */
+const AGAIN_MS_MAX = 4_000;
 const CERTIFY_TIMEOUT_MS = 5_000;
 
 /** A batch that this node is asked to sign. */
@@ -57,7 +60,8 @@ interface Request {
   readonly signatures: Map<EvmAddress, Signature>;
   readonly onSigned: (signatures: BatchSignatures) => void;
   asks: number;
-  /** Null unless it is in flight. */
+  /** It rests after a flight that brought too few signatures, and then waits for room again. */
+  stage: "waiting" | "in flight" | "resting";
   cancelTimer: (() => void) | null;
 }
 
@@ -90,7 +94,15 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, Si
 
   request(batch: Batch, onSigned: Request["onSigned"]): () => void {
     const id = batchIdOf(batch, this.#deps.store.tally.charter.clusterId);
-    const request = { id, batch, onSigned, signatures: new Map(), asks: 0, cancelTimer: null };
+    const request: Request = {
+      id,
+      batch,
+      onSigned,
+      signatures: new Map(),
+      asks: 0,
+      stage: "waiting",
+      cancelTimer: null,
+    };
     this.#requests.add(request);
     this.#askWaiting();
     return () => this.#end(request);
@@ -99,16 +111,21 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, Si
   /** The least asked go first, so that batches which the trustees refuse hold up no new one. */
   #askWaiting(): void {
     for (;;) {
-      const waiting = [...this.#requests].filter(({ cancelTimer }) => cancelTimer === null);
-      if (waiting.length === 0 || this.#requests.size - waiting.length >= IN_FLIGHT_MAX) return;
+      const byStage = Map.groupBy(this.#requests, ({ stage }) => stage);
+      const waiting = byStage.get("waiting");
+      if (waiting === undefined || (byStage.get("in flight")?.length ?? 0) >= IN_FLIGHT_MAX) return;
       const next = waiting.reduce((best, other) => (other.asks < best.asks ? other : best));
-      next.asks++;
-      next.cancelTimer = this.#deps.clock.schedule(AGAIN_MS, () => {
-        next.cancelTimer = null;
-        this.#askWaiting();
-      });
+      const restMs = backoffMs(next.asks++, AGAIN_MS, AGAIN_MS_MAX) - AGAIN_MS;
+      next.stage = "in flight";
+      next.cancelTimer = this.#deps.clock.schedule(AGAIN_MS, () => this.#rest(next, restMs));
       this.#ask({ batch: next.batch, signatures: [] });
     }
+  }
+
+  #rest(request: Request, ms: number): void {
+    request.stage = ms > 0 ? "resting" : "waiting";
+    if (ms > 0) request.cancelTimer = this.#deps.clock.schedule(ms, () => this.#rest(request, 0));
+    this.#askWaiting();
   }
 
   #end(request: Request): void {

@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   charterToJson,
   checkSuccessor,
   type PeerId,
@@ -7,15 +8,26 @@ import {
   type SigningDomain,
   signingDigest,
 } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { Tell } from "../peers/notes.ts";
 
 export interface CharterRelayDependencies {
   readonly store: Pick<LocalLog, "blocks" | "offered" | "publish">;
   readonly verified: () => readonly SignedCharter[];
+  readonly clock: Clock;
   readonly tell: Tell;
   readonly recover: Recover;
   readonly domain: SigningDomain;
+}
+
+/** A peer adopts a charter only when its endpoints show it. Until then the pause between two copies doubles. In ms. */
+const AGAIN_MS = { first: 1_000, longest: 30_000 } as const;
+
+interface Served {
+  readonly epoch: number;
+  readonly times: number;
+  readonly dueMs: number;
 }
 
 /**
@@ -24,6 +36,7 @@ export interface CharterRelayDependencies {
  */
 export class CharterRelay {
   readonly #deps: CharterRelayDependencies;
+  readonly #served = new Map<PeerId, Served>();
 
   constructor(dependencies: CharterRelayDependencies) {
     this.#deps = dependencies;
@@ -31,8 +44,20 @@ export class CharterRelay {
 
   /** @param epoch of the newest charter that the peer has verified */
   serve(peer: PeerId, epoch: number): void {
-    const next = this.#deps.verified()[epoch];
-    if (next !== undefined) this.#deps.tell(peer, { kind: "charter", signed: charterToJson(next) });
+    const { verified, clock, tell } = this.#deps;
+    const next = verified()[epoch];
+    const last = this.#served.get(peer);
+    const { times = 0, dueMs = 0 } = last?.epoch === epoch ? last : {};
+    const nowMs = clock.monotonicMs();
+    if (next === undefined || nowMs < dueMs) return;
+    const pauseMs = backoffMs(times, AGAIN_MS.first, AGAIN_MS.longest);
+    this.#served.set(peer, { epoch, times: times + 1, dueMs: nowMs + pauseMs });
+    tell(peer, { kind: "charter", signed: charterToJson(next) });
+  }
+
+  /** The peer may have lost its disk, or the last copy. */
+  forget(peer: PeerId): void {
+    this.#served.delete(peer);
   }
 
   /** Stores it as a complete proposal. The node adopts that if the contract holds it. */

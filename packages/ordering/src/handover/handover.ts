@@ -64,6 +64,7 @@ export class Handover {
 
   onConnect(peer: PeerId): void {
     this.#board.forget(peer);
+    this.#relay.forget(peer);
   }
 
   onStatus(from: PeerId, note: NoteOf<"status">): void {
