@@ -172,7 +172,8 @@ export class Driver {
         return 0;
       case "serve": {
         const { height } = effect;
-        const finals = store.blocks.from(height);
+        // Blocks of a dropped branch count as pruned, so the peer asks another trustee.
+        const finals = application.segment().isDropped ? [] : store.blocks.from(height);
         const isPruned = finals.length === 0 && height <= store.tally.head.height;
         const json = isPruned
           ? JSON.stringify({ kind: "pruned", height })

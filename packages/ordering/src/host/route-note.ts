@@ -16,7 +16,7 @@ export async function routeNote(from: PeerId, note: Note, parts: LogParts): Prom
     case "chunk":
       return snapshots.onChunk(from, note);
     case "poll":
-      return poll.onPoll(from, note);
+      return handover.segments.segment.isDropped ? null : poll.onPoll(from, note);
     case "hello":
       store.roster.onHello(from, note);
       return null;

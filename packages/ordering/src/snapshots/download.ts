@@ -1,4 +1,6 @@
 import { DivergedError } from "../replicated/apply-block.ts";
+import { decodeHead } from "../replicated/state-codec.ts";
+import type { Head } from "../replicated/state.ts";
 import type { SnapshotStore } from "../storage/snapshot-store.ts";
 import {
   type ChunkName,
@@ -28,6 +30,7 @@ export class Download {
   /** The manifest or layer to read next. */
   #next: ChunkName | null;
   #lacking: ChunkName[] = [];
+  #head: Head | null = null;
 
   /** @param own this node's last snapshot */
   constructor(target: SignedSnapshot, own: Manifest | null, store: SnapshotStore) {
@@ -35,6 +38,23 @@ export class Download {
     this.#own = own;
     this.#store = store;
     this.#next = target.root;
+  }
+
+  /** The chunks to fetch before `head` can be read. */
+  lackingOfHead(): readonly ChunkName[] {
+    const { root } = this.target;
+    if (this.#head !== null) return [];
+    if (!this.#store.has(root)) return [root];
+    return this.#store.readJson<Manifest>(root).head.filter((name) => !this.#store.has(name));
+  }
+
+  /** Of the state in the snapshot. It tells the branch, which the signatures do not. */
+  get head(): Head {
+    const store = this.#store;
+    this.#head ??= decodeHead(
+      store.read(store.readJson<Manifest>(this.target.root).head).toString(),
+    );
+    return this.#head;
   }
 
   /**

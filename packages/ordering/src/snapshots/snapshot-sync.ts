@@ -1,12 +1,15 @@
 import { LogPace, type PeerId, toBase64 } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/ports";
+import { segmentAfter } from "../handover/segments.ts";
 import { DivergedError } from "../replicated/apply-block.ts";
+import type { Head } from "../replicated/state.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { NoteOf, Tell } from "../peers/notes.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
 import { type ChunkFailure, ChunkRequests } from "./chunk-requests.ts";
 import { Download } from "./download.ts";
 import {
+  type ChunkName,
   type HeldSnapshot,
   heightOf,
   type Manifest,
@@ -30,6 +33,8 @@ const FAULTS = {
   forged: "a trustee offers a snapshot with a forged signature, which is refused",
   false: "a trustee has sent a false or cut part of a snapshot, and another peer is asked",
   silent: "a trustee withholds a part of a snapshot, and another peer is asked",
+  dropped:
+    "a trustee offers a snapshot of blocks that a restart has dropped: it must move its folder of blocks aside",
   rival:
     "a trustee has another snapshot of the same block, so its state or this node's has diverged",
 };
@@ -42,11 +47,13 @@ interface Behind {
   download: Download | null;
   /** A peer lacked a chunk, so the snapshot may have been pruned too. */
   mayBeOutdated: boolean;
+  /** Snapshots of a dropped branch, each with the number of charters known then. A later restart may return to it. */
+  readonly refused: Map<ChunkName, number>;
 }
 
 /**
  * Exchanges snapshots with the peers. Every node offers its newest ones with all signatures that it
- * knows, and serves chunks.
+ * knows, and serves chunks. A node whose blocks a restart has dropped does neither.
  *
  *     following → behind       a peer answers "pruned"
  *     behind → following       a block comes after all
@@ -109,7 +116,9 @@ export class SnapshotSync {
 
   /** The last but one too: peers that were ahead may have moved on before this node had it. */
   offer(to: PeerId | null): void {
-    const { own, tell } = this.#deps;
+    const { own, tell, tally } = this.#deps;
+    // The empty offer withdraws an earlier one.
+    if (this.#isDropped(tally.head)) return tell(to, { kind: "snapshots", snapshots: [] });
     const certified = this.#newestCertified();
     const offered = new Set([...(certified ? [certified] : []), ...own.held.slice(-2)]);
     const snapshots = Array.from(offered, ({ root, block, signatures }) => ({
@@ -127,8 +136,8 @@ export class SnapshotSync {
 
   /** @returns the work that it has caused, in ms */
   onGetChunk(from: PeerId, { name }: NoteOf<"getChunk">): number {
-    const { state, tell } = this.#deps;
-    const compressed = state.snapshots.compressed(name);
+    const { state, tell, tally } = this.#deps;
+    const compressed = this.#isDropped(tally.head) ? null : state.snapshots.compressed(name);
     const data = compressed && toBase64(compressed);
     tell(from, { kind: "chunk", name, data });
     return COST_MS.packet + (data?.length ?? 0) * COST_MS.servedByte;
@@ -149,7 +158,13 @@ export class SnapshotSync {
       else this.#blame(peer, failure, chunk);
     };
     const requests = new ChunkRequests({ ...this.#deps, onFailure });
-    const behind: Behind = { height, requests, download: null, mayBeOutdated: false };
+    const behind: Behind = {
+      height,
+      requests,
+      download: null,
+      mayBeOutdated: false,
+      refused: new Map(),
+    };
     this.#behind = behind;
     this.#wake();
   }
@@ -171,7 +186,13 @@ export class SnapshotSync {
     if (download === null) return false;
     for (const { name, compressed } of requests.takeVerified())
       state.snapshots.putCompressed(name, compressed);
-    const lacking = download.advance();
+    const lackingOfHead = download.lackingOfHead();
+    // Each time, because a restart may reach the contract during the download.
+    if (lackingOfHead.length === 0 && !this.#isOnThisBranch(download.head)) {
+      this.#refuseDropped(behind, download);
+      return false;
+    }
+    const lacking = lackingOfHead.length > 0 ? lackingOfHead : download.advance();
     if (lacking.length === 0 && download.manifest !== null) {
       await this.#install(download, download.manifest, signal);
       return !this.#isInstalling;
@@ -185,6 +206,26 @@ export class SnapshotSync {
       .map(([peer]) => peer);
     requests.request(lacking, holders);
     return false;
+  }
+
+  #isDropped(head: Head): boolean {
+    return segmentAfter(head, this.#deps.charters.verified()).isDropped;
+  }
+
+  /** A certified snapshot may stem from blocks that a restart has dropped. Nothing else of it is believed before this. */
+  #isOnThisBranch(head: Head): boolean {
+    const extendsOwn = this.#deps.tally.head.charters.every(
+      ({ charter }, i) => head.charters[i]?.charter.fingerprint === charter.fingerprint,
+    );
+    return extendsOwn && !this.#isDropped(head);
+  }
+
+  #refuseDropped(behind: Behind, { target: { root } }: Download): void {
+    behind.refused.set(root, this.#deps.charters.verified().length);
+    behind.download = null;
+    for (const [peer, offers] of this.#offers)
+      if (offers.some((offer) => offer.root === root)) this.#blame(peer, "dropped", root);
+    this.#wake();
   }
 
   #wake(): void {
@@ -235,6 +276,7 @@ export class SnapshotSync {
     let target: SignedSnapshot | null = null;
     for (const [peer, offers] of this.#offers)
       for (const offer of offers) {
+        if (behind.refused.get(offer.root) === this.#deps.charters.verified().length) continue;
         const certified = heightOf(offer.root) > height ? this.#certified(peer, offer) : null;
         if (certified === null) continue;
         target = certified;
