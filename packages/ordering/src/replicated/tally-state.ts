@@ -106,7 +106,11 @@ export class TallyState {
     const { snapshot } = this.tx(vote.txId);
     const set = this.setOf(snapshot);
     const recorded = snapshot.votes.get(vote.nodeId);
-    if (vote.epoch > this.head.charters.length) return "EARLY";
+    if (vote.epoch > this.head.charters.length) {
+      // An open id keeps its charter. To wait for the vote's own would let the id be claimed without it.
+      const isMisplaced = snapshot.record !== null && recorded === undefined;
+      return isMisplaced ? "WRONG_EPOCH" : "EARLY";
+    }
     if (isArchived(snapshot)) return "ARCHIVED";
     if (vote.charter !== this.#charterOf(vote.epoch).fingerprint) return "WRONG_EPOCH";
     const isOwn = set.byNodeId.get(vote.nodeId)?.peerId === peerId;
