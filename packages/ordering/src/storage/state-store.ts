@@ -15,6 +15,7 @@ import type { LedgerAppend, LedgerHead, LedgerStore } from "@quorate/ports";
 import { SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
+import { withEvidenceInOrder } from "./evidence-order.ts";
 import { PART_SCHEMA, PartStore } from "./part-store.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
 import { CLOCKS, type Clock } from "../replicated/payload.ts";
@@ -188,12 +189,12 @@ export class StateStore implements StateTables {
   /** No id has a slash, and "0" follows it. */
   violationsOf(txId: TxId): Violation[] {
     const sql = "SELECT value FROM violation WHERE id > ? AND id < ? ORDER BY id";
-    return this.db.column(sql, `${txId}/`, `${txId}0`);
+    return this.db.column<Violation>(sql, `${txId}/`, `${txId}0`).map(withEvidenceInOrder);
   }
 
   violationsAfter(id: string, limit: number): Violation[] {
     const sql = "SELECT value FROM violation WHERE id > ? ORDER BY id LIMIT ?";
-    return this.db.column(sql, id, limit);
+    return this.db.column<Violation>(sql, id, limit).map(withEvidenceInOrder);
   }
 
   running(clock: Clock, after: number, through: number, limit: number): TxId[] {
