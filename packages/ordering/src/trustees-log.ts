@@ -164,6 +164,7 @@ export class TrusteesLog implements Ordering {
       ...shared,
       ...this.#replicated(),
       own: this.#loaded.own,
+      isEmpty: (peer) => this.store.isOnline(peer) && replica().peers.get(peer)?.height === 1,
       network: this.#network,
       publish: (changes) => this.#wired.application.publish(changes),
       onWork: () => this.#parts.wired?.events.wake(),

@@ -59,3 +59,32 @@ export function isCertified({ signatures }: SignedSnapshot, charters: NodeCharte
       .some(({ charter }) => signersOf(charter) >= quorumSizeOf(charter.trustees.length))
   );
 }
+
+/**
+ * Whether the log still waits for the newcomers of the charter in force, so that the trustees before
+ * them certify the snapshot alone. After their day of grace nothing else could.
+ *
+ * c of the present trustees must have no block, or have signed it. Had the log passed to them, one of
+ * any c would be honest and have blocks. So it has not, and its blocks rest on the same keys.
+ */
+export function isCertifiedForHandover(
+  { signatures }: SignedSnapshot,
+  charters: NodeCharters,
+  hasNoBlocks: (peer: PeerId) => boolean,
+): boolean {
+  const [present] = charters.counting();
+  if (present === undefined) return false;
+  const hasSigned = (peer: PeerId): boolean => signatures.some(({ from }) => from === peer);
+  const isQuorum = ({ trustees }: Charter, counts: (peer: PeerId) => boolean): boolean =>
+    trustees.filter(({ peerId }) => counts(peerId)).length >= quorumSizeOf(trustees.length);
+  const before = charters
+    .verified()
+    .findLast(({ charter }) =>
+      present.trustees.some(({ peerId }) => !charter.byPeerId.has(peerId)),
+    );
+  return (
+    before !== undefined &&
+    isQuorum(before.charter, hasSigned) &&
+    isQuorum(present, (peer) => hasSigned(peer) || hasNoBlocks(peer))
+  );
+}

@@ -17,7 +17,12 @@ import {
 } from "../storage/snapshot-format.ts";
 import { checkBuildsOnState, type InstallDependencies, installSnapshot } from "./install.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
-import { isCertified, type SignatureDependencies, withSignatures } from "./signatures.ts";
+import {
+  isCertified,
+  isCertifiedForHandover,
+  type SignatureDependencies,
+  withSignatures,
+} from "./signatures.ts";
 
 export interface SnapshotSyncDependencies extends SignatureDependencies, InstallDependencies {
   readonly clock: Clock;
@@ -25,6 +30,8 @@ export interface SnapshotSyncDependencies extends SignatureDependencies, Install
   readonly tell: Tell;
   readonly network: Pick<PeerNetwork, "isConnected">;
   readonly own: OwnSnapshots;
+  /** Whether the peer says that it has no block at all. */
+  readonly isEmpty: (peer: PeerId) => boolean;
   /** `hasWork` has become true. */
   readonly onWork: () => void;
 }
@@ -260,8 +267,15 @@ export class SnapshotSync {
       offer.signatures,
       this.#deps,
     );
-    if (verified === null) this.#refuseForged(peer, offer);
-    return verified !== null && isCertified(verified, this.#deps.charters) ? verified : null;
+    if (verified === null) {
+      this.#refuseForged(peer, offer);
+      return null;
+    }
+    const { self, charters, tally, isEmpty } = this.#deps;
+    if (isCertified(verified, charters)) return verified;
+    const hasNoBlocks = (one: PeerId): boolean => one === self || isEmpty(one);
+    const isNewcomer = tally.head.height === 0;
+    return isNewcomer && isCertifiedForHandover(verified, charters, hasNoBlocks) ? verified : null;
   }
 
   #refuseForged(peer: PeerId, { root }: SignedSnapshot): void {
