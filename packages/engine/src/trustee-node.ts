@@ -406,6 +406,7 @@ export class TrusteeNode {
       receipts: this.receipts,
       absences: this.absences,
       spans: this.#spans,
+      backlogProblem: () => this.#ordering.backlogProblem?.() ?? null,
       isJournalComplete: () => this.#earlier.isJournalComplete,
       isOld: (txId) => this.#oldIds.has(txId),
       isAuthor: (peer) => this.#authors.has(peer),

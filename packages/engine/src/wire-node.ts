@@ -28,6 +28,7 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
     readonly absences: Absences;
     readonly wireRecorder: (hooks: RecorderHooks) => VoteRecorder;
     readonly onOverdue: (txId: TxId, sinceMs: number) => void;
+    readonly backlogProblem?: () => string | null;
   };
 
 export type NodeParts = ReturnType<typeof wireNode>;

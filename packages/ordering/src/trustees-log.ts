@@ -124,6 +124,10 @@ export class TrusteesLog implements Ordering {
     return driver.replica.standing === "signing" && gate.isOpen;
   }
 
+  backlogProblem(): string | null {
+    return this.deliverer.backlogProblem;
+  }
+
   expiredVoteOn(txId: TxId): Value | undefined {
     return this.store.tally.tx(txId).expiredVotes?.get(this.#deps.self);
   }
@@ -209,15 +213,15 @@ export class TrusteesLog implements Ordering {
       (peer) => events.onConnect(peer),
     );
     this.#network.refresh(store);
-    for (const txId of store.state.withStatus("SUBMITTED"))
-      void this.#wired.node.lookAtContract(txId, options);
-    const delivering = this.deliverer.run(options);
+    const withoutWaiting = { signal: AbortSignal.abort() };
+    const watch = (txId: TxId): void => void this.#wired.node.lookAtContract(txId, withoutWaiting);
+    const delivering = this.deliverer.run(options, watch);
     const reporting = this.#wired.reporter.run(options);
     const expiring = this.#wired.stranded.run(options);
     const handling = this.#divergence.guard(() => events.run(options));
     const polling = this.#wired.poll.run(options);
-    // A failed poll ends the node too.
-    await Promise.race([handling, polling]);
+    // A failed poll, or a damaged result, ends the node too.
+    await Promise.race([handling, polling, delivering]);
     await handling;
     events.releaseSenders();
     if (this.hasDiverged) {

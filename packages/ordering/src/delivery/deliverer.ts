@@ -9,6 +9,7 @@ import type {
 } from "@quorate/ports";
 import { Problems, type Options } from "@quorate/runtime";
 import { CallbackCourier, type CallbackCourierDependencies } from "./callback-courier.ts";
+import type { Tx } from "../replicated/state.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import { Turns, type TurnsDependencies } from "./turns.ts";
 import { UnverifiedResults } from "./unverified-results.ts";
@@ -17,6 +18,13 @@ export interface DelivererDependencies extends TurnsDependencies, CallbackCourie
   readonly logger: Logger;
   readonly store: LocalLog;
 }
+
+export const BACKLOG = {
+  /** With so many undelivered results a node refuses new ids. That is half an hour at 50 ids a second. */
+  resultsMax: 100_000,
+  /** Open ids that a start reads in one turn. */
+  page: 1_000,
+};
 
 /** Hands the log's outcomes to a courier when this trustee's turn comes. */
 export class Deliverer {
@@ -40,12 +48,37 @@ export class Deliverer {
     this.#courier = create(this.#turns, this.#deps.exchange);
   }
 
-  run(options: Options): Promise<void> {
+  /** @param onFound told of each undelivered result that the state held at the start */
+  async run(options: Options, onFound?: (txId: TxId) => void): Promise<void> {
     const { state } = this.#deps.store;
     for (const txId of this.#unverified.all) this.#turns.add("results", txId);
-    for (const txId of state.withStatus("SUBMITTED")) this.#turns.add("results", txId);
     for (const txId of state.withStatus("ABORTED_BYZANTINE")) this.#turns.add("aborts", txId);
-    return this.#courier.run(options);
+    await Promise.all([this.#readClaims(options, onFound), this.#courier.run(options)]);
+  }
+
+  /** The first page comes before any pause. The node works while the rest is read. */
+  async #readClaims({ signal }: Options, onFound?: (txId: TxId) => void): Promise<void> {
+    const { store, clock } = this.#deps;
+    let last: Tx | undefined;
+    while (!signal.aborted) {
+      const day = last?.clocks.day ?? 0;
+      const page = store.state.pageAfter("open", day, last?.snapshot.txId ?? "", BACKLOG.page);
+      for (const { snapshot } of page) {
+        if (snapshot.status !== "SUBMITTED") continue;
+        this.#turns.add("results", snapshot.txId);
+        onFound?.(snapshot.txId);
+      }
+      last = page[BACKLOG.page - 1];
+      if (last === undefined) break;
+      await clock.sleep(0);
+    }
+    this.#courier.wake();
+  }
+
+  /** Why the node should open no more ids; null while the backlog is within its bound. */
+  get backlogProblem(): string | null {
+    if (this.undelivered < BACKLOG.resultsMax) return null;
+    return `${this.undelivered} results wait for the chain, and ${BACKLOG.resultsMax} is the limit: see the checks "delivery", "chain endpoint" and "account"`;
   }
 
   get undelivered(): number {

@@ -9,6 +9,8 @@ export interface IntakeDependencies extends NodeUses<"clock" | "metrics" | "view
   readonly journal: Pick<VoteJournal, "get">;
   readonly lone: Pick<LoneTransactions, "isOpen">;
   readonly publisher: Pick<VotePublisher, "cast">;
+  /** The ordering's bound on undelivered results. */
+  readonly backlogProblem?: (() => string | null) | undefined;
 }
 
 /** A node counts as overloaded for so long after a refusal, in ms. Refused clients return sooner. */
@@ -46,6 +48,8 @@ export class Intake {
 
   /** Why this node is overloaded, for a person; null while it takes every vote. */
   get problem(): string | null {
+    const backlog = this.#deps.backlogProblem?.();
+    if (backlog) return `it refuses votes on new ids: ${backlog}`;
     if (!this.#isOverloaded()) return null;
     const own = `${this.#waiting.size} own votes wait to be recorded`;
     return `it refuses votes on new ids: ${own}${this.#isSubmitterBehind() ? ", and the submitter is behind" : ""}`;
@@ -56,7 +60,8 @@ export class Intake {
    * each client would wait for its answer, and that answer for the other clients' retries.
    */
   hasRoom(votes: number): boolean {
-    const { clock } = this.#deps;
+    const { clock, backlogProblem } = this.#deps;
+    if (backlogProblem?.()) return false;
     const isSlow = clock.monotonicMs() - this.#slowAtMs < OVERLOADED_MS;
     const least =
       LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];
