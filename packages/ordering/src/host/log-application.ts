@@ -49,7 +49,8 @@ export class LogApplication implements Application {
   }
 
   isHalted(): boolean {
-    return this.#parts.handover.segments.isHalted;
+    const { handover, gate, driver } = this.#parts;
+    return handover.segments.isHalted || gate.holdsBlocks(driver.replica);
   }
 
   hasWork(): boolean {
@@ -57,7 +58,8 @@ export class LogApplication implements Application {
   }
 
   dueAfter(nowMs: number): number {
-    return this.#parts.mempool.dueAfter(nowMs);
+    const { mempool, gate } = this.#parts;
+    return Math.min(mempool.dueAfter(nowMs), gate.opensAtMs > nowMs ? gate.opensAtMs : Infinity);
   }
 
   propose(): string {

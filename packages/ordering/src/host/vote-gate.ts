@@ -31,6 +31,17 @@ export class VoteGate {
     return this.#rejoinedAt !== null;
   }
 
+  /** When another process with this key would have answered, by the monotonic clock. */
+  get opensAtMs(): number {
+    return this.#opensAtMs;
+  }
+
+  /** A copy of this node would contradict the original in a block too. So its first statement waits as long as its first vote. */
+  holdsBlocks({ standing, height }: Replica): boolean {
+    const isStarting = standing !== "signing" && height > 1;
+    return isStarting || this.#deps.clock.monotonicMs() < this.#opensAtMs;
+  }
+
   get isOpen(): boolean {
     const hasWaited = this.#deps.clock.monotonicMs() >= this.#opensAtMs;
     return hasWaited && !this.awaitsBlocks && !this.#lacksBlocks;
