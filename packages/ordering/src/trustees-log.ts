@@ -15,7 +15,7 @@ import { EventLoop } from "./host/event-loop.ts";
 import { LogApplication } from "./host/log-application.ts";
 import { logProblem } from "./host/log-problem.ts";
 import { logStatus } from "./host/log-status.ts";
-import { claimJournal } from "./host/own-journal.ts";
+import { claimJournal, mayBeRestored } from "./host/own-journal.ts";
 import type { LoadedParts, LogParts } from "./host/parts.ts";
 import { replay } from "./host/replay.ts";
 import { VoteGate } from "./host/vote-gate.ts";
@@ -97,7 +97,11 @@ export class TrusteesLog implements Ordering {
     this.store = withReleasedMethods(store);
     this.#deps = { ...dependencies, tell, yieldTurn, store: this.store };
     this.#divergence = new Divergence(this.#deps);
-    this.exchange = new Exchange({ ...this.#deps, hasDiverged: () => this.hasDiverged });
+    this.exchange = new Exchange({
+      ...this.#deps,
+      hasDiverged: () => this.hasDiverged,
+      maySignResults: () => !mayBeRestored(this.#loaded.driver.replica, this.#network),
+    });
     const isDone = (txId: TxId): boolean => this.#standingOf(txId).status !== null;
     this.deliverer = new Deliverer({ ...this.#deps, exchange: this.exchange, isDone });
   }

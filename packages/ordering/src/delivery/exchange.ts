@@ -34,6 +34,8 @@ export interface ExchangeDependencies {
   readonly domain: SigningDomain;
   /** From then on the cosigner gets no batch, and its answers are dropped. */
   readonly hasDiverged?: () => boolean;
+  /** While this is false the cosigner gets no batch of results. Their askers repeat them. */
+  readonly maySignResults?: () => boolean;
 }
 
 /** Batches of one trustee that wait here. Its oldest gives way. */
@@ -140,6 +142,7 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, Si
 
   onAsk(from: PeerId, { batch, signatures }: Certificate): void {
     if (this.#deps.hasDiverged?.()) return;
+    if (batch.kind === "results" && this.#deps.maySignResults?.() === false) return;
     const { store, recover, domain } = this.#deps;
     const id = batchIdOf(batch, store.tally.charter.clusterId);
     const asked = this.#asked.get(id) ?? { batch, askers: new Set(), own: null };

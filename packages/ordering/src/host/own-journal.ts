@@ -1,6 +1,7 @@
-import type { Journal } from "@quorate/consensus";
+import type { Journal, Replica } from "@quorate/consensus";
 import type { PeerId } from "@quorate/core";
 import type { Logger } from "@quorate/ports";
+import type { PeerNetwork } from "../peers/peer-network.ts";
 import type { BlockLog } from "../storage/log-storage.ts";
 
 /**
@@ -19,4 +20,20 @@ export function claimJournal(blocks: BlockLog, self: PeerId, logger: Logger): Jo
   }
   blocks.note("owner", "", self);
   return owner === self ? journal : null;
+}
+
+/**
+ * Whether the node's files may be an older copy. Its tally could then show a claim that has expired
+ * since, and its outcome journal lack the abort that it has signed (I3). The doubt ends when no
+ * connected trustee recalls a later statement, or when the node has caught up and rejoined.
+ */
+export function mayBeRestored(
+  { self, standing, committee, peers }: Replica,
+  network: Pick<PeerNetwork, "isConnected">,
+): boolean {
+  if (standing !== "asking") return standing === "rejoining";
+  if (committee === null) return true;
+  const isAwaited = (peer: PeerId): boolean =>
+    peer !== self && network.isConnected(peer) && peers.get(peer)?.hasRecalled !== true;
+  return committee.includes(self) && committee.some(isAwaited);
 }
