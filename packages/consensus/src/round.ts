@@ -1,4 +1,4 @@
-import { type Certified, hashOf, type PacketOf, type Statement } from "./messages.ts";
+import { type Block, type Certified, hashOf, type PacketOf, type Statement } from "./messages.ts";
 import { waitingRejoins } from "./rejoin.ts";
 import { hasSigned, journalOf, sign } from "./signing.ts";
 import { TIMES } from "./state.ts";
@@ -59,7 +59,7 @@ function enterRound({ state }: Transition, round: number): void {
  */
 export function propose(next: Transition, activeMs: number): void {
   const { state, context } = next;
-  const { self, round, height, parent } = state;
+  const { round } = state;
   if (hasSigned(next, "PREPARE")) return;
   // A CHANGE that names a lock and does not show it must not hold up the round.
   const changes = heardOfType(next, "CHANGE")
@@ -73,19 +73,23 @@ export function propose(next: Transition, activeMs: number): void {
 
   const highest = highestPrepared(changes);
   const lock = highest && shownLock(next, highest);
-  const block = lock?.block ?? {
-    height,
-    parent,
-    proposer: self,
-    rejoins: waitingRejoins(next),
-    payload: context.payload(),
-  };
+  const block = lock?.block ?? newBlock(next);
   const unsigned = { kind: "proposal", block, changes, prepares: lock?.statements ?? [] } as const;
   const fields = { type: "PREPARE", hash: hashOf(block), prepared: 0 } as const;
   const statement = sign(next, fields, (own) => ({ proposal: { ...unsigned, statement: own } }));
   state.proposal = { ...unsigned, statement };
   state.proposedMs = context.nowMs;
   next.send(null, state.proposal);
+}
+
+/** A mistake that all leaders make alike would otherwise stop the log. */
+function newBlock(next: Transition): Block {
+  const { state, context } = next;
+  const { self: proposer, height, parent } = state;
+  const rejoins = waitingRejoins(next);
+  const block = { height, parent, proposer, rejoins, payload: context.payload() };
+  if (context.plainPayload === undefined || context.isValid(block)) return block;
+  return { ...block, payload: context.plainPayload() };
 }
 
 function shownLock(next: Transition, statement: Statement): Certified | null {

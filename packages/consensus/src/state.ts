@@ -128,6 +128,8 @@ export interface Context {
   /** Whether this trustee has something to order, and its payload for that. */
   hasWork(): boolean;
   payload(): string;
+  /** A plainer payload, for a leader whose own block is invalid. Without it a leader does not check its block. */
+  plainPayload?(): string;
   /** Whether a new block may follow the executed ones. */
   isValid(block: Block): boolean;
   /** This trustee follows the log, and signs nothing. */

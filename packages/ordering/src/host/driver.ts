@@ -32,6 +32,8 @@ export interface Application {
   dueAfter(nowMs: number): number;
   /** The payload of this trustee's next block. */
   propose(): string;
+  /** Only its votes, and a charter, because the whole payload has proved invalid. */
+  proposePlain(): string;
   isValid(block: Block): boolean;
   /** Called once for each final block, in order, after it is stored. */
   execute(block: Block): void;
@@ -145,6 +147,7 @@ export class Driver {
       isConnected: (peer) => network.isConnected(peer) && store.isOnline(peer),
       hasWork: () => application.hasWork(),
       payload: () => application.propose(),
+      plainPayload: () => application.proposePlain(),
       isValid: (block) => application.isValid(block),
     };
   }

@@ -1,5 +1,5 @@
 import type { Block, Event, Replica } from "@quorate/consensus";
-import type { PeerId } from "@quorate/core";
+import { LogPace, type PeerId } from "@quorate/core";
 import type { Change, Clock, Logger } from "@quorate/ports";
 import type { Segment } from "../handover/segments.ts";
 import { applyBlock } from "../replicated/apply-block.ts";
@@ -22,6 +22,7 @@ export class LogApplication implements Application {
   readonly #parts: LogParts;
   readonly #deps: LogApplicationDependencies;
   readonly #emptyBlocks: EmptyBlocks;
+  readonly #logPace = new LogPace();
   #commitDueMs = Infinity;
 
   constructor(parts: LogParts, dependencies: LogApplicationDependencies) {
@@ -64,6 +65,15 @@ export class LogApplication implements Application {
 
   propose(): string {
     return this.#parts.mempool.payload();
+  }
+
+  proposePlain(): string {
+    const { clock, logger } = this.#deps;
+    if (this.#logPace.isDue("invalid", clock.monotonicMs()))
+      logger.error(
+        "this node's own block is invalid, so it proposes only votes: report this as a bug",
+      );
+    return this.#parts.mempool.plainPayload();
   }
 
   isValid(block: Block): boolean {

@@ -26,8 +26,10 @@ import {
   CLOCKS,
   formatPayload,
   type Marks,
+  type Payload,
   PAYLOAD_MAX,
 } from "../replicated/payload.ts";
+import type { Reports } from "../replicated/reports.ts";
 import type { StateStore } from "../storage/state-store.ts";
 import type { Executed } from "../replicated/block-execution.ts";
 import type { ReplicatedTally } from "../replicated/tally.ts";
@@ -305,24 +307,40 @@ export class Mempool implements VoteRecorder {
     );
   }
 
-  /** The oldest votes that fit. Its marks are of the moment at which the first one that does not fit was heard. */
+  /** What waits for a block. Evidence that does not fit beside the reports waits until those are ordered. */
   payload(): string {
-    const { clock, verify } = this.#deps;
-    const all = this.#proposable()
-      .take(PAYLOAD_MAX.votes + 1)
-      .toArray();
     const evidence = [...this.#offences.values().take(PAYLOAD_MAX.evidence)].map(
       ({ violation }) => violation.evidence,
     );
     const confirmed = [...this.#confirmed.values().take(PAYLOAD_MAX.confirmed)];
     const expired = [...this.#expired.values().take(PAYLOAD_MAX.expired)];
+    const reports = {
+      ...this.reports.next(confirmed),
+      expired: expired.length > 0 ? expired : undefined,
+    };
+    for (const some of [evidence, []]) {
+      const text = this.#withVotes({ evidence: some, ...reports });
+      if (text.length <= PAYLOAD_CHARS_MAX) return text;
+    }
+    return this.plainPayload();
+  }
+
+  /** Votes, marks and charters only. */
+  plainPayload(): string {
+    return this.#withVotes({ evidence: [], confirmed: [] });
+  }
+
+  /** The oldest votes that fit. Its marks are of the moment at which the first one that does not fit was heard. */
+  #withVotes(entries: Reports & Pick<Payload, "evidence" | "expired">): string {
+    const { clock, verify } = this.#deps;
+    const all = this.#proposable()
+      .take(PAYLOAD_MAX.votes + 1)
+      .toArray();
     const rest = {
       timeMs: Math.floor(clock.nowMs()),
-      evidence,
-      ...this.reports.next(confirmed),
+      ...entries,
       charter: this.#charter,
       via: this.#via.length > 0 ? this.#via : undefined,
-      expired: expired.length > 0 ? expired : undefined,
     };
     for (let count = Math.min(all.length, PAYLOAD_MAX.votes); ; count = Math.floor(0.7 * count)) {
       // Two charters may each have the same vote.
