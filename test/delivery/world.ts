@@ -150,7 +150,7 @@ export class DeliveryWorld {
         canDeliver: (peer) => !this.#unable.has(peer),
         noteAbility: (can) => (can ? this.#unable.delete(self) : this.#unable.add(self)),
       },
-      state: { withStatus: () => [] },
+      state: { withStatus: () => [], pageAfter: () => [] },
     };
     const shared = {
       self,

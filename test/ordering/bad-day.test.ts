@@ -3,7 +3,7 @@ import { planRestart, writeHalt } from "@quorate/ordering";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { overriding } from "../../packages/engine/src/shared/util/port-overrides.ts";
-import * as deliverer from "../../packages/ordering/src/delivery/deliverer.ts";
+import { BACKLOG } from "../../packages/ordering/src/delivery/deliverer.ts";
 import { encodeRow } from "../../packages/ordering/src/replicated/state-codec.ts";
 import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
@@ -59,7 +59,7 @@ describe("repeated requests", () => {
     for (const index of [2, 3]) await stop(index);
     void castAll([0, 1]);
     await clock.advance(1_000);
-    clock.jump(cluster.set.rules.deadlineMs + 1_000);
+    await clock.advance(cluster.set.rules.deadlineMs);
     await clock.advance(3_000);
     return world;
   }
@@ -99,19 +99,16 @@ describe("repeated requests", () => {
   });
 
   test("a charter goes less and less often to a peer that does not adopt it", async () => {
-    const blind = (real) => {
-      let first;
-      return overriding(real, {
-        charterInForce: async (...call) => (first ??= await real.charterInForce(...call)),
-      });
-    };
-    const { enact, successor, cluster, clock, sentBy } = await begin({
-      chainOf: (real, index) => (index === 3 ? blind(real) : real),
-    });
-    await enact(successor(cluster.set, [0, 1, 2, 3]));
+    const { clock, sentBy, tell, order } = await begin();
+    order.links.isLost = (_, { kind, isPlanted }) => kind === "status" && !isPlanted;
     const sent = sentBy(0);
-    await clock.advance(40_000);
-    expect(sent("charter").length).toBeOneOf([1, 2, 3, 4, 5]);
+    const status = { epoch: 0, segment: 1, height: 0, hasJournal: true, isHalted: false, lock: [] };
+    for (let i = 0; i < 20; i++) {
+      tell(3, 0, { kind: "status", ...status, isPlanted: true });
+      await clock.advance(2_000);
+    }
+    // At 0, 2, 4, 8, 16 and 32 s.
+    expect(sent("charter")).toHaveLength(6);
   });
 
   test("a peer whose packets arrive stays online while its notes are held up", async () => {
@@ -211,7 +208,7 @@ describe("undelivered results", () => {
   });
 
   test("beyond the backlog make a node refuse new ids and say why, while open ids finish", async () => {
-    setLimits(deliverer.BACKLOG ?? {}, { resultsMax: 2 });
+    setLimits(BACKLOG, { resultsMax: 2 });
     const { cast, seats, agreed } = await begin();
     await cast("open", 7, [0, 1]);
     for (const id of ["a", "b"]) await cast(id, 7);
@@ -221,7 +218,7 @@ describe("undelivered results", () => {
     );
     expect(await cast("open", 7, [2, 3])).toEqual(["RECORDED", "RECORDED"]);
     expect((await agreed("open")).claim).toBe(7n);
-    deliverer.BACKLOG.resultsMax = 4;
+    BACKLOG.resultsMax = 4;
     expect(await cast("new", 7, [0])).toEqual(["RECORDED"]);
   });
 });
