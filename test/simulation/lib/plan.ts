@@ -1,6 +1,7 @@
 import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
+import type { Incident } from "./bad-day.ts";
 import { drawFaults, type Fault } from "./faults/faults.ts";
 import type { Mishap } from "./retirement.ts";
 
@@ -76,6 +77,8 @@ export interface Plan {
   readonly faults: readonly Fault[];
   /** If present, the collector runs, and these follow the retirement of the results. */
   readonly mishaps?: readonly Mishap[];
+  /** If present, the run is a bad day of these. */
+  readonly incidents?: readonly Incident[];
 }
 
 /** Trustees and thresholds that keep 2t > N. */

@@ -1,5 +1,6 @@
 import { unwrap } from "@quorate/core";
 import { prng, txIdOf } from "@quorate/testkit";
+import { badDayPlan } from "./bad-day.ts";
 import { startClient } from "./client.ts";
 import { enact, successorOf } from "./faults/epoch-change.ts";
 import { drawFaults, faultOf } from "./faults/faults.ts";
@@ -44,9 +45,11 @@ export function retirementPlan(seed: number, mishaps: readonly Mishap[] = MISHAP
   });
 }
 
-/** Every tenth seed of `npm run sim` plays retirement. */
-export const planOf = (seed: number): Plan =>
-  seed % 10 === 0 ? retirementPlan(seed) : drawPlan(seed);
+/** Every tenth seed of `npm run sim` plays retirement, and one in twenty a bad day. */
+export function planOf(seed: number): Plan {
+  if (seed % 10 === 0) return retirementPlan(seed);
+  return seed % 20 === 15 ? badDayPlan(seed) : drawPlan(seed);
+}
 
 /** Lets results leave etcd. After each mishap, every node is asked to vote on them again. */
 export async function playRetirement(world: World): Promise<void> {

@@ -1,3 +1,4 @@
+import { playBadDay } from "./bad-day.ts";
 import { act } from "./faults/act.ts";
 import { startByzantine } from "./faults/byzantine-peer.ts";
 import { startClient } from "./client.ts";
@@ -36,7 +37,7 @@ export async function inWorld(
     await world.etcdServer.initCluster(world.cluster.set);
     await takeSeats(world);
     for (const fault of plan.faults) world.clock.schedule(fault.atMs, () => act(world, fault));
-    mine(world);
+    world.mine();
     world.liar?.begin();
     await play(world);
     world.witness.atEnd();
@@ -70,13 +71,14 @@ export async function stormAndCalm(world: World): Promise<void> {
   }
 }
 
+function playOf({ mishaps, incidents }: Plan): (world: World) => Promise<void> {
+  if (mishaps) return playRetirement;
+  return incidents ? playBadDay : stormAndCalm;
+}
+
 /** Runs one plan from beginning to end. */
 export async function runPlan(plan: Plan, options: WorldOptions = {}) {
-  const { clock, witness, trace, weather } = await inWorld(
-    plan,
-    options,
-    plan.mishaps ? playRetirement : stormAndCalm,
-  );
+  const { clock, witness, trace, weather } = await inWorld(plan, options, playOf(plan));
   const folds = [...witness.tally.transactions.values()];
   return {
     seed: plan.seed,
@@ -113,21 +115,4 @@ async function takeSeats(world: World): Promise<void> {
     const seat = world.nodes.find(({ index }) => index === cast.node);
     return seat === undefined ? [] : [startClient(world, seat, cast)];
   });
-}
-
-/** Blocks come at their own pace, whatever happens. */
-function mine(world: World): void {
-  const { clock, chain, plan, trace, witness, weather } = world;
-  const random = world.stream("blocks");
-  const next = (): void => {
-    clock.schedule(plan.blockMs * (0.5 + random.next()), () => {
-      const before = chain.poolSize;
-      if (chain.poolHeld && before > 0) weather.strike("chain-full-blocks");
-      chain.mine();
-      if (before > 0) trace.note(`block ${chain.tip.number}, pool ${before} to ${chain.poolSize}`);
-      void witness.lookAtChain();
-      next();
-    });
-  };
-  next();
 }

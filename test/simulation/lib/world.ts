@@ -70,6 +70,7 @@ export class World {
   readonly gossips: MemoryGossip[] = [];
   /** Null when etcd is honest. */
   readonly liar: Liar | null;
+  stopMining = (): void => {};
   readonly #streams = new Map<string, SeededRandom>();
 
   constructor(plan: Plan, { onLine = null, mutant = null, forwards = true }: WorldOptions = {}) {
@@ -114,6 +115,19 @@ export class World {
       },
     );
     this.liar = plan.storeLies ? new Liar(this) : null;
+  }
+
+  /** Blocks come at their own pace, whatever happens, until `stopMining`. */
+  mine(): void {
+    const { clock, chain, plan, trace, witness, weather } = this;
+    this.stopMining = clock.schedule(plan.blockMs * (0.5 + this.stream("blocks").next()), () => {
+      const before = chain.poolSize;
+      if (chain.poolHeld && before > 0) weather.strike("chain-full-blocks");
+      chain.mine();
+      if (before > 0) trace.note(`block ${chain.tip.number}, pool ${before} to ${chain.poolSize}`);
+      void witness.lookAtChain();
+      this.mine();
+    });
   }
 
   /** A stream of draws of its own for each purpose, so that one more draw here changes nothing there. */

@@ -20,10 +20,10 @@ export async function changeEpoch(world: World, random: SeededRandom): Promise<v
   if (!open) await enact(world, next);
 }
 
-/** The trustees approve this charter, and the contract takes it. */
-export async function enact(world: World, next: Charter): Promise<void> {
+/** The trustees approve this charter, and the contract takes it. @param by default: all */
+export async function enact(world: World, next: Charter, by?: readonly number[]): Promise<void> {
   const { etcdServer, chain, cluster, witness, weather } = world;
-  const { charter, signatures } = signedCharter(cluster, next, chain.domain);
+  const { charter, signatures } = signedCharter(cluster, next, chain.domain, by);
   const digest = signingDigest(charter.fingerprint, chain.domain);
   await etcdServer.propose(charter);
   for (const signature of signatures) {

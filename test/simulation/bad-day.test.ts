@@ -1,0 +1,12 @@
+import { expect, test } from "vitest";
+import { badDayPlan } from "./lib/bad-day.ts";
+import { runPlan } from "./lib/run-seed.ts";
+
+test.for(["outage", "late newcomers"] as const)(
+  "everything settles after: %s",
+  async (incident) => {
+    const { findings, transactions } = await runPlan(badDayPlan(1, [incident]));
+    expect(findings).toEqual([]);
+    expect(transactions.confirmed).toBeGreaterThan(1);
+  },
+);

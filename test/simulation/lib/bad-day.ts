@@ -1,0 +1,150 @@
+import { LIMITS, unwrap } from "@quorate/core";
+import { prng, type SeededRandom } from "@quorate/testkit";
+import { pick } from "../../lib/pick.ts";
+import { startClient } from "./client.ts";
+import { enact, successorOf } from "./faults/epoch-change.ts";
+import { faultOf } from "./faults/faults.ts";
+import type { NodeSeat } from "./node-seat.ts";
+import { calmPlan, type Plan } from "./plan.ts";
+import { unsettled } from "./settled.ts";
+import type { World } from "./world.ts";
+
+// Long incidents, one after the other. Four of six trustees are in the charter at any time.
+
+const MEMBERS = 4;
+const THRESHOLD = 3;
+const DEADLINE_MS = 8_000;
+const DAYS_MS = (LIMITS.charterGraceSeconds + 3_600) * 1_000;
+const PATIENCE_SECONDS = 180;
+
+function membersOf({ nodes, tally }: World): NodeSeat[] {
+  return nodes.filter(({ identity }) => tally.config.set.byPeerId.has(identity.peerId));
+}
+
+function newIds({ clock }: World, count: number): string[] {
+  return Array.from({ length: count }, (_, i) => `tx-${Math.round(clock.monotonicMs())}-${i}`);
+}
+
+/** Some 50 ids a second. Each client asks until it has an answer. */
+async function vote(world: World, voters: readonly NodeSeat[], txIds: readonly string[]) {
+  for (const seat of voters)
+    for (const [i, txId] of txIds.entries()) {
+      const cast = { atMs: 20 * i, node: seat.index, txId, value: 7n, mistake: null };
+      world.clients.push(startClient(world, seat, cast));
+    }
+  await world.clock.advance(20 * txIds.length + 500);
+}
+
+/** @param awaited names what has yet to happen */
+async function until({ clock, witness }: World, awaited: () => readonly string[]) {
+  for (let seconds = 0; witness.findings.length === 0; seconds++) {
+    await clock.advance(1_000);
+    witness.lookAtTrustees();
+    const [open] = awaited();
+    if (open === undefined) return;
+    if (seconds === PATIENCE_SECONDS) witness.accuse("settles", open);
+  }
+}
+
+/** Lets a day pass at no cost: all processes stand still meanwhile, and the chain makes no block. */
+async function skipDay(world: World) {
+  const processes = [...world.nodes, ...world.submitters].flatMap(({ process }) => process ?? []);
+  world.trace.note("25 hours pass");
+  for (const process of processes) process.pause();
+  world.stopMining();
+  await world.clock.advance(DAYS_MS);
+  world.mine();
+  for (const process of processes) process.resume();
+}
+
+/** Puts a charter of these trustees in force, and waits until the running nodes go by it. */
+async function seat(world: World, seats: readonly NodeSeat[]) {
+  const { set } = await world.etcdServer.readConfig();
+  const trustees = seats.map(({ identity }) => identity.trustee);
+  const signers = set.trustees.map(({ peerId }) => world.placeOf(peerId));
+  await enact(world, unwrap(successorOf(set, { trustees, threshold: THRESHOLD })), signers);
+  const isBehind = ({ service }) => service !== null && service.set.epoch <= set.epoch;
+  await until(world, () => seats.filter(isBehind).map(({ name }) => `${name} lacks the charter`));
+}
+
+/** A server is away while ids pile up, and the submitters restart meanwhile. */
+const awayWithBacklog = (server: "rpc" | "pg") => async (world: World, random: SeededRandom) => {
+  const fault = faultOf(server === "rpc" ? "rpc-down" : "pg-cut", 0, 0);
+  world.weather.on.add(fault);
+  await vote(world, membersOf(world), newIds(world, pick(random, [20, 250])));
+  await world.clock.advance(2 * DEADLINE_MS);
+  if (random.next() < 0.4) await skipDay(world);
+  for (const submitter of world.submitters) submitter.crash(0, "restarted");
+  await world.clock.advance(DEADLINE_MS);
+  world.weather.on.delete(fault);
+};
+
+export const INCIDENTS = {
+  /** Half of the trustees are away for two deadlines, in the middle of work. */
+  async outage(world: World, random: SeededRandom) {
+    const members = random.shuffled(membersOf(world));
+    const txIds = newIds(world, pick(random, [20, 250]));
+    const voting = vote(world, members, txIds);
+    world.clock.schedule(random.below(20 * txIds.length), () => {
+      for (const away of members.slice(0, 2)) away.crash(2 * DEADLINE_MS, "an outage");
+    });
+    await voting;
+  },
+  "chain outage": awayWithBacklog("rpc"),
+  "database outage": awayWithBacklog("pg"),
+
+  /** The contract takes a charter whose two newcomers do not run, while ids are open. */
+  async "late newcomers"(world: World, random: SeededRandom) {
+    const before = random.shuffled(membersOf(world));
+    const newcomers = world.nodes.filter((one) => !before.includes(one));
+    for (const newcomer of newcomers) newcomer.retire();
+    const txIds = newIds(world, pick(random, [1, 12]));
+    await vote(world, before.slice(0, 1), txIds);
+    await seat(world, [...before.slice(0, 2), ...newcomers]);
+    await vote(world, before.slice(1), txIds);
+    // All of the previous charter's trustees run, and the contract takes their signatures.
+    const unpaid = () => txIds.filter((txId) => !world.witness.onChain.has(txId));
+    await until(world, () =>
+      unpaid().map((txId) => `${txId} is not paid while its charter counts`),
+    );
+    if (random.next() < 0.5) await skipDay(world);
+    for (const newcomer of newcomers) {
+      newcomer.isRetired = false;
+      newcomer.start();
+    }
+  },
+};
+
+export type Incident = keyof typeof INCIDENTS;
+
+/** @param incidents default: up to three, drawn from the seed */
+export function badDayPlan(seed: number, incidents?: readonly Incident[]): Plan {
+  const random = prng(seed);
+  const names = Object.keys(INCIDENTS) as Incident[];
+  return calmPlan({
+    seed,
+    trustees: MEMBERS + 2,
+    threshold: THRESHOLD + 1,
+    deadlineMs: DEADLINE_MS,
+    stormMs: 0,
+    incidents: incidents ?? Array.from({ length: 1 + random.below(3) }, () => pick(random, names)),
+  });
+}
+
+/** After each incident everything must settle, and at the end the cluster must take new work. */
+export async function playBadDay(world: World): Promise<void> {
+  const random = world.stream("bad day");
+  const settle = () => until(world, () => unsettled(world));
+  await seat(world, world.nodes.slice(0, MEMBERS));
+  for (const name of world.plan.incidents ?? []) {
+    await settle();
+    if (world.witness.findings.length > 0) return;
+    world.trace.note(`incident: ${name}`);
+    await INCIDENTS[name](world, random);
+  }
+  await settle();
+  const txIds = newIds(world, 1);
+  await vote(world, membersOf(world), txIds);
+  await until(world, () => txIds.filter((txId) => !world.witness.onChain.has(txId)));
+  await settle();
+}
