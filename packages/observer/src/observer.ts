@@ -8,6 +8,7 @@ import { observerGauges } from "./metrics.ts";
 import { Scanner } from "./source/scanner.ts";
 import type { ObserverState } from "./state.ts";
 import { Agenda } from "./voting/agenda.ts";
+import { Intake } from "./voting/intake.ts";
 import { Voter } from "./voting/voter.ts";
 
 const RETRY_MS = 1_000;
@@ -15,7 +16,7 @@ const RETRY_MS = 1_000;
 /**
  * Connects the steps. The scanner and the voter run side by side, so an outage stops only one.
  *
- *     endpoints → AgreedSource → Scanner → state file → Agenda → Voter → node
+ *     endpoints → AgreedSource → Scanner → Intake → Agenda → Voter → node
  */
 export class Observer {
   readonly #connections: Connections;
@@ -26,21 +27,14 @@ export class Observer {
   #failedReads = 0;
 
   constructor({ source }: ObserverSettings, state: ObserverState, connections: Connections) {
-    const { clock, route, metrics } = connections;
+    const { clock, metrics } = connections;
     const agenda = new Agenda(clock);
     agenda.add(state.openEvents());
     this.#connections = connections;
     this.#pollMs = source.pollMs;
     this.#agenda = agenda;
-    this.#scanner = new Scanner(
-      { route, recheckMs: source.recheckMs },
-      {
-        ...connections,
-        state,
-        onEvents: (events) => agenda.add(events),
-        onWithdrawn: (event) => agenda.remove(event),
-      },
-    );
+    const sink = new Intake({ ...connections, state, agenda });
+    this.#scanner = new Scanner(source, { ...connections, state: state.scan, sink });
     this.#voter = new Voter({ ...connections, state, agenda });
     const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;
     observerGauges(metrics, {
@@ -49,7 +43,12 @@ export class Observer {
       openEvents: () => agenda.size,
       oldestOpenSeconds: () =>
         secondsSince(
-          agenda.entries().reduce((least, { seenMs }) => Math.min(least, seenMs), Infinity),
+          agenda
+            .entries()
+            .reduce(
+              (least, { seenMs }) => Math.min(least, seenMs),
+              state.scan.oldestLeadMs() ?? Infinity,
+            ),
         ),
     });
   }
@@ -67,6 +66,7 @@ export class Observer {
     };
     await Promise.all([
       repeat(() => this.read(signal)),
+      repeat(() => this.audit(signal)),
       repeat(() => this.vote(signal)),
       repeat(() => this.#listen(signal)),
     ]);
@@ -75,17 +75,28 @@ export class Observer {
 
   /** One step of the scanner. @returns the pause before the next, in ms */
   async read(signal: AbortSignal): Promise<number> {
+    const isFull = this.#agenda.size >= OBSERVER_LIMITS.openEventsMax;
     const isBehind = await this.#check("source", () => {
-      if (this.#agenda.size < OBSERVER_LIMITS.openEventsMax) return this.#scanner.scan(signal);
+      if (!isFull) return this.#scanner.scan(signal);
       throw new Doubt(
         `reading pauses until some of ${this.#agenda.size} open events are confirmed`,
       );
     });
+    const hasRecheck =
+      isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
+    // Also while the next range is in dispute, since that does not concern the earlier leads.
+    const leads = isFull ? "done" : await this.#scanner.verify(signal);
     if (isBehind === null)
       return backoffMs(this.#failedReads++, this.#pollMs, OBSERVER_LIMITS.retryMsMax);
     this.#failedReads = 0;
-    const hasMore = isBehind || (await this.#check("recheck", () => this.#scanner.recheck(signal)));
-    return hasMore ? 0 : this.#pollMs;
+    if (leads === "refused") return this.#pollMs;
+    return isBehind || hasRecheck || leads === "more" ? 0 : this.#pollMs;
+  }
+
+  /** One step of the audit. @returns the pause before the next, in ms */
+  async audit(signal: AbortSignal): Promise<number> {
+    await this.#scanner.audit(signal);
+    return this.#pollMs;
   }
 
   /** One round of the voter. @returns the pause before the next, in ms */

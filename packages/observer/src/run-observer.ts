@@ -50,6 +50,7 @@ async function observe(
       "destination.chainId": route.destinationChainId,
       "destination.consumer": route.consumer,
     });
+    state.followStartBlock(logger);
     await server.start();
     if (fromBlock !== undefined) {
       const next = state.cursor().block + 1;

@@ -1,8 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
-import { FIRST_ATTEMPT } from "@quorate/chain-evm";
-import type { Hex } from "@quorate/ports";
+import type { Hex, Logger } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { ObserverError } from "./errors.ts";
+import { type Cursor, ScanState, URGENT } from "./source/scan-state.ts";
 
 const FORMAT: SqliteFormat = {
   name: "the observer's state",
@@ -25,6 +25,32 @@ const FORMAT: SqliteFormat = {
   },
 };
 
+/**
+ * These are no migration, so that release 0.2.0 still opens the file. It ignores them.
+ * - `verified`: transactions whose events are as their receipts have them. The triggers remove the
+ *   mark when 0.2.0 changes those events.
+ * - `superseded`: events that 0.2.0 had stored, and that the receipts contradict.
+ */
+const ADDITIONS = `
+  CREATE INDEX IF NOT EXISTS event_of_transaction ON event (transaction_hash);
+  CREATE TABLE IF NOT EXISTS verified (transaction_hash TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
+  CREATE TRIGGER IF NOT EXISTS event_added AFTER INSERT ON event BEGIN
+    DELETE FROM verified WHERE transaction_hash = new.transaction_hash;
+  END;
+  CREATE TRIGGER IF NOT EXISTS event_removed AFTER DELETE ON event BEGIN
+    DELETE FROM verified WHERE transaction_hash = old.transaction_hash;
+  END;
+  CREATE TABLE IF NOT EXISTS superseded (
+    transaction_hash TEXT NOT NULL, key TEXT NOT NULL, hash TEXT NOT NULL,
+    PRIMARY KEY (transaction_hash, key, hash)
+  ) STRICT;`;
+
+const EVENT_COLUMNS =
+  "key, hash, block, transaction_hash AS transactionHash, seen_ms AS seenMs, attempt";
+const IS_VERIFIED =
+  "EXISTS (SELECT 1 FROM verified WHERE transaction_hash = event.transaction_hash)";
+const START_BLOCK = "source.startBlock";
+
 /** Gives an error of SQLite the file's name and the remedy. A damaged page shows only when it is read. */
 export function explainStateError(path: string, error: unknown): unknown {
   return error instanceof Error && "errcode" in error
@@ -45,15 +71,14 @@ export interface OpenEvent extends SourceEvent {
   readonly attempt: number;
 }
 
-export interface Cursor {
-  /** The last block whose events are stored. Its hash and time are null until one has been read. */
-  readonly block: number;
-  readonly hash: Hex | null;
-  readonly timeMs: number | null;
-  /** The last block that was read a second time. */
-  readonly rechecked: number;
-  /** The source has replaced that block, although it counted as final. */
-  readonly isReorged: boolean;
+export interface StoredEvent extends OpenEvent {
+  readonly isOpen: boolean;
+}
+
+/** What release 0.2.0 had stored under a key, and may have voted. */
+export interface SupersededEvent {
+  readonly key: Hex;
+  readonly hash: Hex;
 }
 
 /**
@@ -61,18 +86,19 @@ export interface Cursor {
  * only repeats work, because the node's journal allows one value for each id.
  */
 export class ObserverState {
+  readonly scan: ScanState;
   readonly #path: string;
   readonly #database: DatabaseSync;
+  readonly #startBlock: number;
 
-  /** @param startBlock the first block to read, if the file is new */
+  /** @param startBlock the first block to read, if the file is new. See `followStartBlock` */
   constructor(path: string, startBlock: number) {
     this.#path = path;
+    this.#startBlock = startBlock;
     this.#database = openSqlite(path, FORMAT, "exclusive");
-    this.#database
-      .prepare(
-        "INSERT INTO cursor SELECT ?, NULL, NULL, ?, 0 WHERE NOT EXISTS (SELECT 1 FROM cursor)",
-      )
-      .run(startBlock - 1, startBlock - 1);
+    this.#database.exec(ADDITIONS);
+    this.scan = new ScanState(this.#database, startBlock);
+    this.#requireReceiptsOfOpenEvents();
   }
 
   /** Ties the file to what its events depend on. @throws ObserverError if it was made for something else */
@@ -80,8 +106,7 @@ export class ObserverState {
     const select = this.#database.prepare("SELECT value FROM binding WHERE name = ?");
     const insert = this.#database.prepare("INSERT OR REPLACE INTO binding VALUES (?, ?)");
     // A mistake in the configuration may be corrected until the first block has been read.
-    const hasEvents = this.#database.prepare("SELECT 1 FROM event LIMIT 1").get() !== undefined;
-    const isUsed = hasEvents || this.cursor().hash !== null;
+    const isUsed = this.#isUsed();
     for (const [name, value] of Object.entries(facts)) {
       const stored = select.get(name)?.["value"];
       if (stored === String(value)) continue;
@@ -93,54 +118,103 @@ export class ObserverState {
     }
   }
 
-  cursor(): Cursor {
-    const { reorged, ...rest } = this.#database
-      .prepare("SELECT block, hash, time_ms AS timeMs, rechecked, reorged FROM cursor")
-      .get() as Omit<Cursor, "isReorged"> & { reorged: number };
-    return { ...rest, isReorged: reorged === 1 };
-  }
-
-  /** The stored hash of an event, open or closed. */
-  hashOf(key: Hex): string | null {
-    const row = this.#database.prepare("SELECT hash FROM event WHERE key = ?").get(key);
-    return row === undefined ? null : String(row["hash"]);
-  }
-
-  /** Moves the cursor and stores new events, atomically. */
-  advance(cursor: Cursor, events: readonly SourceEvent[], seenMs: number): readonly OpenEvent[] {
-    const insert = this.#database.prepare("INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, 1)");
-    return atomically(this.#database, () => {
-      this.setCursor(cursor);
-      return events.map(({ key, hash, block, transactionHash }) => {
-        insert.run(key, hash, block, transactionHash, seenMs, FIRST_ATTEMPT);
-        return { key, hash, block, transactionHash, seenMs, attempt: FIRST_ATTEMPT };
-      });
+  /**
+   * Applies a changed `source.startBlock`. A lower one is read from. Before a higher one nothing gets
+   * another vote, because an older consumer may have paid it. Call it after `bind`.
+   */
+  followStartBlock(logger: Logger): void {
+    const database = this.#database;
+    const startBlock = this.#startBlock;
+    const row = database.prepare("SELECT value FROM binding WHERE name = ?").get(START_BLOCK);
+    const before = row === undefined ? null : Number(row["value"]);
+    if (before === startBlock) return;
+    // Release 0.2.0 did not store the setting. Until it has read a block, its cursor tells.
+    const isLowered = before === null ? !this.#isUsed() : startBlock < before;
+    const dropped = atomically(database, () => {
+      database
+        .prepare("INSERT OR REPLACE INTO binding VALUES (?, ?)")
+        .run(START_BLOCK, String(startBlock));
+      if (isLowered && startBlock <= this.cursor().block) this.scan.moveTo(startBlock);
+      this.scan.dropBefore(startBlock);
+      return database.prepare("DELETE FROM event WHERE open = 1 AND block < ?").run(startBlock)
+        .changes;
     });
+    if (before !== null) logger.info("source.startBlock has changed", { before, startBlock });
+    if (dropped > 0)
+      logger.warn(
+        "open events before source.startBlock get no more votes: lower it to read them again",
+        {
+          events: Number(dropped),
+          startBlock,
+        },
+      );
   }
 
-  setCursor({ block, hash, timeMs, rechecked, isReorged }: Cursor): void {
-    this.#database
-      .prepare("UPDATE cursor SET block = ?, hash = ?, time_ms = ?, rechecked = ?, reorged = ?")
-      .run(block, hash, timeMs, rechecked, Number(isReorged));
+  cursor(): Cursor {
+    return this.scan.cursor();
   }
 
-  /** Makes this the next block to read, and forgets the events from it on. */
+  /** Makes this the next block to read, and forgets the events from it on. It lifts the stop after a reorg. */
   restartAt(next: number): void {
-    const before = this.cursor();
-    const block = next - 1;
-    const rechecked = block > before.block ? block : Math.min(before.rechecked, block);
     atomically(this.#database, () => {
       this.#database.prepare("DELETE FROM event WHERE block >= ?").run(next);
-      this.setCursor({ block, hash: null, timeMs: null, rechecked, isReorged: false });
+      this.scan.moveTo(next);
+      this.scan.setCursor({ ...this.cursor(), isReorged: false });
     });
   }
 
-  /** In the order of the chain. */
+  isVerified(transactionHash: Hex): boolean {
+    const select = this.#database.prepare("SELECT 1 FROM verified WHERE transaction_hash = ?");
+    return select.get(transactionHash) !== undefined;
+  }
+
+  /** A transaction's events, open or closed, verified or not. */
+  eventsOf(transactionHash: Hex): readonly StoredEvent[] {
+    const rows: unknown = this.#database
+      .prepare(`SELECT ${EVENT_COLUMNS}, open FROM event WHERE transaction_hash = ?`)
+      .all(transactionHash);
+    return (rows as (OpenEvent & { open: number })[]).map(({ open, ...event }) => ({
+      ...event,
+      isOpen: open === 1,
+    }));
+  }
+
+  /** Replaces a transaction's events by those of its receipt, atomically. */
+  storeVerified(
+    transactionHash: Hex,
+    events: readonly StoredEvent[],
+    superseded: readonly SupersededEvent[],
+  ): void {
+    const database = this.#database;
+    const insert = database.prepare("INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?)");
+    const supersede = database.prepare("INSERT OR IGNORE INTO superseded VALUES (?, ?, ?)");
+    const restore = database.prepare(
+      "DELETE FROM superseded WHERE transaction_hash = ? AND hash = ?",
+    );
+    atomically(database, () => {
+      database.prepare("DELETE FROM event WHERE transaction_hash = ?").run(transactionHash);
+      for (const { key, hash, block, seenMs, attempt, isOpen } of events)
+        insert.run(key, hash, block, transactionHash, seenMs, attempt, Number(isOpen));
+      // An orphaned transaction may have returned in a later block.
+      for (const { hash } of events) restore.run(transactionHash, hash);
+      for (const { key, hash } of superseded) supersede.run(transactionHash, key, hash);
+      if (events.length > 0)
+        database.prepare("INSERT INTO verified VALUES (?)").run(transactionHash);
+    });
+  }
+
+  supersededOf(transactionHash: Hex): readonly SupersededEvent[] {
+    const rows: unknown = this.#database
+      .prepare("SELECT key, hash FROM superseded WHERE transaction_hash = ?")
+      .all(transactionHash);
+    return rows as SupersededEvent[];
+  }
+
+  /** The open events that receipts have verified, in the order of the chain. */
   openEvents(): readonly OpenEvent[] {
     const rows: unknown = this.#database
       .prepare(
-        `SELECT key, hash, block, transaction_hash AS transactionHash, seen_ms AS seenMs, attempt
-         FROM event WHERE open = 1 ORDER BY block, rowid`,
+        `SELECT ${EVENT_COLUMNS} FROM event WHERE open = 1 AND ${IS_VERIFIED} ORDER BY block, rowid`,
       )
       .all();
     return rows as OpenEvent[];
@@ -154,7 +228,36 @@ export class ObserverState {
     this.#database.prepare("UPDATE event SET open = 0 WHERE key = ?").run(key);
   }
 
+  closeTransaction(transactionHash: Hex): void {
+    this.#database
+      .prepare("UPDATE event SET open = 0 WHERE transaction_hash = ?")
+      .run(transactionHash);
+  }
+
   close(): void {
     this.#database.close();
+  }
+
+  #isUsed(): boolean {
+    const hasEvents = this.#database.prepare("SELECT 1 FROM event LIMIT 1").get() !== undefined;
+    return hasEvents || this.cursor().hash !== null;
+  }
+
+  /** Release 0.2.0 took its events from `eth_getLogs`, so they are only leads. */
+  #requireReceiptsOfOpenEvents(): void {
+    const rows: unknown = this.#database
+      .prepare(`SELECT ${EVENT_COLUMNS} FROM event WHERE open = 1 AND NOT ${IS_VERIFIED}`)
+      .all();
+    const leads = (rows as OpenEvent[]).map(({ block, transactionHash, seenMs }) => ({
+      block,
+      transactionHash,
+      seenMs,
+      listings: {},
+      isRecovered: false,
+      dueMs: URGENT,
+      failures: 0,
+      problem: null,
+    }));
+    atomically(this.#database, () => this.scan.addLeads(leads));
   }
 }

@@ -155,6 +155,13 @@ export function isIndexing(words: string): boolean {
   return /indexing is in progress/.test(words);
 }
 
+/** Whether an endpoint says by an error, and not by null, that it knows no such transaction. */
+export function isTransactionMissing(words: string): boolean {
+  return /^not found$|unknown transaction|\b(?:transaction|tx|receipt)\b.{0,80}\bnot found/m.test(
+    words,
+  );
+}
+
 const METHOD_MISSING_CODE = -32_601;
 
 /** Whether an endpoint lacks the method, or keeps it from this user. */

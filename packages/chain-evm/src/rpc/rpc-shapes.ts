@@ -37,7 +37,7 @@ export function readQuantity(value: unknown, what: string): bigint {
 }
 
 /** Bytes of exactly this length. */
-function readBytes(value: unknown, sizeBytes: number, what: string): Hex {
+export function readBytes(value: unknown, sizeBytes: number, what: string): Hex {
   const hex = parseHex(value);
   if (hex === null || hex.length !== 2 + 2 * sizeBytes) throw bad(what);
   return hex;
@@ -63,7 +63,7 @@ export function readBlock(value: unknown): BlockRef | null {
   };
 }
 
-function readEvent(value: Readonly<Record<string, unknown>>): EventShape {
+export function readEvent(value: Readonly<Record<string, unknown>>): EventShape {
   const { topics } = value;
   if (!Array.isArray(topics) || topics.length > 4) throw bad("log topics");
   return {

@@ -1,15 +1,22 @@
-import { isRecord } from "@quorate/core";
 import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/ports";
-import { createRpcEndpoint, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import { isRateLimited } from "../rpc/rpc-errors.ts";
 import {
-  quantity,
-  readBlock,
-  readData,
-  readLogs,
-  readQuantity,
-  readReceipt,
-} from "../rpc/rpc-shapes.ts";
+  createRpcEndpoint,
+  isRefusal,
+  malformed,
+  type RpcCall,
+  RpcFailure,
+} from "../rpc/json-rpc.ts";
+import { isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";
+import { quantity, readBlock, readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import {
+  listOf,
+  readHeader,
+  readListedLogs,
+  readSourceReceipt,
+  type SourceHeader,
+  type SourceLog,
+  type SourceReceipt,
+} from "./source-shapes.ts";
 
 export interface LogEndpointOptions {
   readonly url: string;
@@ -24,15 +31,6 @@ export interface LogEndpointOptions {
   readonly rangeBlocksMax: number;
 }
 
-/** What all clients report alike of a log. They differ in its `logIndex`. */
-export interface SourceLog {
-  readonly block: number;
-  readonly address: Hex;
-  readonly transactionHash: Hex;
-  readonly topics: readonly Hex[];
-  readonly data: Hex;
-}
-
 /** The narrowest limit that providers commonly set. */
 const RANGE_BLOCKS_FIRST = 10;
 /** A provider may cut a long list without an error. So a list of this length is asked for in halves. */
@@ -41,6 +39,8 @@ const LOGS_TRUSTED_MAX = 1_000;
 const REQUESTS_MAX = 64;
 /** A single block can't be split, and 20,000 logs of one block fit in this. */
 const RESPONSE_BYTES_MAX = 16 * 1_048_576;
+/** An endpoint that has failed at `eth_getBlockReceipts` is not asked for it during so many ms. */
+const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
 
 /**
  * One event's logs as one endpoint reports them. Nothing here is compared with another endpoint.
@@ -51,6 +51,8 @@ export class LogEndpoint {
   readonly label: string;
   readonly #options: LogEndpointOptions;
   readonly #call: RpcCall;
+  readonly #clock: Clock;
+  #blockReceiptsAtMs = Number.NEGATIVE_INFINITY;
   #rangeBlocks: number;
   #hasMetLimit = false;
   #isVerified = false;
@@ -62,6 +64,7 @@ export class LogEndpoint {
     );
     this.label = rpc.label;
     this.#call = rpc.call;
+    this.#clock = dependencies.clock;
     this.#options = options;
     this.#rangeBlocks = Math.min(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
   }
@@ -75,9 +78,15 @@ export class LogEndpoint {
   async finalBlock(options: AbortOptions): Promise<number> {
     if (!this.#isVerified) await this.#verify(options);
     const { finality } = this.#options;
-    if (finality.kind !== "confirmations")
+    if (finality.kind === "confirmations")
+      return Number((await this.block("latest", options)).number) - finality.blocks;
+    try {
       return Number((await this.block(finality.kind, options)).number);
-    return Number((await this.block("latest", options)).number) - finality.blocks;
+    } catch (error) {
+      if (!isRefusal(error) || isAboutRate(error)) throw error;
+      const advice = `If the chain has no tag ${finality.kind}, set source.finality to a number of confirmations`;
+      throw new RpcFailure("error", `${error.message}. ${advice}`, { cause: error });
+    }
   }
 
   async block(
@@ -91,7 +100,22 @@ export class LogEndpoint {
     return block;
   }
 
-  /** The logs of these blocks, both included: by block, transaction hash and place in the transaction. */
+  /** A block with its transactions, and what its bloom says of the event. */
+  async header(block: number, options: AbortOptions): Promise<SourceHeader> {
+    if (!this.#isVerified) await this.#verify(options);
+    const tag = quantity(BigInt(block));
+    const answer = await this.#call("eth_getBlockByNumber", [tag, false], options);
+    if (answer === null) throw new RpcFailure("error", `it has no block ${block}`);
+    const header = readHeader(answer, this.#options);
+    if (header.block !== block) throw malformed("is another block");
+    return header;
+  }
+
+  /**
+   * What the endpoint's index lists for these blocks, both included: by block, transaction hash and
+   * place in the transaction. An index may omit logs and keep orphaned ones, so take ordinals and
+   * content from `receipt`.
+   */
   async logs(from: number, to: number, options: AbortOptions): Promise<readonly SourceLog[]> {
     const pages: (readonly SourceLog[])[] = [];
     let next = from;
@@ -104,25 +128,62 @@ export class LogEndpoint {
       pages.push(page);
       next = last + 1;
     }
-    const logs = pages.flat();
-    // An index may keep the orphaned copy of a log, which would count as a second event.
-    if (hasTwoValues(logs.map((log) => [log.transactionHash, log.block])))
-      throw malformed("has a transaction in two blocks");
-    return logs;
+    return pages.flat();
   }
 
-  /** A transaction's logs from its receipt, which does not depend on the endpoint's index of logs. */
+  /** A transaction's receipt. Null if the endpoint has none, which it may have pruned. */
+  async receipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
+    const answer = await this.#call("eth_getTransactionReceipt", [transactionHash], options).catch(
+      (error: unknown) => {
+        if (isRefusal(error) && isTransactionMissing(error.words)) return null;
+        throw error;
+      },
+    );
+    const receipt = readSourceReceipt(answer, this.#options);
+    if (receipt !== null && receipt.transactionHash !== transactionHash)
+      throw malformed("is another transaction's receipt");
+    return receipt;
+  }
+
+  /** False for a while after the endpoint has failed at `blockReceipts`. */
+  get servesBlockReceipts(): boolean {
+    return this.#clock.monotonicMs() >= this.#blockReceiptsAtMs;
+  }
+
+  /**
+   * The usable receipts of a block, in one call. The list may lack any of them, and is empty if the
+   * endpoint does not serve the method: ask for those that are missing by `receipt`.
+   */
+  async blockReceipts(block: number, options: AbortOptions): Promise<readonly SourceReceipt[]> {
+    if (!this.servesBlockReceipts) return [];
+    try {
+      const answer = await this.#call("eth_getBlockReceipts", [quantity(BigInt(block))], options);
+      return listOf(answer).flatMap((one) => this.#usableReceipt(one) ?? []);
+    } catch (error) {
+      if (!(error instanceof RpcFailure)) throw error;
+      this.#blockReceiptsAtMs = this.#clock.monotonicMs() + BLOCK_RECEIPTS_PAUSE_MS;
+      return [];
+    }
+  }
+
+  /** A transaction's logs from its receipt. It rejects without one, since that does not mean "no logs". */
   async logsOfTransaction(
     transactionHash: Hex,
     options: AbortOptions,
   ): Promise<readonly SourceLog[]> {
-    const { address, topic } = this.#options;
-    const answer = await this.#call("eth_getTransactionReceipt", [transactionHash], options);
-    const receipt = readReceipt(answer, transactionHash, readData(address, "address"));
-    if (receipt === null) return [];
-    return receipt.logs
-      .filter(({ topics }) => topics[0] === topic)
-      .map((log) => ({ ...log, block: Number(receipt.blockNumber), transactionHash }));
+    const receipt = await this.receipt(transactionHash, options);
+    if (receipt === null) throw new RpcFailure("error", `it has no receipt of ${transactionHash}`);
+    return receipt.logs;
+  }
+
+  /** One bad receipt must not spoil the others of its block. */
+  #usableReceipt(answer: unknown): SourceReceipt | null {
+    try {
+      return readSourceReceipt(answer, this.#options);
+    } catch (error) {
+      if (error instanceof RpcFailure) return null;
+      throw error;
+    }
   }
 
   async #verify(options: AbortOptions): Promise<void> {
@@ -154,11 +215,8 @@ export class LogEndpoint {
       if (error.kind === "unreachable") throw error;
       return null;
     }
-    const logs = readSourceLogs(answer);
-    const isAsked = (log: SourceLog): boolean =>
-      log.address === address && log.topics[0] === topic && log.block >= from && log.block <= to;
-    if (!logs.every(isAsked)) throw malformed("has a log that was not asked for");
-    if (logs.length >= LOGS_TRUSTED_MAX && blocks > 1) {
+    const logs = readListedLogs(answer, this.#options, { from, to });
+    if (listOf(answer).length >= LOGS_TRUSTED_MAX && blocks > 1) {
       this.#narrow(blocks);
       return null;
     }
@@ -180,32 +238,4 @@ export class LogEndpoint {
 /** Narrower ranges would mean more requests, and make such a refusal worse. */
 function isAboutRate({ httpStatus, words }: RpcFailure): boolean {
   return (httpStatus === 429 || isRateLimited(words)) && !/range|results|blocks/.test(words);
-}
-
-/** Whether any key is paired with two different values. */
-function hasTwoValues(pairs: readonly (readonly [key: unknown, value: unknown])[]): boolean {
-  const last = new Map(pairs);
-  return pairs.some(([key, value]) => last.get(key) !== value);
-}
-
-/** A repeated log is refused, because it would count as a second event of its transaction. */
-function readSourceLogs(answer: unknown): readonly SourceLog[] {
-  const indexed = readLogs(answer).map(({ block, txHash, ...event }, at) => {
-    const raw: unknown = Array.isArray(answer) ? answer[at] : null;
-    if (!isRecord(raw) || raw["removed"] === true) throw malformed("has a removed log");
-    const log: SourceLog = { ...event, block: Number(block), transactionHash: txHash };
-    const index = Number(readQuantity(raw["logIndex"], "logIndex"));
-    return { log, index, blockHash: raw["blockHash"] };
-  });
-  const places = new Set(indexed.map(({ log, index }) => `${log.transactionHash}/${index}`));
-  if (places.size < indexed.length) throw malformed("has a log twice");
-  if (hasTwoValues(indexed.map(({ log, blockHash }) => [log.block, blockHash])))
-    throw malformed("has logs of two blocks of one height");
-  indexed.sort(
-    (a, b) =>
-      a.log.block - b.log.block ||
-      a.log.transactionHash.localeCompare(b.log.transactionHash, "en") ||
-      a.index - b.index,
-  );
-  return indexed.map(({ log }) => log);
 }

@@ -1,41 +1,52 @@
-import { gather, type LogEndpoint, type SourceLog } from "@quorate/chain-evm/source";
+import type { SourceHeader } from "@quorate/chain-evm/internal";
+import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
-import { Doubt, messageOf } from "../errors.ts";
-import type { Health } from "../health.ts";
+import { Doubt } from "../errors.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
-import type { ObserverCounters } from "../metrics.ts";
+import { type Lead, leadsOf } from "./lead.ts";
+import { type Answer, Panel, type PanelDependencies } from "./panel.ts";
+import { logsOf, type Ruling, verifyBlock } from "./receipts.ts";
 
-/** Consecutive final blocks, as enough endpoints report them. */
-export interface Range {
-  /** Its last block, with that block's hash and time. */
+/** Consecutive final blocks. */
+interface Bounds {
+  /** The last block, with its hash and time. */
   readonly block: number;
   readonly hash: Hex;
   readonly timeMs: number;
-  /** The hash of the block before the range. Null before block 0. */
+  /** The hash of the block before the first. Null before block 0. */
   readonly parentHash: Hex | null;
+}
+
+/** Blocks on which a quorum agrees, with each transaction that any endpoint lists in them. */
+export interface Survey extends Bounds {
+  readonly leads: readonly Lead[];
+}
+
+/** Blocks with their logs, as the receipts of a quorum have them. */
+export interface Range extends Bounds {
   readonly logs: readonly SourceLog[];
 }
 
-interface Answer<T> {
-  readonly endpoint: LogEndpoint;
-  readonly value: T;
+interface Listing {
+  readonly bounds: Bounds;
+  readonly logs: readonly SourceLog[];
 }
 
-export interface AgreedSourceDependencies {
-  readonly clock: Clock;
-  readonly health: Health;
-  readonly counters: ObserverCounters;
-}
+export type AgreedSourceDependencies = PanelDependencies;
+
+/** Whom a read asks: the endpoints that answered the last poll in time, or also the slow ones. */
+export type Audience = "prompt" | "all";
 
 /** The source chain as a quorum of its endpoints reports it. Each read rejects with Doubt without one. */
 export class AgreedSource {
-  readonly #endpoints: readonly LogEndpoint[];
-  readonly #quorum: number;
-  readonly #deps: AgreedSourceDependencies;
+  readonly panel: Panel;
+  readonly #clock: Clock;
   /** Each endpoint's own final block. It is not asked about later blocks. */
   #finals: readonly Answer<number>[] = [];
   /** For each endpoint that is behind: the final block that it has yet to reach, and since when. */
   readonly #behind = new Map<LogEndpoint, { readonly block: number; readonly sinceMs: number }>();
+  /** Those that did not list the last range for which they were asked. */
+  readonly #unheard = new Set<LogEndpoint>();
   #previousFinal = -1;
   /** The last range, if it did not pass: too few endpoints served it, or they disputed it. */
   #failed: { readonly from: number; readonly to: number; isDisputed: boolean } | null = null;
@@ -46,18 +57,19 @@ export class AgreedSource {
     quorum: number,
     dependencies: AgreedSourceDependencies,
   ) {
-    this.#endpoints = endpoints;
-    this.#quorum = quorum;
-    this.#deps = dependencies;
+    this.panel = new Panel(endpoints, quorum, dependencies);
+    this.#clock = dependencies.clock;
   }
 
   /** The newest block that a quorum calls final. */
   async finalBlock(signal: AbortSignal): Promise<number> {
-    this.#finals = await this.#ask(
-      this.#endpoints,
-      (one, options) => one.finalBlock(options),
+    this.#finals = await this.panel.ask<number>(
+      this.panel.endpoints,
+      {
+        put: (endpoint, options) => endpoint.finalBlock(options),
+        isEnough: (sofar) => this.#canSpareSlowEndpoints(sofar.map(({ value }) => value)),
+      },
       signal,
-      (sofar) => this.#canSpareSlowEndpoints(sofar.map(({ value }) => value)),
     );
     const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));
     this.#previousFinal = final;
@@ -65,38 +77,106 @@ export class AgreedSource {
     return final;
   }
 
-  /** Reads from a block on, as far as the providers' limits allow. @param last at most the latest `finalBlock` */
-  async read(from: number, last: number, signal: AbortSignal): Promise<Range> {
+  /** The endpoints that may be asked about a block: none of them has denied that it is final. */
+  endpointsAt(block: number, audience: Audience): readonly LogEndpoint[] {
+    return this.panel.endpoints.filter((endpoint) => {
+      const final = this.#finals.find((answer) => answer.endpoint === endpoint);
+      return final === undefined ? audience === "all" : final.value >= block;
+    });
+  }
+
+  /** Finds the leads from a block on, as far as the providers' limits allow. @param last at most the latest `finalBlock` */
+  async survey(
+    { from, last }: { readonly from: number; readonly last: number },
+    audience: Audience,
+    signal: AbortSignal,
+  ): Promise<Survey> {
+    const { panel } = this;
     const to = this.#endOfRange(from, last);
+    const mayBePruned = this.#previousFinal - from >= OBSERVER_LIMITS.unprunedBlocks;
+    const asked = this.endpointsAt(to, audience);
+    const agreeingOf = (answers: readonly Answer<Listing>[]): readonly Answer<Listing>[] =>
+      panel.agreeing(answers, ({ bounds }) => bounds);
+    // The slowest endpoint may be the only one with a log. One that keeps missing its turn must not
+    // delay each range, and is heard in the second reading.
+    const isPatient = audience === "all" || !asked.some((one) => this.#unheard.has(one));
     this.#failed = { from, to, isDisputed: false };
-    const answers = await this.#ask(
-      this.#finals.filter(({ value }) => value >= to).map(({ endpoint }) => endpoint),
-      (endpoint, options) => readRange(endpoint, from, to, options),
+    const answers = await panel.ask<Listing>(
+      asked,
+      {
+        put: (endpoint, options) => list(endpoint, { from, to, mayBePruned }, options),
+        isEnough: (sofar) => agreeingOf(sofar).length > 0,
+        graceMs: isPatient ? OBSERVER_LIMITS.listingGraceMs : OBSERVER_LIMITS.endpointGraceMs,
+      },
       signal,
-      (sofar) => largestGroup(sofar).length >= this.#quorum,
     );
+    for (const endpoint of asked) this.#unheard.add(endpoint);
+    for (const { endpoint } of answers) this.#unheard.delete(endpoint);
     this.#failed = { from, to, isDisputed: true };
-    const agreeing = largestGroup(answers);
-    const range = agreeing[0]?.value;
-    if (range === undefined || agreeing.length < this.#quorum) {
+    const agreeing = agreeingOf(answers);
+    const bounds = agreeing[0]?.value.bounds;
+    if (bounds === undefined) {
       const told = answers.map(
-        ({ endpoint, value }) => `${this.#nameOf(endpoint)} has ${summaryOf(value)}`,
+        ({ endpoint, value }) => `${panel.nameOf(endpoint)} has ${summaryOf(value.bounds)}`,
       );
       throw new Doubt(`the endpoints disagree on blocks ${from} to ${to}: ${told.join("; ")}`);
     }
-    const majority = agreeing.map(({ endpoint }) => endpoint);
-    for (const { endpoint, value } of answers.filter((answer) => !agreeing.includes(answer))) {
-      await this.#ruleOutOmission(from, range, value.logs, majority, signal);
-      this.#blame(endpoint, "contradicted", `it contradicts the others on blocks ${from} to ${to}`);
+    for (const answer of answers) {
+      const problem = `it contradicts the others on blocks ${from} to ${to}`;
+      if (agreeing.includes(answer)) panel.clear(answer.endpoint);
+      else panel.blame(answer.endpoint, "contradicted", problem);
     }
-    for (const endpoint of majority) this.#deps.health.report(this.#nameOf(endpoint), null);
     this.#failed = null;
-    return range;
+    const listed = answers.map(
+      ({ endpoint, value }) => [panel.nameOf(endpoint), value.logs] as const,
+    );
+    return { ...bounds, leads: leadsOf(new Map(listed)) };
+  }
+
+  /** Reads the receipts of leads in final blocks, all at once. Doubt is a verdict here, and no error. */
+  async verify(
+    leads: readonly Lead[],
+    audience: Audience,
+    signal: AbortSignal,
+  ): Promise<readonly Ruling[]> {
+    const blocks = Array.from(
+      Map.groupBy(leads, ({ block }) => block),
+      ([block, own]) =>
+        verifyBlock(this.panel, this.endpointsAt(block, audience), { block, leads: own }, signal),
+    );
+    return (await Promise.all(blocks)).flat();
+  }
+
+  /**
+   * Surveys and verifies a range, for a reader that stores nothing. One transaction in doubt fails it.
+   * @param last at most the latest `finalBlock`
+   */
+  async read(from: number, last: number, signal: AbortSignal): Promise<Range> {
+    const { leads, ...bounds } = await this.survey({ from, last }, "prompt", signal);
+    const found = new Map<Hex, readonly SourceLog[]>();
+    for (let at = 0; at < leads.length; at += OBSERVER_LIMITS.leadsAtOnce) {
+      const page = leads
+        .slice(at, at + OBSERVER_LIMITS.leadsAtOnce)
+        .filter(({ transactionHash }) => !found.has(transactionHash));
+      let rulings = await this.verify(page, "prompt", signal);
+      const open = rulings.filter(({ verdict }) => verdict.kind === "doubt");
+      const again = await this.verify(
+        open.map(({ lead }) => lead),
+        "all",
+        signal,
+      );
+      rulings = [...rulings.filter((ruling) => !open.includes(ruling)), ...again];
+      for (const { lead, verdict } of rulings) {
+        if (verdict.kind === "doubt") throw new Doubt(describeDoubt(lead, verdict.problem));
+        if (verdict.kind === "included") found.set(lead.transactionHash, logsOf(verdict));
+      }
+    }
+    return { ...bounds, logs: [...found.values()].flat().sort((a, b) => a.block - b.block) };
   }
 
   /** An endpoint that has stopped following the chain fails no request, since it is asked for no range. */
   #blameStuck(final: number): void {
-    const nowMs = this.#deps.clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs();
     for (const { endpoint, value } of this.#finals) {
       const behind = this.#behind.get(endpoint) ?? { block: final, sinceMs: nowMs };
       if (value >= behind.block) {
@@ -104,14 +184,15 @@ export class AgreedSource {
         continue;
       }
       this.#behind.set(endpoint, behind);
+      const problem = `its final block is ${value}, and the others' is ${final}`;
       if (nowMs - behind.sinceMs >= OBSERVER_LIMITS.endpointBehindMsMax)
-        this.#blame(endpoint, "failed", `its final block is ${value}, and the others' is ${final}`);
+        this.panel.blame(endpoint, "failed", problem);
     }
   }
 
   /** False while the quick endpoints make no progress, because one of them may be stuck or wrong. */
   #canSpareSlowEndpoints(finals: readonly number[]): boolean {
-    if (finals.length < this.#quorum || this.#failed !== null) return false;
+    if (finals.length < this.panel.quorum || this.#failed !== null) return false;
     const final = this.#reachedByQuorum(finals);
     return final > this.#previousFinal || final === Math.max(...finals);
   }
@@ -134,102 +215,46 @@ export class AgreedSource {
     return Math.min(last, from + blocks - 1);
   }
 
-  /**
-   * A log that only a minority reports is invented, or else omitted by the majority, whose providers
-   * may share a client and its bug. The majority's own receipts tell which.
-   */
-  async #ruleOutOmission(
-    from: number,
-    range: Range,
-    dissent: readonly SourceLog[],
-    majority: readonly LogEndpoint[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const agreed = Map.groupBy(range.logs, (log) => log.transactionHash);
-    const countOf = (hash: Hex): number => agreed.get(hash)?.length ?? 0;
-    const disputed = [...Map.groupBy(dissent, (log) => log.transactionHash)]
-      .filter(([hash, logs]) => logs.length > countOf(hash))
-      .slice(0, OBSERVER_LIMITS.receiptsMax);
-    for (const [hash] of disputed) {
-      const receipts = await this.#ask(
-        majority,
-        (one, options) => one.logsOfTransaction(hash, options),
-        signal,
-      );
-      for (const { endpoint, value } of receipts) {
-        const inRange = value.filter(({ block }) => block >= from && block <= range.block);
-        if (inRange.length > countOf(hash))
-          throw new Doubt(
-            `${this.#nameOf(endpoint)} omits a log that its own receipt of ${hash} has`,
-          );
-      }
-    }
-  }
-
-  /** The answers of at least a quorum. Once there are enough, the others get a short grace. */
-  async #ask<T>(
-    endpoints: readonly LogEndpoint[],
-    question: (endpoint: LogEndpoint, options: { readonly signal: AbortSignal }) => Promise<T>,
-    signal: AbortSignal,
-    isEnough = (answers: readonly Answer<T>[]): boolean => answers.length >= this.#quorum,
-  ): Promise<readonly Answer<T>[]> {
-    const late = new AbortController();
-    const options = { signal: AbortSignal.any([signal, late.signal]) };
-    const failures: string[] = [];
-    const asked = endpoints.map(async (endpoint): Promise<Answer<T>[]> => {
-      try {
-        return [{ endpoint, value: await question(endpoint, options) }];
-      } catch (error) {
-        failures.push(`${this.#nameOf(endpoint)}: ${messageOf(error)}`);
-        if (!signal.aborted) this.#blame(endpoint, "failed", messageOf(error));
-        return [];
-      }
-    });
-    const rule = {
-      enough: (sofar: readonly Answer<T>[][]): boolean => isEnough(sofar.flat()),
-      graceMs: OBSERVER_LIMITS.endpointGraceMs,
-    };
-    const answers = (await gather(asked, rule, this.#deps.clock)).flat();
-    late.abort(new Error("it is slower than the others"));
-    signal.throwIfAborted();
-    if (answers.length >= this.#quorum) return answers;
-    throw new Doubt(
-      `${answers.length} of the ${this.#quorum} needed endpoints answer: ${failures.join("; ")}`,
-    );
-  }
-
-  #blame(endpoint: LogEndpoint, kind: "failed" | "contradicted", problem: string): void {
-    this.#deps.counters.endpointFaults.inc({ kind });
-    this.#deps.health.report(this.#nameOf(endpoint), problem);
-  }
-
   #reachedByQuorum(figures: readonly number[]): number {
-    return Math.min(...figures.toSorted((a, b) => b - a).slice(0, this.#quorum));
-  }
-
-  #nameOf(endpoint: LogEndpoint): string {
-    return `endpoint ${this.#endpoints.indexOf(endpoint) + 1} (${endpoint.label})`;
+    return Math.min(...figures.toSorted((a, b) => b - a).slice(0, this.panel.quorum));
   }
 }
 
-async function readRange(
+export const describeDoubt = ({ transactionHash, block }: Lead, problem: string): string =>
+  `no quorum has the same receipt of ${transactionHash} in block ${block}: ${problem}`;
+
+async function list(
   endpoint: LogEndpoint,
-  from: number,
-  to: number,
+  range: { readonly from: number; readonly to: number; readonly mayBePruned: boolean },
   options: { readonly signal: AbortSignal },
-): Promise<Range> {
+): Promise<Listing> {
   // The last block comes first and the parent last. So a reorg between these requests shows as a
   // changed parent, in this range or in the next.
-  const { hash, timestampSeconds } = await endpoint.block(to, options);
+  const { from, to } = range;
+  const last = await endpoint.header(to, options);
   const logs = await endpoint.logs(from, to, options);
-  const parentHash = from === 0 ? null : (await endpoint.block(from - 1, options)).hash;
-  return { block: to, hash, timeMs: 1_000 * Number(timestampSeconds), parentHash, logs };
+  const parent = from === 0 ? null : await endpoint.header(from - 1, options);
+  if (range.mayBePruned)
+    await requireReceipts(endpoint, parent?.transactions?.length ? parent : last, options);
+  const { hash, timeMs } = last;
+  return { bounds: { block: to, hash, timeMs, parentHash: parent?.hash ?? null }, logs };
 }
 
-function largestGroup(answers: readonly Answer<Range>[]): readonly Answer<Range>[] {
-  const groups = [...Map.groupBy(answers, ({ value }) => JSON.stringify(value)).values()];
-  return groups.toSorted((a, b) => b.length - a.length)[0] ?? [];
+/** Some clients list no logs for pruned blocks, without an error. They prune the oldest blocks first. */
+async function requireReceipts(
+  endpoint: LogEndpoint,
+  { block, transactions }: SourceHeader,
+  options: { readonly signal: AbortSignal },
+): Promise<void> {
+  const first = transactions?.[0];
+  if (first === undefined) return;
+  if ((await endpoint.receipt(first, options).catch(() => null)) !== null) return;
+  if ((await endpoint.blockReceipts(block, options)).length > 0) return;
+  options.signal.throwIfAborted();
+  throw new Error(
+    `it serves no receipts of block ${block}, so it may have pruned the logs too. Use an endpoint that keeps them from source.startBlock on`,
+  );
 }
 
-const summaryOf = ({ logs, hash }: Range): string =>
-  `${logs.length} logs up to block hash ${hash.slice(0, 10)}`;
+const summaryOf = ({ hash, parentHash }: Bounds): string =>
+  `block hashes ${parentHash?.slice(0, 10) ?? "none"} to ${hash.slice(0, 10)}`;

@@ -5,51 +5,6 @@ import { rawLog, word } from "../testing/scripted-source.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
 import { AgreedSource } from "./agreed-source.ts";
 
-const first = rawLog(5, 1);
-const second = { ...rawLog(5, 1, 1), data: word(26) };
-const other = rawLog(6, 2);
-
-describe("one log never gets two keys", () => {
-  test.each([
-    ["in an earlier block", { blockNumber: 4 }, "a transaction in two blocks"],
-    ["at the same height", { blockHash: word(666) }, "two blocks of one height"],
-  ])("if an index keeps its orphaned copy %s", async (_, place, words) => {
-    const log = { ...first, blockHash: word(5) };
-    const { work, node, check } = await setStage([{ ...log, ...place, logIndex: 3 }, log]);
-    await work();
-    expect(node.votes).toEqual([]);
-    expect(check("source")).toContain(words);
-  });
-
-  test("if the first reading omits an earlier log of its transaction", async () => {
-    const { work, node, endpoints, metric } = await setStage([first, second, other]);
-    endpoints[0].serve = (logs) => logs.slice(1);
-    await work();
-    endpoints[0].serve = (logs) => logs;
-    await work(600_000);
-    await work(600_000);
-    expect(metric("conflicts_total")).toBe(1);
-    expect(node.votes).toEqual([voteOn(second), voteOn(other)]);
-  });
-});
-
-test("a hash that the second reading contradicts gets no more votes, until --from-block", async () => {
-  const { work, node, endpoints, restart } = await setStage([first]);
-  endpoints[0].serve = (logs) => logs.map(() => second);
-  await work();
-  endpoints[0].serve = (logs) => logs;
-  await work(600_000);
-  await work(600_000);
-  node.views.set(voteOn(first).txId, { status: "ABORTED_BYZANTINE", final: true, votes: [] });
-  await work(60_000);
-  restart();
-  await work();
-  expect(node.votes).toEqual([voteOn(second)]);
-  restart(5);
-  await work();
-  expect(node.votes).toEqual([voteOn(second), voteOn(first, { attempt: 2 })]);
-});
-
 describe("two endpoints go on while the third serves blocks but no logs", () => {
   const refuse = () => {
     throw new Error("too many requests");
@@ -82,14 +37,14 @@ describe("two endpoints go on while the third serves blocks but no logs", () => 
 
 test.each([
   ["is stuck", { finalBlock: async () => 100 }],
-  ["is on a fork", { block: async () => ({ hash: word(666), timestampSeconds: 0n }) }],
+  ["is on a fork", { header: async () => ({ hash: word(666), timeMs: 0 }) }],
 ])("a slow endpoint is awaited if a quick one %s", async (_, fault) => {
   const { connections } = await setStage([]);
   const clock = new SimClock();
   const quick = {
     rangeBlocks: 10,
     finalBlock: async () => 101,
-    block: async (at) => ({ hash: word(at), timestampSeconds: 0n }),
+    header: async (at) => ({ hash: word(at), timeMs: 0 }),
     logs: async () => [],
   };
   const slow = { ...quick, finalBlock: () => clock.sleep(2_000).then(() => 101) };
@@ -102,6 +57,24 @@ test.each([
   };
   await poll();
   expect(await poll()).toMatchObject({ block: 101, hash: word(101) });
+});
+
+test("the only endpoint that lists a log is heard, although it is slow", async () => {
+  const { connections } = await setStage([]);
+  const clock = new SimClock();
+  const quick = {
+    rangeBlocks: 10,
+    finalBlock: async () => 101,
+    header: async (at) => ({ hash: word(at), timeMs: 0 }),
+    logs: async () => [],
+  };
+  const log = { ...rawLog(101, 1), block: 101 };
+  const slow = { ...quick, logs: () => clock.sleep(4_000).then(() => [log]) };
+  const source = new AgreedSource([quick, { ...quick }, slow], 2, { ...connections(), clock });
+  await source.finalBlock(signal);
+  const survey = source.survey({ from: 101, last: 101 }, "prompt", signal);
+  await clock.advance(4_000);
+  expect((await survey).leads).toMatchObject([{ transactionHash: log.transactionHash }]);
 });
 
 test.each(["http://LOCALHOST:1/v", "http://a:b@localhost:1/v", "http://localhost:1/v/#spare"])(

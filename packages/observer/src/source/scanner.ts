@@ -1,70 +1,110 @@
-import type { Route } from "@quorate/chain-evm";
-import type { Clock, Logger } from "@quorate/ports";
+import type { SourceLog } from "@quorate/chain-evm/source";
+import { backoffMs } from "@quorate/core";
+import type { Clock, Hex, Logger } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
-import type { ObserverCounters } from "../metrics.ts";
-import type { Cursor, ObserverState, OpenEvent, SourceEvent } from "../state.ts";
-import type { AgreedSource, Range } from "./agreed-source.ts";
-import { eventsOf } from "./events-of.ts";
+import type { Health } from "../health.ts";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
+import { Auditor } from "./auditor.ts";
+import { type Lead, witnessesOf } from "./lead.ts";
+import { logsOf, type Ruling } from "./receipts.ts";
+import { type Cursor, type OpenLead, type ScanState, URGENT } from "./scan-state.ts";
 
 export interface ScannerOptions {
-  readonly route: Route;
+  /** A receipt that names an earlier block is not followed there. */
+  readonly startBlock: number;
   /** The least time between a block's two readings, in ms. With 0 there is no second one. */
   readonly recheckMs: number;
 }
 
+/** What the receipts of a quorum say of a transaction at a final block. */
+export interface VerifiedTransaction {
+  readonly block: number;
+  readonly transactionHash: Hex;
+  /** All its logs of the event, by ordinal. Empty if the lead was false. */
+  readonly logs: readonly SourceLog[];
+  /** The first reading of its block had missed it. */
+  readonly isRecovered: boolean;
+}
+
+/** Where a scanner delivers. */
+export interface TransactionSink {
+  /** Whether it has this transaction's logs, so that no receipt need be read. */
+  has(transactionHash: Hex): boolean;
+  /** Stores a transaction before it returns. The same one may come again. */
+  accept(transaction: VerifiedTransaction): void;
+}
+
 export interface ScannerDependencies {
   readonly source: AgreedSource;
-  readonly state: ObserverState;
+  readonly state: ScanState;
+  readonly sink: TransactionSink;
+  readonly health: Health;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly counters: ObserverCounters;
-  /** Called with new events once they are stored. */
-  readonly onEvents: (events: readonly OpenEvent[]) => void;
-  /** Called with an event that must get no more votes. */
-  readonly onWithdrawn: (event: SourceEvent) => void;
 }
+
+/** What is left of the due leads. `refused`: a whole page is in doubt, as under a rate limit, so pause. */
+export type Backlog = "done" | "more" | "refused";
 
 const PROGRESS_MS = 10_000;
 
 /**
- * Moves the cursor over the final blocks, and stores their events. It reads each block again later,
- * because a provider whose index is behind answers with an empty list and no error.
+ * Delivers each transaction with the event, as the receipts of a quorum have it. Three searches find
+ * leads, and only `verify` believes anything. A lead in doubt is stored, and holds up nothing else.
+ *
+ *     scan      eth_getLogs of the new final blocks     ─┐
+ *     recheck   the same later, for an index that lags  ─┼─► leads ─► verify ─► sink
+ *     audit     each block's bloom and receipts         ─┘     ▲─ doubt ─┘
  */
 export class Scanner {
   readonly #options: ScannerOptions;
   readonly #deps: ScannerDependencies;
+  readonly #auditor: Auditor;
   #caughtUpMs: number;
   #progressLoggedMs: number;
   /** Where the cursor stood at some moment. `recheckMs` later, the second reading goes that far. */
   #mark: { readonly block: number; readonly atMs: number };
 
   constructor(options: ScannerOptions, dependencies: ScannerDependencies) {
+    const { state, clock } = dependencies;
     this.#options = options;
     this.#deps = dependencies;
-    const nowMs = dependencies.clock.monotonicMs();
+    this.#auditor = new Auditor({
+      ...dependencies,
+      onLeads: (leads) => state.addLeads(this.#open(leads, { isRecovered: true })),
+    });
+    const nowMs = clock.monotonicMs();
     this.#caughtUpMs = nowMs;
     this.#progressLoggedMs = nowMs;
-    this.#mark = { block: dependencies.state.cursor().block, atMs: nowMs };
+    this.#mark = { block: state.cursor().block, atMs: nowMs };
   }
 
   get lagSeconds(): number {
     return (this.#deps.clock.monotonicMs() - this.#caughtUpMs) / 1_000;
   }
 
-  /** Reads one range of new blocks. @returns whether more blocks wait @throws Doubt */
+  /** Finds the leads of one range of new blocks. @returns whether more blocks wait @throws Doubt */
   async scan(signal: AbortSignal): Promise<boolean> {
-    const { source, state, clock, counters } = this.#deps;
+    const { source, state, clock } = this.#deps;
     const cursor = state.cursor();
     if (cursor.isReorged) throw reorgDoubt(cursor);
     const final = await source.finalBlock(signal);
+    // One call of the audit for each endpoint's poll, so that it never doubles the calls.
+    this.#auditor.grant(source.panel.endpoints.length);
     if (final > cursor.block) {
-      const range = await source.read(cursor.block + 1, final, signal);
-      if (cursor.hash !== null && range.parentHash !== cursor.hash) {
+      if (state.dueLeads(URGENT, 1).length > 0) return true;
+      const range = { from: cursor.block + 1, last: final };
+      const { block, hash, timeMs, parentHash, leads } = await source.survey(
+        range,
+        "prompt",
+        signal,
+      );
+      if (cursor.hash !== null && parentHash !== cursor.hash) {
         state.setCursor({ ...cursor, isReorged: true });
         throw reorgDoubt(cursor);
       }
-      const { block, hash, timeMs } = range;
-      counters.events.inc({ step: "seen" }, this.#store({ ...cursor, block, hash, timeMs }, range));
+      state.advance({ ...cursor, block, hash, timeMs }, this.#open(leads, { isRecovered: false }));
       if (block < final) {
         this.#logProgress(block, final);
         return true;
@@ -77,7 +117,7 @@ export class Scanner {
 
   /** Reads one range for the second time, if one is due. Call it after `scan`. @returns whether more are due */
   async recheck(signal: AbortSignal): Promise<boolean> {
-    const { source, state, clock, logger, counters } = this.#deps;
+    const { source, state, clock } = this.#deps;
     const { recheckMs } = this.#options;
     if (recheckMs === 0 || clock.monotonicMs() < this.#mark.atMs + recheckMs) return false;
     const cursor = state.cursor();
@@ -85,44 +125,84 @@ export class Scanner {
       this.#mark = { block: cursor.block, atMs: clock.monotonicMs() };
       return false;
     }
-    const from = cursor.rechecked + 1;
-    const range = await source.read(from, this.#mark.block, signal);
-    const events = this.#store({ ...cursor, rechecked: range.block }, range);
-    counters.events.inc({ step: "recovered" }, events);
-    if (events > 0)
-      logger.warn("the endpoints had omitted logs", { events, from, to: range.block });
+    const range = { from: cursor.rechecked + 1, last: this.#mark.block };
+    const { block, leads } = await source.survey(range, "all", signal);
+    state.advance({ ...cursor, rechecked: block }, this.#open(leads, { isRecovered: true }));
     return true;
   }
 
-  /** @returns how many of the range's events were new */
-  #store(cursor: Cursor, range: Range): number {
-    const { state, clock, logger, counters, onEvents, onWithdrawn } = this.#deps;
-    const events = eventsOf(this.#options.route, range.logs).map((event) => ({
-      ...event,
-      stored: state.hashOf(event.key),
-    }));
-    const doubted = new Set<string>();
-    for (const { block, transactionHash, hash, stored } of events) {
-      if (stored === null || stored === hash) continue;
-      doubted.add(transactionHash);
-      counters.conflicts.inc({});
-      logger.error("a log differs from its first reading: its transaction gets no more votes", {
-        block,
-        transactionHash,
-        hash,
-        stored,
-      });
+  /** Audits as many blocks as the polls of `scan` have paid for. It may run beside the other methods. */
+  async audit(signal: AbortSignal): Promise<void> {
+    if (!this.#deps.state.cursor().isReorged) await this.#auditor.run(signal);
+  }
+
+  /** Reads the receipts of some due leads. Call it after `scan`. */
+  async verify(signal: AbortSignal): Promise<Backlog> {
+    const { state, health } = this.#deps;
+    let backlog: Backlog = state.cursor().isReorged ? "done" : "more";
+    for (let pages = 0; backlog === "more" && pages < OBSERVER_LIMITS.leadPagesMax; pages++)
+      backlog = await this.#verifyPage(signal);
+    const { count, first } = state.doubts();
+    health.report(
+      "receipts",
+      first ? `${count} transactions wait: ${describeDoubt(first, first.problem ?? "")}` : null,
+    );
+    return backlog;
+  }
+
+  async #verifyPage(signal: AbortSignal): Promise<Backlog> {
+    const { source, state, clock } = this.#deps;
+    const due = state.dueLeads(clock.monotonicMs(), OBSERVER_LIMITS.leadsAtOnce);
+    const audience = due.some(({ failures }) => failures > 0) ? "all" : "prompt";
+    const rulings = await source.verify(due, audience, signal);
+    for (const ruling of rulings)
+      this.#carryOut(
+        ruling,
+        due.find((one) => one === ruling.lead),
+      );
+    if (due.length < OBSERVER_LIMITS.leadsAtOnce) return "done";
+    return rulings.some(({ verdict }) => verdict.kind !== "doubt") ? "more" : "refused";
+  }
+
+  /** @param open undefined for a transaction that the receipts of its block have revealed */
+  #carryOut({ lead, verdict }: Ruling, open: OpenLead | undefined): void {
+    const { state, sink, clock } = this.#deps;
+    const isRecovered = open?.isRecovered ?? false;
+    const { block, transactionHash } = lead;
+    if (verdict.kind === "doubt") {
+      const { min, max } = OBSERVER_LIMITS.doubtRetryMs;
+      if (open === undefined) state.addLeads(this.#open([lead], { isRecovered }));
+      else
+        state.postponeLead(
+          lead,
+          verdict.problem,
+          clock.monotonicMs() + backoffMs(open.failures, min, max),
+        );
+      return;
     }
-    // An omitted log shifts the ordinals of its transaction. A key that looks new may then belong
-    // to a log that has a vote under another key, and the consumer would act on both.
-    const isDoubted = (event: SourceEvent): boolean => doubted.has(event.transactionHash);
-    for (const event of events.filter(isDoubted)) {
-      state.closeEvent(event.key);
-      onWithdrawn(event);
-    }
-    const fresh = events.filter((event) => event.stored === null && !isDoubted(event));
-    onEvents(state.advance(cursor, fresh, Math.floor(clock.nowMs())));
-    return fresh.length;
+    const movedTo = verdict.kind === "absent" ? verdict.movedTo : null;
+    if (movedTo === null)
+      sink.accept({ block, transactionHash, logs: logsOf(verdict), isRecovered });
+    else if (movedTo >= this.#options.startBlock)
+      state.addLeads(
+        this.#open([{ block: movedTo, transactionHash, listings: {} }], { isRecovered }),
+      );
+    state.closeLead(lead);
+  }
+
+  /** Leads that a quorum has listed are urgent. So one endpoint's inventions delay no true log. */
+  #open(leads: readonly Lead[], origin: { readonly isRecovered: boolean }): readonly OpenLead[] {
+    const { source, sink, clock } = this.#deps;
+    return leads
+      .filter(({ transactionHash }) => !sink.has(transactionHash))
+      .map((lead) => ({
+        ...lead,
+        ...origin,
+        seenMs: Math.floor(clock.nowMs()),
+        dueMs: witnessesOf(lead) >= source.panel.quorum ? URGENT : clock.monotonicMs(),
+        failures: 0,
+        problem: null,
+      }));
   }
 
   #logProgress(block: number, final: number): void {

@@ -34,11 +34,11 @@ describe("reading the source", () => {
     expect(node.votes).toEqual([voteOn(log), voteOn(late)]);
   });
 
-  test("an endpoint that stays behind is named after five minutes", async () => {
+  test("an endpoint that stays behind is named after 15 minutes", async () => {
     const { work, node, endpoints, check } = await setStage([log], 3);
     endpoints[2].finalAhead = -50;
     await work();
-    await work(299_000);
+    await work(899_000);
     expect([node.votes, check("endpoint 3")]).toEqual([[voteOn(log)], "works"]);
     await work(1_000);
     expect(check("endpoint 3")).toBe("its final block is 50, and the others' is 100");
@@ -53,42 +53,30 @@ describe("reading the source", () => {
     expect(node.votes).toEqual([voteOn(log), voteOn(log, { ordinal: 1 }), voteOn(other)]);
   });
 
-  describe.each([
+  test.each([
     ["changes", (logs) => logs.map((one) => ({ ...one, data: word(26) }))],
     ["omits", () => []],
     ["invents", (logs) => logs.flatMap((one) => [one, rawLog(one.blockNumber, 99)])],
-  ])("an endpoint that %s a log", (_name, lie) => {
-    test("is outvoted by two others", async () => {
-      const { work, node, endpoints, metric } = await setStage([log], 3);
+  ])("an endpoint whose index %s a log is overruled by the receipts, and named", async (_, lie) => {
+    for (const endpointCount of [2, 3]) {
+      const { work, node, endpoints, metric } = await setStage([log], endpointCount);
       endpoints[0].serve = lie;
       await work();
       expect(node.votes).toEqual([voteOn(log)]);
       expect(metric("endpoint_faults_total", { kind: "contradicted" })).toBe(1);
-    });
-
-    test("stops the cursor before that block, if there is only one other", async () => {
-      const { work, node, endpoints, state, check, metric } = await setStage([log], 2);
-      endpoints[0].serve = lie;
-      await work();
-      await work(60_000);
-      expect(node.votes).toEqual([]);
-      expect(state().cursor().block).toBe(4);
-      expect(check("source")).toContain("the endpoints disagree");
-      expect(metric("lag_seconds")).toBe(60);
-      endpoints[0].serve = (logs) => logs;
-      await work();
-      expect(node.votes).toEqual([voteOn(log)]);
-      expect(metric("lag_seconds")).toBe(0);
-    });
+    }
   });
 
-  test("a majority that omits a log is caught by its own receipts", async () => {
-    const { work, endpoints, state, check } = await setStage([log], 3);
-    endpoints[0].serve = () => [];
-    endpoints[1].serve = () => [];
+  test("two endpoints that disagree on a block stop the cursor before it", async () => {
+    const { work, node, endpoints, state, check, metric } = await setStage([log], 2);
+    endpoints[0].serveBlock = (block) => (block.number < 5 ? block : { ...block, hash: word(666) });
+    for (let tries = 0; tries < 6; tries++) await work(10_000);
+    expect([node.votes, state().cursor().block]).toEqual([[], 4]);
+    expect(check("source")).toContain("the endpoints disagree");
+    expect(metric("lag_seconds")).toBe(60);
+    endpoints[0].serveBlock = (block) => block;
     await work();
-    expect(check("source")).toContain("omits a log that its own receipt");
-    expect(state().cursor().block).toBeLessThan(5);
+    expect([node.votes, metric("lag_seconds")]).toEqual([[voteOn(log)], 0]);
   });
 
   test("the second reading finds a log that all endpoints omitted, also after a restart", async () => {
@@ -142,10 +130,6 @@ describe("reading the source", () => {
   test.each([
     ["it serves chain 5, not 1", { chainId: 5 }],
     ["it has no contract at", { code: "0x" }],
-    ["has a log twice", { serve: () => [log, log] }],
-    ["has a removed log", { serve: () => [{ ...log, removed: true }] }],
-    ["was not asked for", { serve: () => [rawLog(500, 1)] }],
-    ["was not asked for", { serve: () => [{ ...log, address: `0x${"cc".repeat(20)}` }] }],
   ])("even a single endpoint is refused: %s", async (words, fault) => {
     const { work, node, endpoints, check } = await setStage([log]);
     Object.assign(endpoints[0], fault);

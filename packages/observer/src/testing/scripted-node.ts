@@ -1,5 +1,5 @@
 import { text } from "node:stream/consumers";
-import { Refusal, refuse, type TransactionView } from "@quorate/api";
+import { type NodeClient, Refusal, refuse, type TransactionView } from "@quorate/api";
 import { loopbackServer } from "@quorate/testkit";
 
 export const DEADLINE_MS = 30_000;
@@ -60,6 +60,19 @@ export class ScriptedNode {
     });
     this.url = server.url;
     return this;
+  }
+
+  /** The three calls of a voter, without a server and without the client's checks. */
+  inProcess(): NodeClient {
+    const calls: unknown = {
+      status: async () => this.#answer("/v1/status", ""),
+      voteBatch: async (votes: ScriptedNode["votes"]) => this.#take(votes),
+      transaction: async (txId: string) => {
+        const view = this.#answer(`/v1/transactions/${txId}`, "");
+        return view instanceof Refusal ? null : view;
+      },
+    };
+    return calls as NodeClient;
   }
 
   #answer(path: string, body: string): object {

@@ -1,4 +1,4 @@
-import { json } from "node:stream/consumers";
+import { text } from "node:stream/consumers";
 import { loopbackServer } from "@quorate/testkit";
 
 export const VAULT = `0x${"aa".repeat(20)}` as const;
@@ -16,6 +16,14 @@ export interface RawLog {
   readonly logIndex: number;
 }
 
+export interface RawReceipt {
+  readonly transactionHash: string;
+  readonly blockNumber: number;
+  readonly blockHash: string;
+  readonly status: number;
+  readonly logs: readonly RawLog[];
+}
+
 export const rawLog = (blockNumber: number, transaction: number, logIndex = 0): RawLog => ({
   address: VAULT,
   topics: [TOPIC, word(7)],
@@ -30,7 +38,17 @@ export interface ScriptedChain {
   /** Another number gives every block another hash. */
   fork: number;
   logs: RawLog[];
+  /** How many transactions without the event each block has. */
+  others: number;
+  /** Each block's bloom admits every event. */
+  isSaturated: boolean;
 }
+
+const FULL_BLOOM = `0x${"f".repeat(512)}`;
+/** Three bits are too few for any log. */
+const OTHER_BLOOM = `0x${"7".padStart(512, "0")}`;
+/** A transaction without the event has this number, plus a thousand for each block, plus its place. */
+const OTHERS_FROM = 1e12;
 
 /** An endpoint of a scripted chain. A test changes its fields to make it misbehave. */
 export class ScriptedEndpoint {
@@ -38,10 +56,18 @@ export class ScriptedEndpoint {
   chainId = 1;
   code = "0x60";
   finalAhead = 0;
+  hasBlockReceipts = true;
+  /** It has neither logs nor receipts of the blocks before this one, and does not say so. */
+  prunedBefore = 0;
   /** Changes the answer to `eth_getLogs`. What it throws becomes a JSON-RPC error. */
-  serve: (logs: readonly RawLog[], blocks: number) => readonly object[] = (logs) => logs;
+  serve: (logs: readonly RawLog[], blocks: number) => readonly object[] | null = (logs) => logs;
+  /** Changes a receipt, in either method. */
+  serveReceipt: (receipt: RawReceipt | null, hash: string) => object | null = (receipt) => receipt;
+  serveBlock: (block: object) => object = (block) => block;
   /** The width of each `eth_getLogs`. */
   readonly ranges: number[] = [];
+  /** The method of each call. */
+  readonly calls: string[] = [];
   readonly #chain: ScriptedChain;
 
   constructor(chain: ScriptedChain) {
@@ -50,37 +76,76 @@ export class ScriptedEndpoint {
 
   async start(): Promise<this> {
     const server = await loopbackServer((request, response) => {
-      void json(request).then((body) => {
-        const { id, method, params } = Object(body);
-        try {
-          response.end(JSON.stringify({ id, result: this.#answer(method, params[0]) }));
-        } catch (error) {
-          response.end(JSON.stringify({ id, error: { code: -32005, message: String(error) } }));
-        }
-      });
+      void text(request).then((body) => response.end(this.reply(body)));
     });
     this.url = server.url;
     return this;
   }
 
+  /** Answers the body of one request. */
+  reply(body: string): string {
+    const { id, method, params } = JSON.parse(body);
+    this.calls.push(method);
+    try {
+      return JSON.stringify({ id, result: this.#answer(method, params[0]) });
+    } catch (error) {
+      return JSON.stringify({ id, error: { code: -32005, message: String(error) } });
+    }
+  }
+
   #answer(method: string, first: unknown): unknown {
-    const { final, fork, logs } = this.#chain;
     if (method === "eth_chainId") return this.chainId;
     if (method === "eth_getCode") return this.code;
-    if (method === "eth_getBlockByNumber") {
-      const number = first === "finalized" ? final + this.finalAhead : Number(first);
-      return { number, hash: word(1e9 * fork + number), timestamp: 1_700_000_000 };
-    }
-    if (method === "eth_getTransactionReceipt") {
-      const own = logs.filter((log) => log.transactionHash === first);
-      return own[0] ? { ...own[0], blockHash: word(0), status: 1, gasUsed: 1, logs: own } : null;
+    if (method === "eth_getBlockByNumber")
+      return this.#block(
+        first === "finalized" ? this.#chain.final + this.finalAhead : Number(first),
+      );
+    if (method === "eth_getTransactionReceipt") return this.#receipt(String(first));
+    if (method === "eth_getBlockReceipts") {
+      if (!this.hasBlockReceipts) throw new Error("the method does not exist");
+      return this.#transactions(Number(first)).flatMap((hash) => this.#receipt(hash) ?? []);
     }
     const from = Number(Object(first).fromBlock);
     const to = Number(Object(first).toBlock);
+    const kept = Math.max(from, this.prunedBefore);
     this.ranges.push(to - from + 1);
     return this.serve(
-      logs.filter(({ blockNumber }) => blockNumber >= from && blockNumber <= to),
+      this.#chain.logs.filter(({ blockNumber }) => blockNumber >= kept && blockNumber <= to),
       to - from + 1,
     );
+  }
+
+  #block(number: number): object {
+    const { logs, isSaturated } = this.#chain;
+    const admits = isSaturated || logs.some((log) => log.blockNumber === number);
+    return this.serveBlock({
+      number,
+      hash: this.#hashOf(number),
+      timestamp: 1_700_000_000,
+      logsBloom: admits ? FULL_BLOOM : OTHER_BLOOM,
+      transactions: this.#transactions(number),
+    });
+  }
+
+  #transactions(block: number): readonly string[] {
+    const { logs, others } = this.#chain;
+    const own = logs.filter((log) => log.blockNumber === block).map((log) => log.transactionHash);
+    const rest = Array.from({ length: others }, (_, at) => word(OTHERS_FROM + 1_000 * block + at));
+    return [...new Set(own), ...rest];
+  }
+
+  #receipt(hash: string): object | null {
+    const logs = this.#chain.logs.filter((log) => log.transactionHash === hash);
+    const blockNumber = logs[0]?.blockNumber ?? Math.floor((Number(hash) - OTHERS_FROM) / 1_000);
+    if (blockNumber < this.prunedBefore) return this.serveReceipt(null, hash);
+    const blockHash = this.#hashOf(blockNumber);
+    return this.serveReceipt(
+      { transactionHash: hash, blockNumber, blockHash, status: 1, logs },
+      hash,
+    );
+  }
+
+  #hashOf(block: number): string {
+    return word(1e9 * this.#chain.fork + block);
   }
 }

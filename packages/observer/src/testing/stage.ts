@@ -9,7 +9,7 @@ import { ObserverState } from "../state.ts";
 import { ScriptedNode } from "./scripted-node.ts";
 import { EVENT, type RawLog, ScriptedEndpoint, VAULT } from "./scripted-source.ts";
 
-const ROUTE = {
+export const ROUTE = {
   sourceChainId: 1,
   source: VAULT,
   destinationChainId: 2,
@@ -30,7 +30,7 @@ export function voteOn(
 
 /** An observer between scripted servers, which the test moves step by step. Block 100 is final. */
 export async function setStage(logs: RawLog[], endpointCount = 1) {
-  const chain = { final: 100, fork: 0, logs };
+  const chain = { final: 100, fork: 0, logs, others: 0, isSaturated: false };
   const start = (): Promise<ScriptedEndpoint> => new ScriptedEndpoint(chain).start();
   const endpoints = await Promise.all([start(), start(), start()]);
   const node = await new ScriptedNode().start();
@@ -47,7 +47,8 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
   const open = (fromBlock?: number) => {
     const metrics = memoryMetrics();
     const connections = composeConnections(settings, { clock, logger: memoryLogger(), metrics });
-    const state = new ObserverState(settings.stateFile, 0);
+    const state = new ObserverState(settings.stateFile, settings.source.startBlock);
+    state.followStartBlock(connections.logger);
     if (fromBlock !== undefined) state.restartAt(fromBlock);
     return { metrics, connections, state, observer: new Observer(settings, state, connections) };
   };
@@ -67,6 +68,19 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
     restart: (fromBlock?: number): void => {
       run.state.close();
       run = open(fromBlock);
+    },
+    /** Stops the observer, lets the test change its state file, and starts it again. */
+    restartAfter: (change: (stateFile: string) => void): void => {
+      run.state.close();
+      change(settings.stateFile);
+      run = open();
+    },
+    /** Polls so many times, each followed by the audit that it pays for. */
+    poll: async (times: number): Promise<void> => {
+      for (let polls = 0; polls < times; polls++) {
+        await run.observer.read(signal);
+        await run.observer.audit(signal);
+      }
     },
     /** Lets time pass, reads as far as it can, and makes a few rounds. */
     work: async (afterMs = 0): Promise<void> => {

@@ -18,6 +18,10 @@ export interface Entry extends OpenEvent {
   /** Why the last lookup or vote failed. */
   problem: string | null;
   hasConflict: boolean;
+  /** Its lookups show that its key is not recorded with another hash, nor can be with this trustee's vote. */
+  isClear: boolean;
+  /** Why its transaction gets no vote for now. */
+  hold: string | null;
 }
 
 export const idOf = ({ key, attempt }: OpenEvent): string => attemptIdOf(key, attempt);
@@ -39,6 +43,11 @@ export class Agenda {
     return [...this.#entries.values()];
   }
 
+  /** The entries of each transaction. */
+  byTransaction(): ReadonlyMap<string, readonly Entry[]> {
+    return Map.groupBy(this.#entries.values(), ({ transactionHash }) => transactionHash);
+  }
+
   add(events: readonly OpenEvent[]): void {
     const nowMs = this.#clock.monotonicMs();
     const times = { phaseSinceMs: nowMs, lookUpAtMs: nowMs, opensAtMs: nowMs };
@@ -49,6 +58,8 @@ export class Agenda {
         phase: "unread",
         problem: null,
         hasConflict: false,
+        isClear: false,
+        hold: null,
       });
   }
 
@@ -82,7 +93,9 @@ export class Agenda {
     const { lookupMs, roundEventsMax } = OBSERVER_LIMITS;
     const nowMs = this.#clock.monotonicMs();
     const all = this.entries();
-    const openable = all.filter((entry) => this.mayOpen(entry) && entry.problem === null);
+    const openable = all.filter(
+      (entry) => this.mayOpen(entry) && entry.problem === null && entry.hold === null,
+    );
     for (const entry of openable.slice(0, room))
       entry.lookUpAtMs = Math.min(entry.lookUpAtMs, nowMs);
     const due = all

@@ -10,7 +10,13 @@ import { ObserverError } from "../errors.ts";
 /** How one attempt's id stands in the cluster. */
 export type Standing =
   | { readonly kind: "unopened" }
-  | { readonly kind: "collecting"; readonly hasOwnVote: boolean }
+  | {
+      readonly kind: "collecting";
+      readonly hasOwnVote: boolean;
+      /** Each vote's value, and that of this trustee's. */
+      readonly values: readonly bigint[];
+      readonly ownValue: bigint | null;
+    }
   | {
       /** t trustees agree. `confirmed`: the contract holds the value at a final block. */
       readonly kind: "decided" | "confirmed";
@@ -46,8 +52,12 @@ export async function readStanding(
 }
 
 function standingOf(view: TransactionView, nodeId: string): Standing {
-  const hasOwnVote = view.votes.some((vote) => vote.nodeId === nodeId);
-  if (view.status === "COLLECTING") return { kind: "collecting", hasOwnVote };
+  const own = view.votes.find((vote) => vote.nodeId === nodeId);
+  const hasOwnVote = own !== undefined;
+  if (view.status === "COLLECTING") {
+    const values = view.votes.map(({ value }) => BigInt(value));
+    return { kind: "collecting", hasOwnVote, values, ownValue: own ? BigInt(own.value) : null };
+  }
   if (view.status === "ABORTED_BYZANTINE")
     return { kind: "aborted", isFinal: view.final, hasOwnVote };
   return {

@@ -8,6 +8,7 @@ import type { ObserverCounters } from "../metrics.ts";
 import type { ObserverState } from "../state.ts";
 import { type Agenda, type Entry, idOf } from "./agenda.ts";
 import { readStanding, readStatus, type Standing } from "./standing.ts";
+import { SupersededVotes } from "./superseded-votes.ts";
 
 export interface VoterDependencies {
   readonly node: NodeClient;
@@ -26,13 +27,21 @@ export interface VoterDependencies {
  *     unopened ─ vote ─► collecting ─► decided ─► confirmed: the event is closed
  *        ▲                   └────────────┴─► aborted
  *        └─── the next attempt, once the abort is final ┘
+ *
+ * Release 0.2.0 may have recorded a log under a sibling's ordinal, and a vote under the true one would
+ * pay it twice. So a log gets a vote only while every log of its transaction is clear. Any two sets of
+ * t trustees share one, who has then either seen the other record or still has a vote in it.
  */
 export class Voter {
   readonly #deps: VoterDependencies;
+  readonly #superseded: SupersededVotes;
+  /** Transactions that were closed for a conflict since the start. */
+  readonly #givenUp = new Set<string>();
   #status: { readonly value: NodeStatus; readonly atMs: number } | null = null;
 
   constructor(dependencies: VoterDependencies) {
     this.#deps = dependencies;
+    this.#superseded = new SupersededVotes(dependencies);
   }
 
   /** Looks up the events that are due, and casts their votes. @throws ApiError, ObserverError */
@@ -49,7 +58,12 @@ export class Voter {
         if (this.#apply(entry, standing, status.rules.deadlineMs)) joining.push(entry);
         else if (agenda.mayOpen(entry)) opening.push(entry);
       }
-      await this.#cast([...joining, ...opening.slice(0, room)], signal);
+      const free = await this.#withoutHeld([...joining, ...opening], status, signal);
+      const isFree = (entry: Entry): boolean => free.has(entry);
+      await this.#cast(
+        [...joining.filter(isFree), ...opening.filter(isFree).slice(0, room)],
+        signal,
+      );
       for (const entry of due) agenda.lookUpLater(entry);
     } catch (error) {
       this.#status = null;
@@ -113,6 +127,8 @@ export class Voter {
   /** Acts on an attempt's standing. @returns whether it is open and awaits this trustee's vote */
   #apply(entry: Entry, standing: Standing, deadlineMs: number): boolean {
     this.#deps.agenda.setPhase(entry, standing.kind);
+    entry.isClear = isClearBy(standing, entry);
+    entry.hold = null;
     if (standing.kind === "unopened") return false;
     if (standing.kind === "collecting") return !standing.hasOwnVote;
     if (standing.kind === "aborted") {
@@ -128,8 +144,43 @@ export class Voter {
     const agrees = standing.value === BigInt(entry.hash);
     if (!agrees && standing.value !== null)
       this.#reportConflict(entry, `the cluster has decided ${formatValueHex(standing.value)}`);
-    if (standing.kind === "confirmed") this.#close(entry);
+    if (standing.kind === "confirmed") {
+      if (agrees) this.#close(entry);
+      else this.#giveUp(entry);
+    }
     return agrees && standing.awaitsOwnVote;
+  }
+
+  /** The candidates whose transaction may get votes. The others are told why it may not. */
+  async #withoutHeld(
+    candidates: readonly Entry[],
+    status: NodeStatus,
+    signal: AbortSignal,
+  ): Promise<ReadonlySet<Entry>> {
+    const free = new Set<Entry>();
+    if (candidates.length === 0) return free;
+    const open = this.#deps.agenda.byTransaction();
+    for (const [transactionHash, own] of Map.groupBy(candidates, (one) => one.transactionHash)) {
+      if (this.#givenUp.has(transactionHash)) continue;
+      const unclear = (open.get(transactionHash) ?? []).filter(({ isClear }) => !isClear);
+      const blocking = unclear.find(({ phase, problem }) => phase !== "unread" || problem !== null);
+      let hold = blocking ? `${idOf(blocking)} may be recorded with another hash` : null;
+      if (unclear.length === 0)
+        hold = await this.#superseded.holdOn(transactionHash, status, signal);
+      for (const entry of own) {
+        entry.hold = hold;
+        if (hold === null && unclear.length === 0) free.add(entry);
+      }
+    }
+    return free;
+  }
+
+  /** The contract holds another hash for this event, so its whole transaction is closed. */
+  #giveUp({ transactionHash }: Entry): void {
+    const { agenda, state } = this.#deps;
+    state.closeTransaction(transactionHash);
+    for (const entry of agenda.byTransaction().get(transactionHash) ?? []) agenda.remove(entry);
+    this.#givenUp.add(transactionHash);
   }
 
   #beginNextAttempt(entry: Entry, pauseMs: number): void {
@@ -192,6 +243,14 @@ export class Voter {
       "votes",
       refused[0] ? `the node refuses ${refused.length} ids: ${refused[0].problem}` : null,
     );
+    const held = entries.find(({ hold }) => hold !== null);
+    const [givenUp] = this.#givenUp;
+    let conflict = held
+      ? `transaction ${held.transactionHash} gets no votes for now: ${held.hold}`
+      : null;
+    if (givenUp !== undefined)
+      conflict = `${this.#givenUp.size} transactions get no votes, because the contract holds another hash for one of their logs, first ${givenUp}`;
+    health.report("conflicts", conflict);
     const beforeMs = clock.monotonicMs() - OBSERVER_LIMITS.abortPatienceMs;
     const waiting = entries.filter(
       (entry) => entry.phase === "aborted" && entry.phaseSinceMs < beforeMs,
@@ -203,6 +262,14 @@ export class Voter {
         : null,
     );
   }
+}
+
+/** An abort says nothing new: an attempt after it may have been decided already. */
+function isClearBy(standing: Standing, { hash, isClear }: Entry): boolean {
+  if (standing.kind === "unopened") return true;
+  if (standing.kind === "aborted") return isClear;
+  if (standing.kind !== "collecting") return standing.value === BigInt(hash);
+  return standing.ownValue === null || standing.ownValue === BigInt(hash);
 }
 
 const fieldsOf = (entry: Entry): Readonly<Record<string, unknown>> => ({

@@ -1,0 +1,129 @@
+import type { SourceReceipt } from "@quorate/chain-evm/internal";
+import type { LogEndpoint } from "@quorate/chain-evm/source";
+import type { Clock, Hex } from "@quorate/ports";
+import { messageOf } from "../errors.ts";
+import type { Health } from "../health.ts";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import type { AgreedSource } from "./agreed-source.ts";
+import type { Lead } from "./lead.ts";
+import type { ScanState } from "./scan-state.ts";
+
+export interface AuditorDependencies {
+  readonly source: AgreedSource;
+  readonly state: ScanState;
+  readonly health: Health;
+  readonly clock: Clock;
+  /** Called with each transaction whose receipt has the event. */
+  readonly onLeads: (leads: readonly Lead[]) => void;
+}
+
+/** Work that yields before each call to an endpoint. */
+type Calls<Result> = AsyncGenerator<void, Result>;
+
+/**
+ * Finds the logs that `eth_getLogs` omits at every endpoint. It reads the header of each block that
+ * the cursor has passed, newest first, and the receipts if the bloom admits the event. One endpoint
+ * is enough for that, because the audit only finds leads.
+ *
+ * It makes no more calls than it is granted. So a fast chain or saturated blooms make it fall
+ * behind, which the check `audit` reports, and never raise the number of calls.
+ */
+export class Auditor {
+  readonly #deps: AuditorDependencies;
+  #granted = 0;
+  #turn = 0;
+  #caughtUpMs: number;
+  /** The audit of one block, halted before its next call. */
+  #work: Calls<void> | null = null;
+
+  constructor(dependencies: AuditorDependencies) {
+    this.#deps = dependencies;
+    this.#caughtUpMs = dependencies.clock.monotonicMs();
+  }
+
+  grant(calls: number): void {
+    this.#granted = Math.min(this.#granted + calls, OBSERVER_LIMITS.auditCallsSavedMax);
+  }
+
+  /** Makes the calls that it has been granted. It saves none while no block waits. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { state, clock } = this.#deps;
+    while (this.#granted > 0) {
+      if (this.#work !== null) this.#granted -= 1;
+      else {
+        const block = state.nextUnaudited(clock.monotonicMs());
+        if (block === null) this.#granted = 0;
+        else this.#work = this.#auditBlock(block, signal);
+      }
+      if ((await this.#work?.next())?.done) this.#work = null;
+    }
+    this.#report();
+  }
+
+  /** The endpoints take turns, and stand in for one that fails. */
+  async *#auditBlock(block: number, signal: AbortSignal): Calls<void> {
+    const { source, state, clock } = this.#deps;
+    const endpoints = source.endpointsAt(block, "prompt");
+    const start = this.#turn++ % Math.max(1, endpoints.length);
+    const problems: string[] = [];
+    for (const endpoint of [...endpoints.slice(start), ...endpoints.slice(0, start)]) {
+      const { receipts, problem } = yield* readReceipts(endpoint, block, signal);
+      const withEvent = receipts.filter(({ logs }) => logs.length > 0);
+      this.#deps.onLeads(
+        withEvent.map(({ transactionHash }) => ({ block, transactionHash, listings: {} })),
+      );
+      if (problem === null) return state.endAudit(block, null);
+      problems.push(`${source.panel.nameOf(endpoint)}: ${problem}`);
+    }
+    state.endAudit(block, {
+      problem: problems.toSorted().join("; ") || "no endpoint calls it final",
+      dueMs: clock.monotonicMs() + OBSERVER_LIMITS.doubtRetryMs.max,
+    });
+  }
+
+  #report(): void {
+    const { state, clock, health } = this.#deps;
+    const { blocks, failed } = state.unaudited();
+    const nowMs = clock.monotonicMs();
+    if (blocks === 0) this.#caughtUpMs = nowMs;
+    const { auditBehind } = OBSERVER_LIMITS;
+    const isBehind = blocks > auditBehind.blocks || nowMs - this.#caughtUpMs >= auditBehind.ms;
+    let problem: string | null = null;
+    if (failed !== undefined)
+      problem = `blocks ${failed.first} to ${failed.last} may have omitted logs, and no endpoint serves their receipts: ${failed.problem}`;
+    else if (isBehind)
+      problem = `${blocks} blocks are known only from eth_getLogs so far. If this number keeps growing, lower source.pollMs, which paces the audit`;
+    health.report("audit", problem);
+  }
+}
+
+/** The receipts of a block that may have the event. With a problem, some or all are missing. */
+async function* readReceipts(
+  endpoint: LogEndpoint,
+  block: number,
+  signal: AbortSignal,
+): Calls<{ readonly receipts: readonly SourceReceipt[]; readonly problem: string | null }> {
+  const found = new Map<Hex, SourceReceipt>();
+  let problem: string | null = null;
+  try {
+    yield;
+    const { hash, transactions, mayHaveEvent } = await endpoint.header(block, { signal });
+    if (!mayHaveEvent) return { receipts: [], problem };
+    if (transactions === null) return { receipts: [], problem: "it has pruned the block" };
+    if (endpoint.servesBlockReceipts) {
+      yield;
+      for (const receipt of await endpoint.blockReceipts(block, { signal }))
+        if (receipt.blockHash === hash) found.set(receipt.transactionHash, receipt);
+    }
+    for (const missing of transactions.filter((one) => !found.has(one))) {
+      yield;
+      const receipt = await endpoint.receipt(missing, { signal });
+      if (receipt?.blockHash === hash) found.set(missing, receipt);
+      else problem ??= `it has no receipt of ${missing}`;
+    }
+  } catch (error) {
+    signal.throwIfAborted();
+    problem = messageOf(error);
+  }
+  return { receipts: [...found.values()], problem };
+}

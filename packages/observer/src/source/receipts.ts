@@ -1,0 +1,152 @@
+// Receipts decide. Each endpoint testifies from its own header and receipts, and a quorum of equal
+// testimonies is the verdict on a transaction.
+
+import type { SourceHeader, SourceReceipt } from "@quorate/chain-evm/internal";
+import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
+import type { Hex } from "@quorate/ports";
+import { Doubt, messageOf } from "../errors.ts";
+import { digestOf, type Lead } from "./lead.ts";
+import type { Answer, Panel } from "./panel.ts";
+
+export type Verdict =
+  /** The block holds the transaction, with these logs of the event. There may be none. */
+  | { readonly kind: "included"; readonly blockHash: Hex; readonly logs: readonly SourceLog[] }
+  /** The block's list of transactions lacks it. Its receipt may name another block. */
+  | { readonly kind: "absent"; readonly blockHash: Hex; readonly movedTo: number | null }
+  | { readonly kind: "doubt"; readonly problem: string };
+
+export interface Ruling {
+  readonly lead: Lead;
+  readonly verdict: Verdict;
+}
+
+type Testimony = ReadonlyMap<Hex, Verdict>;
+
+const doubt = (problem: string): Verdict => ({ kind: "doubt", problem });
+
+/**
+ * Rules on the leads of one block, and on each other transaction with the event that the block's
+ * receipts reveal. An endpoint is blamed only after the verdict.
+ */
+export async function verifyBlock(
+  panel: Panel,
+  endpoints: readonly LogEndpoint[],
+  { block, leads }: { readonly block: number; readonly leads: readonly Lead[] },
+  signal: AbortSignal,
+): Promise<readonly Ruling[]> {
+  const hashes = leads.map(({ transactionHash }) => transactionHash);
+  let answers: readonly Answer<Testimony>[];
+  try {
+    answers = await panel.ask<Testimony>(
+      endpoints,
+      {
+        put: (endpoint, options) => testify(endpoint, block, hashes, options),
+        isEnough: (sofar) =>
+          hashes.every((hash) => decide(panel, about(hash, sofar)).kind !== "doubt"),
+      },
+      signal,
+    );
+  } catch (error) {
+    if (!(error instanceof Doubt)) throw error;
+    return leads.map((lead) => ({ lead, verdict: doubt(error.message) }));
+  }
+  const all = new Map(leads.map((lead) => [lead.transactionHash, lead]));
+  for (const [transactionHash, said] of answers.flatMap(({ value }) => [...value]))
+    if (logsOf(said).length > 0 && !all.has(transactionHash))
+      all.set(transactionHash, { block, transactionHash, listings: {} });
+  return Array.from(all.values(), (lead) => {
+    const said = about(lead.transactionHash, answers);
+    const verdict = decide(panel, said);
+    if (verdict.kind !== "doubt") blameDissent(panel, { lead, verdict }, said);
+    return { lead, verdict };
+  });
+}
+
+export const logsOf = (verdict: Verdict): readonly SourceLog[] =>
+  verdict.kind === "included" ? verdict.logs : [];
+
+async function testify(
+  endpoint: LogEndpoint,
+  block: number,
+  hashes: readonly Hex[],
+  options: { readonly signal: AbortSignal },
+): Promise<Testimony> {
+  const header = await endpoint.header(block, options);
+  const testimony = new Map<Hex, Verdict>();
+  const readWholeBlock = async (): Promise<void> => {
+    for (const receipt of await endpoint.blockReceipts(block, options))
+      if (receipt.blockHash === header.hash)
+        testimony.set(receipt.transactionHash, judge(header, receipt.transactionHash, receipt));
+  };
+  const readOne = async (hash: Hex): Promise<void> => {
+    const said = await endpoint.receipt(hash, options).then(
+      (receipt) => judge(header, hash, receipt),
+      (error: unknown) => doubt(messageOf(error)),
+    );
+    testimony.set(hash, said);
+  };
+  if (hashes.length > 1) await readWholeBlock();
+  await Promise.all(hashes.filter((hash) => !testimony.has(hash)).map(readOne));
+  // geth forgets where an old transaction is, and still serves its block's receipts.
+  if (hashes.length === 1 && testimony.values().some(({ kind }) => kind === "doubt"))
+    await readWholeBlock();
+  options.signal.throwIfAborted();
+  return testimony;
+}
+
+/** A missing receipt alone proves nothing: the endpoint may have pruned it. */
+function judge(header: SourceHeader, hash: Hex, receipt: SourceReceipt | null): Verdict {
+  const blockHash = header.hash;
+  if (receipt?.blockHash === blockHash && receipt.block === header.block)
+    return { kind: "included", blockHash, logs: receipt.logs };
+  if (header.transactions === null || header.transactions.includes(hash))
+    return doubt(receipt === null ? "it has no receipt" : "its receipt is of a replaced block");
+  const hasMoved = receipt !== null && receipt.block !== header.block;
+  return { kind: "absent", blockHash, movedTo: hasMoved ? receipt.block : null };
+}
+
+function about(hash: Hex, answers: readonly Answer<Testimony>[]): readonly Answer<Verdict>[] {
+  return answers.flatMap(({ endpoint, value }) => {
+    const said = value.get(hash);
+    return said === undefined ? [] : [{ endpoint, value: said }];
+  });
+}
+
+function decide(panel: Panel, said: readonly Answer<Verdict>[]): Verdict {
+  const agreed = panel.agreeing(said.filter(({ value }) => value.kind !== "doubt"))[0]?.value;
+  // Those that have no receipt can't overrule one that has.
+  if (agreed !== undefined && (hasReceipt(agreed) || !said.some(({ value }) => hasReceipt(value))))
+    return agreed;
+  const told = said.map(({ endpoint, value }) => `${panel.nameOf(endpoint)}: ${summaryOf(value)}`);
+  return doubt(told.toSorted().join("; "));
+}
+
+const hasReceipt = (verdict: Verdict): boolean =>
+  verdict.kind === "included" || (verdict.kind === "absent" && verdict.movedTo !== null);
+
+function blameDissent(
+  panel: Panel,
+  { lead, verdict }: Ruling,
+  said: readonly Answer<Verdict>[],
+): void {
+  const where = `transaction ${lead.transactionHash} in block ${lead.block}`;
+  const digest = digestOf(logsOf(verdict));
+  for (const endpoint of panel.endpoints) {
+    const listed = lead.listings[panel.nameOf(endpoint)] ?? digest;
+    const own = said.find((answer) => answer.endpoint === endpoint)?.value ?? verdict;
+    if (listed !== digest)
+      panel.blame(endpoint, "contradicted", `its eth_getLogs contradicts the receipts on ${where}`);
+    else if (own.kind === "doubt") panel.blame(endpoint, "failed", `${where}: ${own.problem}`);
+    else if (JSON.stringify(own) !== JSON.stringify(verdict))
+      panel.blame(endpoint, "contradicted", `its receipt contradicts the others on ${where}`);
+  }
+}
+
+function summaryOf(verdict: Verdict): string {
+  if (verdict.kind === "doubt") return verdict.problem;
+  if (verdict.kind === "included")
+    return `its receipt has ${verdict.logs.length} logs with the digest ${digestOf(verdict.logs).slice(0, 8)}, in block hash ${verdict.blockHash.slice(0, 10)}`;
+  return verdict.movedTo === null
+    ? "its block lacks the transaction"
+    : `its receipt is of block ${verdict.movedTo}`;
+}

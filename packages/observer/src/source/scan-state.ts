@@ -1,0 +1,250 @@
+import type { DatabaseSync } from "node:sqlite";
+import type { Hex } from "@quorate/ports";
+import { atomically } from "@quorate/sqlite";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import type { Lead } from "./lead.ts";
+
+/** The times `due_ms` are of the monotonic clock, so each start resets them. */
+const TABLES = `
+  CREATE TABLE IF NOT EXISTS cursor (
+    block INTEGER NOT NULL, hash TEXT, time_ms INTEGER,
+    rechecked INTEGER NOT NULL, reorged INTEGER NOT NULL
+  ) STRICT;
+  CREATE TABLE IF NOT EXISTS lead (
+    block INTEGER NOT NULL, transaction_hash TEXT NOT NULL, listings TEXT NOT NULL,
+    recovered INTEGER NOT NULL, seen_ms INTEGER NOT NULL, due_ms REAL NOT NULL,
+    failures INTEGER NOT NULL, problem TEXT, PRIMARY KEY (block, transaction_hash)
+  ) STRICT;
+  CREATE INDEX IF NOT EXISTS due_lead ON lead (due_ms, block, transaction_hash);
+  CREATE TABLE IF NOT EXISTS unaudited (
+    first INTEGER NOT NULL, last INTEGER PRIMARY KEY, due_ms REAL NOT NULL, problem TEXT
+  ) STRICT;
+  UPDATE lead SET due_ms = 0 WHERE due_ms > 0;
+  UPDATE unaudited SET due_ms = 0;`;
+
+/** The `dueMs` of a lead that goes before all others, and before the next range. */
+export const URGENT = -1;
+
+export interface Cursor {
+  /** The last block whose leads are stored. Its hash and time are null until one has been read. */
+  readonly block: number;
+  readonly hash: Hex | null;
+  readonly timeMs: number | null;
+  /** The last block that was read a second time. */
+  readonly rechecked: number;
+  /** The source has replaced that block, although it counted as final. */
+  readonly isReorged: boolean;
+}
+
+/** A lead that waits for its verdict. */
+export interface OpenLead extends Lead {
+  /** The first reading of its block had missed it. */
+  readonly isRecovered: boolean;
+  readonly seenMs: number;
+  readonly dueMs: number;
+  /** How often the verdict was doubt, and why the last time. */
+  readonly failures: number;
+  readonly problem: string | null;
+}
+
+interface Span {
+  readonly first: number;
+  readonly last: number;
+  /** Why no endpoint could audit these blocks. Null if none has been asked. */
+  readonly problem: string | null;
+}
+
+/** What a scanner has yet to do: the cursor, the open leads, and the blocks that await their audit. */
+export class ScanState {
+  readonly #database: DatabaseSync;
+
+  /** @param startBlock the first block to read, if the file is new */
+  constructor(database: DatabaseSync, startBlock: number) {
+    this.#database = database;
+    database.exec(TABLES);
+    this.#run(
+      "INSERT INTO cursor SELECT ?1, NULL, NULL, ?1, 0 WHERE NOT EXISTS (SELECT 1 FROM cursor)",
+      startBlock - 1,
+    );
+  }
+
+  cursor(): Cursor {
+    const [row] = this.#all<Omit<Cursor, "isReorged"> & { reorged: number }>(
+      "SELECT block, hash, time_ms AS timeMs, rechecked, reorged FROM cursor",
+    );
+    if (row === undefined) throw new Error("the state file has no cursor");
+    const { reorged, ...rest } = row;
+    return { ...rest, isReorged: reorged === 1 };
+  }
+
+  setCursor({ block, hash, timeMs, rechecked, isReorged }: Cursor): void {
+    this.#database
+      .prepare("UPDATE cursor SET block = ?, hash = ?, time_ms = ?, rechecked = ?, reorged = ?")
+      .run(block, hash, timeMs, rechecked, Number(isReorged));
+  }
+
+  /** Moves the cursor, stores the leads, and notes the newly passed blocks for the audit, atomically. */
+  advance(cursor: Cursor, leads: readonly OpenLead[]): void {
+    atomically(this.#database, () => {
+      const first = this.cursor().block + 1;
+      if (cursor.block >= first) this.#addSpan({ first, last: cursor.block, problem: null }, 0);
+      this.setCursor(cursor);
+      this.addLeads(leads);
+    });
+  }
+
+  /** Makes this the next block to read. Call it in a transaction. */
+  moveTo(next: number): void {
+    const before = this.cursor();
+    const block = next - 1;
+    const skips = block > before.block;
+    const rechecked = skips ? block : Math.min(before.rechecked, block);
+    this.setCursor({ ...before, block, hash: null, timeMs: null, rechecked });
+    // Spans may be joined later, so none may lie before skipped blocks.
+    this.#run("DELETE FROM unaudited WHERE first >= ?", skips ? 0 : next);
+    this.#run("UPDATE unaudited SET last = ?1 WHERE last > ?1", block);
+  }
+
+  /** Gives up all work on the blocks before this one. Call it in a transaction. */
+  dropBefore(first: number): void {
+    if (this.cursor().block < first - 1) this.moveTo(first);
+    this.#run("UPDATE cursor SET rechecked = max(rechecked, ?)", first - 1);
+    this.#run("DELETE FROM lead WHERE block < ?", first);
+    this.#run("DELETE FROM unaudited WHERE last < ?", first);
+    this.#run("UPDATE unaudited SET first = max(first, ?)", first);
+  }
+
+  /** A lead that is open already stays as it is. */
+  addLeads(leads: readonly OpenLead[]): void {
+    const insert = this.#database.prepare(
+      "INSERT OR IGNORE INTO lead VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+    );
+    for (const { block, transactionHash, listings, isRecovered, ...wait } of leads) {
+      const place = [block, transactionHash, JSON.stringify(listings), Number(isRecovered)];
+      insert.run(...place, wait.seenMs, wait.dueMs, wait.failures, wait.problem);
+    }
+  }
+
+  /** The leads up to the cursor that are due, the longest due first. */
+  dueLeads(nowMs: number, limit: number): readonly OpenLead[] {
+    return this.#leads(
+      `INDEXED BY due_lead WHERE due_ms <= ? AND block <= (SELECT block FROM cursor)
+       ORDER BY due_ms, block, transaction_hash LIMIT ?`,
+      nowMs,
+      limit,
+    );
+  }
+
+  postponeLead({ block, transactionHash }: Lead, problem: string, dueMs: number): void {
+    this.#run(
+      `UPDATE lead SET failures = failures + 1, problem = ?, due_ms = ?
+       WHERE block = ? AND transaction_hash = ?`,
+      problem,
+      dueMs,
+      block,
+      transactionHash,
+    );
+  }
+
+  closeLead({ block, transactionHash }: Lead): void {
+    this.#run("DELETE FROM lead WHERE block = ? AND transaction_hash = ?", block, transactionHash);
+  }
+
+  /** How many leads are in doubt, and the first of them. */
+  doubts(): { readonly count: number; readonly first: OpenLead | undefined } {
+    const [first] = this.#leads("WHERE failures > 0 ORDER BY block LIMIT 1");
+    return { count: this.#figure("SELECT count(*) FROM lead WHERE failures > 0") ?? 0, first };
+  }
+
+  /** When the oldest open lead was found, by the wall clock. */
+  oldestLeadMs(): number | null {
+    return this.#figure("SELECT min(seen_ms) FROM lead");
+  }
+
+  /** The newest block that awaits its audit. Those that have failed come last. */
+  nextUnaudited(nowMs: number): number | null {
+    return this.#figure(
+      "SELECT last FROM unaudited WHERE due_ms <= ? ORDER BY problem IS NOT NULL, due_ms, last DESC LIMIT 1",
+      nowMs,
+    );
+  }
+
+  /** How many blocks await their audit, and the newest span at which it has failed. */
+  unaudited(): { readonly blocks: number; readonly failed: Span | undefined } {
+    const [failed] = this.#all<Span>(
+      "SELECT first, last, problem FROM unaudited WHERE problem IS NOT NULL ORDER BY last DESC LIMIT 1",
+    );
+    return { blocks: this.#figure("SELECT sum(last - first + 1) FROM unaudited") ?? 0, failed };
+  }
+
+  /** Takes a block out of its span. After a failure it waits in a span of failed blocks. */
+  endAudit(block: number, failure: { problem: string; dueMs: number } | null): void {
+    atomically(this.#database, () => {
+      this.#run(
+        "INSERT INTO unaudited SELECT first, ?1 - 1, due_ms, problem FROM unaudited WHERE first < ?1 AND last >= ?1",
+        block,
+      );
+      this.#run("DELETE FROM unaudited WHERE last = ?", block);
+      this.#run("UPDATE unaudited SET first = ?1 + 1 WHERE first <= ?1 AND last > ?1", block);
+      if (failure !== null)
+        this.#addSpan({ first: block, last: block, problem: failure.problem }, failure.dueMs);
+    });
+  }
+
+  /** Joins a new span to the one before it, and a failed one to the failed one after it. */
+  #addSpan({ first, last, problem }: Span, dueMs: number): void {
+    const joined =
+      problem === null
+        ? this.#run(
+            "UPDATE unaudited SET last = ? WHERE last = ? AND problem IS NULL",
+            last,
+            first - 1,
+          )
+        : this.#run(
+            "UPDATE unaudited SET first = ?, due_ms = ? WHERE first = ? AND problem IS NOT NULL",
+            first,
+            dueMs,
+            last + 1,
+          );
+    if (joined > 0) return;
+    this.#run("INSERT INTO unaudited VALUES (?, ?, ?, ?)", first, last, dueMs, problem);
+    if ((this.#figure("SELECT count(*) FROM unaudited") ?? 0) <= OBSERVER_LIMITS.spansMax) return;
+    // The oldest two become one, and the blocks between them are audited again.
+    const oldest = this.#figure("SELECT min(first) FROM unaudited");
+    this.#run("DELETE FROM unaudited WHERE first = ?", oldest);
+    this.#run(
+      "UPDATE unaudited SET first = ? WHERE last = (SELECT min(last) FROM unaudited)",
+      oldest,
+    );
+  }
+
+  #leads(clause: string, ...values: readonly number[]): readonly OpenLead[] {
+    type Row = Omit<OpenLead, "listings" | "isRecovered"> & { listings: string; recovered: number };
+    const rows = this.#all<Row>(
+      `SELECT block, transaction_hash AS transactionHash, listings, recovered, seen_ms AS seenMs,
+              due_ms AS dueMs, failures, problem FROM lead ${clause}`,
+      ...values,
+    );
+    return rows.map(({ listings, recovered, ...rest }) => ({
+      ...rest,
+      listings: JSON.parse(listings) as Lead["listings"],
+      isRecovered: recovered === 1,
+    }));
+  }
+
+  #all<Row>(sql: string, ...values: readonly number[]): readonly Row[] {
+    const rows: unknown = this.#database.prepare(sql).all(...values);
+    return rows as Row[];
+  }
+
+  /** The one number that a query selects. */
+  #figure(sql: string, ...values: readonly number[]): number | null {
+    const [figure] = Object.values(this.#database.prepare(sql).get(...values) ?? {});
+    return typeof figure === "number" ? figure : null;
+  }
+
+  /** @returns how many rows it changed */
+  #run(sql: string, ...values: readonly (string | number | null)[]): number {
+    return Number(this.#database.prepare(sql).run(...values).changes);
+  }
+}

@@ -1,0 +1,241 @@
+import { rmSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { describe, expect, test } from "vitest";
+import { DEADLINE_MS } from "./testing/scripted-node.ts";
+import { rawLog, word } from "./testing/scripted-source.ts";
+import { setStage, voteOn } from "./testing/stage.ts";
+
+const first = rawLog(5, 1);
+const second = { ...rawLog(5, 1, 1), data: word(26) };
+const other = rawLog(6, 2);
+const TRUE_VOTES = [voteOn(first), voteOn(second, { ordinal: 1 })];
+/** What release 0.2.0 made of an answer without the first log. */
+const shifted = voteOn(second);
+const ABORTED = { status: "ABORTED_BYZANTINE", final: true };
+const voteOf = (nodeId, value) => ({ votes: [{ nodeId, value, issuedAt: "" }] });
+
+/** A file as release 0.2.0 leaves it. @param events each with its log, ordinal and whether it is open */
+function writeReleasedFile(path, events, { block = 100, hash = word(block) } = {}) {
+  rmSync(path);
+  using database = new DatabaseSync(path);
+  database.exec(`
+    CREATE TABLE schema_version (version INTEGER NOT NULL);
+    INSERT INTO schema_version VALUES (1);
+    CREATE TABLE binding (name TEXT PRIMARY KEY, value TEXT NOT NULL) STRICT;
+    CREATE TABLE cursor (
+      block INTEGER NOT NULL, hash TEXT, time_ms INTEGER,
+      rechecked INTEGER NOT NULL, reorged INTEGER NOT NULL) STRICT;
+    CREATE TABLE event (
+      key TEXT PRIMARY KEY, hash TEXT NOT NULL, block INTEGER NOT NULL,
+      transaction_hash TEXT NOT NULL, seen_ms INTEGER NOT NULL,
+      attempt INTEGER NOT NULL, open INTEGER NOT NULL) STRICT;
+    CREATE INDEX open_event ON event (block) WHERE open = 1;`);
+  database.prepare("INSERT INTO cursor VALUES (?1, ?2, 0, ?1, 0)").run(block, hash);
+  for (const event of events) insertAsReleased(database, event);
+}
+
+function insertAsReleased(database, { log, ordinal = 0, attempt = 1, open = 1 }) {
+  const { txId, value } = voteOn(log, { ordinal });
+  const hash = `0x${BigInt(value).toString(16).padStart(64, "0")}`;
+  database
+    .prepare("INSERT INTO event VALUES (?, ?, ?, ?, 0, ?, ?)")
+    .run(txId.split(":")[0], hash, log.blockNumber, log.transactionHash, attempt, open);
+}
+
+async function upgrade(logs, events, cursor) {
+  const stage = await setStage(logs);
+  stage.restartAfter((path) => writeReleasedFile(path, events, cursor));
+  return stage;
+}
+
+describe("an event that release 0.2.0 holds open", () => {
+  test("gets no vote before its receipt, and then goes on with its attempt", async () => {
+    const { work, node, endpoints, check, metric } = await upgrade(
+      [other],
+      [{ log: other, attempt: 3 }],
+    );
+    endpoints[0].serveReceipt = () => null;
+    await work();
+    expect(node.votes).toEqual([]);
+    expect(check("receipts")).toContain(other.transactionHash);
+    endpoints[0].serveReceipt = (receipt) => receipt;
+    await work(1_000);
+    expect([node.votes, metric("conflicts_total")]).toEqual([[voteOn(other, { attempt: 3 })], 0]);
+  });
+
+  test("is withdrawn and reported if it was orphaned", async () => {
+    const { work, node, metric, restart } = await upgrade([], [{ log: other }]);
+    await work();
+    expect(metric("conflicts_total")).toBe(1);
+    restart();
+    await work(600_000);
+    expect([node.votes, metric("open_events"), metric("conflicts_total")]).toEqual([[], 0, 0]);
+  });
+
+  test("is followed into the block that has its transaction", async () => {
+    const { work, node, metric } = await upgrade([other], [{ log: { ...other, blockNumber: 4 } }]);
+    await work();
+    await work();
+    expect([node.votes, metric("conflicts_total")]).toEqual([[voteOn(other)], 0]);
+  });
+
+  test("under a shifted ordinal is corrected once no older observer votes on it", async () => {
+    const { work, node, check } = await upgrade([first, second], [{ log: second }]);
+    node.views.set(shifted.txId, voteOf("older", shifted.value));
+    await work();
+    await work(600_000);
+    expect(check("conflicts")).toContain("must upgrade their observers");
+    node.views.set(shifted.txId, ABORTED);
+    await work(60_000);
+    await work(2 * DEADLINE_MS - 1);
+    expect(node.votes).toEqual([]);
+    await work(60_000);
+    expect(node.votes).toHaveLength(2);
+    expect(node.votes).toEqual(
+      expect.arrayContaining([voteOn(first, { attempt: 2 }), TRUE_VOTES[1]]),
+    );
+    expect(check("conflicts")).toBe("works");
+  });
+
+  test("gets no vote if its copy is decided under an ordinal that the receipt lacks", async () => {
+    const { work, node, check } = await upgrade(
+      [first],
+      [{ log: first }, { log: first, ordinal: 1 }],
+    );
+    const copy = voteOn(first, { ordinal: 1 });
+    node.views.set(copy.txId, { status: "CONFIRMED", value: copy.value });
+    await work();
+    await work(600_000);
+    expect(node.votes).toEqual([]);
+    expect(check("conflicts")).toContain("is decided with a hash that the receipt lacks");
+  });
+
+  test("is verified also if it was added after a rollback", async () => {
+    const { work, node, restartAfter } = await setStage([first]);
+    await work();
+    restartAfter((path) => {
+      using database = new DatabaseSync(path);
+      expect(database.prepare("SELECT version FROM schema_version").all()).toEqual([
+        { version: 1 },
+      ]);
+      insertAsReleased(database, { log: first, ordinal: 1 });
+    });
+    await work();
+    await work(600_000);
+    expect(node.votes).toEqual([voteOn(first)]);
+  });
+});
+
+describe("no log of a transaction gets a vote", () => {
+  const recorded = { status: "CONFIRMED", value: shifted.value };
+
+  test.each([
+    ["with its open event", [{ log: second }], undefined],
+    ["after --from-block", [{ log: second, open: 0 }], 5],
+    ["after the state file was lost", [], 0],
+  ])("if one is recorded under a shifted ordinal, %s", async (_, events, fromBlock) => {
+    const { work, node, check, metric, restart } = await upgrade([first, second], events);
+    node.views.set(shifted.txId, ABORTED).set(voteOn(first, { attempt: 2 }).txId, recorded);
+    node.views.set(TRUE_VOTES[1].txId, {});
+    restart(fromBlock);
+    await work();
+    expect(metric("conflicts_total")).toBeGreaterThan(0);
+    expect(check("conflicts")).toContain(first.transactionHash);
+    restart();
+    await work(600_000);
+    expect([node.votes, metric("open_events")]).toEqual([[], 0]);
+  });
+
+  test.each([
+    ["this trustee's vote for a shifted one is collecting", voteOf("self", shifted.value)],
+    ["the abort of one is not final", { ...ABORTED, final: false }],
+    ["one is decided with another hash", { ...recorded, status: "SUBMITTED" }],
+  ])("while %s", async (_, view) => {
+    const { work, node } = await setStage([first, second, other]);
+    node.views.set(shifted.txId, view);
+    await work();
+    expect(node.votes).toEqual([voteOn(other)]);
+    node.views.set(shifted.txId, { ...ABORTED, votes: [] });
+    await work(60_000);
+    await work(60_000);
+    expect(node.votes).toContainEqual(TRUE_VOTES[1]);
+  });
+
+  test("before all of them are looked up, which takes several rounds", async () => {
+    const logs = Array.from({ length: 200 }, (_, at) => rawLog(5, 1, at));
+    const { work, node } = await setStage(logs);
+    node.views.set(voteOn(first, { ordinal: 199 }).txId, { status: "CONFIRMED", value: "1" });
+    await work();
+    expect(node.votes).toEqual([]);
+  });
+});
+
+test("another trustee's wrong vote holds up no transaction", async () => {
+  const { work, node } = await setStage([first, second]);
+  node.views.set(shifted.txId, voteOf("other", shifted.value));
+  await work();
+  expect(node.votes.slice(0, 2)).toEqual(TRUE_VOTES);
+});
+
+describe("a changed source.startBlock", () => {
+  test.each([21_000_000, 6])("is followed down from %i", async (startBlock) => {
+    const { work, node, settings, restart } = await setStage([first, other]);
+    settings.source.startBlock = startBlock;
+    restart();
+    await work();
+    expect(node.votes).not.toContainEqual(voteOn(first));
+    settings.source.startBlock = 2;
+    restart();
+    await work();
+    expect(node.votes).toHaveLength(2);
+    expect(node.votes).toContainEqual(voteOn(first));
+  });
+
+  test("is followed down in a file of 0.2.0 that has read nothing", async () => {
+    const { work, node } = await upgrade([first], [], { block: 21_000_000, hash: null });
+    await work();
+    expect(node.votes).toEqual([voteOn(first)]);
+  });
+
+  test.each([
+    ["not read", { code: "0x" }],
+    ["in doubt", { serveReceipt: () => null }],
+    ["omitted", { serve: () => [] }],
+    ["open", {}],
+  ])("is followed up, past an event that is %s", async (_, fault) => {
+    const { work, poll, node, endpoints, settings, restart } = await setStage([first, other]);
+    const { code, serve, serveReceipt } = endpoints[0];
+    Object.assign(endpoints[0], fault);
+    await work();
+    Object.assign(endpoints[0], { code, serve, serveReceipt });
+    node.votes.length = 0;
+    settings.source.startBlock = 6;
+    restart();
+    await poll(110);
+    await work(600_000);
+    await work(600_000);
+    expect(node.votes).toEqual([voteOn(other)]);
+  });
+
+  test("leaves the stop after a reorg in force", async () => {
+    const { work, chain, settings, restart, check } = await setStage([]);
+    await work();
+    Object.assign(chain, { fork: 1, final: 101 });
+    await work();
+    settings.source.startBlock = 200;
+    restart();
+    await work();
+    expect(check("source")).toContain("has replaced block");
+  });
+});
+
+test("blocks that --from-block skips are not audited", async () => {
+  const late = rawLog(105, 3);
+  const { work, poll, node, chain, restart } = await setStage([late]);
+  await work();
+  chain.final = 120;
+  restart(110);
+  await poll(130);
+  await work();
+  expect(node.votes).toEqual([]);
+});

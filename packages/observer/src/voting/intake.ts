@@ -1,0 +1,70 @@
+import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
+import type { Clock, Hex, Logger } from "@quorate/ports";
+import type { ObserverCounters } from "../metrics.ts";
+import { eventsOf } from "../source/events-of.ts";
+import type { TransactionSink, VerifiedTransaction } from "../source/scanner.ts";
+import type { ObserverState } from "../state.ts";
+import type { Agenda } from "./agenda.ts";
+
+export interface IntakeDependencies {
+  readonly route: Route;
+  readonly state: ObserverState;
+  readonly agenda: Agenda;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly counters: ObserverCounters;
+}
+
+/** Stores a verified transaction's events in place of what release 0.2.0 had stored, and puts them on the agenda. */
+export class Intake implements TransactionSink {
+  readonly #deps: IntakeDependencies;
+
+  constructor(dependencies: IntakeDependencies) {
+    this.#deps = dependencies;
+  }
+
+  has(transactionHash: Hex): boolean {
+    return this.#deps.state.isVerified(transactionHash);
+  }
+
+  accept({ block, transactionHash, logs, isRecovered }: VerifiedTransaction): void {
+    const { route, state, agenda, clock, logger, counters } = this.#deps;
+    if (this.has(transactionHash)) return;
+    const stored = state.eventsOf(transactionHash);
+    // A false lead says nothing about what is stored for another block.
+    if (logs.length === 0 && !stored.some((event) => event.block === block)) return;
+    const found = eventsOf(route, logs);
+    const hashes = new Set(found.map(({ hash }) => hash));
+    const superseded = stored.filter(({ hash }) => !hashes.has(hash));
+    const fresh = found.length - (stored.length - superseded.length);
+    // Closed events are opened with their siblings, so that the voter looks up every ordinal.
+    const isOpen = fresh > 0 || stored.some((event) => event.isOpen);
+    const before = new Map(stored.map((event) => [event.key, event]));
+    const events = found.map(({ key, hash }) => ({
+      key,
+      hash,
+      block,
+      transactionHash,
+      isOpen,
+      seenMs: before.get(key)?.seenMs ?? Math.floor(clock.nowMs()),
+      attempt: before.get(key)?.attempt ?? FIRST_ATTEMPT,
+    }));
+    state.storeVerified(transactionHash, events, superseded);
+    if (isOpen) agenda.add(events);
+    counters.events.inc({ step: isRecovered ? "recovered" : "seen" }, fresh);
+    if (isRecovered && fresh > 0)
+      logger.warn("the endpoints had omitted logs", { events: fresh, block, transactionHash });
+    for (const { key, hash } of superseded) {
+      counters.conflicts.inc({});
+      logger.error(
+        "an older release has stored an event that its receipt lacks: see whether it was paid",
+        {
+          block,
+          transactionHash,
+          key,
+          stored: hash,
+        },
+      );
+    }
+  }
+}
