@@ -18,7 +18,7 @@ export function observerCounters(factory: MetricsFactory): ObserverCounters {
   return {
     events: factory.counter({
       name: "observer_events_total",
-      help: "Steps of events: seen, recovered by the second reading, voted on, aborted, confirmed.",
+      help: "Steps of events: seen, recovered after the first reading had missed them, voted on, aborted, confirmed.",
       ...oneLabel("step", ["seen", "recovered", "voted", "aborted", "confirmed"]),
     }),
     conflicts: factory.counter({
