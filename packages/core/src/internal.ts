@@ -1,2 +1,3 @@
 // What only Quorate's own packages use. It may change in any release.
 export { newerCharterError } from "./charter/newer-charter.ts";
+export { conflictOf } from "./tally/conflict.ts";

@@ -14,4 +14,7 @@ export {
 export { News } from "./news.ts";
 export { type Need, NEEDS, type Problem, Problems } from "./problems.ts";
 export { systemErrorCode, TelemetryError } from "./system-errors.ts";
-export { conflictOf, countWrites } from "./recorder-rules.ts";
+export { countWrites } from "./count-writes.ts";
+
+// Release 0.2.0 had this here. New code imports it from its own package.
+export { conflictOf } from "@quorate/core/internal";

@@ -8,6 +8,7 @@ import {
   type VerifiedVote,
   type Verify,
 } from "@quorate/core";
+import { conflictOf } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type CastOutcome,
@@ -17,7 +18,7 @@ import {
   StoreError,
   type VoteRecorder,
 } from "@quorate/ports";
-import { conflictOf, countWrites, News } from "@quorate/runtime";
+import { countWrites, News } from "@quorate/runtime";
 import { type Notes, OwnReports } from "./own-reports.ts";
 import { ClockTimers, type SavedTimer } from "./clock-timers.ts";
 import { QuotaVotes } from "./quota-votes.ts";

@@ -8,6 +8,7 @@ import {
   type TxWrites,
   type VerifiedVote,
 } from "@quorate/core";
+import { conflictOf } from "@quorate/core/internal";
 import {
   type AbortOptions,
   type ClusterConfig,
@@ -17,7 +18,7 @@ import {
   type VersionedSnapshot,
   type VoteRecorder,
 } from "@quorate/ports";
-import { News, conflictOf, countWrites } from "@quorate/runtime";
+import { News, countWrites } from "@quorate/runtime";
 import { DueQueue } from "./due-queue.ts";
 import type { CastOutcome } from "../../trustee/receipts/refusal.ts";
 import { liveTrustees, rendezvousRank } from "../../trustee/voting/rendezvous.ts";

@@ -1,0 +1,18 @@
+import type { SignedVote } from "../vote/vote.ts";
+
+export interface Conflict {
+  /** A vote for another value in the same trustee's name. */
+  readonly rival: SignedVote;
+  /** Two votes wait already. More would prove nothing new, and only fill the queue. */
+  readonly isSurplus: boolean;
+}
+
+/** Compares a new vote with its trustee's other votes on the id. Null if all have its value. */
+export function conflictOf(
+  { vote }: SignedVote,
+  recorded: SignedVote | undefined,
+  waiting: readonly SignedVote[],
+): Conflict | null {
+  const rival = [recorded, ...waiting].find((one) => one && one.vote.value !== vote.value);
+  return rival === undefined ? null : { rival, isSurplus: waiting.length >= 2 };
+}

@@ -1,0 +1,13 @@
+import type { TxStatus, TxWrites } from "@quorate/core";
+import type { RecorderMetrics } from "@quorate/ports";
+
+/** Counts a commit's violations, threshold and abort. One node calls it for each commit. */
+export function countWrites(
+  metrics: RecorderMetrics,
+  { violations, status, decision }: TxWrites,
+  before: TxStatus | null,
+): void {
+  for (const { type } of violations) metrics.votesRejectedByzantine.inc({ type });
+  if (status === "THRESHOLD_REACHED" && before !== status) metrics.thresholdReached.inc({});
+  if (decision?.kind === "ABORT") metrics.transactionsAborted.inc({ reason: decision.reason });
+}
