@@ -83,15 +83,19 @@ test("so does a trustee that has lost its vote journal and its index", async () 
 });
 
 test("a vote that shares its proof has the same proof of its own in SQL and from the client", async () => {
-  const txIds = ["b1", "b2", "b3", "b4", "b5"];
+  // Three owners commit them, so at least one has enough votes to share a proof.
+  const txIds = Array.from({ length: 12 }, (_, i) => `batch-${i}`);
   await clientAt(0).voteBatch(txIds.map((txId) => ({ txId, value: "3" })));
-  const { votes } = await clientAt(0).votes("b3");
-  expect(votes).toMatchObject([{ nodeId: "trustee-1", vote: { value: "3" } }]);
-  const stored = `SELECT proof ? 'path' AS has_path, vote_proof(tx_id, node_id) AS vote
-    FROM vote_history WHERE tx_id = 'b3'`;
-  await soon(async () => (await world.database.query(stored)).rows).toEqual([
-    { has_path: false, vote: votes[0].vote },
-  ]);
+  const stored = async () =>
+    (
+      await world.database.query(`SELECT tx_id, proof, vote_proof(tx_id, node_id) AS vote
+        FROM vote_history WHERE tx_id LIKE 'batch-%'`)
+    ).rows;
+  await soon(stored).toHaveLength(txIds.length);
+  const rows = await stored();
+  expect(rows.some(({ proof }) => proof.path === undefined)).toBe(true);
+  for (const { tx_id: txId, vote } of rows)
+    expect(await clientAt(0).votes(txId)).toEqual({ votes: [{ nodeId: "trustee-1", vote }] });
   expect(await clientAt(0).votes("never")).toEqual({ votes: [] });
 });
 

@@ -148,7 +148,10 @@ export async function silenceInHistory(
   const answer = await ask(link, path, routes.evidenceOf.answer);
   if (!answer.ok && answer.httpStatus === 404) return null;
   if (!answer.ok) return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
-  const evidence = evidenceOf(answer.body.evidence, "its evidence");
+  // The reader wants the keys in their order, which PostgreSQL does not keep.
+  const keys = ["type", "nodeId", "openedAtMs", "deadlineAtMs", "voted"];
+  const fields = keys.map((key) => [key, Object(answer.body.evidence)[key]]);
+  const evidence = evidenceOf(Object.fromEntries(fields), "its evidence");
   const detectedAtMs = Date.parse(answer.body.detectedAt);
   if (!evidence.ok || evidence.value.type !== type || Number.isNaN(detectedAtMs))
     return refuse("SUBMITTER_UNAVAILABLE", { why: "the submitter's answer is not readable" });
