@@ -641,6 +641,9 @@ importers:
       '@quorate/precharter':
         specifier: workspace:*
         version: link:../precharter
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings
@@ -971,6 +974,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings

@@ -1,3 +1,4 @@
+import { failJobsOnRequest } from "./faults/failing-jobs.ts";
 import { type FaultPoint, faultPointFrom } from "./faults/fault-point.ts";
 import { type Recorded, StepFile } from "./steps/step-file.ts";
 
@@ -16,6 +17,7 @@ export function takeHooks(): Hooks {
   const [option = ""] = process.argv.splice(2, 1);
   if (!option.startsWith(STEPS_OPTION)) throw new Error(`${STEPS_OPTION}[DIR] must come first`);
   const directory = option.slice(STEPS_OPTION.length);
+  if (process.env.CHAOS_JOBS !== undefined) failJobsOnRequest(process.env.CHAOS_JOBS);
   return {
     fault: faultPointFrom(process.env),
     record: (who) => (directory === "" ? null : new StepFile(directory, who)),

@@ -53,6 +53,9 @@ const LOG_REMEDY =
 const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
 
+const JOBS_REMEDY =
+  "Fix what the error names. The process retries, and goes on with its other work.";
+
 const LOG_REMEDY_OF_CHECK = new Map([
   ["log", LOG_REMEDY],
   ["delivery", DELIVERY_REMEDY],
@@ -83,6 +86,7 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
     const cause = `${owner}, ${name}: ${detail}`;
     if (ok) return [];
     const found = problemOf(advisory ? "warning" : "critical", alert, cause);
+    if (name === "jobs") return { ...found, remedy: JOBS_REMEDY };
     return hasLog ? { ...found, remedy: LOG_REMEDY_OF_CHECK.get(name) ?? found.remedy } : found;
   });
 }

@@ -14,6 +14,7 @@ import type {
   TransactionLists,
 } from "@quorate/ports";
 import { Job, NEEDS, Problems, runTogether, untilDone } from "@quorate/runtime";
+import { Tasks } from "@quorate/runtime/internal";
 import type { SubmitterUses } from "./delivery/uses.ts";
 import type { Options } from "./shared/uses.ts";
 import { BatchSize } from "./delivery/certifying/batch-size.ts";
@@ -68,6 +69,8 @@ export interface SubmitterDependencies
   readonly metrics: MetricsFactory;
   /** Leadership or the place in the change stream is lost: the process must end, a new one starts clean. */
   readonly onFatal: (error: unknown) => void;
+  /** Where the jobs of the whole process report. Absent: only those of this service have one. */
+  readonly problems?: Problems | undefined;
   /** Takes away what the retention rules let go; runs in every process and works in one. */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
   /** Absent: results stay in etcd. */
@@ -95,10 +98,7 @@ export class SubmitterService {
   readonly #options: SubmitterOptions;
   readonly #deps: SubmitterDependencies & { readonly store: TransactionLists };
   readonly #metrics: SubmitterMetrics;
-  readonly #running = new AbortController();
-  /** Not the controller itself: a spread would drop its `signal`, which is a getter. */
-  readonly #untilStopped = { signal: this.#running.signal };
-  readonly #tasks: Promise<unknown>[] = [];
+  readonly #tasks: Tasks;
   readonly #projector: Projector;
   readonly #sharedWatch: SharedWatch;
   readonly #writer: LedgerWriter | undefined;
@@ -122,7 +122,8 @@ export class SubmitterService {
     const verify = verifyOnce(dependencies.verify);
     const recover = recoverOnce(dependencies.recover);
     this.#deps = { ...dependencies, store: withLists(dependencies.store), verify, recover };
-    this.problems = new Problems(dependencies);
+    this.problems = dependencies.problems ?? new Problems(dependencies);
+    this.#tasks = new Tasks(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
     const { charters, audit, clock, logger } = dependencies;
     // Evidence is held against the trustees' keys, and who they are is not for etcd to say.
@@ -131,7 +132,7 @@ export class SubmitterService {
     });
     const { problems } = this;
     const shared = { store, audit, clock, logger, problems, metrics: this.#metrics };
-    const own = { view: this.view, clock, verify, config: () => this.#started() };
+    const own = { view: this.view, clock, verify, problems, config: () => this.#started() };
     this.#muted = new Muted(own);
     this.#seen = new SeenVotes({ ...own, muted: this.#muted });
     const forget = (txId: TxId): void => {
@@ -168,27 +169,24 @@ export class SubmitterService {
     this.#config = await charters.follow(options);
     this.view.load(await store.readPresence(options));
     await this.#loadOpen(options);
-    this.#run(
-      "watch",
-      store.watch(revision, (set) => this.#onChanges(set), this.#untilStopped),
-    );
+    const tasks = this.#tasks;
+    tasks.start("watch", (until) => store.watch(revision, (set) => this.#onChanges(set), until));
     const adopt = (config: ClusterConfig): void => {
       this.#config = config;
     };
-    this.#run("charters", charters.run(adopt, this.#untilStopped));
-    this.#run("probe", this.#probe.run(this.#untilStopped));
+    tasks.start("charters", (until) => charters.run(adopt, until));
+    tasks.start("probe", (until) => this.#probe.run(until));
     this.#campaign("submitter", `submitter/${chain.chainId}/${signer.address}`, (signal) =>
       this.#lead(signal),
     );
     this.#campaign("projector", "projector", (signal) => this.#project(signal));
     const { collector } = this.#deps;
-    if (collector !== undefined) this.#run("collector", collector.run(this.#untilStopped));
+    if (collector !== undefined) tasks.start("collector", (until) => collector.run(until));
     logger.info("submitter started", { address: signer.address, chainId: chain.chainId });
   }
 
   async stop(options: AbortOptions = {}): Promise<void> {
-    this.#running.abort(new Error("the submitter stops"));
-    await Promise.allSettled(this.#tasks);
+    await this.#tasks.stop(new Error("the submitter stops"));
     await this.#deps.chain.stop(options);
     await this.#deps.store.stop(options);
   }
@@ -203,7 +201,7 @@ export class SubmitterService {
     const fine = "nothing is known against it";
     const unsent = problemOf((name) => !isNeed(name));
     const position = `at revision ${this.#projector.position ?? 0n}`;
-    return [
+    const checks = [
       checkOf("started", this.#config === null ? "still starting" : null, "started"),
       checkOf("charter", this.#deps.charters.problem, "as in the contract"),
       ...NEEDS.map((need) => {
@@ -217,6 +215,7 @@ export class SubmitterService {
       checkOf("projector", null, this.#projecting ? position : "standing by"),
       ...(this.#writer && this.#projecting ? [this.#writer.check()] : []),
     ];
+    return [...checks, this.problems.check(checks)];
   }
 
   async #loadOpen(options: AbortOptions): Promise<void> {
@@ -242,14 +241,14 @@ export class SubmitterService {
       if (change.kind === "config") {
         // The read may wait for the chain, and history must not.
         this.#sharedWatch.detach();
-        this.#config = await readChangedConfig(this.#deps, this.#untilStopped);
+        this.#config = await readChangedConfig(this.#deps, this.#tasks.untilStopped);
       }
     this.#muted.onChanges(set);
     this.#seen.onView(touched);
     this.#parts?.claims.onView(touched);
     this.#parts?.aborts.onView(touched);
     this.#parts?.certifier.onChanges(set);
-    this.#evictor.onChanges(set, this.#untilStopped);
+    this.#evictor.onChanges(set, this.#tasks.untilStopped);
   }
 
   /** Does a role's work once elected. To lose its lease ends the process. */
@@ -257,10 +256,12 @@ export class SubmitterService {
     const { election } = this.#deps;
     const { candidate, leaseTtlSeconds } = this.#options;
     const lead = async (lost: AbortSignal): Promise<void> => {
-      await work(AbortSignal.any([lost, this.#running.signal]));
+      await work(AbortSignal.any([lost, this.#tasks.untilStopped.signal]));
       if (lost.aborted) throw new Error(`the ${role}'s lease was lost`);
     };
-    this.#run(role, election.campaign(name, candidate, leaseTtlSeconds, lead, this.#untilStopped));
+    this.#tasks.start(role, (until) =>
+      election.campaign(name, candidate, leaseTtlSeconds, lead, until),
+    );
   }
 
   async #lead(signal: AbortSignal): Promise<void> {
@@ -394,21 +395,5 @@ export class SubmitterService {
   #started(): ClusterConfig {
     if (this.#config === null) throw new Error("the submitter has not started");
     return this.#config;
-  }
-
-  #run(name: string, task: Promise<unknown>): void {
-    this.#tasks.push(
-      task.then(
-        () => {
-          if (!this.#running.signal.aborted)
-            this.#deps.onFatal(new Error(`${name} ended by itself`));
-        },
-        (error: unknown) => {
-          if (this.#running.signal.aborted) return;
-          this.#deps.logger.error("background task failed", { task: name, error });
-          this.#deps.onFatal(error);
-        },
-      ),
-    );
   }
 }

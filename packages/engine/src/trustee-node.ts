@@ -17,6 +17,8 @@ import {
   type VoteJournal,
   type VoteSigner,
 } from "@quorate/ports";
+import { type Options, Problems } from "@quorate/runtime";
+import { Tasks } from "@quorate/runtime/internal";
 import type { NodeUses } from "./trustee/uses.ts";
 import { Absences } from "./trustee/byzantine/absences.ts";
 import { Announcer } from "./trustee/voting/announcer.ts";
@@ -76,6 +78,8 @@ interface CommonDependencies
   readonly metrics: MetricsFactory;
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
+  /** Where the jobs of the whole process report. Absent: only those of this node have one. */
+  readonly problems?: Problems | undefined;
   readonly diskProblem?: () => string | null;
   /** Absent: this node does not ask for abort certificates that it has missed. */
   readonly requestAborts?: RequestAborts | undefined;
@@ -95,7 +99,7 @@ export class TrusteeNode {
   readonly store: NodeStore & NodeTally;
   readonly retired: RetiredIds | undefined;
   readonly #options: TrusteeNodeOptions;
-  readonly #deps: CommonDependencies & Pick<WiredOrdering, "store">;
+  readonly #deps: CommonDependencies & Pick<WiredOrdering, "store"> & NodeUses<"problems">;
   readonly #ordering: Ordering;
   readonly #feed: NodeFeed;
   #observers: ((observation: NodeObservation) => void)[] = [];
@@ -103,10 +107,7 @@ export class TrusteeNode {
   readonly #metrics: NodeMetrics;
   readonly #board: TrusteeBoard;
   readonly #verify: Verify;
-  readonly #running = new AbortController();
-  /** Not the controller itself: a spread would drop its `signal`, which is a getter. */
-  readonly #untilStopped = { signal: this.#running.signal };
-  readonly #background: Promise<unknown>[] = [];
+  readonly #tasks: Tasks;
   /** Each revision, once it is in the view. */
   readonly committed = new CommittedFeed();
   #config: ClusterConfig | null = null;
@@ -133,9 +134,11 @@ export class TrusteeNode {
     this.#metrics = nodeMetrics(dependencies.metrics);
     const { nodeId } = options;
     const { gossip, signer, clock, logger, tracer } = dependencies;
+    const { problems = new Problems(dependencies) } = dependencies;
+    this.#tasks = new Tasks(dependencies);
     // Left out altogether where nothing is traced: then not even a call is made.
     this.#spans = tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined;
-    const own = { view: this.view, config: () => this.config, verify: this.#verify };
+    const own = { view: this.view, config: () => this.config, verify: this.#verify, problems };
     this.#muted = new Muted(own);
     const wired = wireOrdering(options, dependencies, {
       ...dependencies,
@@ -153,7 +156,7 @@ export class TrusteeNode {
     this.store = store as NodeStore & NodeTally;
     this.retired = retired;
     this.witness = wired.witness;
-    this.#deps = { ...dependencies, store };
+    this.#deps = { ...dependencies, store, problems };
     this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
     this.#authors = new Authors(dependencies.gossip);
     this.#announcer = new Announcer(
@@ -202,10 +205,10 @@ export class TrusteeNode {
       },
     });
     const { requestAborts: request } = dependencies;
-    this.#missedAborts = request && new MissedAborts({ clock, logger, journal: outcomes, request });
+    this.#missedAborts = request && new MissedAborts({ ...common, journal: outcomes, request });
     this.receipts = new ReceiptBook(
       { clusterId: options.clusterId, nodeId, peerId: gossip.localPeerId },
-      { store, signer, clock, logger, metrics: dependencies.metrics },
+      { store, signer, clock, logger, problems, metrics: dependencies.metrics },
     );
   }
 
@@ -284,31 +287,32 @@ export class TrusteeNode {
     gossip.onRefused((refusal) => this.receipts.refuse(refusalByNetwork(refusal)));
     gossip.setValidator((message) => parts.admission.validate(message));
     await parts.accusations.load();
-    this.#run(
-      "watch",
-      this.#feed.watch(revision, (set) => this.#onChanges(set), this.#untilStopped),
+    const tasks = this.#tasks;
+    tasks.start("watch", (until) =>
+      this.#feed.watch(revision, (set) => this.#onChanges(set), until),
     );
-    this.#run(
-      "charters",
-      charters.run((config) => this.#reconfigure(config), this.#untilStopped),
-    );
-    this.#run("bans", this.#response.run(this.#untilStopped));
-    this.#run("cosigner", this.#cosigner.run(this.#untilStopped));
-    this.#run("confirmations", this.#confirmations.run(this.#untilStopped));
-    if (this.retired) this.#run("spent keys", this.retired.run(this.#untilStopped));
-    if (this.#missedAborts) this.#run("aborts", this.#missedAborts.run(this.#untilStopped));
-    if (this.witness) this.#run("ledger", this.witness.run(this.#untilStopped));
-    this.#run("receipts", this.receipts.run(this.#untilStopped));
-    this.#run("authors", this.#keepAuthors());
-    this.#run("log", this.#ordering.run(this.#untilStopped));
+    tasks.start("charters", (until) => charters.run((config) => this.#reconfigure(config), until));
+    const running = {
+      bans: this.#response,
+      cosigner: this.#cosigner,
+      confirmations: this.#confirmations,
+      "spent keys": this.retired,
+      aborts: this.#missedAborts,
+      ledger: this.witness,
+      receipts: this.receipts,
+    };
+    for (const [name, part] of Object.entries(running))
+      if (part) tasks.start(name, (until) => part.run(until));
+    tasks.start("authors", (until) => this.#keepAuthors(until));
+    tasks.start("log", (until) => this.#ordering.run(until));
     await gossip.start(options);
-    this.#run("deadlines", parts.deadlines.run(this.#untilStopped));
-    this.#run("presence", this.#announcer.run(gossip.status().listening, this.#untilStopped));
+    tasks.start("deadlines", (until) => parts.deadlines.run(until));
+    tasks.start("presence", (until) => this.#announcer.run(gossip.status().listening, until));
     parts.publisher.onView(this.view.withStatus("COLLECTING"));
     const onFound = (txIds: readonly TxId[]): void => {
       for (const part of [parts.lone, parts.deadlines, parts.publisher]) part.onView(txIds);
     };
-    this.#run("sweep", this.#earlier.sweep(revision, onFound, this.#untilStopped));
+    tasks.start("sweep", (until) => this.#earlier.sweep(revision, onFound, until));
     await this.#earlier.awaitQuickSweep();
     const { epoch, threshold, trustees } = this.#config.set;
     const peerId = gossip.localPeerId;
@@ -338,9 +342,9 @@ export class TrusteeNode {
     gossip.setValidator(() => "IGNORE");
     await this.#parts?.pipeline.drain(options);
     this.#parts?.pipeline.stop();
-    this.#running.abort(new Error("the node stops"));
+    const ended = this.#tasks.stop(new Error("the node stops"));
     await gossip.stop(options);
-    await Promise.allSettled(this.#background);
+    await ended;
     await this.#parts?.accusations.stop();
     await this.receipts.stop(options);
     await this.#deps.journal.close();
@@ -369,7 +373,13 @@ export class TrusteeNode {
       loadProblem: this.#parts?.intake.problem ?? null,
     });
     const ledger = this.witness ? [this.witness.check()] : [];
-    return [...this.#ordering.checks(), ...checks, ...ledger, ...(this.retired?.checks() ?? [])];
+    const all = [
+      ...this.#ordering.checks(),
+      ...checks,
+      ...ledger,
+      ...(this.retired?.checks() ?? []),
+    ];
+    return [...all, this.#deps.problems.check(all)];
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
@@ -431,7 +441,7 @@ export class TrusteeNode {
     this.#muted.onChanges(all);
     for (const change of set.changes)
       if (change.kind !== "config") this.#onChange(change);
-      else this.#reconfigure(await readChangedConfig(this.#deps, this.#untilStopped));
+      else this.#reconfigure(await readChangedConfig(this.#deps, this.#tasks.untilStopped));
     for (const part of ["pipeline", "publisher", "admission", "deadlines", "lone"] as const)
       this.#parts?.[part].onView(touched);
     this.#cosigner.onChanges(set, touched);
@@ -481,8 +491,7 @@ export class TrusteeNode {
     for (const presence of this.view.presence.values()) this.#authors.locate(presence);
   }
 
-  async #keepAuthors(): Promise<void> {
-    const { signal } = this.#running;
+  async #keepAuthors({ signal }: Options): Promise<void> {
     while (!signal.aborted) {
       await this.#deps.clock.sleep(AUTHORS_INTERVAL_MS, { signal });
       this.#refreshAuthors();
@@ -494,14 +503,5 @@ export class TrusteeNode {
     const { gossip } = this.#deps;
     const status = { ...gossip.status(), self: gossip.localPeerId };
     this.#board.refresh(this.config.set, this.view, status, this.checks());
-  }
-
-  #run(name: string, task: Promise<unknown>): void {
-    const watched = task.catch((error: unknown) => {
-      if (this.#running.signal.aborted) return;
-      this.#deps.logger.error("background task failed", { task: name, error });
-      if (["watch", "presence", "log"].includes(name)) this.#deps.onFatal(error);
-    });
-    this.#background.push(watched);
   }
 }

@@ -16,6 +16,8 @@ import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
 import { OldIdList } from "@quorate/precharter/old-ids";
+import { Problems } from "@quorate/runtime";
+import { Tasks } from "@quorate/runtime/internal";
 import {
   type App,
   createCharterFile,
@@ -81,7 +83,7 @@ export function composeNode(
   const clock = systemClock();
   const logger = createLogger({ ...settings.log, base: { clusterId, nodeId } });
   const metrics = createMetrics();
-  const shared = { clock, logger, metrics };
+  const shared = { clock, logger, metrics, problems: new Problems({ clock, logger }) };
   const self = { clusterId, nodeId, version };
   const tracing = createTracing({
     ...settings.tracing,
@@ -167,7 +169,8 @@ export function composeNode(
     },
   );
   order.attach?.(node, charters);
-  const watching = new AbortController();
+  const tasks = new Tasks({ logger, onFatal: fatal.resolve });
+  const watching = tasks.untilStopped;
   const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());
   const link = { submitter, nowMs: () => clock.monotonicMs() };
   const heard = hearSubmitter(link);
@@ -220,7 +223,7 @@ export function composeNode(
       for (const [name, folder] of Object.entries(order.folders)) files[name] = join(folder, name);
       diskProblem = watchDisks(files, { clock, metrics, signal: watching.signal });
       if (isRemoteSigner(certifier))
-        void watchSigner(certifier, { ...shared, signal: watching.signal });
+        tasks.start("signer", (until) => watchSigner(certifier, { ...shared, ...until }));
       await startUp.reach(() => node.start(options), options);
       startUp.done();
       const folders = Object.entries({ journal: dirname(journal), ...order.folders });
@@ -228,9 +231,10 @@ export function composeNode(
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });
     },
     stop: async (options = {}) => {
-      watching.abort(new Error("the node stops"));
+      const ended = tasks.stop(new Error("the node stops"));
       // Votes first: a request in flight gets its answer while the pipeline still works.
       await node.stop(options);
+      await ended;
       endFeed();
       feed.close();
       await emptyAcceptQueue(server.app.server, { clock });

@@ -3,7 +3,8 @@ import { setImmediate } from "node:timers/promises";
 import { type Replica, restore } from "@quorate/consensus";
 import { assert, type Charter, type TxId, type Value } from "@quorate/core";
 import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
-import { checkOf, type Options } from "@quorate/runtime";
+import { checkOf, type Options, Problems, runTogether } from "@quorate/runtime";
+import { untilAborted } from "@quorate/runtime/internal";
 import { Deliverer, type DelivererDependencies } from "./delivery/deliverer.ts";
 import { Exchange } from "./delivery/exchange.ts";
 import { Handover } from "./handover/handover.ts";
@@ -46,6 +47,8 @@ export interface LogDependencies
     Pick<DelivererDependencies, "chain" | "send" | "turnMs"> {
   readonly directory: string;
   readonly first: Charter;
+  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  readonly problems?: Problems | undefined;
   /** Default: the SQLite files in `directory`. */
   readonly storage?: LogStorage | undefined;
   /** Must differ from start to start, or a rejoin is unsafe. Default: the system's generator. */
@@ -75,6 +78,7 @@ export class TrusteesLog implements Ordering {
   readonly #deps: LogDependencies & {
     readonly store: LogStore;
     readonly tell: Tell;
+    readonly problems: Problems;
     readonly yieldTurn: () => Promise<void>;
   };
   readonly #network: PeerNetwork;
@@ -95,7 +99,8 @@ export class TrusteesLog implements Ordering {
       requests: () => this.exchange,
     });
     this.store = withReleasedMethods(store);
-    this.#deps = { ...dependencies, tell, yieldTurn, store: this.store };
+    const { problems = new Problems(dependencies) } = dependencies;
+    this.#deps = { ...dependencies, problems, tell, yieldTurn, store: this.store };
     this.#divergence = new Divergence(this.#deps);
     this.exchange = new Exchange({
       ...this.#deps,
@@ -219,23 +224,26 @@ export class TrusteesLog implements Ordering {
     this.#network.refresh(store);
     const withoutWaiting = { signal: AbortSignal.abort() };
     const watch = (txId: TxId): void => void this.#wired.node.lookAtContract(txId, withoutWaiting);
-    const delivering = this.deliverer.run(options, watch);
-    const reporting = this.#wired.reporter.run(options);
-    const expiring = this.#wired.stranded.run(options);
-    const handling = this.#divergence.guard(() => events.run(options));
-    const polling = this.#wired.poll.run(options);
-    // A failed poll, or a damaged result, ends the node too.
-    await Promise.race([handling, polling, delivering]);
-    await handling;
-    events.releaseSenders();
-    if (this.hasDiverged) {
-      application.commit();
-      this.#wired.mempool.stop();
-    }
-    await delivering;
-    await reporting;
-    await expiring;
+    const delivering = { run: (until: Options) => this.deliverer.run(until, watch) };
+    const { reporter, stranded, poll } = this.#wired;
+    const background = runTogether([delivering, reporter, stranded, poll], options);
+    const handling = this.#handleEvents(options);
+    await Promise.race([handling, background]);
+    // A part has ended early, so the node stops.
+    if (!options.signal.aborted) return;
+    await Promise.all([handling, background]);
     application.commit();
+  }
+
+  /** A node that has diverged handles no more events. It keeps running, to report that. */
+  async #handleEvents(options: Options): Promise<void> {
+    const { application, events, mempool } = this.#wired;
+    await this.#divergence.guard(() => events.run(options));
+    events.releaseSenders();
+    if (!this.hasDiverged) return;
+    application.commit();
+    mempool.stop();
+    await untilAborted(options);
   }
 
   checks(): readonly Check[] {

@@ -2,7 +2,7 @@ import { backoffMs } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import { FencedError } from "./fenced-error.ts";
 import { News } from "./news.ts";
-import type { Problems } from "./problems.ts";
+import { errorOf, type Problems } from "./problems.ts";
 
 /** Of work that runs until the signal aborts. */
 export type Options = { readonly signal: AbortSignal };
@@ -18,6 +18,8 @@ export interface JobPlan {
   /** When it runs again though no news came, in ms; null: at news only. Asked after each run. */
   readonly everyMs: () => number | null;
   readonly work: (options: Options) => Promise<void>;
+  /** The process stays ready while this job fails. */
+  readonly advisory?: boolean;
 }
 
 export interface JobDependencies {
@@ -64,17 +66,19 @@ export class Job implements Running {
 
   /** @returns what it failed with, or null */
   async #try(options: Options): Promise<Error | null> {
-    const { name, work } = this.#plan;
+    const { name, work, advisory } = this.#plan;
     const { problems } = this.#deps;
+    const note = (error: Error | null): void =>
+      advisory ? problems.advise(name, error) : problems.noteTask(name, error);
     try {
       await work(options);
-      problems.noteTask(name, null);
+      note(null);
       return null;
     } catch (thrown) {
-      const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+      const error = errorOf(thrown);
       if (options.signal.aborted) return error;
       if (error instanceof FencedError) throw error;
-      problems.noteTask(name, error);
+      note(error);
       return error;
     }
   }

@@ -59,3 +59,34 @@ test("what a contract refuses, and a bug, stand under the task's own name", () =
   expect(problems.all.map(({ name }) => name)).toEqual(["sending", "counting"]);
   expect(problems.text).toBe("sending fails: it reverts; counting fails: no number");
 });
+
+test("a job shows as advice once it has failed for ten seconds, and until it succeeds", async () => {
+  problems.advise("counting", new Error("first"));
+  await clock.advance(9_000);
+  problems.advise("counting", new Error("no number"));
+  expect(problems.check([]).ok).toBe(true);
+  await clock.advance(1_000);
+  const detail = "counting fails: no number";
+  expect(problems.check([])).toEqual({ name: "jobs", ok: false, detail, advisory: true });
+  expect(problems.all).toEqual([]);
+  expect(logger.records[0].fields).toEqual({
+    problem: "counting",
+    reason: "counting fails: first",
+  });
+  problems.advise("counting", null);
+  expect(problems.check([]).ok).toBe(true);
+});
+
+test("jobs that one outage stops are named together, unless another check has that outage", async () => {
+  for (const task of ["counting", "pruning"]) problems.advise(task, postgres(refused));
+  await clock.advance(10_000);
+  const other = { name: "postgres", detail: "it is away" };
+  expect(problems.check([{ ...other, ok: true }]).detail).toBe(`counting, pruning: ${refused}`);
+  expect(problems.check([{ ...other, ok: false }]).ok).toBe(true);
+});
+
+test("advice on a server does not hide the same outage from the work that needs it", () => {
+  problems.advise("pruning", postgres(refused));
+  problems.noteTask("sending", postgres(refused));
+  expect(problems.text).toBe(refused);
+});

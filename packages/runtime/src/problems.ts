@@ -1,5 +1,13 @@
 import { LogPace } from "@quorate/core";
-import { ChainError, type Clock, type Logger, SignerError, StoreError } from "@quorate/ports";
+import {
+  ChainError,
+  type Check,
+  type Clock,
+  type Logger,
+  SignerError,
+  StoreError,
+} from "@quorate/ports";
+import { checkOf } from "./check-of.ts";
 import { FundsError } from "./funds-error.ts";
 
 /** What the work needs of the world. A problem with one of them stands under its name. */
@@ -16,7 +24,12 @@ export interface Problem {
 interface Found extends Problem {
   /** Whatever fails for it says the same in other words. */
   readonly isOutage: boolean;
+  /** The process's work goes on without this task. */
+  readonly isAdvice?: boolean;
 }
+
+/** A job that has failed for so long, in ms, is reported. A server's restart takes less. */
+const LASTING_MS = 10_000;
 
 /**
  * What stands against a process's work at present. Ten tasks that fail because one server is away are one problem, under
@@ -24,6 +37,8 @@ interface Found extends Problem {
  */
 export class Problems {
   readonly #found = new Map<string, Found>();
+  /** Since when each has lasted, by the monotonic clock. */
+  readonly #sinceMs = new Map<string, number>();
   readonly #pace = new LogPace();
   readonly #deps: { readonly clock: Clock; readonly logger: Logger };
 
@@ -41,40 +56,79 @@ export class Problems {
    * @param need what it failed for, where the error need not say so
    */
   noteTask(task: string, error: Error | null, need = error === null ? null : needOf(error)): void {
-    if (error === null) return this.#note(task, null);
-    if (need === null)
-      return this.#note(task, {
-        name: task,
-        text: `${task} fails: ${error.message}`,
-        isOutage: false,
-      });
-    const isOutage = !("retryable" in error && error.retryable === false);
-    this.#note(task, { name: need, text: withAdvice(need, error.message), isOutage });
+    this.#note(task, error && failureOf(task, error, need));
   }
 
-  /** All of them, in the order in which they were found. */
+  /**
+   * Like `noteTask`, for a task without which the work goes on. Only `check` shows it.
+   * @param thrown null when the task has succeeded
+   */
+  advise(task: string, thrown: unknown): void {
+    const error = thrown === null ? null : errorOf(thrown);
+    this.#note(task, error && { ...failureOf(task, error, needOf(error)), isAdvice: true });
+  }
+
+  /** All that stand against the work, in the order in which they were found. */
   get all(): readonly Problem[] {
-    const told = new Set<string>();
-    return [...this.#found.values()].filter((found) => {
-      const key = keyOf(found);
-      const isNew = !told.has(key);
-      told.add(key);
-      return isNew;
+    return distinct([...this.#found.values()].filter(({ isAdvice }) => !isAdvice));
+  }
+
+  /**
+   * The advisory check `jobs`, which names each task that keeps failing.
+   * @param others the process's other checks. A failure that one of them reports is left out
+   */
+  check(others: readonly Check[]): Check {
+    const failing = others.filter(({ ok }) => !ok);
+    const nowMs = this.#deps.clock.monotonicMs();
+    const lasting = [...this.#found]
+      .filter(([task]) => nowMs - (this.#sinceMs.get(task) ?? nowMs) >= LASTING_MS)
+      .filter(([, found]) => !failing.some((check) => reports(check, found)));
+    const texts = distinct(lasting.map(([, found]) => found)).map((first) => {
+      const tasks = lasting.filter(([, one]) => keyOf(one) === keyOf(first)).map(([task]) => task);
+      return tasks.includes(first.name) ? first.text : `${tasks.join(", ")}: ${first.text}`;
     });
+    return { ...checkOf("jobs", texts.join("; ") || null, "none keeps failing"), advisory: true };
   }
 
   #note(kind: string, found: Found | null): void {
-    const before = this.#found.get(kind);
-    if (found === null) this.#found.delete(kind);
-    else this.#found.set(kind, found);
     const { clock, logger } = this.#deps;
+    const before = this.#found.get(kind);
+    if (found === null) {
+      if (before === undefined) return;
+      this.#found.delete(kind);
+      this.#sinceMs.delete(kind);
+    } else {
+      this.#found.set(kind, found);
+      if (before === undefined) this.#sinceMs.set(kind, clock.monotonicMs());
+    }
+    const present = distinct([...this.#found.values()]);
     const isDue = (key: string): boolean => this.#pace.isDue(key, clock.monotonicMs());
-    if (found !== null && this.all.includes(found) && isDue(keyOf(found)))
+    if (found !== null && present.includes(found) && isDue(keyOf(found)))
       logger.warn("not all work can be done", { problem: found.name, reason: found.text });
     const { name } = before ?? {};
-    const isOver = name !== undefined && !this.all.some((other) => other.name === name);
+    const isOver = name !== undefined && !present.some((other) => other.name === name);
     if (isOver && isDue(`over: ${name}`)) logger.info("a problem is over", { problem: name });
   }
+}
+
+export function errorOf(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+function failureOf(task: string, error: Error, need: Need | null): Found {
+  if (need === null)
+    return { name: task, text: `${task} fails: ${error.message}`, isOutage: false };
+  const isOutage = !("retryable" in error && error.retryable === false);
+  return { name: need, text: withAdvice(need, error.message), isOutage };
+}
+
+/** The first of each that are one problem. */
+function distinct(all: readonly Found[]): readonly Found[] {
+  return all.filter((one, at) => all.findIndex((other) => keyOf(other) === keyOf(one)) === at);
+}
+
+function reports(check: Check, found: Found): boolean {
+  return (found.isOutage && check.name === found.name) || check.detail.includes(found.text);
 }
 
 /** One outage fails in many words: refused, reset, timed out. */

@@ -34,6 +34,8 @@ import type {
   SubmissionStore,
   TallyStore,
 } from "@quorate/ports";
+import { Problems } from "@quorate/runtime";
+import { Tasks } from "@quorate/runtime/internal";
 import {
   type App,
   createCharterFile,
@@ -67,7 +69,7 @@ import {
   watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
-import { pruneHistory } from "./prune-history.ts";
+import { pruningJobs } from "./prune-history.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
 
 /** Where a submitter changes the world. */
@@ -103,7 +105,8 @@ export async function composeSubmitter(
   const clock = systemClock();
   const logger = createLogger({ ...settings.log, base: { clusterId } });
   const metrics = createMetrics();
-  const shared = { clock, logger, metrics };
+  const problems = new Problems({ clock, logger });
+  const shared = { clock, logger, metrics, problems };
   const self = { clusterId, version };
   const candidate = `${hostname()}/${process.pid}/${randomUUID()}`;
   const tracing = createTracing({
@@ -212,7 +215,6 @@ export async function composeSubmitter(
     ...shared,
     ...bare,
     lastBackupSeconds: (options) => lastBackupSeconds(pool, options),
-    problems: service.problems,
   });
   const sizes = {
     etcd: async (options: AbortOptions) => {
@@ -226,8 +228,7 @@ export async function composeSubmitter(
   };
   const pruning = createHistoryPruning(pool);
   const violations = createViolationHistory(pool);
-  const watching = new AbortController();
-  let watched: Promise<unknown> = Promise.resolve();
+  const tasks = new Tasks({ logger, onFatal: fatal.resolve });
   const startUp = new StartUp(shared);
   const server = createOpsServer({
     ...api,
@@ -277,17 +278,13 @@ export async function composeSubmitter(
       // An account without money is to be known before the first vote comes.
       await gauges.look(options);
       startUp.done();
-      const { signal } = watching;
-      watchStorageGrowth(sizes, { ...shared, signal });
-      watched = Promise.all([
-        gauges.run({ signal }),
-        pruneHistory(retention, { ...shared, pruning }, { signal }),
-      ]);
+      watchStorageGrowth(sizes, { ...shared, ...tasks.untilStopped });
+      tasks.start("gauges", (until) => gauges.run(until));
+      for (const job of pruningJobs(retention, { ...shared, pruning }))
+        tasks.start("pruning", (until) => job.run(until));
     },
     stop: async (options = {}) => {
-      watching.abort(new Error("the submitter stops"));
-      await service.stop(options);
-      await watched;
+      await Promise.all([tasks.stop(new Error("the submitter stops")), service.stop(options)]);
       await server.stop(options);
       await pool.end();
       await tracing.shutdown();

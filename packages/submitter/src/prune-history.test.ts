@@ -1,6 +1,7 @@
+import { Problems, runTogether } from "@quorate/runtime";
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { pruneHistory } from "./prune-history.ts";
+import { pruningJobs } from "./prune-history.ts";
 
 test("only rows with a period are pruned, in steps, and again after a failure", async () => {
   const clock = new SimClock();
@@ -17,7 +18,9 @@ test("only rows with a period are pruned, in steps, and again after a failure", 
   const pruning = { pruneDeliveries: take("deliveries"), pruneReceipts: take("receipts") };
   const stop = new AbortController();
   const periods = { intervalMs: 10_000, receiptsMs: 1 };
-  const running = pruneHistory(periods, { pruning, clock, logger: memoryLogger() }, stop);
+  const parts = { pruning, clock, logger: memoryLogger() };
+  const jobs = pruningJobs(periods, { ...parts, problems: new Problems(parts) });
+  const running = runTogether(jobs, stop);
   await clock.advance(1_000);
   isAway = false;
   await clock.advance(10_000);

@@ -1,4 +1,5 @@
 import type { Clock, HistoryPruning, Logger } from "@quorate/ports";
+import { Job, type Options, type Problems } from "@quorate/runtime";
 
 /** In ms. Rows without a period stay for ever. */
 export interface PruningPeriods {
@@ -11,6 +12,7 @@ interface PruningDependencies {
   readonly pruning: HistoryPruning;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly problems: Problems;
 }
 
 /** Rows of one transaction. A delivery has up to 200 results to look up. */
@@ -22,31 +24,26 @@ const KINDS = [
 /** Between two transactions, so that a year's backlog leaves PostgreSQL to the submissions. */
 const PAUSE_MS = 50;
 
-/** Applies the retention that the operator has asked for, until aborted. It needs no leader, and never rejects. */
-export async function pruneHistory(
+/** A job for each retention that the operator has asked for. They need no leader. */
+export function pruningJobs(
   periods: PruningPeriods,
-  { pruning, clock, logger }: PruningDependencies,
-  options: { readonly signal: AbortSignal },
-): Promise<void> {
-  const run = async ({ period, method, limit }: (typeof KINDS)[number]): Promise<void> => {
+  dependencies: PruningDependencies,
+): readonly Job[] {
+  const { pruning, clock, logger } = dependencies;
+  return KINDS.flatMap(({ period, method, limit }) => {
     const olderThanMs = periods[period];
-    if (olderThanMs === undefined) return;
+    if (olderThanMs === undefined) return [];
     const setting = `retention.${period}`;
-    while (!options.signal.aborted) {
+    const work = async (options: Options): Promise<void> => {
       let pruned = 0;
-      try {
-        for (let count: number = limit; count === limit; ) {
-          await clock.sleep(PAUSE_MS, options);
-          count = await pruning[method]({ olderThanMs, limit }, options);
-          pruned += count;
-        }
-      } catch (error) {
-        if (options.signal.aborted) return;
-        logger.error("pruning history failed, and is retried later", { setting, error });
+      for (let count: number = limit; count === limit; ) {
+        await clock.sleep(PAUSE_MS, options);
+        count = await pruning[method]({ olderThanMs, limit }, options);
+        pruned += count;
       }
       if (pruned > 0) logger.info("history pruned", { setting, pruned });
-      await clock.sleep(periods.intervalMs, options).catch(() => {});
-    }
-  };
-  await Promise.all(KINDS.map(run));
+    };
+    const name = `pruning history by ${setting}`;
+    return new Job({ name, everyMs: () => periods.intervalMs, work, advisory: true }, dependencies);
+  });
 }

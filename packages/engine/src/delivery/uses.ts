@@ -1,6 +1,5 @@
 import type { ClusterId } from "@quorate/core";
 import type { AuditLog, ChainSigner, SenderLease, SubmissionStore } from "@quorate/ports";
-import type { Problems } from "@quorate/runtime";
 import type { TrustedCharters } from "../shared/contract/trusted-charters.ts";
 import type { SubmitterMetrics } from "../shared/monitoring/metrics.ts";
 import type { Common } from "../shared/uses.ts";
@@ -8,7 +7,6 @@ import type { SubmissionSpans } from "./submission-spans.ts";
 
 interface OfSubmitter extends Common {
   readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
   readonly clusterId: ClusterId;
   readonly signer: ChainSigner;
   readonly submissions: SubmissionStore;

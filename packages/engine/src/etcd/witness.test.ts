@@ -11,7 +11,6 @@ import {
 import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/ports";
 import {
   addressOf,
-  memoryLogger,
   nodeAt,
   nodeVoteSigner,
   onlySet,
@@ -24,6 +23,7 @@ import {
 } from "@quorate/testkit";
 import { cosignNote, formatNote } from "@quorate/tlog";
 import { expect, onTestFinished, test } from "vitest";
+import { quietly } from "../testing/fixtures.ts";
 import { RollCall } from "../submitter/ledger/certification.ts";
 import { Witness } from "./witness.ts";
 
@@ -101,7 +101,7 @@ async function ask(
     signer,
     certifier,
     confirmed: () => null,
-    logger: memoryLogger(),
+    ...quietly(),
     metrics: quietMetrics,
     files,
     sources: [{ name: "an empty mirror", read: async () => null }, source],

@@ -45,7 +45,7 @@ import {
   signDocument,
   type TrusteeSigner,
 } from "@quorate/ports";
-import { Job, Problems } from "@quorate/runtime";
+import { Job } from "@quorate/runtime";
 import { formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
 import type { Options } from "../shared/uses.ts";
 import type { NodeUses } from "../trustee/uses.ts";
@@ -65,7 +65,7 @@ export interface WitnessPorts {
 export interface WitnessDependencies
   extends WitnessPorts,
     HealthDependencies,
-    NodeUses<"verify" | "recover" | "config" | "signer"> {
+    NodeUses<"verify" | "problems" | "recover" | "config" | "signer"> {
   readonly store: OrderSource;
   readonly chain: Pick<Chain, "domain" | "recordsOf">;
   readonly certifier: TrusteeSigner;
@@ -116,7 +116,7 @@ export class Witness {
     this.#sources = new Sources(dependencies.sources);
     const work = (options: Options): Promise<void> => this.#work(options);
     const plan = { name: "cosigning the ledger", everyMs: () => null, work };
-    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+    this.#job = new Job(plan, dependencies);
   }
 
   /** Every change set of the node's watch, as etcd gave it. */

@@ -1,5 +1,6 @@
 import type { Recover, Verify } from "@quorate/core";
 import type { Chain, Clock, ClusterConfig, Logger, TallyStore } from "@quorate/ports";
+import type { Problems } from "@quorate/runtime";
 import type { TallyView } from "./tally/tally-view.ts";
 
 /**
@@ -9,6 +10,7 @@ import type { TallyView } from "./tally/tally-view.ts";
 export interface Common {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly problems: Problems;
   readonly verify: Verify;
   readonly recover: Recover;
   readonly config: () => ClusterConfig;

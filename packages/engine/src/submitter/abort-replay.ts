@@ -6,12 +6,12 @@ import {
   StoreError,
   type SubmissionStore,
 } from "@quorate/ports";
-import { Job, Problems, type Running } from "@quorate/runtime";
+import { Job, type Running } from "@quorate/runtime";
 import type { SubmitterUses } from "../delivery/uses.ts";
 import type { Options } from "../shared/uses.ts";
 
 export interface AbortReplayDependencies
-  extends SubmitterUses<"clock" | "logger" | "recover" | "charters"> {
+  extends SubmitterUses<"clock" | "logger" | "problems" | "recover" | "charters"> {
   readonly exchange: SignatureExchange & Pick<AbortRequests, "takeAbortRequests">;
   readonly chain: Pick<Chain, "domain">;
   readonly submissions: Pick<SubmissionStore, "certificateOf">;
@@ -40,8 +40,9 @@ export class AbortReplay implements Running {
       name: "replaying abort certificates",
       everyMs: (): number => ROUND_MS,
       work: (call: Options): Promise<void> => this.#serve(call),
+      advisory: true,
     };
-    return new Job(plan, { ...this.#deps, problems: new Problems(this.#deps) }).run(options);
+    return new Job(plan, this.#deps).run(options);
   }
 
   async #serve(options: Options): Promise<void> {

@@ -10,6 +10,7 @@ import {
   type VerifiedVote,
 } from "@quorate/core";
 import type { Chain, Change, StandaloneViolation } from "@quorate/ports";
+import { Problems } from "@quorate/runtime";
 import {
   createMemorySubmissionStore,
   memoryCharterFile,
@@ -19,7 +20,7 @@ import {
   nodeAt,
   signedEnvelope,
   signedFrame,
-  type SimClock,
+  SimClock,
   tamper,
   testCluster,
   type TestCluster,
@@ -70,7 +71,10 @@ export const logged = ({ records }: MemoryLogger, level?: string): readonly stri
   records.filter((one) => level === undefined || one.level === level).map((one) => one.message);
 
 /** A node's logger and metrics, where the test reads neither. */
-export const unobserved = () => ({ logger: memoryLogger(), metrics: nodeMetrics(memoryMetrics()) });
+export const unobserved = (clock?: SimClock) => ({
+  ...quietly(clock),
+  metrics: nodeMetrics(memoryMetrics()),
+});
 
 /** A fault of one operation of etcd or the chain, so many times. */
 export const faultAt =
@@ -162,4 +166,10 @@ export function chartersOf(
 export function voted(index: number, id: string, under = CLUSTER): Change {
   const { peerId, ...signed } = vote(under, index, id, 7);
   return { kind: "vote", txId: tx(id), vote: signed, peerId };
+}
+
+/** A logger, and a list of problems that writes to it. */
+export function quietly(clock = new SimClock()) {
+  const logger = memoryLogger();
+  return { logger, problems: new Problems({ clock, logger }) };
 }

@@ -7,6 +7,7 @@ import {
   type VerifiedVote,
 } from "@quorate/core";
 import type { BanEntry, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/ports";
+import { Problems } from "@quorate/runtime";
 import {
   onlySet,
   memoryAccusationJournal,
@@ -145,7 +146,8 @@ export class WorldNode {
       this.bans.push(ban);
     };
     const shared = { clock, verify: cluster.verify, sets: () => this.#world.sets };
-    return { ...shared, store, view, muted, pipeline, logger, spans, onBan };
+    const problems = new Problems({ clock, logger });
+    return { ...shared, store, view, muted, pipeline, logger, problems, spans, onBan };
   }
 
   #faultOf(operation: TallyOperation): TallyFault | null {

@@ -1,13 +1,14 @@
 import { quorumSizeOf } from "@quorate/consensus";
 import { type Epoch, LIMITS, type PeerId, type ResultItem, type TxId } from "@quorate/core";
 import type { Chain, Clock, Logger, NodeCharters } from "@quorate/ports";
-import { Job, Problems, type Options } from "@quorate/runtime";
+import { Job, type Options, type Problems } from "@quorate/runtime";
 import { awaitsExpiry } from "../replicated/expiry.ts";
 import type { Exchange } from "../delivery/exchange.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { Tx } from "../replicated/state.ts";
 
 export interface StrandedClaimsDependencies {
+  readonly problems: Problems;
   readonly self: PeerId;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -44,7 +45,7 @@ export class StrandedClaims {
       everyMs: (): number => Math.ceil(this.#patienceMs / LOOKS_PER_PATIENCE),
       work: (call: Options): Promise<void> => this.#scan(call),
     };
-    return new Job(plan, { ...this.#deps, problems: new Problems(this.#deps) }).run(options);
+    return new Job(plan, this.#deps).run(options);
   }
 
   async #scan(options: Options): Promise<void> {

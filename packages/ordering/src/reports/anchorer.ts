@@ -35,6 +35,7 @@ export interface Anchoring extends AnchorWatchDependencies {
 }
 
 export interface AnchorerDependencies {
+  readonly problems: Problems;
   readonly self: PeerId;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -91,13 +92,11 @@ export class Anchorer {
   }
 
   run(options: Options): Promise<void> {
-    // The courier reports failing endpoints, and the node its signer.
-    const deps = { ...this.#deps, problems: new Problems(this.#deps) };
     const job = (name: string, step: (call: Options) => Promise<void>): Job => {
       const work = async (call: Options): Promise<void> => {
         if (this.#deps.reports.isOn) await step(call);
       };
-      return new Job({ name, everyMs: () => TICK_MS, work }, deps);
+      return new Job({ name, everyMs: () => TICK_MS, work }, this.#deps);
     };
     const jobs = [
       job("signing anchors", (call) => this.#sign(call)),

@@ -1,6 +1,7 @@
 import type { PeerId, TxId } from "@quorate/core";
 import type { Check, FindRecords } from "@quorate/ports";
-import type { Options } from "@quorate/runtime";
+import { type Options, runTogether } from "@quorate/runtime";
+import { untilAborted } from "@quorate/runtime/internal";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { NoteOf } from "../peers/notes.ts";
 import { Anchorer, type AnchorerDependencies, type Anchoring } from "./anchorer.ts";
@@ -38,8 +39,9 @@ export class Reporter {
       });
   }
 
-  async run(options: Options): Promise<void> {
-    await Promise.all([this.#search?.run(options), this.#anchorer?.run(options)]);
+  run(options: Options): Promise<void> {
+    const parts = [this.#search, this.#anchorer].filter((part) => part !== undefined);
+    return parts.length === 0 ? untilAborted(options) : runTogether(parts, options);
   }
 
   /** This node has seen these results in the contract, at a final block. */

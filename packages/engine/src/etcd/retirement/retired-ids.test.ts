@@ -2,14 +2,13 @@ import { isArchived, statusWrites } from "@quorate/core";
 import {
   MemoryChain,
   MemoryTallyStore,
-  memoryLogger,
   memorySpentIndex,
   memoryVoteJournal,
   SharedTally,
   SimClock,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { CLUSTER } from "../../testing/fixtures.ts";
+import { CLUSTER, quietly } from "../../testing/fixtures.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** A new node. The contract holds 7 for "paid", and etcd knows nothing of it. */
@@ -24,7 +23,7 @@ async function setUp({ mark = 1n, dataVersion = 3, fault = null, isFollowed = fa
   const files = { index: memorySpentIndex(), journal: memoryVoteJournal(), outcomes: {} };
   const ids = new RetiredIds(
     { clusterId: CLUSTER.set.clusterId, finality: { kind: "confirmations", blocks: 0 } },
-    { ...files, store, mark: store, chain, clock, logger: memoryLogger(), config: () => config },
+    { ...files, store, mark: store, chain, clock, ...quietly(), config: () => config },
   );
   await ids.open({});
   if (isFollowed) {

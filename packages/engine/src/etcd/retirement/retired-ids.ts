@@ -17,7 +17,7 @@ import {
   type VersionedSnapshot,
   type VoteJournal,
 } from "@quorate/ports";
-import { Job, Problems, runTogether } from "@quorate/runtime";
+import { Job, runTogether } from "@quorate/runtime";
 import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { Check } from "../../shared/monitoring/readiness.ts";
@@ -30,7 +30,7 @@ import {
   type SpentKeysOptions,
 } from "./spent-keys.ts";
 
-export interface RetiredIdsDependencies extends SpentKeysDependencies, Uses<"config"> {
+export interface RetiredIdsDependencies extends SpentKeysDependencies, Uses<"config" | "problems"> {
   readonly store: Pick<TallyStore, "read" | "commit" | "lineage">;
   readonly outcomes: Pick<OutcomeJournal, "lockOutOlderReleases">;
   readonly journal: Pick<VoteJournal, "get" | "hasGaps">;
@@ -74,7 +74,7 @@ export class RetiredIds {
       everyMs: () => LOCK_OUT_POLL_MS,
       work: () => this.#lockOutOlderReleases(),
     };
-    const job = new Job(plan, { clock: this.#deps.clock, problems: new Problems(this.#deps) });
+    const job = new Job(plan, this.#deps);
     return runTogether([this.#spent, job], options);
   }
 

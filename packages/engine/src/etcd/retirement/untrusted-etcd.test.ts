@@ -1,14 +1,13 @@
 import {
   MemoryChain,
   MemoryTallyStore,
-  memoryLogger,
   memorySpentIndex,
   memoryVoteJournal,
   SharedTally,
   SimClock,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { CLUSTER } from "../../testing/fixtures.ts";
+import { CLUSTER, quietly } from "../../testing/fixtures.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** One trustee's disk, an etcd without a mark, and a chain. */
@@ -36,7 +35,7 @@ function setUp({ dataVersion = 3, epoch = 1, hasGaps = false } = {}) {
     stop = new AbortController();
     const ids = new RetiredIds(
       { clusterId: CLUSTER.set.clusterId, finality: { kind: "confirmations", blocks: 0 } },
-      { ...disk, store, mark: store, chain, clock, config, logger: memoryLogger() },
+      { ...disk, store, mark: store, chain, clock, config, ...quietly() },
     );
     await ids.open({});
     if (isIndexing) void ids.run({ signal: stop.signal });

@@ -41,6 +41,8 @@ export interface TrustOptions {
 }
 
 export interface TrustDependencies {
+  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  readonly problems?: Problems | undefined;
   readonly store: CharterStore;
   readonly chain: Pick<
     Chain,
@@ -190,7 +192,7 @@ export class TrustedCharters {
     onChange: (config: ClusterConfig) => void,
     options: { readonly signal: AbortSignal },
   ): Promise<void> {
-    const { clock } = this.#deps;
+    const { clock, problems = new Problems(this.#deps) } = this.#deps;
     const work = async (call: { readonly signal: AbortSignal }): Promise<void> => {
       const before = this.#known.at(-1);
       const version = this.#epochVersion;
@@ -199,8 +201,8 @@ export class TrustedCharters {
       if (this.#unread !== null) throw this.#unread;
     };
     const everyMs = (): number => Math.max(0, this.#dueMs - clock.monotonicMs());
-    const plan = { name: "following the contract's charter", everyMs, work };
-    this.#job = new Job(plan, { ...this.#deps, problems: new Problems(this.#deps) });
+    const plan = { name: "following the contract's charter", everyMs, work, advisory: true };
+    this.#job = new Job(plan, { clock, problems });
     return this.#job.run(options);
   }
 

@@ -17,6 +17,7 @@ export const NODE_CHECKS = [
   "load",
   "disk",
   "EVM signer",
+  "jobs",
 ] as const;
 
 /** What a node knows of itself. */

@@ -1,6 +1,6 @@
-import { LogPace } from "@quorate/core";
 import type { AbortOptions, Election, MetricsFactory, Random, TallyStorage } from "@quorate/ports";
 import type { Options } from "../../shared/uses.ts";
+import { Problems } from "@quorate/runtime";
 import { overriding } from "../../shared/util/port-overrides.ts";
 import {
   Collection,
@@ -23,6 +23,8 @@ export interface CollectorOptions extends CollectionOptions {
 }
 
 export interface CollectorDependencies extends CollectionDependencies {
+  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  readonly problems?: Problems | undefined;
   readonly election: Election;
   readonly metrics: MetricsFactory;
   /** Keeps collectors that see the same alarm from taking the same members away at once. */
@@ -41,12 +43,19 @@ export type GcReport = Readonly<Collection["done"]> & {
 /** Within which, in ms, a collector that sees the alarm begins: every submitter has one, and sees it too. */
 const TURN_MS = 10_000;
 
+const STEPS = {
+  campaign: "electing a collector",
+  collect: "collecting garbage",
+  lone: "dropping lone ids",
+  retire: "retiring results",
+} as const;
+
 /** Says when a `Collection` runs and lone ids leave. Two at once harm nothing; the election only saves work. */
 export class GarbageCollector {
   readonly #options: CollectorOptions;
   readonly #deps: CollectorDependencies;
   readonly #metrics: ReturnType<typeof garbageMetrics>;
-  readonly #pace = new LogPace();
+  readonly #problems: Problems;
   #collecting: Promise<GcReport> | null = null;
   /** How large the file still was when it had last been rewritten for its size; 0 after an alarm. */
   #vainBytes = 0;
@@ -62,6 +71,7 @@ export class GarbageCollector {
       return quota.complete(read);
     };
     this.#deps = { ...dependencies, store: overriding(store, { storage }) };
+    this.#problems = dependencies.problems ?? new Problems(dependencies);
     this.#metrics = garbageMetrics(dependencies.metrics);
   }
 
@@ -79,22 +89,29 @@ export class GarbageCollector {
   }
 
   async #campaign(options: Options): Promise<void> {
-    const { election, logger, clock } = this.#deps;
+    const { election } = this.#deps;
     const { candidate, leaseTtlSeconds } = this.#options;
+    const lead = async (lost: AbortSignal): Promise<void> => {
+      await this.#lead({ signal: AbortSignal.any([lost, options.signal]) });
+      // The next leader reports them.
+      for (const step of Object.values(STEPS)) this.#problems.advise(step, null);
+    };
     while (!options.signal.aborted) {
       try {
-        await election.campaign(
+        const standing = election.campaign(
           "garbage-collector",
           candidate,
           leaseTtlSeconds,
-          (lost) => this.#lead({ signal: AbortSignal.any([lost, options.signal]) }),
+          lead,
           options,
         );
+        // A standby's campaign does not return, so one that outlasts a pause has succeeded.
+        await Promise.race([standing, this.#pause(options)]);
+        this.#problems.advise(STEPS.campaign, null);
+        await standing;
       } catch (error) {
         if (options.signal.aborted) return;
-        const { message } = error instanceof Error ? error : new Error(String(error));
-        if (this.#pace.isDue(message, clock.monotonicMs()))
-          logger.warn("no collector leads, standing again", { error });
+        this.#problems.advise(STEPS.campaign, error);
       }
       await this.#pause(options);
     }
@@ -119,23 +136,28 @@ export class GarbageCollector {
   }
 
   /** Between collections too: an id under a charter that counts no more can't be paid until it is dropped. */
-  async #dropLone(options: Options): Promise<void> {
-    try {
+  #dropLone(options: Options): Promise<void> {
+    return this.#attempt(STEPS.lone, options, async () => {
       if ((await whyNotPurge(this.#deps, options)) !== null) return;
       this.#metrics.purged.inc({ kind: "lone" }, await dropLone(this.#deps, options));
-    } catch (error) {
-      if (!options.signal.aborted) this.#deps.logger.warn("lone ids stay for now", { error });
-    }
+    });
   }
 
-  async #sweepResults(options: Options): Promise<void> {
-    const { retirer, logger, clock } = this.#deps;
-    try {
+  #sweepResults(options: Options): Promise<void> {
+    const { retirer } = this.#deps;
+    return this.#attempt(STEPS.retire, options, async () => {
       if (retirer === undefined || (await whyNotPurge(this.#deps, options)) !== null) return;
       this.#metrics.purged.inc({ kind: "results" }, await retirer.sweep(options));
+    });
+  }
+
+  /** A step that fails holds up no other, and goes on from where it ended when it is next due. */
+  async #attempt(step: string, options: Options, work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work();
+      this.#problems.advise(step, null);
     } catch (error) {
-      if (!options.signal.aborted && this.#pace.isDue("sweep", clock.monotonicMs()))
-        logger.warn("the sweep for results to retire failed, and is tried again", { error });
+      if (!options.signal.aborted) this.#problems.advise(step, error);
     }
   }
 
@@ -162,15 +184,8 @@ export class GarbageCollector {
     return storage !== null && isAbove(storage, this.#options.retention.highMark);
   }
 
-  async #guardedRun(options: Options): Promise<void> {
-    try {
-      await this.runOnce(options);
-    } catch (error) {
-      if (options.signal.aborted) return;
-      this.#deps.logger.error("a collection failed, the next one goes on from where it ended", {
-        error,
-      });
-    }
+  #guardedRun(options: Options): Promise<void> {
+    return this.#attempt(STEPS.collect, options, () => this.runOnce(options));
   }
 
   async #collect(options: AbortOptions): Promise<GcReport> {

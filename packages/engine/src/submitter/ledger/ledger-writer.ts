@@ -15,7 +15,7 @@ import {
   tileIn,
 } from "@quorate/ledger";
 import type { ChangeSet, FinalityMode, LedgerDatabase, LedgerFiles } from "@quorate/ports";
-import { Job, Problems, runTogether } from "@quorate/runtime";
+import { Job, type JobDependencies, runTogether } from "@quorate/runtime";
 import { cutTile } from "@quorate/tlog";
 import { LRUCache } from "lru-cache";
 import type { Options } from "../../shared/uses.ts";
@@ -39,7 +39,8 @@ export interface WriterOptions {
 export type WriterDependencies = AppenderDependencies &
   CertificationDependencies &
   ChainFactsDependencies &
-  HealthDependencies & {
+  HealthDependencies &
+  JobDependencies & {
     readonly files: LedgerDatabase;
     /** Trustees, from which a restored database gets what it lacks. */
     readonly sources: readonly LedgerFiles[];
@@ -112,7 +113,7 @@ export class LedgerWriter implements LedgerFollower {
   }
 
   #job(name: string, everyMs: () => number, work: (call: Options) => Promise<void>): Job {
-    return new Job({ name, everyMs, work }, { ...this.#deps, problems: new Problems(this.#deps) });
+    return new Job({ name, everyMs, work, advisory: true }, this.#deps);
   }
 
   /** A round costs about the same for few entries as for many. Busy trustees answer slowly, and so get fewer. */

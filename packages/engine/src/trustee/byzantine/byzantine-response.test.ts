@@ -3,7 +3,6 @@ import type { BanEntry, ChangeSet, StandaloneViolation } from "@quorate/ports";
 import {
   onlySet,
   memoryAccusationJournal,
-  memoryLogger,
   memoryMetrics,
   minorityOffence,
   nodeAt,
@@ -20,6 +19,7 @@ import {
   signatureOffence,
   silence,
   tx,
+  quietly,
 } from "../../testing/fixtures.ts";
 import { Tally } from "../../testing/tally.ts";
 import { ByzantineResponse } from "./byzantine-response.ts";
@@ -69,7 +69,7 @@ async function started(bans = memoryAccusationJournal()) {
     ban: (peer: PeerId) => void disconnected.add(peer),
     unban: (peer: PeerId) => void disconnected.delete(peer),
   };
-  const parts = { store, bans, gossip, view, clock, verify, logger: memoryLogger() };
+  const parts = { store, bans, gossip, view, clock, verify, ...quietly() };
   const more = { committed: new CommittedFeed(), metrics: nodeMetrics(metrics) };
   const response = new ByzantineResponse({ ...parts, ...more, config: () => config });
   await response.load(new Map());

@@ -9,7 +9,7 @@ import type {
   NodeTally,
   StandaloneViolation,
 } from "@quorate/ports";
-import { Job, Problems } from "@quorate/runtime";
+import { Job } from "@quorate/runtime";
 import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../uses.ts";
 import {
@@ -22,7 +22,7 @@ import {
 import type { CommittedFeed } from "../tally/committed-feed.ts";
 
 export interface ResponseDependencies
-  extends NodeUses<"clock" | "logger" | "verify" | "config" | "view" | "metrics"> {
+  extends NodeUses<"clock" | "logger" | "problems" | "verify" | "config" | "view" | "metrics"> {
   /** From `withVerifiedViolations`. */
   readonly store: Pick<NodeTally, "readBans" | "readViolations" | "restoreBan">;
   /** Every ban that this node has verified. Never cleared. */
@@ -56,7 +56,7 @@ export class ByzantineResponse {
     this.#deps = dependencies;
     const work = (options: AbortOptions): Promise<void> => this.#compare(options);
     const plan = { name: "keeping bans in etcd", everyMs: () => COMPARE_MS, work };
-    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+    this.#job = new Job(plan, dependencies);
   }
 
   /** Takes up the bans on disk and those that etcd claims. Before the network port opens. */

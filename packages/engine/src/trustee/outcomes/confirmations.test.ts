@@ -36,7 +36,7 @@ async function start(
   const chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth, fault }, tally);
   chain.mine(finalizedDepth + 100);
   const [told, aborted, view] = [[] as string[], new Set<string>(), new TallyView()];
-  const parts = { chain, store, view, clock, verify: CLUSTER.verify, ...unobserved() };
+  const parts = { chain, store, view, clock, verify: CLUSTER.verify, ...unobserved(clock) };
   const spent = new SpentKeys(
     { clusterId: CLUSTER.set.clusterId, finality: FINALIZED },
     { ...parts, index: memorySpentIndex(), mark: { readRetiredThrough: async () => null } },
@@ -66,6 +66,18 @@ async function start(
   };
   return { ...parts, tally, calls, told, aborted, confirmations, plant, after };
 }
+
+test("reads of the contract that keep failing are named, although they are ever rarer", async () => {
+  const { tally, calls, problems, plant, after } = await start();
+  calls.fault = { fail: true };
+  await tally.confirm("a");
+  await tally.pass(60_000);
+  expect(problems.check([]).detail).toContain("reading what the contract holds");
+  calls.fault = {};
+  plant("a", 2);
+  expect(await after(60_000)).toEqual(CONFIRMED);
+  expect(problems.check([]).ok).toBe(true);
+});
 
 test("a busy node reads what is only submitted every 15 s, and at once for a client", async () => {
   const { tally, chain, confirmations, plant, after } = await start(2);

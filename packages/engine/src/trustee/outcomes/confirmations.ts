@@ -10,7 +10,7 @@ import {
   withClaim,
 } from "@quorate/core";
 import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/ports";
-import { Job, News, Problems } from "@quorate/runtime";
+import { Job, News } from "@quorate/runtime";
 import type { NodeUses } from "../uses.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
@@ -24,8 +24,11 @@ export interface ConfirmationOptions {
   readonly endpoints: number;
 }
 
+/** Reported apart from its job, which also succeeds whenever no read is due. */
+const READING = "reading what the contract holds";
+
 export interface ConfirmationDependencies
-  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics"> {
+  extends NodeUses<"clock" | "logger" | "problems" | "verify" | "view" | "metrics"> {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf" | "receipt">;
   readonly store: Pick<TallyFeed, "read">;
   readonly charters: () => Charters;
@@ -103,11 +106,11 @@ export class Confirmations {
     this.#missed = new MissedRecords(dependencies);
     this.#job = new Job(
       {
-        name: "reading what the contract holds",
+        name: "confirming results",
         everyMs: () => (this.#isIdle() ? null : Math.max(0, this.#dueMs - clock.monotonicMs())),
         work: (call) => this.#readWhenDue(call),
       },
-      { ...dependencies, problems: new Problems(dependencies) },
+      dependencies,
     );
   }
 
@@ -192,8 +195,9 @@ export class Confirmations {
   }
 
   async #readWhenDue({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock } = this.#deps;
-    if (this.#isIdle() || clock.monotonicMs() < this.#dueMs) return;
+    const { clock, problems } = this.#deps;
+    if (this.#isIdle()) return problems.advise(READING, null);
+    if (clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = clock.monotonicMs() + Math.max(this.#waitMs, this.#isBusy() ? BUSY_WAIT_MS : 0);
     this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
     if (this.#hasNews)
@@ -202,6 +206,9 @@ export class Confirmations {
     this.#isReading = true;
     try {
       await this.#read(signal);
+      problems.advise(READING, null);
+    } catch (error) {
+      if (!signal.aborted) problems.advise(READING, error);
     } finally {
       this.#isReading = false;
       this.#looked.tell();

@@ -1,5 +1,6 @@
 import { type Batch, batchIdOf, checkCertificate, orderSignatures } from "@quorate/core";
 import type { ChangeSet } from "@quorate/ports";
+import { Problems } from "@quorate/runtime";
 import {
   type ChainFault,
   MemoryChain,
@@ -8,6 +9,7 @@ import {
   signedCharter,
   type TestCluster,
   vote,
+  memoryLogger,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { TallyView } from "../../shared/tally/tally-view.ts";
@@ -107,10 +109,11 @@ async function start(
   let config = await charters.follow();
   void charters.run((changed) => void (config = changed), scope);
   await journal.open();
-  const parts = { store, view, charters, signer, journal, clock, chain: reads, isOld };
+  const problems = new Problems({ clock, logger: memoryLogger() });
+  const parts = { store, view, charters, signer, journal, clock, chain: reads, isOld, problems };
   const cosigner = new Cosigner(
     { finality: FINALIZED, endpoints },
-    { ...CLUSTER, ...parts, ...unobserved(), config: () => config },
+    { ...CLUSTER, ...unobserved(), ...parts, config: () => config },
   );
   const onChanges = async (set: ChangeSet): Promise<void> => {
     cosigner.onChanges(set, view.apply(set));
@@ -119,7 +122,7 @@ async function start(
   void store.watch(since, onChanges, scope);
   void cosigner.run(scope);
   await clock.advance(10);
-  return { journal, cosigner, stop: () => scope.abort() };
+  return { journal, cosigner, problems, stop: () => scope.abort() };
 }
 
 type Signer = Awaited<ReturnType<typeof start>>;
@@ -136,6 +139,21 @@ test("neither a result nor an abort is signed for an id from before a migration"
   expect(await tally.ask(results("new old-1"))).toEqual([1]);
   expect(await tally.ask(aborts("old-2"))).toEqual([1]);
   expect(await tally.ask(results("new"))).toEqual([0, 1]);
+});
+
+test("a key that keeps failing is named, until it has signed", async () => {
+  const { certifier } = nodeAt(CLUSTER, 0);
+  let isLocked = true;
+  const sign = (...args) =>
+    isLocked ? Promise.reject(new Error("it is locked")) : certifier.sign(...args);
+  const { problems } = await start(0, { signer: { address: certifier.address, sign } });
+  await tally.decide("a");
+  expect(await tally.ask(results("a"))).toEqual([]);
+  await tally.pass(15_000);
+  expect(problems.check([]).detail).toBe("signing a batch fails: it is locked");
+  isLocked = false;
+  await tally.pass(60_000);
+  expect(problems.check([]).ok).toBe(true);
 });
 
 /** The first trustee has signed "a" as a result. The other etcd shows it as aborted. */

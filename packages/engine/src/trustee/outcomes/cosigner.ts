@@ -36,7 +36,7 @@ import {
   type TallyFeed,
   type TrusteeSigner,
 } from "@quorate/ports";
-import { Job, Problems } from "@quorate/runtime";
+import { Job } from "@quorate/runtime";
 import { growingLru } from "../../shared/util/lru.ts";
 import type { NodeUses } from "../uses.ts";
 import { currentSnapshot } from "../../shared/tally/current-snapshot.ts";
@@ -52,7 +52,9 @@ export interface CosignerOptions {
 }
 
 export interface CosignerDependencies
-  extends NodeUses<"clock" | "logger" | "verify" | "recover" | "config" | "view" | "metrics"> {
+  extends NodeUses<
+    "clock" | "logger" | "problems" | "verify" | "recover" | "config" | "view" | "metrics"
+  > {
   readonly store: Pick<SignatureExchange, "answer" | "asked"> &
     Pick<TallyFeed, "read" | "readViolations">;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
@@ -77,6 +79,8 @@ interface Asked {
   /** Trustees whose genuine signature is there; of aborts only, which are final with t of them. */
   readonly signers: Set<EvmAddress>;
   answered: boolean;
+  /** What the last attempt to sign it has thrown. */
+  failure?: unknown;
   /** When it is looked at again, by the monotonic clock, and after how long once more. */
   dueMs: number;
   waitMs: number;
@@ -118,7 +122,7 @@ export class Cosigner {
     this.seen = new SeenVotes(dependencies);
     const work = (call: Call): Promise<void> => this.#signDue(call);
     const plan = { name: "signing outcomes", everyMs: () => this.#untilDueMs(), work };
-    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+    this.#job = new Job(plan, dependencies);
   }
 
   /** Whether enough trustees have signed the abort, and there will never be a result. */
@@ -191,7 +195,7 @@ export class Cosigner {
   }
 
   async #signDue(options: Call): Promise<void> {
-    const { store, clock, logger, metrics } = this.#deps;
+    const { store, clock, logger, metrics, problems } = this.#deps;
     if (!this.#hasAll && this.#asked.size < LIMITS.askedBatchesMax) {
       // A batch that comes twice is one.
       for (const asked of await store.asked(options)) this.#take(asked);
@@ -206,14 +210,18 @@ export class Cosigner {
       try {
         const why = await this.#sign(asked, options);
         asked.answered = why === null;
+        asked.failure = undefined;
         if (why === null) metrics.cosigned.inc({ kind: batch.kind }, asked.txIds.size);
         else logger.debug("a batch can't be signed yet", { batch: id, why });
       } catch (error) {
         if (options.signal.aborted) return;
+        asked.failure = error;
         logger.warn("a batch is not signed, it is tried again", { batch: id, error });
       }
     }
-    metrics.cosigningWaits.set({}, this.#waiting().length);
+    const waiting = this.#waiting();
+    metrics.cosigningWaits.set({}, waiting.length);
+    problems.advise("signing a batch", waiting.find(({ failure }) => failure)?.failure ?? null);
     await this.#finishAborts(options);
   }
 

@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
 import { ABORT_REQUEST_IDS_MAX, type OutcomeJournal } from "@quorate/ports";
-import { Job, Problems, type Running } from "@quorate/runtime";
+import { Job, type Running } from "@quorate/runtime";
 import type { Options } from "../../shared/uses.ts";
 import type { NodeUses } from "../uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
@@ -8,7 +8,7 @@ import { forgetOldest } from "../../shared/util/lru.ts";
 /** Asks for the trustees' signatures on these aborts. They reach the cosigner like any others. */
 export type RequestAborts = (txIds: readonly TxId[], options: Options) => Promise<unknown>;
 
-export interface MissedAbortsDependencies extends NodeUses<"clock" | "logger"> {
+export interface MissedAbortsDependencies extends NodeUses<"clock" | "logger" | "problems"> {
   readonly journal: Pick<OutcomeJournal, "get">;
   readonly request: RequestAborts;
 }
@@ -35,7 +35,7 @@ export class MissedAborts implements Running {
       everyMs: (): number | null => (this.#isIdle() ? null : 0),
       work: (options: Options): Promise<void> => this.#requestNext(options),
     };
-    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+    this.#job = new Job(plan, dependencies);
   }
 
   /** Notes an id that the tally calls aborted. Ids that a client asks about go first. */

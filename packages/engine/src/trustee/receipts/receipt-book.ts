@@ -17,6 +17,7 @@ import {
   type VoteSigner,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import type { Problems } from "@quorate/runtime";
 import { TokenBucket } from "../../shared/util/token-bucket.ts";
 import type { Refusal, RefusalSink } from "./refusal.ts";
 
@@ -50,7 +51,11 @@ type Refuser = Pick<Receipt, "clusterId" | "nodeId" | "peerId">;
 type Messages = Omit<Refusal, "bytes"> &
   Pick<Receipt, "count" | "firstAtMs" | "lastAtMs" | "messageHash">;
 
+const TASK = "writing receipts";
+
 interface Dependencies {
+  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  readonly problems?: Problems | undefined;
   readonly store: Pick<TallyRecorder, "recordReceipts">;
   readonly signer: VoteSigner;
   readonly clock: Clock;
@@ -139,7 +144,7 @@ export class ReceiptBook implements RefusalSink {
   }
 
   async #writeUntil(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.#deps;
+    const { clock, logger, problems } = this.#deps;
     const { flushMs, retryMsMax, windowMs } = RECEIPT_BOUNDS;
     let windowEndsMs = clock.monotonicMs() + windowMs;
     for (let pauseMs: number = flushMs; ; ) {
@@ -150,10 +155,12 @@ export class ReceiptBook implements RefusalSink {
           this.#signCounted();
         }
         await this.#writeAll(signal);
+        problems?.advise(TASK, null);
         if (pauseMs > flushMs) logger.info("receipts are written again", {});
         pauseMs = flushMs;
       } catch (error) {
         if (signal.aborted) return;
+        problems?.advise(TASK, error);
         // Once an outage, not once an attempt.
         if (pauseMs === flushMs)
           logger.warn("receipts can't be written; they are kept here and tried again", { error });

@@ -20,7 +20,9 @@ export interface DeadlineOptions {
   readonly intervalMs: number;
 }
 
-export interface DeadlineDependencies extends NodeUses<"clock" | "logger" | "verify" | "view"> {
+const TASK = "judging deadlines";
+
+export interface DeadlineDependencies extends NodeUses<"clock" | "problems" | "verify" | "view"> {
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
   readonly store: TallyReader;
   readonly muted?: Muted | undefined;
@@ -118,16 +120,17 @@ export class DeadlineMonitor {
   }
 
   async run(options: { readonly signal: AbortSignal }): Promise<void> {
-    const { clock, logger } = this.#deps;
+    const { clock, problems } = this.#deps;
     while (!options.signal.aborted) {
       try {
         if (this.#isIdle()) await this.#news.next(options);
         await clock.sleep(this.#options.intervalMs, options);
         this.#sweep();
         await this.#readUnread(options);
+        problems.advise(TASK, null);
       } catch (error) {
         if (options.signal.aborted) return;
-        logger.warn("deadline sweep failed, it is tried again", { error });
+        problems.advise(TASK, error);
       }
     }
   }

@@ -1,5 +1,6 @@
-import { memoryLogger, SimClock } from "@quorate/testkit";
+import { SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
+import { quietly } from "../../testing/fixtures.ts";
 import { EarlierIds } from "./earlier-ids.ts";
 
 test.each([
@@ -22,7 +23,7 @@ test.each([
     store,
     clock,
     isOwnTally,
-    logger: memoryLogger(),
+    ...quietly(),
     config: () => ({}),
     muted: { inherit: () => {} },
   });

@@ -1,6 +1,6 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
 import type { AbortOptions, ListedTransaction, NodeTally } from "@quorate/ports";
-import { eachAlone, Problems } from "@quorate/runtime";
+import { eachAlone } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../../shared/evidence/muted.ts";
 import type { Options } from "../../shared/uses.ts";
@@ -9,7 +9,9 @@ import { isIndexFilled, pagesOf } from "../../shared/tally/open-index.ts";
 import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
 import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
-interface Dependencies extends OwnVoteDependencies, NodeUses<"clock" | "view" | "config"> {
+interface Dependencies
+  extends OwnVoteDependencies,
+    NodeUses<"clock" | "problems" | "view" | "config"> {
   readonly store: NodeTally;
   /** A tally that only this node writes has every open id in its index. */
   readonly isOwnTally: boolean;
@@ -88,7 +90,7 @@ export class EarlierIds {
       pruneEveryMs: PRUNE_EVERY_MS,
       isIndexFilled: () => isOwnTally || isIndexFilled(config()),
     };
-    return new Sweep(plan, { ...this.#deps, problems: new Problems(this.#deps) }).run(options);
+    return new Sweep(plan, this.#deps).run(options);
   }
 
   /** Waits briefly for the sweep, so that in a small cluster even the first vote needs no read. */

@@ -1,0 +1,1 @@
+export { Tasks, untilAborted } from "./tasks.ts";

@@ -1,0 +1,52 @@
+import type { Logger } from "@quorate/ports";
+import type { Options } from "./job.ts";
+import { News } from "./news.ts";
+
+export interface TaskDependencies {
+  readonly logger: Logger;
+  /** Ends the process, so that its supervisor starts a clean one. */
+  readonly onFatal: (error: unknown) => void;
+}
+
+/**
+ * The work that runs for as long as a process does. A task that ends earlier, with or without an
+ * error, stops the process. Work that may fail and go on is a `Job` inside a task.
+ */
+export class Tasks {
+  readonly #deps: TaskDependencies;
+  readonly #stop = new AbortController();
+  readonly #running: Promise<void>[] = [];
+  /** Aborts when the process stops. */
+  readonly untilStopped: Options = { signal: this.#stop.signal };
+
+  constructor(dependencies: TaskDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Runs the task at once, up to its first wait. */
+  start(name: string, task: (options: Options) => Promise<unknown>): void {
+    this.#running.push(this.#watch(name, task));
+  }
+
+  /** Tells all tasks to end at once, and resolves when they have. */
+  async stop(reason: Error): Promise<void> {
+    this.#stop.abort(reason);
+    await Promise.all(this.#running);
+  }
+
+  async #watch(name: string, task: (options: Options) => Promise<unknown>): Promise<void> {
+    try {
+      await task(this.untilStopped);
+      throw new Error(`${name} ended by itself`);
+    } catch (error) {
+      if (this.#stop.signal.aborted) return;
+      this.#deps.logger.error("background task failed", { task: name, error });
+      this.#deps.onFatal(error);
+    }
+  }
+}
+
+/** For a task that has nothing more to do, and must not stop the process. */
+export function untilAborted(options: Options): Promise<void> {
+  return new News().next(options);
+}
