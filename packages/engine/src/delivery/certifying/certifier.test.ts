@@ -206,6 +206,18 @@ describe("queued results", () => {
     expect([trustees.asked.length, stage.problems.text]).toEqual([2, null]);
   });
 
+  test("are not called refused while a trustee that has returned catches up", async () => {
+    trustees.isRunning = false;
+    await queue(["a"], MINUTE_MS);
+    // They are present, and have yet to reach the batch.
+    trustees.isRunning = true;
+    await stage.pass(25_000);
+    await trustees.start();
+    await stage.pass(100);
+    await expectState("CERTIFIED", "a");
+    expect([trustees.asked.length, logged(stage.logger, "error")]).toEqual([1, []]);
+  });
+
   test("that nobody decided hold up no other: a row that was forged in PostgreSQL is never certified", async () => {
     trustees.refused.add("forged");
     await queue(["a", "forged", "b", "c"], MINUTE_MS);

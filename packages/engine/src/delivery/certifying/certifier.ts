@@ -63,6 +63,8 @@ interface Asked {
   /** When it is late, by the monotonic clock. */
   dueMs: number;
   isLate: boolean;
+  /** Enough trustees ran at the last review. */
+  hadQuorum: boolean;
   /** Its certificate is stored. It stays before the trustees for a while, so that those who come later sign it too. */
   isStored: boolean;
 }
@@ -74,6 +76,8 @@ const SOON_MS = 50;
 const PAUSE_COUNTS_MS = 100;
 /** Trustees that run sign within so long, in ms. */
 const PATIENCE_MS = 10_000;
+/** A trustee that has returned signs only once it has caught up. So long is that no refusal, in ms. */
+const CATCH_UP_MS = 30_000;
 /** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
 const REFUSED_MS = 60_000;
 /** How long results wait for company while others are being signed or just were, and while others wait for a nonce, in ms. */
@@ -182,7 +186,17 @@ export class Certifier implements Running {
     const charter = named !== undefined && batchIdOf(batch, named.clusterId) === id ? named : null;
     const dueMs = clock.monotonicMs() + PATIENCE_MS;
     const isLate = txIdsOf(batch).some((txId) => this.#putOff.get(txId)?.isRefused);
-    const asked = { id, batch, charter, signatures: new Map(), dueMs, isLate, isStored: false };
+    const hadQuorum = charter !== null && this.#areEnoughPresent(batch.kind, charter);
+    const asked = {
+      id,
+      batch,
+      charter,
+      signatures: new Map(),
+      dueMs,
+      isLate,
+      hadQuorum,
+      isStored: false,
+    };
     this.#asked.set(id, asked);
     return asked;
   }
@@ -285,11 +299,15 @@ export class Certifier implements Running {
       const { batch, charter } = asked;
       const isVoid = charter === null || !counting.has(batch.charter);
       if (isVoid) back.push(asked);
-      if (isVoid || asked.isStored || asked.dueMs > nowMs) continue;
+      if (isVoid || asked.isStored) continue;
+      const hasQuorum = this.#areEnoughPresent(batch.kind, charter);
+      if (hasQuorum && !asked.hadQuorum) asked.dueMs = nowMs + CATCH_UP_MS;
+      asked.hadQuorum = hasQuorum;
+      if (asked.dueMs > nowMs) continue;
       asked.dueMs = nowMs + PATIENCE_MS;
       if (isSigned(asked)) continue;
       asked.isLate = true;
-      if (this.#areEnoughPresent(batch.kind, charter)) {
+      if (hasQuorum) {
         back.push(asked);
         otherwise.push(...this.#afterRefusal(batch));
       } else if (await this.#belongsElsewhere(batch, options)) back.push(asked);
