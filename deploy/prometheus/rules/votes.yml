@@ -50,9 +50,10 @@ groups:
           summary: "No trustee may fail any more"
           description: "Only as many trustees take part as the threshold or the trustees' log needs. One more lost and nothing is decided. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumAtRisk"
+      # An absent trustee can vote. Release 0.1.0 exports only the second gauge.
       - alert: QuorumLost
         expr: |
-          max(quorum_trustees_voting) < max(quorum_threshold)
+          max(quorum_trustees_reachable or quorum_trustees_voting) < max(quorum_threshold)
           or (sum(up{job="quorate-node"}) or vector(0)) == 0
           or max(log_trustees_spare) < 0
         for: 30s
@@ -60,7 +61,7 @@ groups:
           severity: critical
         annotations:
           summary: "Too few trustees to decide anything"
-          description: "Fewer trustees take part than the threshold or the trustees' log needs, or no node answers. Transactions may run into their deadline and be aborted. Bring back the trustees that are offline, absent or banned."
+          description: "Fewer trustees can vote than the threshold or the trustees' log needs, or no node answers. Transactions may run into their deadline and be aborted. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: TrusteeAbsent
         expr: floor(min by (node) (trustee_absent_since_timestamp_seconds > 0))

@@ -71,7 +71,7 @@ tests:
     interval: 15s
     input_series:
       # QuorumLost
-      - { series: 'quorum_trustees_voting', values: '3x40' }
+      - { series: 'quorum_trustees_reachable', values: '3x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'up{job="quorate-node",instance="a"}', values: '1x40' }
     promql_expr_test:
@@ -94,6 +94,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'quorum_trustees_voting', values: '5x4 4x4 3x4 5x4' }
+      - { series: 'quorum_trustees_reachable', values: '5x20' }
       - { series: 'quorum_threshold', values: '4x20' }
       - { series: 'quorum_trustees', values: '5x20' }
       - { series: 'up{job="quorate-node",instance="a"}', values: '1x20' }
@@ -102,10 +103,10 @@ tests:
         eval_time: 9m
         exp_samples:
           - { labels: '{alertname="QuorumAtRisk"}', value: 1 }
-      - expr: min by (alertname) (ALERTS{alertname="QuorumLost", alertstate="firing"})
+      - expr: min by (alertname) (ALERTS{alertname=~"Quorum.*", alertstate="firing"})
         eval_time: 14m
         exp_samples:
-          - { labels: '{alertname="QuorumLost"}', value: 1 }
+          - { labels: '{alertname="QuorumAtRisk"}', value: 1 }
       - expr: ALERTS{alertname=~"Quorum.*"}
         eval_time: 16m
         exp_samples: []

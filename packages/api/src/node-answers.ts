@@ -69,7 +69,7 @@ const trustee = z.object({
   version: text.nullable(),
   apiUrl: text.nullable(),
   absence: z
-    .object({ since: time })
+    .object({ since: time, missed: text.optional().describe("An id that it has missed.") })
     .nullable()
     .describe("It missed a deadline and has not voted since."),
   upSince: time.nullable(),

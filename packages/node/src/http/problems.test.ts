@@ -36,12 +36,22 @@ test("a healthy cluster has no problems", () => {
   expect(said([], { decidedAtMs: [NOW_MS - 5_000] })).toEqual([]);
 });
 
-test("an absent trustee does not count for the threshold, though its node is online", () => {
-  const absence = { since: "2026-01-01T00:00:00.000Z" };
-  expect(said([{}, { banned: true, banReason: "DOUBLE_VOTING" }, { absence }])).toMatchObject([
-    { severity: "critical", cause: "nothing is decided: 3 trustees vote, and 4 are needed" },
+test("an id that has timed out while all nodes run is a warning that names it", () => {
+  const absence = { since: "2026-01-01T00:00:00.000Z", missed: "tx-9" };
+  const named = "is absent: its node is online, and it has missed tx-9";
+  expect(said([{}, { absence }, { absence }])).toMatchObject([
+    { severity: "warning", cause: "the next id may time out: 3 trustees vote, and 4 are needed" },
+    { severity: "warning", cause: `t1 ${named}`, since: absence.since },
+    { severity: "warning", cause: `t2 ${named}` },
+  ]);
+});
+
+test("the quorum is lost when too few trustees are online and not banned", () => {
+  const banned = { banned: true, banReason: "DOUBLE_VOTING" };
+  expect(said([{}, banned, { online: false }])).toMatchObject([
+    { severity: "critical", cause: "nothing is decided: 3 trustees can vote, and 4 are needed" },
     { cause: "t1 is banned for DOUBLE_VOTING" },
-    { cause: "t2 is absent: its node is online", since: absence.since },
+    { cause: "t2 is offline" },
   ]);
 });
 

@@ -118,11 +118,16 @@ function stuck(what: string, sinceMs: readonly number[], remedy: string): Proble
 }
 
 function quorum({ trustees, threshold, checks, log }: NodeStatus): Problem[] {
-  // An absent trustee's node may be online, and still it gives no vote.
-  const voting = trustees.filter((t) => t.online && !t.banned && !t.absence).length;
+  const able = trustees.filter((t) => t.online && !t.banned);
+  if (able.length < threshold) {
+    const tooFew = `${able.length} trustees can vote, and ${threshold} are needed`;
+    return [problemOf("critical", "QuorumLost", `nothing is decided: ${tooFew}`)];
+  }
+  // An absence lasts until the next vote, which in a quiet cluster may be hours away.
+  const voting = able.filter((t) => !t.absence).length;
   const cause = `${voting} trustees vote, and ${threshold} are needed`;
   if (voting < threshold)
-    return [problemOf("critical", "QuorumLost", `nothing is decided: ${cause}`)];
+    return [problemOf("warning", "QuorumAtRisk", `the next id may time out: ${cause}`)];
   if (log && log.signing < log.connected && log.signing === log.needed) {
     const why = `${log.connected - log.signing} are halted or rejoin: see quorate log status`;
     return [problemOf("warning", "QuorumAtRisk", `no node may fail, because ${why}`)];
@@ -141,7 +146,8 @@ function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Pr
   ];
   if (trustee.banned)
     return [problemOf("critical", "TrusteeBanned", `${nodeId} is banned for ${trustee.banReason}`)];
-  const node = `its node is ${trustee.online ? "online" : "offline"}`;
+  const missed = absence?.missed === undefined ? "" : `, and it has missed ${absence.missed}`;
+  const node = `its node is ${trustee.online ? `online${missed}` : "offline"}`;
   if (absence) return warn("TrusteeAbsent", `is absent: ${node}`, absence.since);
   if (!trustee.online) return warn("ProcessUnhealthy", "is offline");
   const offMs = nodeId === own.nodeId ? 0 : Math.abs(clockOffsetMs ?? 0);

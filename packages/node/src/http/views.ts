@@ -126,8 +126,10 @@ function participationOf(view: TallyView) {
   return { voted, transactions: decided.length };
 }
 
-const absenceJson = (sinceMs: number | null): TrusteeView["absence"] =>
-  sinceMs === null ? null : { since: isoTime(sinceMs) };
+function absenceJson({ absences }: StatusContext["node"], nodeId: NodeId): TrusteeView["absence"] {
+  const sinceMs = absences.sinceMs(nodeId);
+  return sinceMs === null ? null : { since: isoTime(sinceMs), missed: absences.missedBy(nodeId) };
+}
 
 export function statusJson(context: StatusContext): NodeStatus {
   const { node, clusterId, nodeId, peerId, version } = context;
@@ -166,7 +168,7 @@ export function statusJson(context: StatusContext): NodeStatus {
         online: presence !== undefined,
         banned: node.view.bans.has(t.peerId),
         banReason: ban?.reason ?? null,
-        absence: ban ? null : absenceJson(node.absences.sinceMs(t.nodeId)),
+        absence: ban ? null : absenceJson(node, t.nodeId),
         version: presence?.version ?? null,
         apiUrl: presence?.apiUrl ?? null,
         upSince: presence === undefined ? null : isoTime(presence.startedAtMs),

@@ -59,6 +59,7 @@ test("a trustee is absent from the first transaction that it missed until its ne
     await recordSilence(`later-${i}`);
   }
   await expectSince(sinceMs);
+  expect(live.missedBy(nodeAt(world.cluster, 4).nodeId)).toBe("first");
   await cast("back", [4]);
   await expectSince(null);
 });

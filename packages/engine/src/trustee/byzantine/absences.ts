@@ -1,4 +1,4 @@
-import { LIMITS, type NodeId, type TxSnapshot, validVotes } from "@quorate/core";
+import { LIMITS, type NodeId, type TxId, type TxSnapshot, validVotes } from "@quorate/core";
 import type { AbortOptions, ChangeSet, OpenTransaction, TallyFeed } from "@quorate/ports";
 import type { NodeUses } from "../uses.ts";
 import type { TallyView } from "../../shared/tally/tally-view.ts";
@@ -7,6 +7,12 @@ import { MissedDeadlines, type MissedRun } from "./missed-deadlines.ts";
 interface Dependencies extends NodeUses<"clock" | "verify" | "sets"> {
   readonly store: Pick<TallyFeed, "read">;
   readonly view: Pick<TallyView, "votes">;
+}
+
+interface Absence {
+  readonly sinceMs: number;
+  readonly dueMs: number;
+  readonly missed: TxId;
 }
 
 /**
@@ -19,7 +25,7 @@ interface Dependencies extends NodeUses<"clock" | "verify" | "sets"> {
 export class Absences {
   readonly #deps: Dependencies;
   readonly #votedAtMs = new Map<NodeId, number>();
-  readonly #absent = new Map<NodeId, { readonly sinceMs: number; readonly dueMs: number }>();
+  readonly #absent = new Map<NodeId, Absence>();
   /** Each trustee's latest run of missed deadlines, as the records claimed it at the start. */
   readonly #listed = new Map<NodeId, MissedRun>();
   readonly #stored = new MissedDeadlines();
@@ -32,6 +38,11 @@ export class Absences {
   sinceMs(nodeId: NodeId): number | null {
     const absent = this.#absent.get(nodeId);
     return absent !== undefined && absent.dueMs <= this.#deps.clock.nowMs() ? absent.sinceMs : null;
+  }
+
+  /** An id that the trustee has missed since its last vote. */
+  missedBy(nodeId: NodeId): TxId | undefined {
+    return this.#absent.get(nodeId)?.missed;
   }
 
   /** A vote of the trustee was heard or recorded just now. */
@@ -97,7 +108,11 @@ export class Absences {
         .map(({ vote }) => Math.min(vote.issuedAtMs, clock.nowMs()))
         .toSorted((a, b) => b - a)[Math.min(2, charter.threshold) - 1];
       if (calledAtMs === undefined || calledAtMs <= votedAtMs) continue;
-      this.#absent.set(nodeId, { sinceMs, dueMs: known?.dueMs ?? calledAtMs + deadlineMs });
+      this.#absent.set(nodeId, {
+        sinceMs,
+        dueMs: known?.dueMs ?? calledAtMs + deadlineMs,
+        missed: txId,
+      });
     }
   }
 
