@@ -26,6 +26,8 @@ export function describeMembership(nodeId: NodeId, self: PeerId, membership: Mem
     return `${outside}, but transactions of an epoch in which it was are still open: let it run until they are over`;
   if ([...sets.values()].some((s) => s.epoch < epoch && s.byPeerId.has(self)))
     return `${outside} any more, and nothing that it had a say in is open: it may be stopped`;
-  const proposal = set.byNodeId.has(nodeId) ? `replace ${nodeId}` : "add";
-  return `${outside}; to join, hand its card.json to a trustee, who proposes it: quorate trustee ${proposal} card.json`;
+  const proposal = set.byNodeId.has(nodeId)
+    ? `quorate trustee replace ${nodeId} card.json`
+    : "quorate trustee add card.json";
+  return `${outside}; to join, hand its card.json to a trustee, who proposes it: ${proposal}`;
 }
