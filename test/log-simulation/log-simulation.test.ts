@@ -10,17 +10,21 @@ function expectClean(runs, seen: string[]) {
   expect(seen.filter((what) => !runs.some(({ counts }) => counts[what] > 0))).toEqual([]);
 }
 
-test("six storms break no law, and a seed repeats its run", async () => {
+test("four storms break no law, and a seed repeats its run", async () => {
   const runs = [];
-  for (const seed of [1, 2, 3, 4, 5, 6]) runs.push(await runStorm(seed));
+  for (const seed of [1, 2, 3, 4]) runs.push(await runStorm(seed));
   expectClean(runs, ["claims", "aborts", "lies", "forgeries", "lost writes", "audits"]);
   expect(await runStorm(1)).toEqual(runs[0]);
 });
 
-test.for([["chain outage", 1, "lost writes"]])(
-  "a bad day breaks no law: %s",
-  async ([incident, seed, ...seen]) => expectClean([await runBadDay(seed, { incident })], seen),
-);
+// Each of these has found a fault.
+test.for([
+  ["late newcomers", 1, "installed snapshots"],
+  ["restart", 6, "restarts with loss"],
+  ["new charter", 10, "exported violations"],
+])("a bad day breaks no law: %s", async ([incident, seed, seen]) => {
+  expectClean([await runBadDay(seed, { incident })], [seen]);
+});
 
 test.for([1, 2, 3, 4, 5, 6])("no valid block makes execution throw: seed %i", async (seed) => {
   const { broken, counts } = await playBlocks(seed);

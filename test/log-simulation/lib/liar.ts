@@ -74,7 +74,11 @@ export function makeLiar(world, seat, lies) {
     onWire.push((mempool) => {
       after(mempool, "offer", (_, one) => heard.set(`${one.vote.txId} ${one.peerId}`, one));
       const payload = mempool.payload.bind(mempool);
-      mempool.payload = (...args) => (isLying ? lie(payload(...args)) : payload(...args));
+      const plainPayload = mempool.plainPayload.bind(mempool);
+      let told = null;
+      mempool.payload = () => (told = isLying ? lie(payload()) : payload());
+      // An honest leader falls back to this if its block is invalid.
+      mempool.plainPayload = () => (isLying && told) || plainPayload();
     });
   });
   return () => (isLying = false);
