@@ -34,6 +34,8 @@ Commands:
   sim       run thousands of faulty worlds through the production code, each from one seed
   sim:consensus  the same for the trustees' own consensus, with twins and lost disks
   sim:log   the same for whole nodes in the trustees' order, with liars and new charters
+  check:planted
+            plant each known fault in the product, and expect its test to fail
   check:tla
             check the TLA+ model, and that each mutant of it is caught
   check:trace
@@ -71,6 +73,7 @@ export const COMMANDS = {
   sim: (args) => runSource("test/simulation/main.ts", args),
   "sim:consensus": (args) => runSource("test/consensus/main.ts", args),
   "sim:log": (args) => runSource("test/log-simulation/main.ts", args),
+  "check:planted": (args) => runSource("test/planted/main.ts", args),
   "check:tla": (args) => runSource("test/tla/main.ts", args),
   "check:trace": (args) =>
     runSource("test/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),

@@ -25,6 +25,7 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "sim:consensus": { args: "--seeds 3" },
   "sim:log": { args: "--seeds 1" },
   "check:observability": { args: "--short" },
+  "check:planted": { args: "lowest-lock-wins vote-journal-not-synced nonce-not-advanced" },
   "check:tla": { args: "--only Submission-crash.cfg" },
   "check:trace": { args: "test/trace/fixtures/consensus" },
   "test:release": { args: "--list" },

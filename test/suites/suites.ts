@@ -26,6 +26,7 @@ export const SUITES: readonly Suite[] = [
   suite("observability", "etcd", "check:observability"),
   suite("trace", "etcd", `check:trace --demo ${NEW_FOLDER}`),
   suite("fuzz", null, "fuzz"),
+  suite("planted", null, "check:planted"),
   suite("tla", null, "check:tla"),
   suite("sim", "etcd", "sim"),
   suite("sim-mutants", "etcd", "sim --mutants"),
