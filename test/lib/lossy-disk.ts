@@ -267,7 +267,7 @@ const FILE_CALLS = {
   ],
   closeSync: [isOpenHere, (fd) => openFiles.delete(fd) && real.closeSync(fd)],
   fdatasyncSync: [isOpenHere, (fd) => void beginSync(openFiles.get(fd).file)()],
-  fdatasync: [isOpenHere, (fd, done) => void syncLater(fd).then(() => done(null), done)],
+  fdatasync: [isOpenHere, async (fd, done) => done(await syncLater(fd))],
 };
 const PROMISED_CALLS = {
   open: [diskOf, async (path, flags = "r", mode) => handleOf(fs.openSync(path, flags, mode))],
