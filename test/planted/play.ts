@@ -7,7 +7,7 @@ import type { Fault } from "./faults.ts";
 
 export const ROOT = join(import.meta.dirname, "..", "..");
 const VITEST = join(ROOT, "node_modules", "vitest", "vitest.mjs");
-const CONFIG = join(import.meta.dirname, "vitest.config.ts");
+const CONFIG = join(import.meta.dirname, "vitest.config.mjs");
 
 /** Runs the faults' tests in one process, without these defences. */
 async function runTests(faults: readonly Fault[], without: readonly Defence[]) {
