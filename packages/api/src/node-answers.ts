@@ -14,6 +14,7 @@ import {
   violationType,
   whole,
 } from "./fields.ts";
+import { observedRoute } from "./observed-routes.ts";
 import { BAN_LIST_FIELDS, STATUS_FIELDS, TRANSACTION_FIELDS } from "./precharter.ts";
 import { errorBody, verifiedReceipt } from "./refusals.ts";
 import { reputation, sender, submission, submitterStatus } from "./submitter-answers.ts";
@@ -132,6 +133,10 @@ export const nodeStatus = z.object({
   ready: flag,
   checks: z.array(check),
   trustees: z.array(trustee),
+  routes: z
+    .array(observedRoute)
+    .optional()
+    .describe("What the trustees' observers report. Absent before 0.3.0."),
   openTransactions: whole,
   pendingVotes: whole,
   ...STATUS_FIELDS,

@@ -14,6 +14,7 @@ import {
   WAIT_MS_MAX,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
+import { address, consumerLook, routesReport } from "./observed-routes.ts";
 import { BAN_QUERY, LIFT_ROUTE } from "./precharter.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
@@ -132,6 +133,22 @@ export const NODE_API = {
       path: "/v1/problems",
       summary: "What does not work, and what to do",
       answer: problemList,
+    },
+    reportRoutes: {
+      ...VOTE,
+      path: "/v1/routes",
+      summary: "Report this trustee's routes and cursors, as an observer does every 10 s",
+      description: "The node tells the other nodes, and each shows them in its status.",
+      body: routesReport,
+      answer: z.object({}),
+    },
+    consumer: {
+      ...READ,
+      path: "/v1/consumers/:address",
+      summary: "What a consumer on the cluster's chain was deployed with",
+      costly: true,
+      params: z.object({ address }),
+      answer: consumerLook,
     },
     submitter: {
       ...READ,

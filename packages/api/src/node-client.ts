@@ -1,6 +1,7 @@
-import { WAIT_MS_MAX } from "./fields.ts";
+import { type Json, WAIT_MS_MAX } from "./fields.ts";
 import type { FeedMessage, TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
+import type { routesReport } from "./observed-routes.ts";
 import { RETRY_AFTER_SECONDS } from "./refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
 
@@ -95,6 +96,12 @@ export function createNodeClient(access: ApiAccess) {
     status: (options?: CallOptions) => ask(routes.status, options),
     /** What does not work: on this node, at the other trustees, and at the submitter. */
     problems: (options?: CallOptions) => ask(routes.problems, options),
+    /** Tells the node how far this trustee's observer is. */
+    reportRoutes: (reports: Json<typeof routesReport>["routes"], options?: CallOptions) =>
+      ask(routes.reportRoutes, { ...options, body: { routes: reports } }),
+    /** A consumer's views, as the node's chain endpoints show them. @param address in lower case */
+    consumer: (address: string, options?: CallOptions) =>
+      ask(routes.consumer, { ...options, params: { address } }),
     /** The submitter, as this node sees it. */
     submitter: (options?: CallOptions) => ask(routes.submitter, options),
     bans: ({ withLifts, ...options }: BanOptions = {}) =>

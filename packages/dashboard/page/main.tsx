@@ -8,6 +8,7 @@ import { clockTime } from "./format.ts";
 import { checkInWords, outcomeOf, valueInFull } from "./meaning.ts";
 import { Badge, Dialog, Facts, Section, Tile } from "./parts.tsx";
 import { Plots } from "./plots.tsx";
+import { Routes } from "./routes.tsx";
 import { Bans, Submissions, Submitter, Transactions, Trustees } from "./sections.tsx";
 import { onTheWay, type State, useCluster } from "./state.ts";
 import "./page.css";
@@ -83,6 +84,7 @@ function Page() {
         {status !== null && <Tiles state={state} />}
         <Plots state={state} />
         <Trustees state={state} />
+        <Routes status={state.status} />
         {status !== null && (
           <div class="columns">
             <div>

@@ -22,6 +22,7 @@ import { createGossipMetrics } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
 import { createNode, type Node, pingAll } from "./libp2p-node.ts";
 import { DialBack } from "./nat/dial-back.ts";
+import { Notices } from "./notices.ts";
 import {
   checkAddresses,
   COST_MS,
@@ -68,6 +69,8 @@ export function createGossip(options: GossipOptions, deps: GossipDeps): Libp2pGo
 export class Libp2pGossip implements Gossip {
   readonly localPeerId: PeerId;
   readonly link: DirectLink;
+  /** What each trustee's observers report. */
+  readonly notices: Notices;
   readonly #options: GossipOptions;
   readonly #topic: string;
   readonly #clock: Clock;
@@ -101,6 +104,10 @@ export class Libp2pGossip implements Gossip {
     this.#logger = deps.logger;
     this.#door = new FrontDoor((peer) => this.#mayConnect(peer), deps.clock);
     this.link = new DirectLink(options.clusterId, deps.clock, () => this.#refreshPeers());
+    this.notices = new Notices(`/quorate/${options.clusterId}/routes/1`, {
+      clock: deps.clock,
+      admits: (peer) => this.#admits(peer),
+    });
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
     this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
     this.#metrics =
@@ -232,6 +239,7 @@ export class Libp2pGossip implements Gossip {
     this.#listen(node);
     this.#node = node;
     await this.link.attach(node);
+    await this.notices.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);
     this.#connector.start(node);

@@ -58,6 +58,7 @@ import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.
 import { statusJson } from "./http/views.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
+import { ObserverDesk } from "./observers/observer-desk.ts";
 import { watchSigner } from "./watch-signer.ts";
 
 /** Lower bounds: the engine widens the waits under load. */
@@ -188,6 +189,13 @@ export function composeNode(
       return problemsOf(statusJson(routes), others);
     },
   });
+  const desk = new ObserverDesk({
+    clock,
+    peerId: gossip.localPeerId,
+    chain: settings.chain,
+    charter: () => node.set,
+    notices: gossip.notices,
+  });
   const routes = {
     ...self,
     ...keys,
@@ -196,6 +204,7 @@ export function composeNode(
     peerId: gossip.localPeerId,
     clock,
     logStatus: order.logStatus,
+    observedRoutes: () => desk.view(),
   };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
@@ -204,6 +213,7 @@ export function composeNode(
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
+    desk.addRoutes(app);
     addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
     const ledger = order.ledgerOf(node);
     if (ledger) addLedgerRoutes(app, ledger);
@@ -226,6 +236,7 @@ export function composeNode(
         tasks.start("signer", (until) => watchSigner(certifier, { ...shared, ...until }));
       await startUp.reach(() => node.start(options), options);
       startUp.done();
+      desk.start(watching.signal);
       const folders = Object.entries({ journal: dirname(journal), ...order.folders });
       const disks = Object.fromEntries(folders.map(([name, path]) => [name, diskOf(path)]));
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });

@@ -1,11 +1,12 @@
-import { createOpsServer, roleOfToken } from "@quorate/http";
-import type { Logger } from "@quorate/ports";
+import { eventTopicOf } from "@quorate/chain-evm/source";
+import { createOpsServer } from "@quorate/http";
+import type { Clock, Logger } from "@quorate/ports";
 import { type ObserverSettings, VERSION } from "@quorate/settings";
+import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
-import { composeConnections } from "./compose.ts";
-import { ObserverError } from "./errors.ts";
-import { Observer } from "./observer.ts";
-import { explainStateError, ObserverState } from "./state.ts";
+import { messageOf, ObserverError } from "./errors.ts";
+import { RouteMetrics } from "./routes/route-metrics.ts";
+import { RouteRunner } from "./routes/route-runner.ts";
 
 export interface RunOptions {
   /** The first block to read, whatever the cursor says. */
@@ -14,55 +15,96 @@ export interface RunOptions {
   readonly signal: AbortSignal;
 }
 
-/** Observes, and serves `/health`, `/ready` and `/metrics`, until the signal aborts. */
-export async function runObserver(settings: ObserverSettings, options: RunOptions): Promise<void> {
-  try {
-    await observe(settings, options);
-  } catch (error) {
-    throw explainStateError(settings.stateFile, error);
-  }
+export interface RoutesOptions extends RunOptions {
+  /** The route that `fromBlock` is for. Without it, that is each route. */
+  readonly route?: string | undefined;
+  readonly clock?: Clock;
 }
 
-async function observe(
-  settings: ObserverSettings,
-  { fromBlock, logger, signal }: RunOptions,
-): Promise<void> {
-  const metrics = createMetrics();
-  const connections = composeConnections(settings, { clock: systemClock(), logger, metrics });
-  const { route, topic, health, node } = connections;
-  if (roleOfToken(node.token ?? "") !== "vote")
-    throw new ObserverError(`${settings.node.tokenFile} must hold a token with the role vote`);
-  const state = new ObserverState(settings.stateFile, settings.source.startBlock);
+/** The pause before a stopped route starts again, in ms. */
+const RESTART_MS = 30_000;
+
+/** Observes, and serves `/health`, `/ready` and `/metrics`, until the signal aborts. */
+export async function runObserver(settings: ObserverSettings, options: RunOptions): Promise<void> {
+  const written = { source: settings.source.address, consumer: settings.destination.consumer };
+  await runRoutes([{ name: null, settings, written }], options);
+}
+
+/**
+ * Observes several routes in one process. A route that fails is named in `/ready`, and starts again
+ * later. Only when all have failed does it reject.
+ */
+export async function runRoutes(routes: Routes, options: RoutesOptions): Promise<void> {
+  const { logger, clock = systemClock() } = options;
+  refuseTwins(routes);
+  const metrics = new RouteMetrics(createMetrics());
+  const runners = routes.map((route) => {
+    const { name } = route;
+    const own = name === null ? logger : logger.child({ route: name });
+    const fromBlock = (options.route ?? name) === name ? options.fromBlock : undefined;
+    return new RouteRunner(route, { clock, logger: own, metrics: metrics.of(name) }, fromBlock);
+  });
   const server = createOpsServer({
-    ...settings.api,
+    ...routes[0].settings.api,
     metrics,
     logger,
     version: VERSION,
-    checks: () => health.checks(),
+    checks: () => runners.flatMap((runner) => runner.checks()),
     problems: () => [],
     tokens: () => [],
   });
-  try {
-    state.bind({
-      "source.chainId": route.sourceChainId,
-      "source.address": route.source,
-      "source.event": topic,
-      "destination.chainId": route.destinationChainId,
-      "destination.consumer": route.consumer,
-    });
-    state.followStartBlock(logger);
-    await server.start();
-    if (fromBlock !== undefined) {
-      const next = state.cursor().block + 1;
-      if (fromBlock > next)
-        logger.warn("--from-block skips blocks", { from: next, to: fromBlock - 1 });
-      state.restartAt(fromBlock);
+  const failure = new AbortController();
+  const signal = AbortSignal.any([options.signal, failure.signal]);
+  const keepRunning = async (runner: RouteRunner): Promise<void> => {
+    try {
+      for (; ; runner.open()) {
+        await runner.run(signal);
+        signal.throwIfAborted();
+        throwIfAllFailed(runners);
+        const fields = { route: runner.name, problem: messageOf(runner.fault) };
+        logger.error("a route has stopped, and the others go on", fields);
+        await clock.sleep(RESTART_MS, { signal });
+      }
+    } catch (error) {
+      if (!signal.aborted) failure.abort(error);
     }
-    logger.info("observing", { ...route, topic, fromBlock: state.cursor().block + 1 });
-    await new Observer(settings, state, connections).run(signal);
+  };
+  try {
+    for (const runner of runners) runner.open();
+    throwIfAllFailed(runners);
+    await server.start();
+    await Promise.all(runners.map(keepRunning));
+    failure.signal.throwIfAborted();
     logger.info("stopped");
   } finally {
     await server.stop();
-    state.close();
+    for (const runner of runners) runner.close();
   }
+}
+
+function throwIfAllFailed(runners: readonly RouteRunner[]): void {
+  if (runners.some(({ fault }) => fault === null)) return;
+  if (runners.length === 1) throw runners[0]?.fault;
+  const faults = runners.map(({ name, fault }) => `\n  ${name}: ${messageOf(fault)}`);
+  throw new ObserverError(`all routes have stopped:${faults.join("")}`);
+}
+
+/** Two such routes would vote on the same ids. @throws ObserverError */
+export function refuseTwins(routes: Routes): void {
+  const idsOf = ({ settings: { source, destination } }: RouteSettings): string => {
+    const topic = eventTopicOf(source.event);
+    const event = topic.ok ? topic.value : source.event;
+    return [
+      source.chainId,
+      source.address,
+      event,
+      destination.chainId,
+      destination.consumer,
+    ].join();
+  };
+  for (const [first, second] of Map.groupBy(routes, idsOf).values())
+    if (second !== undefined)
+      throw new ObserverError(
+        `the routes ${first?.name} and ${second.name} have the same contracts and event: remove one`,
+      );
 }

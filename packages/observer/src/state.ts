@@ -20,6 +20,8 @@ const FORMAT: SqliteFormat = {
      CREATE INDEX open_event ON event (block) WHERE open = 1;`,
   ],
   remedies: {
+    locked:
+      "another process uses it. For a further event, add a route to that observer. Else stop it first",
     damaged:
       "move it and its -wal file aside. The observer then reads again from source.startBlock",
   },

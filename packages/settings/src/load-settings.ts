@@ -30,7 +30,7 @@ export interface LoadRequest<Schema extends z.ZodType> {
   readonly warn?: (warning: Problem) => void;
 }
 
-type Tree = { [key: string]: unknown };
+export type Tree = { [key: string]: unknown };
 
 /** Each configuration that the pre-charter release wrote has one of these, and no charter. */
 const PRECHARTER_MARKS = [
@@ -45,21 +45,23 @@ const PRECHARTER_MARKS = [
  * at once, each with the place it came from; nothing is opened or started.
  * Names of files are relative to the configuration file, and come out absolute.
  */
-export function loadSettings<Schema extends z.ZodType>({
-  schema,
-  file,
-  env,
-  flags = {},
-  set = [],
-  warn,
-}: LoadRequest<Schema>): Result<z.output<Schema>, readonly Problem[]> {
+export function loadSettings<Schema extends z.ZodType>(
+  request: LoadRequest<Schema>,
+): Result<z.output<Schema>, readonly Problem[]> {
+  const problems: Problem[] = [];
+  const tree = request.file === null ? {} : readTree(request.file, problems);
+  // Else everything that belongs into it would be missing too.
+  return problems.length > 0 ? err(problems) : settleTree(tree, request);
+}
+
+/** `loadSettings` for a file that has been read. It writes each setting into the tree as it was given. */
+export function settleTree<Schema extends z.ZodType>(
+  tree: Tree,
+  { schema, file, env, flags = {}, set = [], warn }: LoadRequest<Schema>,
+): Result<z.output<Schema>, readonly Problem[]> {
   const settings = settingsOf(schema);
   const fileName = file ?? "configuration";
   const problems: Problem[] = [];
-  const tree = file === null ? {} : readTree(file, problems);
-  // Else everything that belongs into it would be missing too.
-  const unread = problems.find(({ path }) => path === "(file)");
-  if (unread !== undefined) return err([unread]);
   const looksOld = PRECHARTER_MARKS.some((path) => at(tree, path) !== undefined);
   const current = withoutPrecharterSettings(tree, fileName, { env, flags, set });
   for (const warning of current.warnings) warn?.(warning);
@@ -106,7 +108,7 @@ const allPaths = (): string[] =>
     settingsOf(schema).map(({ path }) => path),
   );
 
-function readTree(file: string, problems: Problem[]): Tree {
+export function readTree(file: string, problems: Problem[]): Tree {
   const problem = (message: string): Tree => {
     problems.push({ path: "(file)", source: file, message });
     return {};
@@ -142,7 +144,7 @@ function readPairs(
   return pairs;
 }
 
-function at(tree: unknown, path: string): unknown {
+export function at(tree: unknown, path: string): unknown {
   return path
     .split(".")
     .reduce<unknown>((group, key) => (isRecord(group) ? group[key] : undefined), tree);

@@ -16,6 +16,7 @@ import {
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
+import { loadRoutes } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
@@ -25,7 +26,7 @@ import { checkCertificates } from "./certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
 import { lookAtNode } from "./node-look.ts";
-import { isObserverConfig, lookAtObserver } from "./observer-look.ts";
+import { isObserverConfig, lookAtObserver } from "./events/observer-look.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
 /** Where settings come from. */
@@ -84,7 +85,7 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
 
 async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
   const { ok, fail } = verdicts("config");
-  const loaded = loadSettings({ schema: observerSchema, ...given });
+  const loaded = loadRoutes(given);
   if (!loaded.ok)
     return loaded.error.map(({ path, message, source }) =>
       fail(`${path}: ${message}`, `see ${source}`),

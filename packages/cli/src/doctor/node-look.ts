@@ -12,8 +12,9 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import { type NodeSettings, readSeed } from "@quorate/settings";
+import { checkChainLogs } from "./events/chain-logs.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
-import { checkChainLogs, checkContract } from "./contract.ts";
+import { checkContract } from "./contract.ts";
 import { askDialable } from "./dialable.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
@@ -92,7 +93,8 @@ async function checkChain(
   const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
   try {
     const contract = await checkContract(settings, config, chain);
-    return contract.level === "ok" ? [contract, await checkChainLogs(chain)] : [contract];
+    if (contract.level !== "ok") return [contract];
+    return [contract, ...(await checkChainLogs(settings.chain, clock))];
   } finally {
     await chain.stop();
   }

@@ -74,7 +74,9 @@ test("a terminal asks before a vote against the others' hash, and a yes does get
   const declined = /^1 .*Voting 0 gets trustee-3 banned\n.*no vote was cast/s;
   expect(await answering(false, "report", "0")).toMatch(declined);
   expect(await answering(false, "--file", file)).toMatch(declined);
-  expect(await answering(true, "--file", file, "--dry-run")).toMatch(declined);
+  const dryRun = await answering(true, "--file", file, "--dry-run");
+  expect(dryRun).toMatch(declined);
+  expect(dryRun).toContain("line 2: report = 0\n");
   expect((await lookUp("report")).votes).toHaveLength(2);
   expect(await answering(false, "undisputed", "0")).toMatch(/^0 .*RECORDED/s);
 

@@ -5,6 +5,7 @@ import { addCertificateRoute } from "./certificate-route.ts";
 import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
+import { ObserverDesk } from "../observers/observer-desk.ts";
 import { testServer } from "../testing/test-server.ts";
 
 it("the node serves the routes of its contract and no others, and tells that contract", async () => {
@@ -19,6 +20,7 @@ it("the node serves the routes of its contract and no others, and tells that con
     addCertificateRoute(app, () => undefined);
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
+    new ObserverDesk({ notices: { listen: () => {} } }).addRoutes(app);
     addProblemRoute({ app, problems: () => [] }, async () => []);
   });
   const document = await server.app.inject({ url: "/v1/openapi.json", headers: server.headers });

@@ -12,6 +12,7 @@ import {
 } from "@quorate/api";
 import { isoTime, type TxStatus } from "@quorate/core";
 import { createOnsets, type OpsServer, serve } from "@quorate/http";
+import { problemsOfRoutes } from "../observers/route-problems.ts";
 import {
   problemsOfSubmitter,
   type SubmitterLink,
@@ -97,6 +98,7 @@ export function problemsOf(
     ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
+    ...problemsOfRoutes(status),
   ]);
 }
 

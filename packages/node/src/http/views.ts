@@ -32,6 +32,7 @@ export interface StatusContext {
     | "absences"
     | "contractAddress"
   >;
+  readonly observedRoutes?: () => NonNullable<NodeStatus["routes"]>;
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
@@ -153,6 +154,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     valueBits: valueBitsOf(set),
     order: context.logStatus ? "trustees" : "etcd",
     log: context.logStatus?.() ?? null,
+    routes: context.observedRoutes?.() ?? [],
     threshold: set.threshold,
     totalNodes: set.trustees.length,
     faultBounds: { ...bounds, liveness },

@@ -3,6 +3,7 @@ import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
+import { FinalitySpread } from "../routes/finality-spread.ts";
 import { type Lead, leadsOf } from "./lead.ts";
 import { type Answer, Panel, type PanelDependencies } from "./panel.ts";
 import { logsOf, type Ruling, verifyBlock } from "./receipts.ts";
@@ -40,6 +41,7 @@ export type Audience = "prompt" | "all";
 /** The source chain as a quorum of its endpoints reports it. Each read rejects with Doubt without one. */
 export class AgreedSource {
   readonly panel: Panel;
+  readonly spread: FinalitySpread;
   readonly #clock: Clock;
   /** Each endpoint's own final block. It is not asked about later blocks. */
   #finals: readonly Answer<number>[] = [];
@@ -58,6 +60,7 @@ export class AgreedSource {
     dependencies: AgreedSourceDependencies,
   ) {
     this.panel = new Panel(endpoints, quorum, dependencies);
+    this.spread = new FinalitySpread(dependencies.clock);
     this.#clock = dependencies.clock;
   }
 
@@ -73,6 +76,7 @@ export class AgreedSource {
     );
     const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));
     this.#previousFinal = final;
+    this.spread.note(this.#finals);
     this.#blameStuck(final);
     return final;
   }

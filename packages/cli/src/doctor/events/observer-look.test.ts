@@ -3,21 +3,34 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 // Loaded here, so that the first test does not spend its time on it.
-import "../commands/doctor.ts";
-import { failure, lineOf, quorate, serve, serveRpc } from "../testing/fixtures.ts";
+import "../../commands/doctor.ts";
+import { failure, lineOf, quorate, readJson, serve, serveRpc } from "../../testing/fixtures.ts";
 
 const TOKEN = `qrt_vote_${"a".repeat(43)}`;
 const ADDRESS = `0x${"11".repeat(20)}`;
 const HASH = `0x${"22".repeat(32)}`;
-const BLOCK = { number: "0x64", hash: HASH, parentHash: HASH, timestamp: "0x1" };
+const LOG = { address: ADDRESS, topics: [], data: "0x", blockNumber: 0, transactionHash: HASH };
+const blockAt = (tag) => ({
+  number: tag.startsWith("0x") ? tag : "0x64",
+  hash: HASH,
+  parentHash: HASH,
+  timestamp: "0x1",
+  transactions: [HASH],
+});
 
 const answering = (status, body) =>
   serve((_, response) => response.writeHead(status).end(JSON.stringify(body)));
-const chain = (id) =>
-  serveRpc(
-    (method) =>
-      ({ eth_chainId: id, eth_getCode: "0x60", eth_blockNumber: "0x64" })[method] ?? BLOCK,
-  );
+/** @param change may replace the answer to a method and its first parameter */
+const chain = (id, change = (_method, _first) => undefined) =>
+  serveRpc((method, [first]) => {
+    const changed = change(method, first);
+    if (changed !== undefined) return changed;
+    if (method === "eth_getBlockByNumber") return blockAt(first);
+    if (method === "eth_getCode") return first === ADDRESS ? "0x60" : "0x";
+    return { eth_chainId: id, eth_getLogs: [LOG], eth_getTransactionReceipt: { logs: [LOG] } }[
+      method
+    ];
+  });
 
 async function saveConfig(hosts, observerUrl) {
   const directory = await mkdtemp(join(tmpdir(), "quorate-doctor-"));
@@ -50,6 +63,7 @@ it("doctor names each part of an observer that fails", async () => {
     `^fail source ${hosts[1]}: .*chain`,
     `^fail source ${hosts[2]}: .*source.rpcUrls`,
     "^fail node: .*node.url",
+    "^warn route: the consumer is not verified",
     "^fail process: source: no quorum",
   ];
   expect(await doctor(await saveConfig(hosts, observer))).toEqual(
@@ -61,6 +75,27 @@ it("doctor warns of a single endpoint, and of a ready observer's failing check",
   const observer = await answering(200, { ready: true, checks: [{ name: "aborts", ok: false }] });
   const lines = await doctor(await saveConfig([await chain("0x1")], observer));
   expect(lines.join("\n")).toMatch(/^warn source .*banned[^]*^warn process: .*aborts/m);
+});
+
+it.each([
+  [(method) => (method === "eth_getLogs" ? "off" : undefined), /^fail .*final block.*eth_getLogs/],
+  [(method) => (method.includes("Receipt") ? null : undefined), /^fail .*no receipt/],
+  [(_, first) => (first?.fromBlock === "0x0" ? [] : undefined), /^warn .*startBlock.*omits a log/],
+  [(_, first) => (first === "0x0" ? null : undefined), /^warn .*startBlock.*no such block/],
+  [(_, first) => (first === "finalized" ? null : undefined), /^fail .*source\.finality/],
+])("doctor reads old and new logs from an observer's endpoint: %#", async (change, line) => {
+  const lines = await doctor(await saveConfig([await chain("0x1", change), await chain("0x1")]));
+  expect(lines.slice(1, 3)).toEqual([expect.stringMatching(line), expect.stringMatching(/^ok/)]);
+});
+
+it("doctor looks at each route, and observe refuses an unclear --from-block", async () => {
+  const file = await saveConfig([await chain("0x1")]);
+  const routes = [{ name: "a" }, { name: "b", source: { chainId: 5 } }];
+  await writeFile(file, JSON.stringify({ ...readJson(file), routes }));
+  expect((await doctor(file)).join("\n")).toMatch(/^warn a source [^]*^fail b source .*chain 1/m);
+  const observe = (...words) => quorate("observe", "--config", file, "--from-block", "1", ...words);
+  expect(await observe()).toEqual(failure(2, "needs --route. The routes are: a, b"));
+  expect(await observe("--route", "c")).toEqual(failure(2, "no route has that name"));
 });
 
 it("doctor judges an observer's file by an observer's settings", async () => {

@@ -1,0 +1,51 @@
+import { z } from "zod";
+import { flag, text, time, whole } from "./fields.ts";
+
+export const address = text.regex(/^0x[0-9a-f]{40}$/, "must be an address in lower case");
+const chainId = whole.min(1);
+
+/** What all trustees must configure alike. No field takes free text, so none can name an endpoint. */
+const routeTerms = z.object({
+  sourceChainId: chainId,
+  source: address,
+  topic: text.regex(/^0x[0-9a-f]{64}$/).describe("The event's first topic."),
+  finality: text.regex(/^(finalized|safe|[0-9]{1,16})$/),
+  destinationChainId: chainId,
+  consumer: address,
+});
+
+const block = whole.min(-1).describe("The last block that the observer has read.");
+
+/** What an observer tells its node, and a node the other nodes. */
+export const routesReport = z.object({
+  routes: z
+    .array(
+      routeTerms.extend({
+        block,
+        isReading: flag.describe("False while it can't read the source, or the route is stopped."),
+      }),
+    )
+    .max(32),
+});
+
+export const observedRoute = routeTerms.extend({
+  trustees: z.array(
+    z.object({
+      nodeId: text,
+      state: z.enum(["current", "lagging", "silent"]),
+      block,
+      since: time.nullable().describe("Null while it is current."),
+    }),
+  ),
+});
+
+export const consumerLook = z.object({
+  chainId: chainId.describe("Of the cluster's chain."),
+  found: z
+    .enum(["views", "no views", "no contract", "unknown"])
+    .describe("`unknown`: too few of the node's endpoints give the same answer."),
+  views: z
+    .object({ recorder: address, clusterId: text, sourceChainId: text, source: address })
+    .nullable()
+    .describe("Null unless the contract has all four views of QuorateLogConsumer."),
+});

@@ -1,0 +1,124 @@
+import { isRecord } from "@quorate/core";
+import type { AbortOptions, Clock } from "@quorate/ports";
+import { createRpcEndpoint, isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { isPruned, isRateLimited } from "../rpc/rpc-errors.ts";
+import { quantity, readBlock, readData, readLogs, readQuantity } from "../rpc/rpc-shapes.ts";
+import { blockByNumber } from "./chain-reads.ts";
+
+/** The contract that each chain of the OP Stack has from its first block on. */
+const OP_STACK_L1_BLOCK = "0x4200000000000000000000000000000000000015";
+/** The limits that providers commonly set, widest first. */
+const SPANS = [1_000n, 100n, 10n] as const;
+const RESPONSE_BYTES_MAX = 16 * 1_048_576;
+
+/**
+ * Tries what one endpoint really serves, for `doctor`. A pruned endpoint may answer with an empty
+ * list and no error, so each trial asks for something that is known to exist.
+ * Each method rejects with an error whose message holds no secret of the URL.
+ */
+export class LogProbe {
+  readonly #call: RpcCall;
+
+  constructor(
+    endpoint: { readonly url: string; readonly timeoutMs: number },
+    dependencies: { readonly clock: Clock },
+    options: AbortOptions = {},
+  ) {
+    const { call } = createRpcEndpoint(
+      { ...endpoint, responseBytesMax: RESPONSE_BYTES_MAX },
+      dependencies,
+    );
+    this.#call = (method, params) => call(method, params, options);
+  }
+
+  async newestBlock(): Promise<bigint> {
+    const block = readBlock(await this.#call("eth_getBlockByNumber", ["latest", false]));
+    if (block === null) throw new RpcFailure("error", "it has no newest block");
+    return block.number;
+  }
+
+  async isOpStack(): Promise<boolean> {
+    const code = await this.#call("eth_getCode", [OP_STACK_L1_BLOCK, "latest"]);
+    return readData(code, "code") !== "0x";
+  }
+
+  /** How many logs of a contract it lists in these blocks, both included. */
+  async countLogs(address: string, from: bigint, to: bigint): Promise<number> {
+    const filter = { address, fromBlock: quantity(from), toBlock: quantity(to) };
+    return readLogs((await this.#call("eth_getLogs", [filter])) ?? []).length;
+  }
+
+  /** Reads a block as an observer does: its header, its logs, and a receipt. */
+  async readBlock(address: string, number: bigint): Promise<void> {
+    const block = await this.#call("eth_getBlockByNumber", [quantity(number), false]);
+    if (!isRecord(block)) throw new RpcFailure("error", "it has no such block");
+    await this.countLogs(address, number, number);
+    const { transactions } = block;
+    const hash: unknown = Array.isArray(transactions) ? transactions[0] : undefined;
+    if (hash === undefined) return;
+    const receipt = await this.#receiptOf(hash, number);
+    if (!isRecord(receipt)) throw new RpcFailure("error", "it has no receipt of that block");
+    const log: unknown = Array.isArray(receipt["logs"]) ? receipt["logs"][0] : undefined;
+    if (!isRecord(log)) return;
+    if ((await this.countLogs(readData(log["address"], "log address"), number, number)) === 0)
+      throw new RpcFailure("error", "eth_getLogs omits a log that its own receipt has");
+  }
+
+  /**
+   * Reads the event with which a recorder's present charter came into force. That is its deployment
+   * until the first change of charter, and the oldest event whose place its state tells.
+   * @returns that event's block
+   */
+  async readCharterEvent(recorder: string, newest: bigint): Promise<bigint> {
+    // Both recorders are frozen, and keep `_since` in bits 64 to 127 of their first slot.
+    const slot = await this.#call("eth_getStorageAt", [recorder, "0x0", "latest"]);
+    const sinceSeconds = BigInt.asUintN(64, readQuantity(slot, "storage") >> 64n);
+    const from = await this.#firstBlockFrom(sinceSeconds, 0n, newest);
+    // Several blocks may share that second.
+    for (let block = from; block <= newest; block++) {
+      if ((await this.#timeOf(block)) !== sinceSeconds) break;
+      if ((await this.countLogs(recorder, block, block)) > 0) return block;
+    }
+    throw new RpcFailure("error", `it does not show the contract's event near block ${from}`);
+  }
+
+  /** About how many blocks it serves in one `eth_getLogs`, up to 1,000. */
+  async span(address: string, newest: bigint): Promise<bigint> {
+    for (const span of SPANS) {
+      const from = newest < span ? 0n : newest - span + 1n;
+      try {
+        await this.countLogs(address, from, newest);
+        return span;
+      } catch (error) {
+        if (!(error instanceof RpcFailure)) throw error;
+      }
+    }
+    return 1n;
+  }
+
+  /** Some clients forget the hashes of old transactions, and still have their block's receipts. */
+  async #receiptOf(hash: unknown, block: bigint): Promise<unknown> {
+    const receipt = await this.#call("eth_getTransactionReceipt", [hash]);
+    if (receipt !== null) return receipt;
+    const all = await this.#call("eth_getBlockReceipts", [quantity(block)]).catch(() => null);
+    return Array.isArray(all) ? all[0] : null;
+  }
+
+  /** The first block of this time or later. A block that it has dropped counts as earlier. */
+  async #firstBlockFrom(timeSeconds: bigint, low: bigint, high: bigint): Promise<bigint> {
+    if (low === high) return low;
+    const middle = (low + high) / 2n;
+    return ((await this.#timeOf(middle)) ?? -1n) < timeSeconds
+      ? await this.#firstBlockFrom(timeSeconds, middle + 1n, high)
+      : await this.#firstBlockFrom(timeSeconds, low, middle);
+  }
+
+  async #timeOf(block: bigint): Promise<bigint | null> {
+    try {
+      return (await blockByNumber(this.#call, block))?.timestampSeconds ?? null;
+    } catch (error) {
+      if (isRefusal(error) && isPruned(error.words) && !isRateLimited(error.words)) return null;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import type { AbortOptions, Clock } from "@quorate/ports";
+import { decodeFunctionResult, encodeFunctionData, isAddress, parseAbi } from "viem";
+import { createRpcEndpoint, isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
+import { isRevert } from "../rpc/rpc-errors.ts";
+import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
+
+/** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */
+export interface ConsumerViews {
+  readonly recorder: string;
+  readonly clusterId: string;
+  readonly sourceChainId: string;
+  readonly source: string;
+}
+
+export interface ConsumerLook {
+  readonly found: "views" | "no views" | "no contract" | "unknown";
+  readonly views: ConsumerViews | null;
+}
+
+export interface ConsumerChain {
+  readonly rpcUrls: readonly string[];
+  readonly chainId: number;
+}
+
+const abi = parseAbi([
+  "function recorder() view returns (address)",
+  "function clusterId() view returns (string)",
+  "function sourceChainId() view returns (uint256)",
+  "function source() view returns (address)",
+]);
+
+/** Three requests in turn end before a client of the node gives up, after 15 s. */
+const TIMEOUT_MS = 4_000;
+
+/** False for an address in mixed case whose EIP-55 checksum is wrong. One case alone has no checksum. */
+export function passesChecksum(address: string): boolean {
+  const digits = address.slice(2);
+  return digits === digits.toUpperCase() || isAddress(address, { strict: true });
+}
+
+/**
+ * Reads a consumer's views at the newest block. It never rejects. An answer counts if most of the
+ * endpoints that answer give it, and of several endpoints never one alone (I12).
+ */
+export async function readConsumer(
+  { rpcUrls, chainId }: ConsumerChain,
+  address: string,
+  dependencies: { readonly clock: Clock },
+  options: AbortOptions = {},
+): Promise<ConsumerLook> {
+  const settled = await Promise.allSettled(
+    rpcUrls.map(async (url) => {
+      const { call } = createRpcEndpoint({ url, timeoutMs: TIMEOUT_MS }, dependencies);
+      return await readAt((method, params) => call(method, params, options), chainId, address);
+    }),
+  );
+  const answers = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  const needed = Math.max(Math.min(2, rpcUrls.length), Math.floor(answers.length / 2) + 1);
+  const groups = Map.groupBy(answers, (answer) => JSON.stringify(answer)).values();
+  return groups.find((group) => group.length >= needed)?.[0] ?? { found: "unknown", views: null };
+}
+
+async function readAt(call: RpcCall, chainId: number, address: string): Promise<ConsumerLook> {
+  if (readQuantity(await call("eth_chainId", []), "chain id") !== BigInt(chainId))
+    throw new Error("the endpoint serves another chain");
+  if (readData(await call("eth_getCode", [address, "latest"]), "code") === "0x")
+    return { found: "no contract", views: null };
+  const [recorder, clusterId, sourceChainId, source] = await Promise.all(
+    abi.map(({ name }) => readView(call, address, name)),
+  );
+  if (!recorder || !clusterId || !sourceChainId || !source)
+    return { found: "no views", views: null };
+  return {
+    found: "views",
+    views: {
+      recorder: recorder.toLowerCase(),
+      clusterId,
+      sourceChainId,
+      source: source.toLowerCase(),
+    },
+  };
+}
+
+/** Null if the contract has no such view. */
+async function readView(
+  call: RpcCall,
+  to: string,
+  functionName: (typeof abi)[number]["name"],
+): Promise<string | null> {
+  const request = { to, data: encodeFunctionData({ abi, functionName }) };
+  const answer = await call("eth_call", [request, "latest"]).catch((error: unknown) => {
+    if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
+    throw error;
+  });
+  const data = readData(answer, "result");
+  try {
+    return String(decodeFunctionResult({ abi, functionName, data }));
+  } catch {
+    return null;
+  }
+}

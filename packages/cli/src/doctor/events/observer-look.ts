@@ -1,0 +1,128 @@
+import { LogProbe } from "@quorate/chain-evm/internal";
+import { LogEndpoint } from "@quorate/chain-evm/source";
+import { hostOf } from "@quorate/core";
+import { composeConnections, type Connections, readStatus } from "@quorate/observer";
+import {
+  deadlineProblem,
+  knownSpreadMs,
+  refuseTwins,
+  verifyRoute,
+} from "@quorate/observer/internal";
+import { type Clock, localOrigin, SILENT } from "@quorate/ports";
+import type { ObserverSettings } from "@quorate/settings";
+import type { RouteSettings, Routes } from "@quorate/settings/internal";
+import { createMetrics } from "@quorate/telemetry";
+import { askHealth } from "../../commands/healthcheck.ts";
+import { peekConfig } from "../../find-tokens.ts";
+import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+
+/** By the keys that only an observer has, so that a faulty file is recognised too. */
+export function isObserverConfig(file: string | null): boolean {
+  const config = peekConfig(file ?? "") ?? {};
+  return !("clusterId" in config) && ["source", "destination", "routes"].some((k) => k in config);
+}
+
+/** Asks an observer's endpoints, its node and its own process. It casts and stores nothing. */
+export async function lookAtObserver(
+  routes: Routes,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const distinct = await probe(async () => refuseTwins(routes));
+  if (!distinct.ok) return [check("config", "fail", distinct.problem)];
+  const checks: DoctorCheck[] = [];
+  // In turn, because routes may share a provider and its rate limit.
+  for (const route of routes) {
+    const prefix = route.name === null ? "" : `${route.name} `;
+    for (const one of await lookAtRoute(route, clock))
+      checks.push({ ...one, name: prefix + one.name });
+  }
+  return [...checks, await checkProcess(routes[0].settings.api)];
+}
+
+async function lookAtRoute(route: RouteSettings, clock: Clock): Promise<readonly DoctorCheck[]> {
+  const environment = { clock, logger: SILENT, metrics: createMetrics() };
+  const composed = await probe(async () => composeConnections(route.settings, environment));
+  if (!composed.ok) return [check("config", "fail", composed.problem)];
+  const { source } = route.settings;
+  const checks = await Promise.all([
+    ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value)),
+    checkNode(source, composed.value),
+    checkRoute(route, composed.value),
+  ]);
+  return checks.flat();
+}
+
+async function checkEndpoint(
+  url: string,
+  source: ObserverSettings["source"],
+  connections: Connections,
+): Promise<DoctorCheck> {
+  const { ok, warn, fail } = verdicts(`source ${hostOf(url)}`);
+  const { address, startBlock, finality, timeoutMs } = source;
+  const logsAt = (signal: AbortSignal) => new LogProbe({ url, timeoutMs }, connections, { signal });
+  const read = (block: number) =>
+    probe((signal) => logsAt(signal).readBlock(address, BigInt(block)));
+  const finalBy = (mode: typeof finality) => {
+    const options = { ...source, url, topic: connections.topic, finality: mode };
+    return probe((signal) => new LogEndpoint(options, connections).finalBlock({ signal }));
+  };
+  const final = await finalBy(finality);
+  if (!final.ok) {
+    const isTag = finality.kind !== "confirmations";
+    const lacksTag = isTag && (await finalBy({ kind: "confirmations", blocks: 0 })).ok;
+    const advice = `it answers, but not for the tag ${finality.kind}. Replace it. If the chain has no such tag, all trustees must set source.finality to the same number of confirmations`;
+    return fail(final.problem, lacksTag ? advice : "see source.rpcUrls");
+  }
+  const newest = await read(Math.max(0, final.value));
+  if (!newest.ok)
+    return fail(
+      `it can't serve the final block ${final.value}: ${newest.problem}`,
+      "put an endpoint that serves eth_getLogs and receipts into source.rpcUrls",
+    );
+  const detail = `its final block is ${final.value}`;
+  if (startBlock > final.value)
+    return warn(
+      detail,
+      `source.startBlock is ${startBlock}: no event is read before that is final`,
+    );
+  const oldest = await read(startBlock);
+  if (!oldest.ok)
+    return warn(
+      `it can't serve block ${startBlock}, which is source.startBlock: ${oldest.problem}`,
+      "a new state file needs that block from a quorum: put endpoints with full history into source.rpcUrls",
+    );
+  if (source.rpcUrls.length > 1) return ok(`${detail}, and it serves old and new logs`);
+  return warn(detail, "add endpoints: a wrong log from the only one can get this trustee banned");
+}
+
+async function checkNode(
+  source: ObserverSettings["source"],
+  { node, clock }: Connections,
+): Promise<readonly DoctorCheck[]> {
+  const { ok, fail } = verdicts("node");
+  const status = await probe((signal) => readStatus(node, signal));
+  if (!status.ok) return [fail(status.problem, "see node.url and node.tokenFile")];
+  const spread = await probe((signal) => knownSpreadMs(source, clock, signal));
+  const problem = deadlineProblem(status.value.rules.deadlineMs, spread.ok ? spread.value : 0);
+  const deadline = problem === null ? [] : [check("deadline", "warn", problem)];
+  return [ok(`${status.value.nodeId} answers`), ...deadline];
+}
+
+async function checkRoute(route: RouteSettings, { node }: Connections): Promise<DoctorCheck> {
+  const { ok, warn, fail, skip } = verdicts("route");
+  const verdict = await probe((signal) => verifyRoute(route, node, signal));
+  if (!verdict.ok) return skip(verdict.problem);
+  const { kind, detail } = verdict.value;
+  if (kind === "verified") return ok(detail);
+  if (kind === "wrong" || kind === "suspect") return fail(detail);
+  return warn(detail, "compare source and destination with the consumer's deployment");
+}
+
+async function checkProcess({ host, port }: ObserverSettings["api"]): Promise<DoctorCheck> {
+  const { ok, warn, fail, skip } = verdicts("process");
+  if (port === 0) return skip("api.port is not fixed");
+  const url = localOrigin(host, port);
+  const health = await askHealth(url, "/ready");
+  if (!health.ok) return fail(health.detail, "start `quorate observe`, or read its log");
+  return health.hasWarnings ? warn(health.detail, `see ${url}/ready`) : ok(health.detail);
+}

@@ -1,0 +1,40 @@
+import type { NodeStatus } from "@quorate/api";
+import { clockTime, short } from "./format.ts";
+import { Badge, Section, Table } from "./parts.tsx";
+
+type Route = NonNullable<NodeStatus["routes"]>[number];
+
+const Hex = ({ text }: { text: string }) => <span title={text}>{short(text, 6)}</span>;
+
+/** Each route that an observer reports, with every trustee's cursor on it. */
+export function Routes({ status }: { status: NodeStatus | null }) {
+  if (!status?.routes?.length) return null;
+  return (
+    <Section id="routes" title="Observers" aside="as each trustee reports it">
+      <Table
+        kind="cards"
+        rows={status.routes}
+        attributesOf={(route) => ({ key: JSON.stringify({ ...route, trustees: [] }), "data-route": route.consumer })}
+        columns={{
+          Source: ({ source, sourceChainId }) => <span><Hex text={source} /> on {sourceChainId}</span>,
+          Event: ({ topic }) => <Hex text={topic} />,
+          Finality: ({ finality }) => finality,
+          Consumer: ({ consumer, destinationChainId }) => <span><Hex text={consumer} /> on {destinationChainId}</span>,
+          "Read up to block": (route) => (
+            <div>{status.trustees.map(({ nodeId }) => <Cursor key={nodeId} nodeId={nodeId} route={route} />)}</div>
+          ),
+        }}
+      />
+    </Section>
+  );
+}
+
+function Cursor({ nodeId, route }: { nodeId: string; route: Route }) {
+  const own = route.trustees.find((trustee) => trustee.nodeId === nodeId);
+  if (own === undefined) return <div class="note">{nodeId}: no report</div>;
+  return (
+    <div>
+      {nodeId}: {own.block} {own.state !== "current" && <Badge tone="warn">{own.state} since {clockTime(own.since)}</Badge>}
+    </div>
+  );
+}

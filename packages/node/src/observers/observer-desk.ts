@@ -1,0 +1,92 @@
+import { NODE_API } from "@quorate/api";
+import { type ConsumerChain, type ConsumerLook, readConsumer } from "@quorate/chain-evm/internal";
+import { type Charter, ok, parseJson, type PeerId } from "@quorate/core";
+import { type OpsServer, serve } from "@quorate/http";
+import type { Clock } from "@quorate/ports";
+import { type ObservedRoute, RouteBoard } from "./route-board.ts";
+
+const { routes } = NODE_API;
+
+const TELL_MS = 10_000;
+/** Each look costs six requests to each endpoint. So it is shared for a time, and few are made. */
+const LOOKS = { freshMs: 5_000, max: 32 } as const;
+
+export interface ObserverDeskDependencies {
+  readonly clock: Clock;
+  readonly peerId: PeerId;
+  readonly chain: ConsumerChain;
+  /** The charter in force. It is first called after `start`. */
+  readonly charter: () => Charter;
+  readonly notices: {
+    listen(onNotice: (from: PeerId, data: Uint8Array) => void): void;
+    tellAll(data: Uint8Array): void;
+  };
+}
+
+/**
+ * What a node does for observers. It reads a consumer for its own, which have no endpoint of the
+ * cluster's chain. And it exchanges their reports with the other nodes:
+ *
+ *     observer ─ POST /v1/routes ─► node ─ a notice every 10 s ─► each other node ─► status
+ */
+export class ObserverDesk {
+  readonly #deps: ObserverDeskDependencies;
+  readonly #board: RouteBoard;
+  readonly #looks = new Map<string, Promise<ConsumerLook>>();
+  #looksSinceMs = Number.NEGATIVE_INFINITY;
+
+  constructor(dependencies: ObserverDeskDependencies) {
+    this.#deps = dependencies;
+    this.#board = new RouteBoard(dependencies.clock);
+    dependencies.notices.listen((from, data) => this.#hear(from, data));
+  }
+
+  addRoutes(app: OpsServer["app"]): void {
+    serve(app, routes.reportRoutes, ({ body }) => {
+      this.#board.note(this.#deps.peerId, body.routes);
+      return {};
+    });
+    serve(app, routes.consumer, async ({ params }) => ({
+      chainId: this.#deps.chain.chainId,
+      ...(await this.#lookAt(params.address)),
+    }));
+  }
+
+  /** Tells the other nodes until the signal aborts. A node without an observer sends nothing. */
+  start(signal: AbortSignal): void {
+    const { clock, peerId, charter, notices } = this.#deps;
+    let cancel = (): void => {};
+    const tell = (): void => {
+      this.#board.prune(charter().trustees);
+      const own = this.#board.reportsOf(peerId);
+      if (own.length > 0) notices.tellAll(Buffer.from(JSON.stringify({ routes: own })));
+      cancel = clock.schedule(TELL_MS, tell);
+    };
+    if (signal.aborted) return;
+    signal.addEventListener("abort", () => cancel());
+    tell();
+  }
+
+  view(): readonly ObservedRoute[] {
+    const { trustees, rules } = this.#deps.charter();
+    return this.#board.view(trustees, rules.deadlineMs);
+  }
+
+  /** A notice that can't be read is dropped, and is held against no trustee. */
+  #hear(from: PeerId, data: Uint8Array): void {
+    const json = parseJson(new TextDecoder().decode(data), "a notice", ok);
+    const report = routes.reportRoutes.body.safeParse(json.ok ? json.value : null);
+    if (report.success) this.#board.note(from, report.data.routes);
+  }
+
+  async #lookAt(address: string): Promise<ConsumerLook> {
+    const { clock, chain } = this.#deps;
+    if (clock.monotonicMs() - this.#looksSinceMs >= LOOKS.freshMs) {
+      this.#looks.clear();
+      this.#looksSinceMs = clock.monotonicMs();
+    }
+    if (!this.#looks.has(address) && this.#looks.size < LOOKS.max)
+      this.#looks.set(address, readConsumer(chain, address, { clock }));
+    return (await this.#looks.get(address)) ?? { found: "unknown", views: null };
+  }
+}

@@ -1,0 +1,137 @@
+import type { Checked, NODE_API, NodeStatus } from "@quorate/api";
+import { isoTime, type PeerId } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+
+export type RouteReport = Checked<typeof NODE_API.routes.reportRoutes>["body"]["routes"][number];
+export type ObservedRoute = NonNullable<NodeStatus["routes"]>[number];
+
+/** The fields that make a route, each with the observer's setting for it. */
+export const SETTING_OF_TERM = {
+  sourceChainId: "source.chainId",
+  source: "source.address",
+  topic: "source.event",
+  finality: "source.finality",
+  destinationChainId: "destination.chainId",
+  consumer: "destination.consumer",
+} as const;
+export const TERMS = Object.keys(SETTING_OF_TERM) as readonly (keyof typeof SETTING_OF_TERM)[];
+
+/** As many as one report may have. A further route displaces the one that was heard longest ago. */
+const ROUTES_OF_A_TRUSTEE_MAX = 32;
+/** Observers and nodes report every 10 s, so three reports in a row are missing. */
+const SILENT_MS = 35_000;
+/** A route that no trustee reports for so long is taken to be closed. */
+const FORGET_MS = 3_600_000;
+/** The least time that a cursor may be behind. A report takes up to 20 s to arrive. */
+const PATIENCE_MS_MIN = 60_000;
+
+interface Entry {
+  readonly report: RouteReport;
+  readonly heardMs: number;
+  /** The block that the others had read, and when. Null while this trustee is level with them. */
+  readonly behind: { readonly block: number; readonly sinceMs: number } | null;
+}
+
+interface Trustee {
+  readonly nodeId: string;
+  readonly peerId: PeerId;
+}
+
+const keyOf = (report: RouteReport): string => TERMS.map((term) => report[term]).join(" ");
+
+/**
+ * What each trustee's observers have last reported. Reports are claims: they are only shown, and
+ * never change a vote, a result or a ban.
+ */
+export class RouteBoard {
+  readonly #clock: Clock;
+  /** By trustee and route. Each trustee's route that was heard longest ago comes first. */
+  readonly #entries = new Map<PeerId, Map<string, Entry>>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Adds to the trustee's other routes, because it may run several observers. */
+  note(trustee: PeerId, reports: readonly RouteReport[]): void {
+    const heardMs = this.#clock.monotonicMs();
+    const entries = this.#entries.get(trustee) ?? new Map<string, Entry>();
+    this.#entries.set(trustee, entries);
+    for (const report of reports) {
+      const key = keyOf(report);
+      const hasReached = (block: number): boolean => report.isReading && report.block >= block;
+      let behind = entries.get(key)?.behind ?? null;
+      if (behind === null || hasReached(behind.block)) {
+        const block = this.#leadOf(key);
+        behind = hasReached(block) ? null : { block, sinceMs: heardMs };
+      }
+      entries.delete(key);
+      entries.set(key, { report, heardMs, behind });
+    }
+    for (const key of [...entries.keys()].slice(0, -ROUTES_OF_A_TRUSTEE_MAX)) entries.delete(key);
+  }
+
+  /** The trustee's reports, except for those of an observer that has fallen silent. */
+  reportsOf(trustee: PeerId): readonly RouteReport[] {
+    const entries = [...(this.#entries.get(trustee)?.values() ?? [])];
+    return entries.filter((entry) => !this.#isSilent(entry)).map(({ report }) => report);
+  }
+
+  /** Forgets closed routes, and all who are trustees no more. */
+  prune(trustees: readonly Trustee[]): void {
+    for (const peerId of this.#entries.keys())
+      if (!trustees.some((trustee) => trustee.peerId === peerId)) this.#entries.delete(peerId);
+    const open = this.#routesHeardWithin(FORGET_MS);
+    for (const entries of this.#entries.values())
+      for (const key of entries.keys()) if (!open.has(key)) entries.delete(key);
+  }
+
+  /** The routes with the most trustees come first. A cursor lags after half of the deadline. */
+  view(trustees: readonly Trustee[], deadlineMs: number): readonly ObservedRoute[] {
+    const patienceMs = Math.max(PATIENCE_MS_MIN, deadlineMs / 2);
+    const observed = this.#routesHeardWithin(SILENT_MS);
+    const routes = new Map<string, ObservedRoute>();
+    for (const { nodeId, peerId } of trustees) {
+      const hasObserver = this.reportsOf(peerId).length > 0;
+      for (const [key, entry] of this.#entries.get(peerId) ?? []) {
+        // A running observer has left this route, as after a correction of its settings.
+        if (hasObserver && !observed.has(key)) continue;
+        const { block, isReading: _, ...terms } = entry.report;
+        const own = { nodeId, block, ...this.#stateOf(entry, patienceMs) };
+        routes.set(key, { ...terms, trustees: [...(routes.get(key)?.trustees ?? []), own] });
+      }
+    }
+    return [...routes.values()].sort((a, b) => b.trustees.length - a.trustees.length);
+  }
+
+  #stateOf(
+    entry: Entry,
+    patienceMs: number,
+  ): Pick<ObservedRoute["trustees"][number], "state" | "since"> {
+    const nowMs = this.#clock.monotonicMs();
+    const dated = (atMs: number): string =>
+      isoTime(Math.round(this.#clock.nowMs() - (nowMs - atMs)));
+    if (this.#isSilent(entry)) return { state: "silent", since: dated(entry.heardMs) };
+    if (entry.behind === null || entry.heardMs - entry.behind.sinceMs < patienceMs)
+      return { state: "current", since: null };
+    return { state: "lagging", since: dated(entry.behind.sinceMs) };
+  }
+
+  /** The block that two trustees have read, so that one false report makes no trustee lag. */
+  #leadOf(key: string): number {
+    const entries = [...this.#entries.values()].flatMap((routes) => routes.get(key) ?? []);
+    const blocks = entries.filter((one) => !this.#isSilent(one)).map(({ report }) => report.block);
+    blocks.sort((a, b) => b - a);
+    return blocks[blocks.length > 2 ? 1 : 0] ?? -1;
+  }
+
+  #routesHeardWithin(ageMs: number): ReadonlySet<string> {
+    const fromMs = this.#clock.monotonicMs() - ageMs;
+    const all = [...this.#entries.values()].flatMap((entries) => [...entries]);
+    return new Set(all.filter(([, { heardMs }]) => heardMs >= fromMs).map(([key]) => key));
+  }
+
+  #isSilent({ heardMs }: Entry): boolean {
+    return this.#clock.monotonicMs() - heardMs > SILENT_MS;
+  }
+}

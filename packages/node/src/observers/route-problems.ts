@@ -1,0 +1,71 @@
+import type { NodeStatus, Problem } from "@quorate/api";
+import { type ObservedRoute, SETTING_OF_TERM, TERMS } from "./route-board.ts";
+
+const COMPARE = "Compare the trustees' observer.json. All must name the same routes.";
+const ASK = "Ask its operator to run: quorate doctor --config observer.json";
+
+/** Names each trustee whose observer lags, is silent, or has other routes than most. */
+export function problemsOfRoutes({
+  routes = [],
+  trustees,
+}: Pick<NodeStatus, "routes" | "trustees">): Problem[] {
+  const observersOf = ({ trustees: all }: ObservedRoute): readonly string[] =>
+    all.filter(({ state }) => state !== "silent").map(({ nodeId }) => nodeId);
+  const reporting = new Set(routes.flatMap(observersOf));
+  const usual = routes.filter((route) => 2 * observersOf(route).length >= reporting.size);
+  // The others have a problem of their own already.
+  const present = trustees.filter(({ online, banned }) => online && !banned);
+  return present.flatMap(({ nodeId }) => {
+    if (!reporting.has(nodeId)) return delayOf(nodeId, routes);
+    const own = routes.filter((route) => observersOf(route).includes(nodeId));
+    const difference = describeDifference(own, usual);
+    if (difference === null) return delayOf(nodeId, own);
+    const cause = `the routes of ${nodeId} differ from the others': ${difference}`;
+    return [warning(cause, COMPARE, null), ...delayOf(nodeId, own)];
+  });
+}
+
+/** One problem for all of a trustee's routes, so that no trustee can flood the list. */
+function delayOf(nodeId: string, routes: readonly ObservedRoute[]): Problem[] {
+  for (const route of routes) {
+    const own = route.trustees.find((trustee) => trustee.nodeId === nodeId);
+    if (own === undefined || own.state === "current") continue;
+    const what = own.state === "silent" ? "reports no more" : "lags";
+    const cause = `the observer of ${nodeId} ${what}: it is at block ${own.block} of ${nameOf(route)}`;
+    return [warning(cause, ASK, own.since)];
+  }
+  return [];
+}
+
+function describeDifference(
+  own: readonly ObservedRoute[],
+  usual: readonly ObservedRoute[],
+): string | null {
+  const lacking = usual.find((route) => !own.includes(route));
+  if (lacking === undefined) {
+    const extra = own.find((route) => !usual.includes(route));
+    return extra === undefined ? null : `most do not observe ${nameOf(extra)}`;
+  }
+  // An own route that all trustees have is no misspelling of the lacking one.
+  const isSuspect = (route: ObservedRoute): boolean =>
+    lacking.trustees.some(({ nodeId }) => !route.trustees.some((one) => one.nodeId === nodeId));
+  const [differences] = own
+    .filter(isSuspect)
+    .map((route) => differencesBetween(route, lacking))
+    .sort((a, b) => a.length - b.length);
+  return differences?.join("; ") ?? `it does not observe ${nameOf(lacking)}`;
+}
+
+function differencesBetween(own: ObservedRoute, other: ObservedRoute): readonly string[] {
+  return TERMS.filter((term) => own[term] !== other[term]).map(
+    (term) => `its ${SETTING_OF_TERM[term]} is ${own[term]}, not ${other[term]}`,
+  );
+}
+
+const nameOf = ({ sourceChainId, source, topic }: ObservedRoute): string =>
+  `chain ${sourceChainId}, contract ${source}, event ${topic.slice(0, 10)}`;
+
+/** An observer on a route of its own raises this alert too, because its events stay open. */
+function warning(cause: string, remedy: string, since: string | null): Problem {
+  return { alert: "ObserverLagging", severity: "warning", cause, remedy, since };
+}

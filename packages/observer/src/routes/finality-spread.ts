@@ -1,0 +1,80 @@
+import { LogProbe } from "@quorate/chain-evm/internal";
+import type { Clock } from "@quorate/ports";
+import type { ObserverSettings } from "@quorate/settings";
+import { formatDuration } from "@quorate/settings/duration";
+
+/** Each node of the OP Stack asks for Ethereum's finality on a timer of its own, once an epoch. */
+const OP_STACK_SPREAD_MS = 384_000;
+/** An endpoint that is later than this is stuck. That is its own fault, and no trait of the chain. */
+const DELAY_MS_MAX = 900_000;
+/** The median of an endpoint's last delays counts, so that one hiccup gives no warning. */
+const DELAYS = { min: 3, max: 5 } as const;
+
+interface Lateness {
+  /** The block that another endpoint has called final, and when. */
+  awaited: { readonly block: number; readonly sinceMs: number } | null;
+  readonly delaysMs: number[];
+}
+
+/**
+ * Measures how long after the first endpoint the last one calls a block final. The trustees'
+ * observers differ as much, and a vote that comes later than the deadline aborts the attempt.
+ */
+export class FinalitySpread {
+  readonly #clock: Clock;
+  readonly #endpoints = new Map<object, Lateness>();
+  #newest = -1;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get spreadMs(): number {
+    const medians = [...this.#endpoints.values()]
+      .filter(({ delaysMs }) => delaysMs.length >= DELAYS.min)
+      .map(({ delaysMs }) => delaysMs.toSorted((a, b) => a - b)[(delaysMs.length - 1) >> 1] ?? 0);
+    return Math.max(0, ...medians);
+  }
+
+  /** @param finals the final block of each endpoint that has just answered */
+  note(finals: readonly { readonly endpoint: object; readonly value: number }[]): void {
+    const nowMs = this.#clock.monotonicMs();
+    const newest = Math.max(...finals.map(({ value }) => value));
+    for (const { endpoint, value } of finals) {
+      const late = this.#endpoints.get(endpoint) ?? { awaited: null, delaysMs: [] };
+      this.#endpoints.set(endpoint, late);
+      if (newest > this.#newest) late.awaited ??= { block: newest, sinceMs: nowMs };
+      if (late.awaited === null) continue;
+      const delayMs = nowMs - late.awaited.sinceMs;
+      if (delayMs > DELAY_MS_MAX) late.awaited = null;
+      else if (value >= late.awaited.block) {
+        late.awaited = null;
+        if (late.delaysMs.push(delayMs) > DELAYS.max) late.delaysMs.shift();
+      }
+    }
+    this.#newest = newest;
+  }
+}
+
+/** The spread that the source's kind of chain is known to have, or 0. It never rejects. */
+export async function knownSpreadMs(
+  { rpcUrls, timeoutMs, finality }: ObserverSettings["source"],
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<number> {
+  if (finality.kind !== "finalized") return 0;
+  const answers = rpcUrls.map((url) =>
+    new LogProbe({ url, timeoutMs }, { clock }, { signal }).isOpStack(),
+  );
+  return (await Promise.any(answers).catch(() => false)) ? OP_STACK_SPREAD_MS : 0;
+}
+
+/** Null if the deadline covers the spread. */
+export function deadlineProblem(deadlineMs: number, spreadMs: number): string | null {
+  if (deadlineMs >= spreadMs) return null;
+  const minutes = 5 * Math.ceil((2 * spreadMs) / 300_000);
+  return (
+    `the source's endpoints call a block final up to ${Math.round(spreadMs / 1_000)} s apart, and the cluster's deadline is ${formatDuration(deadlineMs)}. ` +
+    `First attempts will abort. Propose a longer one: quorate trustee rules --deadline-ms ${minutes}m`
+  );
+}

@@ -1,0 +1,73 @@
+import type { MetricsText } from "@quorate/http";
+import type { Gauge, Labels, MetricOptions, MetricsFactory } from "@quorate/ports";
+
+/**
+ * Lets several routes make the same metrics, each under its own label `route`. A route that starts
+ * again makes them again, and its counters go on.
+ */
+export class RouteMetrics implements MetricsText {
+  readonly #metrics: MetricsFactory & MetricsText;
+  readonly #made = new Map<string, unknown>();
+  /** By metric and route. */
+  readonly #collectors = new Map<string, () => void>();
+
+  constructor(metrics: MetricsFactory & MetricsText) {
+    this.#metrics = metrics;
+  }
+
+  get contentType(): string {
+    return this.#metrics.contentType;
+  }
+
+  text(): Promise<string> {
+    for (const collect of this.#collectors.values()) collect();
+    return this.#metrics.text();
+  }
+
+  /** @param route null for the only route, whose metrics have no such label */
+  of(route: string | null): MetricsFactory {
+    const own: Labels<string> = route === null ? {} : { route };
+    const labelled = ({ name, help, labels = [] }: MetricOptions<string>) => ({
+      name,
+      help,
+      labels: [...labels, ...Object.keys(own)],
+    });
+    return {
+      counter: (options) => {
+        const counter = this.#once(options, () => this.#metrics.counter(labelled(options)));
+        const initial = options.initial ?? (options.labels ? [] : [{}]);
+        for (const labels of initial) counter.inc({ ...labels, ...own }, 0);
+        return { inc: (labels, by) => counter.inc({ ...labels, ...own }, by) };
+      },
+      gauge: ({ collect, ...options }) => {
+        const gauge: Gauge<string> = this.#once(options, () =>
+          this.#metrics.gauge(labelled(options)),
+        );
+        for (const labels of options.initial ?? []) gauge.set({ ...labels, ...own }, 0);
+        if (collect !== undefined)
+          this.#collectors.set(`${options.name} ${route}`, () => gauge.set(own, orNaN(collect)));
+        return { set: (labels, value) => gauge.set({ ...labels, ...own }, value) };
+      },
+      histogram: (options) => {
+        const histogram = this.#once(options, () =>
+          this.#metrics.histogram({ ...labelled(options), buckets: options.buckets }),
+        );
+        return { observe: (labels, value) => histogram.observe({ ...labels, ...own }, value) };
+      },
+    };
+  }
+
+  #once<Metric>({ name }: MetricOptions<string>, make: () => Metric): Metric {
+    if (!this.#made.has(name)) this.#made.set(name, make());
+    return this.#made.get(name) as Metric;
+  }
+}
+
+/** A stopped route has closed its file, and must not blank the others' figures. */
+function orNaN(collect: () => number): number {
+  try {
+    return collect();
+  } catch {
+    return Number.NaN;
+  }
+}

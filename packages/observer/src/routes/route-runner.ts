@@ -1,0 +1,185 @@
+import { ApiError, type Check, type NodeClient } from "@quorate/api";
+import { roleOfToken } from "@quorate/http";
+import type { RouteSettings } from "@quorate/settings/internal";
+import { type Connections, composeConnections, type Environment } from "../compose.ts";
+import { messageOf, ObserverError } from "../errors.ts";
+import { observerGauges } from "../metrics.ts";
+import { Observer } from "../observer.ts";
+import { explainStateError, ObserverState } from "../state.ts";
+import { deadlineProblem, knownSpreadMs } from "./finality-spread.ts";
+import { type RouteVerdict, verifyRoute } from "./verify-route.ts";
+
+type RouteReport = Parameters<NodeClient["reportRoutes"]>[0][number];
+
+/** How often the node hears of the cursor, and an open verification is repeated, in ms. */
+const TEND_MS = 10_000;
+
+/**
+ * Runs one route, with a state file, endpoints and checks of its own.
+ *
+ *     closed ─ open ─► open ─ run ─► verified as far as possible ─► observing
+ *        ▲              any fault that is no outage, or the signal ─────┘
+ */
+export class RouteRunner {
+  readonly name: string | null;
+  readonly #route: RouteSettings;
+  readonly #environment: Environment;
+  #fromBlock: number | undefined;
+  #open: { readonly connections: Connections; readonly state: ObserverState } | null = null;
+  #fault: { readonly error: unknown; readonly sinceMs: number } | null = null;
+
+  /** @param fromBlock the first block to read, whatever the cursor says */
+  constructor(route: RouteSettings, environment: Environment, fromBlock?: number) {
+    this.name = route.name;
+    this.#route = route;
+    this.#environment = environment;
+    this.#fromBlock = fromBlock;
+  }
+
+  /** Why the route is closed. Null while it is open. */
+  get fault(): unknown {
+    return this.#open === null ? (this.#fault?.error ?? null) : null;
+  }
+
+  checks(): readonly Check[] {
+    const stopped = { name: "route", ok: false, detail: `stopped: ${messageOf(this.fault)}` };
+    const checks = this.#open?.connections.health.checks() ?? [stopped];
+    if (this.name === null) return checks;
+    return checks.map((check) => ({ ...check, name: `${this.name} ${check.name}` }));
+  }
+
+  /** Opens the state file, and sends no request. A failure is left in `fault`. */
+  open(): void {
+    const { settings } = this.#route;
+    try {
+      const connections = composeConnections(settings, this.#environment);
+      if (roleOfToken(connections.node.token ?? "") !== "vote")
+        throw new ObserverError(`${settings.node.tokenFile} must hold a token with the role vote`);
+      const state = new ObserverState(settings.stateFile, settings.source.startBlock);
+      this.#open = { connections, state };
+      const { route, topic } = connections;
+      state.bind({
+        "source.chainId": route.sourceChainId,
+        "source.address": route.source,
+        "source.event": topic,
+        "destination.chainId": route.destinationChainId,
+        "destination.consumer": route.consumer,
+      });
+      state.followStartBlock(connections.logger);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Observes until the signal aborts or the route fails, and closes it. A failure is left in `fault`. */
+  async run(stop: AbortSignal): Promise<void> {
+    if (this.#open === null) return;
+    const { connections, state } = this.#open;
+    const failure = new AbortController();
+    const signal = AbortSignal.any([stop, failure.signal]);
+    try {
+      const verdict = await this.#verify(connections, null, signal);
+      this.#applyFromBlock(state);
+      const { logger, route, topic } = connections;
+      logger.info("observing", { ...route, topic, fromBlock: state.cursor().block + 1 });
+      const observer = new Observer(this.#route.settings, state, connections);
+      const work = [observer.run(signal), this.#tend(connections, state, verdict, signal)];
+      await Promise.all(work.map((one) => one.catch((error: unknown) => failure.abort(error))));
+      failure.signal.throwIfAborted();
+    } catch (error) {
+      if (!stop.aborted) this.#fail(error);
+    }
+    this.close();
+  }
+
+  close(): void {
+    this.#open?.state.close();
+    this.#open = null;
+  }
+
+  #fail(error: unknown): void {
+    const { clock, metrics } = this.#environment;
+    const sinceMs = this.#fault?.sinceMs ?? clock.monotonicMs();
+    this.#fault = { error: explainStateError(this.#route.settings.stateFile, error), sinceMs };
+    this.close();
+    // The process stays up for the other routes, so only this figure can raise the alert.
+    observerGauges({
+      ...metrics,
+      gauge: (options) =>
+        metrics.gauge({
+          ...options,
+          collect: () =>
+            options.name === "observer_lag_seconds"
+              ? (clock.monotonicMs() - sinceMs) / 1_000
+              : Number.NaN,
+        }),
+    });
+  }
+
+  #applyFromBlock(state: ObserverState): void {
+    const fromBlock = this.#fromBlock;
+    if (fromBlock === undefined) return;
+    const next = state.cursor().block + 1;
+    if (fromBlock > next)
+      this.#environment.logger.warn("--from-block skips blocks", { from: next, to: fromBlock - 1 });
+    state.restartAt(fromBlock);
+    this.#fromBlock = undefined;
+  }
+
+  /** @throws ObserverError if the route is wrong */
+  async #verify(
+    { node, health, logger }: Connections,
+    before: RouteVerdict | null,
+    signal: AbortSignal,
+  ): Promise<RouteVerdict> {
+    if (before?.kind === "verified" || before?.kind === "unverifiable") return before;
+    const verdict = await verifyRoute(this.#route, node, signal);
+    const { kind, detail } = verdict;
+    if (kind === "wrong") throw new ObserverError(detail);
+    health.report("route", kind === "suspect" ? detail : null);
+    if (kind !== "suspect" && kind !== before?.kind)
+      logger.info("the route is compared with its consumer", { verdict: kind, detail });
+    return verdict;
+  }
+
+  /** What goes on beside the observing. A node that is away, or of 0.2.0, holds none of that up. */
+  async #tend(
+    connections: Connections,
+    state: ObserverState,
+    first: RouteVerdict,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock, node, health, source } = connections;
+    const knownMs = await knownSpreadMs(this.#route.settings.source, clock, signal);
+    for (let verdict = first; ; verdict = await this.#verify(connections, verdict, signal)) {
+      const spreadMs = Math.max(knownMs, source.spread.spreadMs);
+      await unlessRefused(node.reportRoutes([this.#reportOf(connections, state)], { signal }));
+      const status = await unlessRefused(node.status({ signal }));
+      if (status !== null)
+        health.report("deadline", deadlineProblem(status.rules.deadlineMs, spreadMs));
+      await clock.sleep(TEND_MS, { signal });
+      this.#fault = null;
+    }
+  }
+
+  #reportOf({ route, topic, health }: Connections, state: ObserverState): RouteReport {
+    const { finality } = this.#route.settings.source;
+    return {
+      ...route,
+      topic,
+      finality: finality.kind === "confirmations" ? String(finality.blocks) : finality.kind,
+      block: state.cursor().block,
+      isReading: health.checks().some(({ name, ok }) => name === "source" && ok),
+    };
+  }
+}
+
+/** The voter reports a node that fails. */
+async function unlessRefused<T>(answer: Promise<T>): Promise<T | null> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof ApiError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,197 @@
+import { rmSync, writeFileSync } from "node:fs";
+import { text } from "node:stream/consumers";
+import { createNodeClient } from "@quorate/api";
+import { observerSchema } from "@quorate/settings";
+import { loopbackServer, memoryLogger, realClock, SimClock, scratchFile } from "@quorate/testkit";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { runRoutes } from "../run-observer.ts";
+import { ScriptedNode } from "../testing/scripted-node.ts";
+import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "../testing/scripted-source.ts";
+import { deadlineProblem, FinalitySpread } from "./finality-spread.ts";
+import { verifyRoute } from "./verify-route.ts";
+
+const RECORDER = `0x${"cc".repeat(20)}`;
+const OTHER = `0x${"dd".repeat(20)}`;
+const CONSUMER = "0x5FbDB2315678afecb367f032d93F642f64180aa3";
+const MISTYPED = CONSUMER.replace(/3$/, "4");
+const VIEWS = { recorder: RECORDER, clusterId: "test", sourceChainId: "1", source: VAULT };
+const RIGHT = { chainId: 2, found: "views", views: VIEWS };
+const without = (found) => ({ chainId: 2, found, views: null });
+const WAIT = { timeout: 20_000 };
+
+/** A source with one deposit, and a node that shows `look` for each consumer. With null it is of 0.2.0. */
+async function setUp(look) {
+  const source = await new ScriptedEndpoint({ final: 100, fork: 0, logs: [rawLog(5, 1)] }).start();
+  const node = await new ScriptedNode().start();
+  const world = { look, reports: [], votes: node.votes, logger: memoryLogger() };
+  const answer = async ({ url, method }, body) => {
+    if (world.look !== null && url.startsWith("/v1/consumers/")) return [200, world.look];
+    if (world.look !== null && url === "/v1/routes") {
+      world.reports.push(...JSON.parse(body).routes);
+      return [200, {}];
+    }
+    const passed = await fetch(node.url + url, { method, ...(body === "" ? {} : { body }) });
+    const more = url === "/v1/status" ? { contractAddress: RECORDER } : {};
+    return [passed.status, { ...(await passed.json()), ...more }];
+  };
+  const { url } = await loopbackServer((request, response) => {
+    void text(request)
+      .then((body) => answer(request, body))
+      .then(([status, json]) => response.writeHead(status).end(JSON.stringify(json)))
+      .catch(() => response.destroy());
+  });
+  const tokenFile = scratchFile("vote.token");
+  writeFileSync(tokenFile, "qrt_vote_test", { mode: 0o600 });
+  const route = (name, consumer = CONSUMER) => ({
+    name,
+    written: { source: VAULT, consumer },
+    settings: observerSchema.parse({
+      node: { url, tokenFile },
+      source: { rpcUrls: [source.url], chainId: 1, address: VAULT, event: EVENT, startBlock: 0 },
+      destination: { chainId: 2, consumer },
+      stateFile: scratchFile(`${name}.db`),
+    }),
+  });
+  const run = (routes) => {
+    const stop = new AbortController();
+    // The pauses between reports and restarts take a tenth of a second.
+    const clock = Object.create(realClock, {
+      sleep: { value: (ms, options) => realClock.sleep(Math.min(ms, 100), options) },
+    });
+    const ended = runRoutes(routes, { logger: world.logger, signal: stop.signal, clock });
+    onTestFinished(() => (stop.abort(), ended.catch(() => {})));
+    return ended;
+  };
+  const get = async (path) => {
+    const { port } = world.logger.records.find((line) => line.message === "api listening").fields;
+    return await (await fetch(`http://127.0.0.1:${Number(port)}${path}`)).text();
+  };
+  const failing = async () =>
+    JSON.parse(await get("/ready"))
+      .checks.filter(({ ok }) => !ok)
+      .map(({ name, detail }) => `${name}: ${detail}`);
+  const client = createNodeClient({ url, token: "qrt_vote_test" });
+  return Object.assign(world, { route, run, get, failing, client });
+}
+
+describe("a route's verification", () => {
+  const differing = (views) => ({ ...RIGHT, views: { ...VIEWS, ...views } });
+  test.each([
+    [CONSUMER, RIGHT, /^verified/],
+    [CONSUMER, { ...RIGHT, chainId: 9 }, /^wrong destination.chainId is 2, .* chain 9/],
+    [CONSUMER, differing({ recorder: OTHER }), /^wrong .*its recorder is 0xdd/],
+    [CONSUMER, differing({ clusterId: "old" }), /^wrong .*its clusterId is old/],
+    [CONSUMER, differing({ sourceChainId: "5" }), /^wrong .*source.chainId is 1/],
+    [CONSUMER, differing({ source: OTHER }), /^wrong .*source.address is 0xaa/],
+    [CONSUMER, without("no contract"), /^suspect .*no contract/],
+    [CONSUMER, without("no views"), /^unverifiable/],
+    [CONSUMER, without("unknown"), /^unknown/],
+    [CONSUMER, null, /^unknown .*0\.3\.0/],
+    [MISTYPED, without("no contract"), /^wrong .*checksum/],
+    [MISTYPED, without("no views"), /^suspect .*checksum/],
+    [MISTYPED, null, /^suspect .*checksum/],
+    // Some chains have a checksum of their own.
+    [MISTYPED, RIGHT, /^verified/],
+    [`0x${MISTYPED.slice(2).toUpperCase()}`, without("no views"), /^unverifiable/],
+  ])("of %s, with %j", async (consumer, look, verdict) => {
+    const { route, client } = await setUp(look);
+    const { kind, detail } = await verifyRoute(route("a", consumer), client, AbortSignal.any([]));
+    expect(`${kind} ${detail}`).toMatch(verdict);
+  });
+
+  test("ends an observer with a wrong route before it votes", async () => {
+    const { route, run, votes } = await setUp({ ...RIGHT, chainId: 9 });
+    await expect(run([route(null)])).rejects.toThrow("destination.chainId is 2");
+    expect(votes).toEqual([]);
+  });
+
+  test.each([null, without("no views"), without("no contract"), without("unknown")])(
+    "stops no observer with %j",
+    async (look) => {
+      const { route, run, votes } = await setUp(look);
+      void run([route(null)]);
+      await expect.poll(() => votes.length, WAIT).toBe(1);
+    },
+  );
+
+  test("is repeated until the node can tell", async () => {
+    const world = await setUp(without("unknown"));
+    const ended = world.run([world.route(null)]);
+    await expect.poll(() => world.votes.length, WAIT).toBe(1);
+    world.look = differing({ clusterId: "old" });
+    await expect(ended).rejects.toThrow("its clusterId is old");
+  });
+});
+
+test("a single route keeps its checks' and metrics' names, and reports no endpoint", async () => {
+  const { route, run, get, reports, failing } = await setUp(RIGHT);
+  void run([route(null)]);
+  await expect.poll(() => reports.at(-1)?.block, WAIT).toBe(100);
+  expect(reports.at(-1)).toEqual({
+    sourceChainId: 1,
+    source: VAULT,
+    topic: TOPIC,
+    finality: "finalized",
+    destinationChainId: 2,
+    consumer: CONSUMER.toLowerCase(),
+    block: 100,
+    isReading: true,
+  });
+  expect(await get("/ready")).toContain('"name":"source"');
+  expect(await get("/metrics")).toMatch(/^observer_open_events 1$/m);
+  expect(await get("/metrics")).toMatch(/^observer_conflicts_total 0$/m);
+  // The scripted chain has code at each address, so it looks like one of the OP Stack.
+  expect(await failing()).toContainEqual(expect.stringMatching(/^deadline: .*384 s .*15m$/));
+});
+
+test("a route with a damaged file stops no other, and resumes once that is moved", async () => {
+  const { route, run, get, votes, failing } = await setUp(RIGHT);
+  const [good, bad] = [route("good"), route("bad", OTHER)];
+  writeFileSync(bad.settings.stateFile, "no database ".repeat(100));
+  void run([good, bad]);
+  await expect.poll(() => votes.length, WAIT).toBe(1);
+  expect(await failing()).toContainEqual(expect.stringMatching(/^bad route: stopped: .*bad\.db/));
+  expect(await get("/metrics")).toMatch(/^observer_open_events\{route="good"} 1$/m);
+  expect(await get("/metrics")).toMatch(/^observer_lag_seconds\{route="bad"} \d/m);
+  rmSync(bad.settings.stateFile);
+  await expect.poll(() => new Set(votes.map(({ txId }) => txId)).size, WAIT).toBe(2);
+  expect(await get("/metrics")).toMatch(/^observer_open_events\{route="bad"} 1$/m);
+});
+
+test("an observer ends when all its routes are wrong, or two are the same", async () => {
+  const { route, run } = await setUp({ ...RIGHT, chainId: 9 });
+  await expect(run([route("a"), route("b", OTHER)])).rejects.toThrow(
+    /stopped:\n {2}a: .*\n {2}b: /,
+  );
+  await expect(run([route("a"), route("b")])).rejects.toThrow("a and b have the same");
+});
+
+describe("the spread of finality", () => {
+  /** A block becomes final each 400 s. `late(block)` is the second endpoint's delay, in seconds. */
+  async function spreadWith(late) {
+    const clock = new SimClock();
+    const spread = new FinalitySpread(clock);
+    const [first, second] = [{}, {}];
+    for (let seconds = 0; seconds < 3_000; seconds += 10) {
+      const block = Math.floor(seconds / 400);
+      const value = Math.max(0, Math.floor((seconds - late(block)) / 400));
+      spread.note([
+        { endpoint: first, value: block },
+        { endpoint: second, value },
+      ]);
+      await clock.advance(10_000);
+    }
+    return spread.spreadMs;
+  }
+
+  test("is the usual delay of the slowest endpoint", async () => {
+    expect(await spreadWith(() => 120)).toBe(120_000);
+    expect(deadlineProblem(30_000, 120_000)).toMatch(/120 s apart.*--deadline-ms 5m$/);
+    expect(deadlineProblem(300_000, 120_000)).toBeNull();
+  });
+
+  test("leaves out one hiccup, and an endpoint that is stuck", async () => {
+    expect(await spreadWith((block) => (block === 6 ? 300 : 0))).toBe(0);
+    expect(await spreadWith(() => 9_999)).toBe(0);
+  });
+});

@@ -1,0 +1,71 @@
+import { basename } from "node:path";
+import { expect, test } from "vitest";
+import { loadSettings } from "../load-settings.ts";
+import { fileOf } from "../testing/fixtures.ts";
+import { loadRoutes } from "./load-routes.ts";
+import { observerSchema } from "./schema.ts";
+
+const VAULT = `0x${"Aa".repeat(20)}`;
+const ONE = {
+  source: { rpcUrls: ["http://a"], chainId: 1, address: VAULT, event: "A()", startBlock: 5 },
+  destination: { chainId: 2, consumer: `0x${"bb".repeat(20)}` },
+};
+const load = (config, more = {}) => loadRoutes({ file: fileOf(config), env: {}, ...more });
+
+test("a configuration without a list is one route, with the settings that it always had", () => {
+  const request = { file: fileOf(ONE), env: { QUORATE_SOURCE_POLL_MS: "3s" } };
+  const { value: settings } = loadSettings({ schema: observerSchema, ...request });
+  const written = { source: VAULT, consumer: ONE.destination.consumer };
+  expect(loadRoutes(request).value).toEqual([{ name: null, settings, written }]);
+});
+
+test("a route takes what it lacks from the shared settings, and has a file of its own", () => {
+  const routes = [
+    { name: "deposits", stateFile: "observer.db" },
+    { name: "refunds", source: { event: "B()", rpcUrls: "http://b", pollMs: "1s" } },
+  ];
+  const env = { QUORATE_SOURCE_RPC_URLS: "http://secret" };
+  const { value } = load({ ...ONE, routes }, { env, set: ["source.pollMs=500"] });
+  expect(
+    value.map(({ name, settings: { source, stateFile } }) =>
+      [name, source.event, source.rpcUrls, source.pollMs, basename(stateFile)].join(" "),
+    ),
+  ).toEqual([
+    "deposits A() http://secret 500 observer.db",
+    "refunds B() http://b 1000 observer-refunds.db",
+  ]);
+});
+
+test.each([
+  [[], /^routes must be a list of 1 to 16/],
+  [{ a: {} }, /^routes must be a list/],
+  [[{}], /^routes.0.name must be/],
+  [[{ name: "../a" }], /^routes.0.name must be/],
+  [[{ name: "a" }, { name: "a" }], /^routes.1.name a names two routes$/],
+  [[{ name: "a", sorce: {} }], /^routes.a.sorce .*did you mean source/],
+  [[{ name: "a", api: { port: 1 } }], /^routes.a.api is no setting of a route$/],
+  [[{ name: "a", source: "B()" }], /^routes.a.source must be a group/],
+  [[{ name: "a", source: { evnt: "B()" } }], /^routes.a.source.evnt .*source.event/],
+  [[{ name: "a", source: { chainId: "x" } }], /^routes.a.source.chainId must be/],
+  [[{ name: "a" }, { name: "b", stateFile: "observer-a.db" }], /^routes.b.stateFile is that of a/],
+])("the routes %j are refused", (routes, problem) => {
+  const { error } = load({ ...ONE, routes });
+  expect(error.map(({ path, message }) => `${path} ${message}`)).toEqual([
+    expect.stringMatching(problem),
+  ]);
+});
+
+test("a wrong shared setting is named once, and a missing one for the route that lacks it", () => {
+  const routes = [{ name: "a", destination: ONE.destination }, { name: "b" }];
+  const { error } = load({ source: ONE.source, api: { port: -1 }, routes });
+  expect(error.map(({ path }) => path).sort()).toEqual([
+    "api.port",
+    "routes.b.destination.chainId",
+    "routes.b.destination.consumer",
+  ]);
+});
+
+test("a list of events is told about routes", () => {
+  const { error } = load({ ...ONE, source: { ...ONE.source, event: ["A()", "B()"] } });
+  expect(error).toMatchObject([{ path: "source.event", message: expect.stringMatching(/routes/) }]);
+});
