@@ -1,13 +1,12 @@
-import { expect, test } from "vitest";
-import { FILE_READERS } from "./lib/file-readers.ts";
-import { readFixture, releasedReadings } from "./lib/fixtures.ts";
-import { CURRENT, FIRST } from "./lib/releases.ts";
+import { describe, expect, test } from "vitest";
+import { fixturesOf, readFixture, readGzipped } from "./lib/fixtures.ts";
+import { fileReadersOf } from "./lib/readers.ts";
+import { CURRENT, RELEASED } from "./lib/releases.ts";
 
-const released = releasedReadings();
+describe.each(RELEASED)("data of $version opens whole", (tag) => {
+  const released = readGzipped(fixturesOf(tag).readings);
 
-test.each(Object.entries(FILE_READERS))(
-  `data of ${FIRST.version} opens whole: %s`,
-  async (name, reader) => {
-    expect(await readFixture(CURRENT, reader)).toMatchObject(released[name]);
-  },
-);
+  test.each(Object.entries(fileReadersOf(tag)))("%s", async (name, reader) => {
+    expect(await readFixture(tag, CURRENT, reader)).toMatchObject(released[name]);
+  });
+});

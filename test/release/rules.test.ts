@@ -1,16 +1,20 @@
-import { readFileSync } from "node:fs";
-import { gunzipSync } from "node:zlib";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { openStateMachine, RECORDED_LOG } from "./lib/recorded-log.ts";
-import { CURRENT } from "./lib/releases.ts";
+import { fixturesOf, readGzipped } from "./lib/fixtures.ts";
+import { openStateMachine } from "./lib/recorded-log.ts";
+import { CURRENT, FIRST, SECOND, type Tag } from "./lib/releases.ts";
 
-test("under rules version 1 each block has the validity and the effect that it had in 0.1.0", async () => {
-  const recorded = JSON.parse(gunzipSync(readFileSync(RECORDED_LOG)).toString());
+async function expectSameVerdicts(tag: Tag) {
+  const recorded = readGzipped(fixturesOf(tag).blocks);
   const { state, tally, judge } = await openStateMachine(CURRENT, scratchFile("blocks"));
   onTestFinished(() => state.db.close());
   for (const { block, verdict } of recorded)
     expect(await judge(block), `block ${block.height}`).toBe(verdict);
+  return { recorded, state, tally };
+}
+
+test("under rules version 1 each block has the validity and the effect that it had in 0.1.0", async () => {
+  const { recorded, state, tally } = await expectSameVerdicts(FIRST);
 
   // What the recording covers.
   const violations = state.violationsAfter("", 1_000).map(({ type }) => type);
@@ -21,4 +25,21 @@ test("under rules version 1 each block has the validity and the effect that it h
   expect(new Set(archived)).toEqual(new Set([null, "CONFIRMED", "ABORTED_BYZANTINE"]));
   expect(recorded.filter(({ verdict }) => verdict === "invalid").length).toBeGreaterThan(10);
   expect(tally.charter.epoch).toBe(4);
+});
+
+test("under rules version 2 each block has the validity, state hash and snapshot that it had in 0.2.0", async () => {
+  const { recorded, state, tally } = await expectSameVerdicts(SECOND);
+
+  // What the recording covers.
+  expect(tally.head.charters.map(({ charter }) => charter.rules.version)).toEqual([1, 2, 2, 2, 2]);
+  const valid = recorded.filter(({ verdict }) => verdict !== "invalid");
+  expect(recorded.length - valid.length).toBeGreaterThan(10);
+  expect(valid.filter(({ verdict }) => verdict.includes(" top/")).length).toBeGreaterThan(5);
+  for (const field of ['"expired":["', '"deliveries":[{', '"anchor":{'])
+    expect(
+      valid.some(({ block }) => block.payload.includes(field)),
+      field,
+    ).toBe(true);
+  expect(tally.tx("stuck-60").snapshot.record.reason).toBe("QUORUM_UNREACHABLE");
+  expect(new Set(state.violationsAfter("", 1_000).map(({ type }) => type)).size).toBe(3);
 });

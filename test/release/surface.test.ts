@@ -1,18 +1,40 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { SURFACE_FILE } from "./lib/fixtures.ts";
+import { fixturesOf } from "./lib/fixtures.ts";
 import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
 import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
-import { CURRENT, FIRST } from "./lib/releases.ts";
-import { breakingChanges, surfaceOf } from "./lib/surface.ts";
+import { CURRENT, RELEASED, SECOND, type Tag } from "./lib/releases.ts";
+import { breakingChanges, newExports, surfaceOf } from "./lib/surface.ts";
 
-const released = readFileSync(SURFACE_FILE, "utf8").trimEnd().split("\n");
+const linesOf = (file: string) => readFileSync(file, "utf8").trimEnd().split("\n");
+const offeredBy = (tag: Tag) => linesOf(fixturesOf(tag).surface);
+const released = offeredBy(SECOND);
 const today = await surfaceOf(CURRENT);
 const { PRECHARTER_FLAGS } = await CURRENT.load("cli/src/precharter.ts");
 
-test(`all that ${FIRST.version} offered to programs is still offered, and demands no more`, () => {
-  expect(breakingChanges(released, today)).toEqual([]);
+test.each(RELEASED)(
+  "all that $version offered to programs is still offered, and demands no more",
+  (tag) => {
+    expect(breakingChanges(offeredBy(tag), today)).toEqual([]);
+  },
+);
+
+test("a public entry gains only the names that next-exports.txt lists", () => {
+  const listed = linesOf(join(import.meta.dirname, "next-exports.txt"));
+  const advice = `An export of a public entry must stay for ever. Move a name that only Quorate needs to the package's src/internal.ts, which is "@quorate/PACKAGE/internal". List one that users need in test/release/next-exports.txt`;
+  const added = newExports(RELEASED.flatMap(offeredBy), today);
+  expect(added, advice).toEqual(listed.filter((line) => /^[^#]/.test(line)).toSorted());
+});
+
+test("a new name is found, and a new member or argument is no name", () => {
+  const names = ["New", "New.member", "decide argument 9"];
+  const current = [...released, ...names.map((name) => `export @quorate/core ${name}`)];
+  expect(newExports(released, current)).toEqual(["@quorate/core New"]);
+});
+
+test("an internal entry offers nothing", () => {
+  expect(today.filter((line) => /^export \S+\/internal /.test(line))).toEqual([]);
 });
 
 test.each([
@@ -28,6 +50,10 @@ test.each([
   "export @quorate/api NodeClient",
   "export @quorate/core decide argument 3",
   "export @quorate/engine TrusteeNode.start",
+  "export quorate/consumer logKeyOf",
+  "setting observer source.startBlock accepts number",
+  'setting node order defaults to "etcd"',
+  "solidity contracts/Quorate.sol function keyOf",
 ])("the removal of this is found: %s", (line) => {
   const current = released.filter((other) => other !== line);
   expect(breakingChanges(released, current)).toEqual([`removed: ${line}`]);
@@ -50,7 +76,7 @@ test("additions and dropped demands break nothing", () => {
 });
 
 describe("the pre-charter release", () => {
-  const old = readFileSync(PRECHARTER_SURFACE_FILE, "utf8").trimEnd().split("\n");
+  const old = linesOf(PRECHARTER_SURFACE_FILE);
   const exceptions = exceptionsIn(
     readFileSync(join(CURRENT.root, "docs/operate/migrate.md"), "utf8"),
   );

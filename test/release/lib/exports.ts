@@ -1,16 +1,36 @@
-import { globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseAst } from "rolldown/parseAst";
 
-/** Each package's exported values and types, with the arguments of functions and the members of classes. */
+/** The entries of all packages, with the folder of each below `packages`. */
+export function* entriesOf(root: string) {
+  for (const manifest of globSync("*/package.json", { cwd: join(root, "packages") }).toSorted()) {
+    const { name, exports = {} } = JSON.parse(
+      readFileSync(join(root, "packages", manifest), "utf8"),
+    );
+    for (const [entry, targets] of Object.entries(exports))
+      yield { specifier: join(name, entry), folder: dirname(manifest), targets };
+  }
+  if (existsSync(join(root, "packages", KIT.folder, KIT.targets["@quorate/source"]))) yield KIT;
+}
+
+/** The bundler makes this entry of the installed package. Release 0.1.0 lacks it. */
+const KIT = {
+  specifier: "quorate/consumer",
+  folder: "chain-evm",
+  targets: { "@quorate/source": "src/consumer/kit.ts", types: "dist/consumer/kit.d.ts" },
+};
+
+/** Such an entry is for Quorate's own packages, and offers nothing. */
+export const isInternal = (specifier: string): boolean => /\/internal(\/|$)/.test(specifier);
+
+/** The offered values and types, with the arguments of functions and the members of classes. */
 export function* exportsOf(root: string): Iterable<string> {
-  for (const manifest of globSync("packages/*/package.json", { cwd: root })) {
-    const { name, exports = {} } = JSON.parse(readFileSync(join(root, manifest), "utf8"));
-    for (const [entry, targets] of Object.entries(exports)) {
-      const file = join(root, dirname(manifest), targets["@quorate/source"] ?? targets);
-      for (const [exported, declaration] of declarationsIn(file, root))
-        yield* describe(`export ${join(name, entry)} ${exported}`, declaration);
-    }
+  for (const { specifier, folder, targets } of entriesOf(root)) {
+    if (isInternal(specifier)) continue;
+    const file = join(root, "packages", folder, targets["@quorate/source"] ?? targets);
+    for (const [exported, declaration] of declarationsIn(file, root))
+      yield* describe(`export ${specifier} ${exported}`, declaration);
   }
 }
 

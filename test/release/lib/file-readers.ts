@@ -8,14 +8,14 @@ import { ALL_IDS } from "../../scenarios/lib/release/history.ts";
 import type { Reader } from "./fixtures.ts";
 import { commandLine, type Release } from "./releases.ts";
 
-const NODE = "etcd/trustee-1";
-const LOG_NODE = "trustees/trustee-1";
+export const NODE = "etcd/trustee-1";
+export const LOG_NODE = "trustees/trustee-1";
 
-const textOf = (file: string): string => readFileSync(file, "utf8");
+export const textOf = (file: string): string => readFileSync(file, "utf8");
 export const jsonOf = (file: string) => JSON.parse(textOf(file));
-const ownerOf = (path) => ({ cluster: jsonOf(path(`${NODE}/node.json`)).charter });
+export const ownerOf = (path) => ({ cluster: jsonOf(path(`${NODE}/node.json`)).charter });
 
-async function cryptoOf({ load }: Release) {
+export async function cryptoOf({ load }: Release) {
   const { verifyEd25519, createVoteSigner } = await load("crypto-sodium/src/index.ts");
   const { recoverSigner } = await load("chain-evm/src/index.ts");
   return { verify: verifyEd25519, recover: recoverSigner, signerOf: createVoteSigner };
@@ -152,10 +152,17 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
     log.close();
     return journal;
   },
+};
 
+/** For blocks under version 1 of the rules. */
+export const FIRST_READERS: Readonly<Record<string, Reader>> = {
   // V8's rows are not parsed, so a renamed field shows only in what the code writes.
   "the log's blocks, replayed into the same rows": async (release, path) => {
-    await replayLog(release, path(LOG_NODE), path("replayed"));
+    const replay = await openReplay(release, path(LOG_NODE), path("replayed"));
+    for (const block of replay.blocks) replay.ledger.apply(replay.tally.execute(block));
+    replay.ledger.save();
+    replay.state.putHead(replay.tally.head);
+    replay.state.db.close();
     using state = new DatabaseSync(path("replayed/state.db"));
     const rowsOf = (table: string) =>
       state
@@ -166,7 +173,8 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 };
 
-async function replayLog(release: Release, node: string, into: string): Promise<void> {
+/** A node's blocks, and an empty state machine for them. */
+export async function openReplay(release: Release, node: string, into: string) {
   const { parseCharterFile } = await release.load("core/src/index.ts");
   const { LogReader } = await release.load("ordering/src/index.ts");
   const { StateStore } = await release.load("ordering/src/storage/state-store.ts");
@@ -185,17 +193,15 @@ async function replayLog(release: Release, node: string, into: string): Promise<
   const state = new StateStore(into);
   const tally = new ReplicatedTally(charter, state, dependencies);
   const ledger = await LogLedger.load({ ...dependencies, store: { state, tally } });
-  for (const json of log.blocks.from(1)) ledger.apply(tally.execute(JSON.parse(json).block));
-  ledger.save();
-  state.putHead(tally.head);
-  state.db.close();
+  const blocks = log.blocks.from(1).map((json: string) => JSON.parse(json).block);
   log.close();
+  return { blocks, state, tally, ledger };
 }
 
 /** All that the port `TallyStore` tells, in either order. */
-export async function readTally(store) {
+export async function readTally(store, txIds = ALL_IDS) {
   const snapshots = [];
-  for (const txId of ALL_IDS) snapshots.push((await store.read(txId)).snapshot);
+  for (const txId of txIds) snapshots.push((await store.read(txId)).snapshot);
   return {
     snapshots,
     charters: (await store.readConfig()).signed,

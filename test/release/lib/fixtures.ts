@@ -1,26 +1,38 @@
 import { execFileSync } from "node:child_process";
-import { mkdtempDisposableSync, readFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gunzipSync } from "node:zlib";
-import { FIRST, type Release } from "./releases.ts";
+import { gunzipSync, gzipSync } from "node:zlib";
+import type { Release, Tag } from "./releases.ts";
 
-export const FIXTURES = join(import.meta.dirname, "..", "fixtures", FIRST.version);
-export const SURFACE_FILE = join(FIXTURES, "surface.txt");
-/** What the old release stored: a folder for each order. */
-export const DATA_FILE = join(FIXTURES, "data.tar.gz");
-/** What the old release itself reads from that, by the reader's name. */
-export const READINGS_FILE = join(FIXTURES, "readings.json.gz");
+/** The files that a release has written. */
+export function fixturesOf({ version }: Tag) {
+  const folder = join(import.meta.dirname, "..", "fixtures", version);
+  return {
+    folder,
+    surface: join(folder, "surface.txt"),
+    types: join(folder, "types.json.gz"),
+    /** The lines of its `test` folder that fail against its own packages too. */
+    untypedLines: join(folder, "untyped-lines.json.gz"),
+    /** What it stored: a folder for each order. */
+    data: join(folder, "data.tar.gz"),
+    /** What it reads from that itself, by the reader's name. */
+    readings: join(folder, "readings.json.gz"),
+    blocks: join(folder, "blocks.json.gz"),
+  };
+}
+
+export const readGzipped = (file: string) => JSON.parse(String(gunzipSync(readFileSync(file))));
+export const writeGzipped = (file: string, value: unknown): void =>
+  writeFileSync(file, gzipSync(JSON.stringify(value, null, 2)));
 
 /** Opens one format with a release's code, and returns all that it holds. */
 export type Reader = (release: Release, path: (name: string) => string) => Promise<unknown>;
 
-export const releasedReadings = () => JSON.parse(String(gunzipSync(readFileSync(READINGS_FILE))));
-
 /** Runs a reader on a fresh copy of the data, which it may migrate. @returns plain JSON */
-export async function readFixture(release: Release, reader: Reader) {
+export async function readFixture(tag: Tag, release: Release, reader: Reader) {
   using copy = mkdtempDisposableSync(join(tmpdir(), "quorate-fixture-"));
-  execFileSync("tar", ["-xzf", DATA_FILE, "-C", copy.path]);
+  execFileSync("tar", ["-xzf", fixturesOf(tag).data, "-C", copy.path]);
   const reading = await reader(release, (name) => join(copy.path, name));
   return JSON.parse(JSON.stringify(reading, toJson).replaceAll(copy.path, ""));
 }

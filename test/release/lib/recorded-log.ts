@@ -1,5 +1,4 @@
 import { createHash } from "node:crypto";
-import { join } from "node:path";
 import {
   addressOf,
   memoryLogger,
@@ -9,14 +8,15 @@ import {
   simVoteSigner,
   testCluster,
 } from "@quorate/testkit";
-import type { Release } from "./releases.ts";
+import { FIRST, type Release } from "./releases.ts";
 
-export const RECORDED_LOG = join(import.meta.dirname, "..", "fixtures", "0.1.0", "blocks.json.gz");
 export const DOMAIN = { chainId: 31_337, contract: addressOf("11") };
 export const CLUSTER = {
   ...testCluster({ trustees: 7, threshold: 4, rules: { version: 1 }, signerOf: simVoteSigner }),
   verify: simVerify,
 };
+
+const SNAPSHOT_BLOCKS = 20;
 
 /** Independent of the product's own encodings. */
 function plain(_key: string, value) {
@@ -29,7 +29,7 @@ function plain(_key: string, value) {
 }
 
 /** A release's tally and ledger, on an empty state. */
-export async function openStateMachine({ load }: Release, directory: string) {
+export async function openStateMachine({ load, version }: Release, directory: string) {
   const { StateStore } = await load("ordering/src/storage/state-store.ts");
   const { ReplicatedTally } = await load("ordering/src/replicated/tally.ts");
   const { LogLedger } = await load("ordering/src/reports/log-ledger.ts");
@@ -44,20 +44,46 @@ export async function openStateMachine({ load }: Release, directory: string) {
   const state = new StateStore(directory);
   const tally = new ReplicatedTally(CLUSTER.set, state, shared);
   const ledger = await LogLedger.load({ ...shared, store: { state, tally } });
+  const machine = { state, tally, ledger };
+  const apply =
+    version === FIRST.version
+      ? (block) => ledger.apply(tally.execute(block))
+      : (await load("ordering/src/replicated/apply-block.ts")).applyBlock;
+
+  let manifest = null;
+  /** @returns its root, which is a hash of all its bytes, and the first trustee's signature */
+  const snapshot = async (): Promise<string> => {
+    const { takeSnapshot } = await load("ordering/src/snapshots/take.ts");
+    const { withOwnSignature } = await load("ordering/src/snapshots/signatures.ts");
+    const taken = await takeSnapshot(manifest, machine, async () => {});
+    manifest = taken.manifest;
+    const [{ peerId: self, signer }] = CLUSTER.nodes;
+    const { root, signatures } = withOwnSignature(taken, { self, signer, first: CLUSTER.set });
+    return `${root} ${signatures[0].signature}`;
+  };
+
   state.db.begin();
   return {
     state,
     tally,
-    /** Executes a block if it is valid. @returns "invalid", or a digest of the head, all ids and the ledger */
+    /**
+     * Executes a block if it is valid.
+     * @returns "invalid", or a digest of the head, all ids and the ledger. From rules version 2 on
+     * the state hash follows, and now and then a snapshot.
+     */
     judge: async (block): Promise<string> => {
       if (!tally.isValid(block, JSON.parse(block.payload).timeMs)) return "invalid";
-      ledger.apply(tally.execute(block));
+      apply(block, machine);
       ledger.save();
       const head = { ...tally.head, charters: tally.charter.fingerprint };
       const ids = state.db.column("SELECT value FROM tx ORDER BY id");
       const votes = state.db.column("SELECT tx || node FROM vote ORDER BY tx, rowid");
       const text = JSON.stringify([head, ids, votes, await state.ledger.head()], plain);
-      return createHash("sha256").update(text).digest("hex").slice(0, 16);
+      const verdict = [createHash("sha256").update(text).digest("hex").slice(0, 16)];
+      if (head.stateHash !== undefined) verdict.push(head.stateHash);
+      if (head.stateHash !== undefined && head.height % SNAPSHOT_BLOCKS === 0)
+        verdict.push(await snapshot());
+      return verdict.join(" ");
     },
   };
 }

@@ -122,10 +122,10 @@ async function buildOnce(
   return root;
 }
 
-async function checkOut(commit: string, directory: string): Promise<void> {
+export async function checkOut(commit: string, directory: string, paths = SOURCES): Promise<void> {
   const archive = join(directory, "source.tar");
   try {
-    await run("git", ["archive", "--output", archive, commit, "--", ...SOURCES], {
+    await run("git", ["archive", "--output", archive, commit, "--", ...paths], {
       cwd: ROOT,
     });
   } catch (cause) {

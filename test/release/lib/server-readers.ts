@@ -4,6 +4,7 @@ import { Etcd3 } from "etcd3";
 import { ALL_IDS } from "../../scenarios/lib/release/history.ts";
 import { jsonOf, readTally } from "./file-readers.ts";
 import type { Reader } from "./fixtures.ts";
+import { BATCH_IDS } from "./later-readers.ts";
 
 const dependencies = { clock: realClock, logger: memoryLogger() };
 
@@ -16,14 +17,17 @@ export const SERVER_READERS: Readonly<Record<string, Reader>> = {
     started.defer(() => etcd.stop());
     const hosts = [...etcd.endpoints];
     const client = started.adopt(new Etcd3({ hosts }), (opened) => opened.close());
-    for (const { key, value } of jsonOf(path("etcd/keys.json"))) await client.put(key).value(value);
+    const keys = jsonOf(path("etcd/keys.json"));
+    for (const { key, value } of keys) await client.put(key).value(value);
 
     const { clusterId } = jsonOf(path("etcd/trustee-1/node.json"));
     const timeouts = { requestTimeoutMs: 20_000, dialTimeoutMs: 20_000 };
     const store = createEtcdTallyStore({ hosts, clusterId, ...timeouts }, dependencies);
     started.defer(() => store.stop());
     await store.start();
+    const hasLaterKeys = keys.some(({ key }) => key.endsWith("/retired_through"));
     return {
+      ...(hasLaterKeys && (await readLaterKeys(store, client))),
       ...(await readTally(store)),
       receipts: await store.readReceipts(100),
       batches: await store.asked(),
@@ -59,6 +63,20 @@ export const SERVER_READERS: Readonly<Record<string, Reader>> = {
     };
   },
 };
+
+/** What came with data version 3. A request for aborts lasts only a moment, so it is made here. */
+async function readLaterKeys(store, client: Etcd3) {
+  await store.requestAborts("trustee-1", BATCH_IDS);
+  const keys = Object.entries(await client.getAll().strings());
+  const { transactions } = await store.listOpen({ after: null, limit: 100 });
+  return {
+    sharingProofs: (await readTally(store, BATCH_IDS)).snapshots,
+    open: transactions.map(({ txId }) => txId),
+    retiredThrough: await store.readRetiredThrough(),
+    sentRequests: keys.filter(([, value]) => value.startsWith("quorate-abort-request/")),
+    takenRequests: await store.takeAbortRequests(),
+  };
+}
 
 /** A restore or a migration writes to these. */
 const REWRITTEN = ["schema_version", "operator_log"];

@@ -1,4 +1,7 @@
 import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { exportsOf } from "./exports.ts";
 import type { Release } from "./releases.ts";
 
@@ -29,6 +32,7 @@ export async function surfaceOf(release: Release): Promise<string[]> {
     ...metricsOf(await release.load("observability/src/catalogue.ts")),
     ...alertsOf(await release.load("observability/src/alert-rules.ts"), release.root),
     ...exportsOf(release.root),
+    ...solidityOf(release.root),
   ];
   return [...new Set(lines)].toSorted();
 }
@@ -123,15 +127,38 @@ export function* appFlagsOf(release: Release): Iterable<string> {
 }
 
 function* settingsOf(settings): Iterable<string> {
-  for (const app of ["node", "submitter"]) {
+  for (const app of ["node", "submitter", "observer"]) {
+    const schema = settings[`${app}Schema`];
+    if (schema === undefined) continue;
     yield `setting ${app}`;
-    for (const { path, kind, required, choices } of settings.settingsOf(settings[`${app}Schema`])) {
+    for (const { path, kind, required, choices, default: value } of settings.settingsOf(schema)) {
       const setting = `setting ${app} ${path}`;
       yield `${setting} as ${settings.envNameOf(path)}`;
       for (const one of [...kind.split(" or "), ...choices]) yield `${setting} accepts ${one}`;
       if (required) yield `setting ${app} requires ${path}`;
+      if (value !== undefined) yield `${setting} defaults to ${JSON.stringify(value)}`;
     }
   }
+}
+
+/** Consumers compile these files into their own contracts, so only comments and layout may change. */
+function* solidityOf(root: string): Iterable<string> {
+  for (const file of globSync("contracts/*.sol", { cwd: root })) {
+    const words = readFileSync(join(root, file), "utf8").matchAll(SOLIDITY_WORD);
+    const code = [...words].flatMap(([, word]) => word ?? []).join(" ");
+    for (const [, kind, name] of code.matchAll(/\b(function|event|error|modifier) (\w+)/g))
+      yield `solidity ${file} ${kind} ${name}`;
+    yield `solidity ${file} has the code ${hash("sha256", code).slice(0, 16)}`;
+  }
+}
+
+/** A comment, or in the group a string, a name or a sign. */
+const SOLIDITY_WORD = /\/\/.*|\/\*[^]*?\*\/|("(?:\\.|[^"\\])*"|\w+|\S)/g;
+
+/** The exports that no release has offered, as "ENTRY NAME". */
+export function newExports(released: readonly string[], current: readonly string[]): string[] {
+  const added = new Set(current).difference(new Set(released));
+  return [...added].flatMap((line) => /^export (\S+ [\w$]+)$/.exec(line)?.[1] ?? []);
 }
 
 export function* metricsOf({ catalogue }): Iterable<string> {

@@ -9,23 +9,35 @@ import {
   RESULT,
   UNMINED,
 } from "../../scenarios/lib/release/history.ts";
+import { observers } from "../../scenarios/lib/release/observers.ts";
 import {
   type OldCluster,
   type Order,
   startOldCluster,
 } from "../../scenarios/lib/release/old-cluster.ts";
 import { expectBound } from "../../scenarios/lib/release/old-programs.ts";
+import { retiredIds } from "../../scenarios/lib/release/retired-ids.ts";
+import { snapshots } from "../../scenarios/lib/release/snapshots.ts";
 import type { ScenarioContext } from "../../scenarios/lib/scenario.ts";
-import type { Release } from "./releases.ts";
+import { BATCH_IDS } from "./later-readers.ts";
+import { FIRST, type Release, type Tag } from "./releases.ts";
 
 /** Logs, and the folders that add no format. */
 const LEFT_OUT = /(\.log|-shm|\/\.gitignore|\/trustee-[234]|\/submitter-2)$/;
 
+const SINCE_SECOND = { valueBits: 256, submitterSettings: { retention: { intervalMs: 2_000 } } };
+
 /** Runs a cluster of the old release, and copies what it has stored. */
-export async function writeClusterData(context: ScenarioContext, order: Order, into: string) {
-  const drill = await startOldCluster(context, order);
+export async function writeClusterData(
+  context: ScenarioContext,
+  tag: Tag,
+  order: Order,
+  into: string,
+) {
+  const drill = await startOldCluster(context, order, tag, tag === FIRST ? {} : SINCE_SECOND);
   const { old, cluster, nodes } = drill;
   await makeHistory(drill);
+  if (tag !== FIRST) await useLaterFormats(drill);
   // A receipt, and a proposal that stays open.
   await expectBound(drill, nodes[0], RESULT.txId);
   await drill.cli(old, nodes[0]).run("trustee", "threshold", "4");
@@ -34,6 +46,16 @@ export async function writeClusterData(context: ScenarioContext, order: Order, i
   await cluster.stop();
   if (order === "etcd") await fillJournals(drill);
   await cp(cluster.directory, into, { recursive: true, filter: (path) => !LEFT_OUT.test(path) });
+}
+
+/** Votes that share a proof, and then a snapshot, or a retired id and observers with open events. */
+async function useLaterFormats(drill: OldCluster): Promise<void> {
+  const { oldApi, nodes, stage } = drill;
+  const votes = BATCH_IDS.map((txId, i) => ({ txId, value: String(2n ** 256n - 1n - BigInt(i)) }));
+  await Promise.all(nodes.map((node) => oldApi.createNodeClient(node).voteBatch(votes)));
+  for (const txId of BATCH_IDS) await stage.reached(txId, "confirmed");
+  for (const add of drill.order === "etcd" ? [retiredIds, observers] : [snapshots])
+    await add(drill);
 }
 
 /** With one result on its way: signed and sent, but not mined. */

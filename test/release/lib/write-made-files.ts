@@ -1,0 +1,72 @@
+import { hash } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { OLD_IDS, SIGNING } from "./later-readers.ts";
+import type { Release } from "./releases.ts";
+
+/** The formats that a running cluster does not keep, by the release's own writers. */
+export async function writeMadeFiles({ load }: Release, into: string): Promise<void> {
+  const { charterToJson, makeCharter, unwrap } = await load("core/src/index.ts");
+  const { keyOf } = await load("chain-evm/src/consumer/kit.ts");
+  const { writeList } = await load("precharter/src/list/write-list.ts");
+  const { History } = await load("precharter/src/source/history.ts");
+  const { signFormats } = await load("engine/src/shared/tally/announced-formats.ts");
+  const write = (name: string, json: unknown) =>
+    writeFileSync(join(into, name), JSON.stringify(json, null, 2));
+  const { set, nodes } = SIGNING;
+  const [kept, banned] = [nodes.slice(0, 3), nodes[3]];
+  const [recorded, open] = OLD_IDS;
+  mkdirSync(into, { recursive: true });
+
+  const ban = {
+    peerId: banned.peerId,
+    nodeId: banned.nodeId,
+    reason: "DOUBLE_VOTING",
+    txId: open,
+    bannedAtMs: 1_000,
+  };
+  const contractAddress = `0x${"11".repeat(20)}`;
+  const header = { clusterId: "old", chainId: set.chainId, contractAddress, ids: 2, bans: [ban] };
+  const ids = [
+    {
+      txId: recorded,
+      state: "RECORDED",
+      value: "7",
+      blockNumber: "5",
+      txHash: `0x${"22".repeat(32)}`,
+    },
+    { txId: open, state: "OPEN", value: null, blockNumber: null, txHash: null },
+  ].map((id) => ({ ...id, key: keyOf("old", id.txId) }));
+  const list = join(into, "old-ids.txt");
+  await writeList(
+    list,
+    header,
+    ids.toSorted((a, b) => (a.key < b.key ? -1 : 1)),
+  );
+
+  using history = History.create(join(into, "old-history.db"));
+  history.insert("etcd", [[`transaction_status/${recorded}`, "CONFIRMED"]]);
+  history.addTable("vote_history", ["tx_id", "value"]);
+  history.insert("vote_history", [[recorded, "7"]]);
+
+  const charterWith = (terms: object) =>
+    charterToJson({ charter: unwrap(makeCharter({ ...set, ...terms })), signatures: [] });
+  const precharter = {
+    oldIdsSha256: `0x${hash("sha256", readFileSync(list))}`,
+    banned: [banned.peerId],
+  };
+  write(
+    "precharter.json",
+    charterWith({ trustees: kept.map(({ trustee }) => trustee), precharter }),
+  );
+  const restart = { segment: 1, height: 12, hash: hash("sha256", "a block", "base64") };
+  write(
+    "restart.json",
+    charterWith({ epoch: 2, previous: set.fingerprint, validUntilSeconds: 1_000, restart }),
+  );
+
+  write("presence.json", {
+    startedAtMs: 1_000,
+    formats: signFormats(set.clusterId, 1_000, nodes[0].signer),
+  });
+}
