@@ -120,6 +120,8 @@ const config = () => ({
     restricted("ordering", "*/**/*.ts", []),
     ...foldersOf("ordering", ORDERING_FOLDERS),
     deterministic(),
+    // The adapters for earlier releases wrap the whole package.
+    restricted("ordering", "released/*"),
     ...Object.keys(LAYERS).map((name) => restricted(name, "**/testing/**")),
     restricted("dashboard", BUILD),
     {

@@ -14,6 +14,7 @@ import { onTestFinished } from "vitest";
 import { openSenderStore } from "../../packages/node/src/sender-store/sqlite-sender-store.ts";
 import { Deliverer } from "../../packages/ordering/src/delivery/deliverer.ts";
 import { Exchange } from "../../packages/ordering/src/delivery/exchange.ts";
+import { withCourier } from "../../packages/ordering/src/released/released-deliverer.ts";
 
 export const GWEI = 10n ** 9n;
 
@@ -133,17 +134,8 @@ export class DeliveryWorld {
       },
       peek: (txId) => ({ snapshot: this.#snapshots.get(txId) }),
     };
-    const publish = (changes) => {
-      for (const { kind, id, batch, signer } of changes) {
-        if (kind === "signature" && index === 3) this.abortSigners.add(signer);
-        if (!batch || txIdsOf(batch).some((txId) => this.refused.has(txId))) continue;
-        const signature = certifier.sign(signingDigest(id, chain.domain));
-        clock.schedule(20, () => void exchange.answer(id, address, signature));
-      }
-    };
     const store = {
       tally,
-      publish,
       blocks: { notes: () => [] },
       isOnline: () => true,
       roster: {
@@ -162,13 +154,17 @@ export class DeliveryWorld {
     };
     const tell = (to, note) => clock.schedule(5, () => this.#carry(self, to, note));
     const exchange = new Exchange({ ...shared, tell, domain: chain.domain });
-    const deliverer = new Deliverer({
-      ...shared,
-      exchange,
-      send,
-      turnMs: 30_000,
-      isDone: () => false,
+    exchange.listen({
+      onAsked: (id, batch) => {
+        if (txIdsOf(batch).some((txId) => this.refused.has(txId))) return;
+        const signature = certifier.sign(signingDigest(id, chain.domain));
+        clock.schedule(20, () => void exchange.answer(id, address, signature));
+      },
+      onWithdrawn: () => {},
+      onSignature: (_, signer) => index === 3 && this.abortSigners.add(signer),
     });
+    const delivery = { ...shared, exchange, send, turnMs: 30_000, isDone: () => false };
+    const deliverer = withCourier(new Deliverer(delivery), delivery);
     const parts = {
       ...shared,
       metrics: memoryMetrics(),

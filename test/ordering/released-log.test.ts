@@ -1,8 +1,24 @@
+import { TrusteesLog } from "@quorate/ordering";
 import { expect, test } from "vitest";
 import { inWorld } from "../log-simulation/lib/world.ts";
 
+/** As programs of both releases did: the log runs the courier, and its store carries the batches. */
+function composeAsReleased(seat) {
+  seat.composeLog = (createCourier, dependencies) => {
+    const log = new TrusteesLog({ ...dependencies, send: null });
+    const ports = {
+      charters: { counting: () => seat.now.charters.counting() },
+      isPresent: (peer) => log.store.isOnline(peer),
+      watchResult: () => {},
+    };
+    log.deliverer.attach((outcomes, requests) => createCourier({ ...ports, outcomes, requests }));
+    return { log, ports: { order: log, store: log.store } };
+  };
+}
+
 test("a caller of release 0.1.0 wires the log with its own node, and uses its store", async () => {
   const { laws } = await inWorld({}, async (world) => {
+    world.seats.forEach(composeAsReleased);
     for (const seat of world.seats)
       seat.onBuild.push(({ log }) => {
         const { wire } = log;
@@ -18,6 +34,12 @@ test("a caller of release 0.1.0 wires the log with its own node, and uses its st
     const { store } = now.log;
     expect(tally.tx("a").snapshot.status).toBe("CONFIRMED");
     expect(tally.charter.epoch).toBe(2);
+    expect(
+      now.node
+        .checks()
+        .map(({ name }) => name)
+        .slice(0, 5),
+    ).toEqual(["log", "delivery", "chain endpoint", "account", "ledger"]);
     expect(now.mempool.failingSinceMs).toBe(null);
     expect(await store.lineage()).toEqual({ id: "trustees", revision: await store.revision() });
     expect([await store.initCluster(), await store.restoreBan()]).toEqual(["exists", false]);

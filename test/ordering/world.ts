@@ -1,5 +1,5 @@
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { TrusteesLog } from "@quorate/ordering";
+import { Problems, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryChain,
   MemoryGossip,
@@ -23,6 +23,7 @@ import {
 import { expect, onTestFinished, vi } from "vitest";
 import { EtcdOrdering } from "../../packages/engine/src/etcd/etcd-ordering.ts";
 import { FINALIZED } from "../../packages/engine/src/testing/fixtures.ts";
+import { CallbackCourier } from "../../packages/ordering/src/released/callback-courier.ts";
 import { MemoryLinks } from "./memory-links.ts";
 import { memoryStorage } from "./memory-storage.ts";
 
@@ -53,13 +54,13 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
   const disks = cluster.nodes.map(() => memoryStorage(clock));
   const random = prng(seed);
   return {
-    implementation: TrusteesLog,
+    implementation: LogOrdering,
     links,
     disks,
     cutOff: (index: number) => links.disconnect(cluster.nodes[index].peerId),
     portsOf: (index: number, shared) => {
       const { peerId: self } = cluster.nodes[index];
-      const order = new TrusteesLog({
+      const order = new LogOrdering({
         ...shared,
         self,
         directory: "memory",
@@ -71,12 +72,16 @@ export function trusteesOrder(clock: SimClock, seed = 1, cluster = CLUSTER, more
         peers: new Map(),
         domain: shared.chain.domain,
         signerOf: simVoteSigner,
-        send: null,
         turnMs: 1_000,
         ...more,
         ...more.sourcesOf?.(index, { ...shared, ...cluster.nodes[index] }),
       });
-      return { order, store: order.store };
+      const { store, exchange } = order;
+      // This courier has only aborts signed. The tests put results into the contract themselves.
+      const delivery = { ...shared, store, exchange, send: more.send ?? null };
+      const createCourier = ({ outcomes }) =>
+        new CallbackCourier(outcomes, new Problems(shared), delivery);
+      return { log: order.ports, store, createCourier };
     },
   };
 }

@@ -38,16 +38,19 @@ export interface Recorder extends VoteRecorder {
   judgeDeadline?(txId: TxId, sinceMs: number): void;
 }
 
+/** What a node lent to such an ordering, beyond the port. */
+export type Lent = Pick<OrderedNode, "committed" | "metrics" | "standingOf">;
+
 /** Starts the store and calls the recorder's optional methods, as release 0.1.0 did. */
-export function withReleasedCalls(order: Order, store: Partial<Lifecycle>): Ordering {
-  return overriding(order, {
+export function withReleasedCalls(order: Order, store: Partial<Lifecycle>, lent: Lent): Ordering {
+  return overriding<Ordering>(order, {
     load: async (options) => {
       await store.start?.(options);
       await order.load(options);
     },
-    wire: (node, hooks) => {
-      const recorder = order.wire(node, hooks);
-      node.observe((seen) => {
+    wire: (host, hooks) => {
+      const recorder = order.wire({ ...host, ...lent }, { ...hooks, metrics: lent.metrics });
+      host.observe((seen) => {
         if (seen.kind === "charters") recorder.setConfig?.(seen.config);
         else if (seen.kind === "overdue") recorder.judgeDeadline?.(seen.txId, seen.sinceMs);
       });

@@ -7,10 +7,7 @@ import {
   type ClusterConfig,
   isRemoteSigner,
   type MetricsFactory,
-  type NodeFeed,
-  type NodeObservation,
   type NodeTally,
-  type Ordering,
   type OutcomeJournal,
   type Tracer,
   type TrusteeSigner,
@@ -28,8 +25,7 @@ import { type NodeMetrics, nodeMetrics } from "./shared/monitoring/metrics.ts";
 import { readChangedConfig } from "./shared/contract/changed-config.ts";
 import { NO_OLD_IDS, type OpenOldIds, oldIdsOf } from "./trustee/voting/old-ids.ts";
 import { CommittedFeed } from "./trustee/tally/committed-feed.ts";
-import { Confirmations, type Standing } from "./trustee/outcomes/confirmations.ts";
-import { Cosigner } from "./trustee/outcomes/cosigner.ts";
+import { type Standing, unverifiedStanding } from "./trustee/outcomes/confirmations.ts";
 import { MissedAborts, type RequestAborts } from "./trustee/outcomes/missed-aborts.ts";
 import type { Membership } from "./shared/monitoring/membership.ts";
 import type { Witness } from "./etcd/witness.ts";
@@ -50,10 +46,10 @@ import {
   type NodeStore,
   type OrderingOptions,
   type OrderingPorts,
+  type OwnLogPorts,
   type WiredOrdering,
   wireOrdering,
 } from "./wire-ordering.ts";
-import type { OrderedNode } from "./released-order.ts";
 
 export interface TrusteeNodeOptions extends WiringOptions, OrderingOptions {
   /** Life of the presence lease, in seconds. */
@@ -62,7 +58,7 @@ export interface TrusteeNodeOptions extends WiringOptions, OrderingOptions {
   readonly version: string;
 }
 
-export type TrusteeNodeDependencies = CommonDependencies & OrderingPorts;
+export type TrusteeNodeDependencies = CommonDependencies & (OrderingPorts | OwnLogPorts);
 
 interface CommonDependencies
   extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
@@ -100,9 +96,7 @@ export class TrusteeNode {
   readonly retired: RetiredIds | undefined;
   readonly #options: TrusteeNodeOptions;
   readonly #deps: CommonDependencies & Pick<WiredOrdering, "store"> & NodeUses<"problems">;
-  readonly #ordering: Ordering;
-  readonly #feed: NodeFeed;
-  #observers: ((observation: NodeObservation) => void)[] = [];
+  readonly #wired: WiredOrdering;
   readonly #spans: VoteSpans | undefined;
   readonly #metrics: NodeMetrics;
   readonly #board: TrusteeBoard;
@@ -117,8 +111,6 @@ export class TrusteeNode {
   readonly #announcer: Announcer;
   readonly #authors: Authors;
   readonly #finished = new FinishedIds();
-  readonly #cosigner: Cosigner;
-  readonly #confirmations: Confirmations;
   readonly #missedAborts: MissedAborts | undefined;
   readonly witness: Witness | undefined;
   readonly #muted: Muted;
@@ -144,6 +136,11 @@ export class TrusteeNode {
       ...dependencies,
       ...own,
       nodeMetrics: this.#metrics,
+      lent: {
+        committed: this.committed,
+        metrics: this.#metrics,
+        standingOf: (snapshot) => this.standingOf(snapshot),
+      },
       muted: this.#muted,
       spans: this.#spans,
       frameIntervalMs: () => this.#parts?.publisher.intervalMs ?? 0,
@@ -151,8 +148,7 @@ export class TrusteeNode {
       confirmed: (txId) => this.standingOf({ txId, status: null, claim: null }).value,
     });
     const { store, retired } = wired;
-    this.#ordering = wired.ordering;
-    this.#feed = wired.feed;
+    this.#wired = wired;
     this.store = store as NodeStore & NodeTally;
     this.retired = retired;
     this.witness = wired.witness;
@@ -169,7 +165,7 @@ export class TrusteeNode {
       committed: this.committed,
       metrics: this.#metrics,
     });
-    const { chain, charters, certifier, outcomes, recover } = dependencies;
+    const { chain, outcomes } = dependencies;
     const common = { ...own, store, chain, clock, logger, metrics: this.#metrics };
     this.absences = new Absences({ ...common, sets: () => this.config.sets });
     this.#earlier = new EarlierIds(nodeId, {
@@ -181,29 +177,6 @@ export class TrusteeNode {
       onAborted: (txId) => this.#missedAborts?.note(txId, "listing"),
       muted: this.#muted,
     });
-    this.#cosigner = new Cosigner(options.chain, {
-      ...common,
-      charters,
-      signer: certifier,
-      journal: outcomes,
-      isOwnTally: wired.isOwnTally,
-      isOld: (txId) => this.#oldIds.has(txId),
-      spentValue: (txId) => retired?.spentValue(txId),
-      onSigned: (txIds, settleMs) => this.#parts?.intake.noteSigned(txIds, settleMs),
-      recover,
-    });
-    this.#confirmations = new Confirmations(options.chain, {
-      ...common,
-      charters: () => this.config.sets,
-      events: retired?.events,
-      isAborted: (txId) => this.#cosigner.isAborted(txId),
-      onConfirmed: (txIds, block) => {
-        this.#cosigner.recorded([...txIds], block);
-        this.committed.tell({ revision: this.view.revision, changes: [] }, txIds);
-        this.#report({ kind: "confirmed", txIds });
-        this.#forgetFinished(txIds);
-      },
-    });
     const { requestAborts: request } = dependencies;
     this.#missedAborts = request && new MissedAborts({ ...common, journal: outcomes, request });
     this.receipts = new ReceiptBook(
@@ -214,17 +187,17 @@ export class TrusteeNode {
 
   /** How a transaction stands, by what this node has seen for itself. */
   standingOf(snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">): Standing {
-    return this.#confirmations.standingOf(snapshot);
+    return this.#parts?.confirmations.standingOf(snapshot) ?? unverifiedStanding(snapshot);
   }
 
   /** Looks soon whether the contract holds a value for it, and resolves then, or when the signal aborts. */
   lookAtContract(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void> {
-    return this.#confirmations.look(txId, options);
+    return this.#parts?.confirmations.look(txId, options) ?? Promise.resolve();
   }
 
   /** The chain has a new block, so awaited results may be final. */
   noteHead(): void {
-    this.#confirmations.onHead();
+    this.#parts?.confirmations.onHead();
   }
 
   /** Requests the certificate of an abort that a client asks about, unless this node has seen it. */
@@ -257,7 +230,7 @@ export class TrusteeNode {
   }
 
   get missingConfirmations(): number {
-    return this.#confirmations.missing;
+    return this.#parts?.confirmations.missing ?? 0;
   }
 
   get pendingVotes(): number {
@@ -268,7 +241,7 @@ export class TrusteeNode {
   async start(options: AbortOptions = {}): Promise<void> {
     const { store, charters, gossip, logger } = this.#deps;
     await this.#deps.journal.open();
-    await this.#ordering.load(options);
+    await this.#wired.ordering.load(options);
     await this.#announcer.refuseDouble(options);
     const { revision, bans } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
@@ -289,13 +262,13 @@ export class TrusteeNode {
     await parts.accusations.load();
     const tasks = this.#tasks;
     tasks.start("watch", (until) =>
-      this.#feed.watch(revision, (set) => this.#onChanges(set), until),
+      this.#wired.feed.watch(revision, (set) => this.#onChanges(set), until),
     );
     tasks.start("charters", (until) => charters.run((config) => this.#reconfigure(config), until));
     const running = {
       bans: this.#response,
-      cosigner: this.#cosigner,
-      confirmations: this.#confirmations,
+      cosigner: parts.cosigner,
+      confirmations: parts.confirmations,
       "spent keys": this.retired,
       aborts: this.#missedAborts,
       ledger: this.witness,
@@ -304,7 +277,9 @@ export class TrusteeNode {
     for (const [name, part] of Object.entries(running))
       if (part) tasks.start(name, (until) => part.run(until));
     tasks.start("authors", (until) => this.#keepAuthors(until));
-    tasks.start("log", (until) => this.#ordering.run(until));
+    tasks.start("log", (until) => this.#wired.ordering.run(until));
+    const { courier } = parts;
+    if (courier) tasks.start("courier", (until) => courier.run(until));
     await gossip.start(options);
     tasks.start("deadlines", (until) => parts.deadlines.run(until));
     tasks.start("presence", (until) => this.#announcer.run(gossip.status().listening, until));
@@ -323,8 +298,8 @@ export class TrusteeNode {
   cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome> {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
     if (this.#oldIds.has(txId)) return Promise.resolve({ kind: "ARCHIVED" });
-    if (!this.#ordering.mayVote) return Promise.resolve({ kind: "REJOINING" });
-    const bound = this.#ordering.expiredVoteOn?.(txId) ?? value;
+    if (!this.#wired.ordering.mayVote) return Promise.resolve({ kind: "REJOINING" });
+    const bound = this.#wired.ordering.expiredVoteOn?.(txId) ?? value;
     if (bound !== value) return Promise.resolve({ kind: "ALREADY_VOTED", value: bound });
     return this.#parts.intake.cast(txId, value, hasRoom);
   }
@@ -374,7 +349,8 @@ export class TrusteeNode {
     });
     const ledger = this.witness ? [this.witness.check()] : [];
     const all = [
-      ...this.#ordering.checks(),
+      ...this.#wired.ordering.checks(),
+      ...(this.#parts?.courier?.checks() ?? []),
       ...checks,
       ...ledger,
       ...(this.retired?.checks() ?? []),
@@ -387,26 +363,12 @@ export class TrusteeNode {
   }
 
   #wire(): NodeParts {
-    const { clock, journal, charters } = this.#deps;
-    this.#observers = [];
-    const node: OrderedNode = {
-      charters: {
-        verified: () => this.config.signed,
-        counting: () => charters.counting(),
-        closedAt: (epoch) => charters.closedAt(epoch),
-      },
-      observe: (listener) => void this.#observers.push(listener),
-      committed: this.committed,
-      metrics: this.#metrics,
-      standingOf: (snapshot) => this.standingOf(snapshot),
-      lookAtContract: (txId, options) => this.lookAtContract(txId, options),
-      noteGaps: () => journal.noteGaps(),
-    };
-    const parts = wireNode(this.#options, {
+    const { clock } = this.#deps;
+    const parts = wireNode(this.#options, this.#wired, {
       ...this.#deps,
       screen: this.retired?.screen.bind(this.retired),
-      wireRecorder: (hooks) => this.#ordering.wire(node, hooks),
-      onOverdue: (txId, sinceMs) => this.#report({ kind: "overdue", txId, sinceMs }),
+      onConfirmed: (txIds) => this.#onConfirmed(txIds),
+      config: () => this.config,
       set: () => this.config.set,
       sets: () => this.config.sets,
       view: this.view,
@@ -416,7 +378,6 @@ export class TrusteeNode {
       receipts: this.receipts,
       absences: this.absences,
       spans: this.#spans,
-      backlogProblem: () => this.#ordering.backlogProblem?.() ?? null,
       isJournalComplete: () => this.#earlier.isJournalComplete,
       isOld: (txId) => this.#oldIds.has(txId),
       isAuthor: (peer) => this.#authors.has(peer),
@@ -429,10 +390,6 @@ export class TrusteeNode {
     return parts;
   }
 
-  #report(observation: NodeObservation): void {
-    for (const listener of this.#observers) listener(observation);
-  }
-
   async #onChanges(all: ChangeSet): Promise<void> {
     const set = this.#response.sift(all);
     this.#board.note(set, this.view);
@@ -442,14 +399,16 @@ export class TrusteeNode {
     for (const change of set.changes)
       if (change.kind !== "config") this.#onChange(change);
       else this.#reconfigure(await readChangedConfig(this.#deps, this.#tasks.untilStopped));
-    for (const part of ["pipeline", "publisher", "admission", "deadlines", "lone"] as const)
-      this.#parts?.[part].onView(touched);
-    this.#cosigner.onChanges(set, touched);
-    this.#confirmations.onView(touched);
+    this.#parts?.onChanges(set, touched);
     this.absences.onChanges(set);
     this.witness?.onChanges(all);
     this.#metrics.activeVotes.set({}, this.openTransactions);
     this.committed.tell(set, touched);
+  }
+
+  #onConfirmed(txIds: ReadonlySet<TxId>): void {
+    this.committed.tell({ revision: this.view.revision, changes: [] }, txIds);
+    this.#forgetFinished(txIds);
   }
 
   /** What the submitter or a deadline still has to write on stays. */
@@ -460,13 +419,13 @@ export class TrusteeNode {
       if (this.view.status(txId) === "SUBMITTED" || this.#parts?.deadlines.isOpen(txId))
         this.#finished.add([txId], nowMs);
       else if (this.view.status(txId) === "CONFIRMED")
-        for (const part of [this.view, this.#cosigner.seen]) part.forget(txId);
+        for (const part of [this.view, this.#parts?.cosigner.seen]) part?.forget(txId);
   }
 
   #reconfigure(config: ClusterConfig): void {
     const before = this.#config?.set;
     this.#config = config;
-    this.#report({ kind: "charters", config });
+    this.#parts?.report({ kind: "charters", config });
     if (before !== config.set) this.#response.onCharter();
     this.#refreshAuthors();
     this.#refreshBoard();

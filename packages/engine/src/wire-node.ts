@@ -1,5 +1,21 @@
 import type { NodeId, RefusedByRules, TxId, VerifiedVote } from "@quorate/core";
-import type { AccusationJournal, NodeTally, RecorderHooks, VoteRecorder } from "@quorate/ports";
+import type {
+  AccusationJournal,
+  ChangeSet,
+  NodeCharters,
+  NodeObservation,
+  OrderingHost,
+  OutcomeJournal,
+  RecorderHooks,
+  TrusteeSigner,
+  VoteJournal,
+} from "@quorate/ports";
+import type { OrderedTally } from "@quorate/ports/internal";
+import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
+import { type ConfirmationOptions, Confirmations } from "./trustee/outcomes/confirmations.ts";
+import { Cosigner } from "./trustee/outcomes/cosigner.ts";
+import type { NodeUses } from "./trustee/uses.ts";
+import type { WiredOrdering } from "./wire-ordering.ts";
 import type { Absences } from "./trustee/byzantine/absences.ts";
 import { type AccusationDependencies, Accusations } from "./trustee/byzantine/accusations.ts";
 import { Admission, type AdmissionDependencies } from "./trustee/voting/admission.ts";
@@ -15,6 +31,7 @@ import {
 
 export interface WiringOptions {
   readonly nodeId: NodeId;
+  readonly chain: ConfirmationOptions;
   readonly publisher: Omit<PublisherOptions, "nodeId">;
 }
 
@@ -22,47 +39,97 @@ export interface WiringOptions {
 type Dependencies = Omit<PublisherDependencies, "record"> &
   Omit<AdmissionDependencies, "offer" | "onOffered" | "lone" | "onBadSignature" | "onRefusedVote"> &
   Omit<DeadlineDependencies, "pipeline"> &
+  NodeUses<"chain" | "config" | "problems" | "recover"> &
   Pick<AccusationDependencies, "onBan"> & {
-    readonly store: NodeTally;
+    readonly store: OrderedTally;
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
-    readonly wireRecorder: (hooks: RecorderHooks) => VoteRecorder;
-    readonly onOverdue: (txId: TxId, sinceMs: number) => void;
-    readonly backlogProblem?: () => string | null;
+    readonly charters: TrustedCharters;
+    readonly certifier: TrusteeSigner;
+    readonly outcomes: OutcomeJournal;
+    readonly journal: VoteJournal;
+    readonly isOld: (txId: TxId) => boolean;
+    /** This node has seen these ids in the contract, at a final block. */
+    readonly onConfirmed: (txIds: ReadonlySet<TxId>) => void;
   };
+
+const WITHOUT_WAITING = { signal: AbortSignal.abort() };
 
 export type NodeParts = ReturnType<typeof wireNode>;
 
 /**
- * Connects the parts that carry a vote to the ordering. `TrusteeNode` starts them and gives them its changes.
+ * Connects all steps of a node. `TrusteeNode` starts them, and gives them the tally's changes.
  *
  *     own vote → intake → publisher ─┐
- *                                    ├→ lone → pipeline → tally
+ *                                    ├→ lone → pipeline → ordering
  *     gossip   → admission ──────────┘
+ *
+ *     ordering → courier → each trustee's cosigner → courier → chain → confirmations → ordering
  *
  * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` is the ordering's recorder.
  * `deadlines` reports when time is up. `accusations` keeps evidence on disk until the tally has it.
+ * With etcd a node has no courier: the submitter asks for signatures, and sends.
  */
-export function wireNode(options: WiringOptions, deps: Dependencies) {
+export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dependencies) {
   const { nodeId } = options;
+  const { ordering, inbox, delivery, retired, isOwnTally } = wired;
   const { absences, receipts } = deps;
+  const observers: ((observation: NodeObservation) => void)[] = [];
+
+  // A result's way.
+  const cosigner = new Cosigner(options.chain, {
+    ...deps,
+    inbox,
+    isOwnTally,
+    signer: deps.certifier,
+    journal: deps.outcomes,
+    spentValue: (txId) => retired?.spentValue(txId),
+    onSigned: (txIds, settleMs): void => intake.noteSigned(txIds, settleMs),
+  });
+  const confirmations = new Confirmations(options.chain, {
+    ...deps,
+    charters: deps.sets,
+    events: retired?.events,
+    isAborted: (txId) => cosigner.isAborted(txId),
+    onConfirmed,
+  });
+  const courier = delivery?.createCourier({
+    charters: deps.charters,
+    outcomes: delivery.log.outcomes,
+    requests: delivery.log.requests,
+    isPresent: (peer) => delivery.log.isOnline(peer),
+    watchResult: (txId) => void confirmations.look(txId, WITHOUT_WAITING),
+    onHead: () => confirmations.onHead(),
+  });
+  delivery?.log.onDecided(() => courier?.wake());
+  inbox.listen?.(cosigner);
+
+  // A vote's way.
+  const host: OrderingHost = {
+    charters: chartersOf(deps),
+    observe: (listener) => void observers.push(listener),
+    standingOf: (snapshot) => confirmations.standingOf(snapshot),
+    lookAtContract: (txId, call) => confirmations.look(txId, call),
+    noteGaps: () => deps.journal.noteGaps(),
+  };
   const publishing = { nodeId, ...options.publisher };
   const hooks: RecorderHooks = {
     metrics: deps.metrics,
     onConflict: (first, second): void => accusations.conflict(first, second),
     onRefused,
   };
-  const pipeline = deps.wireRecorder(hooks);
+  const pipeline = ordering.wire(host, hooks);
   const accusations = new Accusations({
     ...deps,
     journal: deps.accusations,
     record: (vote) => pipeline.record(vote),
   });
-  const timed = { ...deps, pipeline: { judgeDeadline: deps.onOverdue } };
+  const timed = { ...deps, pipeline: { judgeDeadline: onOverdue } };
   const lone = new LoneTransactions({ ...deps, pipeline });
   const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
   const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
-  const intake = new Intake(nodeId, { ...deps, lone, publisher });
+  const backlogProblem = (): string | null => ordering.backlogProblem?.() ?? null;
+  const intake = new Intake(nodeId, { ...deps, lone, publisher, backlogProblem });
   const admission = new Admission({
     ...deps,
     lone,
@@ -71,7 +138,30 @@ export function wireNode(options: WiringOptions, deps: Dependencies) {
     onBadSignature: (entry) => accusations.badSignature(entry),
     onRefusedVote: (vote) => accusations.refused(vote),
   });
-  return { intake, publisher, admission, lone, pipeline, deadlines, accusations };
+  const votes = { intake, publisher, admission, lone, pipeline, deadlines, accusations };
+  return { ...votes, cosigner, confirmations, courier, onChanges, report };
+
+  /** A revision is in the view. */
+  function onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
+    for (const step of [pipeline, publisher, admission, deadlines, lone]) step.onView(touched);
+    cosigner.onChanges(set, touched);
+    confirmations.onView(touched);
+  }
+
+  /** Tells the ordering what this node has found out. */
+  function report(observation: NodeObservation): void {
+    for (const listener of observers) listener(observation);
+  }
+
+  function onOverdue(txId: TxId, sinceMs: number): void {
+    report({ kind: "overdue", txId, sinceMs });
+  }
+
+  function onConfirmed(txIds: ReadonlySet<TxId>, block: bigint): void {
+    cosigner.recorded([...txIds], block);
+    report({ kind: "confirmed", txIds });
+    deps.onConfirmed(txIds);
+  }
 
   function onOwnVote(vote: VerifiedVote): Promise<CastOutcome> {
     if (!lone.take(vote)) return Promise.resolve({ kind: "QUOTA" });
@@ -87,4 +177,12 @@ export function wireNode(options: WiringOptions, deps: Dependencies) {
     receipts.refuse(refusalByRules(vote, code));
     if (code !== "EQUIVOCATION") accusations.refused(vote);
   }
+}
+
+function chartersOf({ charters, config }: Dependencies): NodeCharters {
+  return {
+    verified: () => config().signed,
+    counting: () => charters.counting(),
+    closedAt: (epoch) => charters.closedAt(epoch),
+  };
 }

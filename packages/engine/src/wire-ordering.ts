@@ -1,5 +1,6 @@
 import type { ClusterId, NodeId } from "@quorate/core";
 import type {
+  Courier,
   Lifecycle,
   MetricsFactory,
   NodeFeed,
@@ -8,6 +9,8 @@ import type {
   SignatureAnswers,
   TallyStore,
 } from "@quorate/ports";
+import type { BatchInbox, LogPorts, OrderedTally } from "@quorate/ports/internal";
+import type { CourierPorts } from "./delivery/node-courier.ts";
 import {
   withVerifiedReads,
   withVerifiedViolations,
@@ -15,7 +18,7 @@ import {
 import type { ConfirmationOptions } from "./trustee/outcomes/confirmations.ts";
 import { EtcdOrdering, type EtcdOrderingDependencies } from "./etcd/etcd-ordering.ts";
 import { Witness, type WitnessDependencies, type WitnessPorts } from "./etcd/witness.ts";
-import { type Order, withReleasedCalls } from "./released-order.ts";
+import { type Lent, type Order, withReleasedCalls } from "./released-order.ts";
 import { RetiredIds, type RetiredIdsDependencies } from "./etcd/retirement/retired-ids.ts";
 import type { SpentPorts } from "./etcd/retirement/spent-keys.ts";
 import type { NodeMetrics } from "./shared/monitoring/metrics.ts";
@@ -35,13 +38,20 @@ interface EtcdPorts {
   readonly spent?: SpentPorts | undefined;
 }
 
-/** An ordering that computes its tally in this process: the trustees' log. */
-interface LogPorts {
+/** The trustees' log, and the courier that this node runs for it. */
+export interface OwnLogPorts {
+  readonly log: LogPorts;
+  readonly store: OrderedTally;
+  readonly createCourier: (ports: CourierPorts) => Courier;
+}
+
+/** Another program's ordering that computes its tally in this process, and delivers its results. */
+interface ReleasedPorts {
   readonly order: Order;
   readonly store: NodeStore | (NodeTally & Partial<Lifecycle>);
 }
 
-export type OrderingPorts = EtcdPorts | LogPorts;
+export type OrderingPorts = EtcdPorts | ReleasedPorts;
 
 export interface OrderingOptions {
   readonly clusterId: ClusterId;
@@ -54,28 +64,42 @@ export interface OrderingOptions {
 type Shared = Omit<
   EtcdOrderingDependencies & RetiredIdsDependencies & WitnessDependencies,
   "store" | "metrics" | keyof SpentPorts | keyof WitnessPorts
-> & { readonly metrics: MetricsFactory; readonly nodeMetrics: NodeMetrics };
+> & { readonly metrics: MetricsFactory; readonly nodeMetrics: NodeMetrics; readonly lent: Lent };
 
 export interface WiredOrdering {
   readonly ordering: Ordering;
   readonly feed: NodeFeed;
   /** The tally, without forged violations. A retired id looks archived in it. */
-  readonly store: NodeTally & Partial<Lifecycle>;
+  readonly store: OrderedTally & Partial<Lifecycle>;
+  readonly inbox: BatchInbox;
+  /** Absent where another party delivers the results. */
+  readonly delivery?: OwnLogPorts;
   /** No other party can write the tally. */
   readonly isOwnTally: boolean;
   readonly retired?: RetiredIds | undefined;
   readonly witness?: Witness | undefined;
 }
 
-/** The only place in the engine that knows which ordering a node has. */
+/** Gives either ordering the shape that `wireNode` connects. */
 export function wireOrdering(
   options: OrderingOptions,
-  ports: OrderingPorts,
+  ports: OrderingPorts | OwnLogPorts,
   shared: Shared,
 ): WiredOrdering {
-  if (ports.order === undefined) return wireEtcd(options, ports, shared);
-  const store = withVerifiedReads(withLists(ports.store), shared.config, shared.verify);
-  return { ordering: withReleasedCalls(ports.order, store), feed: store, store, isOwnTally: true };
+  if ("createCourier" in ports) return wireLog(ports, shared);
+  return ports.order === undefined ? wireEtcd(options, ports, shared) : wireReleased(ports, shared);
+}
+
+function wireLog(ports: OwnLogPorts, { config, verify }: Shared): WiredOrdering {
+  const { ordering, inbox } = ports.log;
+  const store = withVerifiedReads(ports.store, config, verify);
+  return { ordering, feed: store, store, inbox, delivery: ports, isOwnTally: true };
+}
+
+function wireReleased(ports: ReleasedPorts, { config, verify, lent }: Shared): WiredOrdering {
+  const store = withVerifiedReads(withLists(ports.store), config, verify);
+  const ordering = withReleasedCalls(ports.order, store, lent);
+  return { ordering, feed: store, store, inbox: store, isOwnTally: true };
 }
 
 function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): WiredOrdering {
@@ -96,5 +120,5 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
     { nodeId, ...pipeline },
     { ...shared, store, metrics: shared.nodeMetrics },
   );
-  return { ordering, feed: ordering, store, isOwnTally: false, retired, witness };
+  return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, retired, witness };
 }

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { openKey } from "@quorate/chain-evm";
 import type { Recover } from "@quorate/core";
-import { NodeCourier, type TrustedCharters, type TrusteeNode } from "@quorate/engine";
-import type { TrusteesLog } from "@quorate/ordering";
-import type { Chain, ChainSigner, Clock, Logger, MetricsFactory } from "@quorate/ports";
+import { NodeCourier } from "@quorate/engine";
+import type { CourierPorts } from "@quorate/engine/internal";
+import type { Chain, ChainSigner, Clock, Courier, Logger, MetricsFactory } from "@quorate/ports";
 import {
   type NodeSettings,
   nodeSenderOf,
@@ -19,15 +19,16 @@ export interface CourierParts {
   readonly metrics: MetricsFactory;
   readonly chain: Chain;
   readonly recover: Recover;
-  readonly charters: TrustedCharters;
-  readonly node: TrusteeNode;
   /** The trustee's EVM key. It pays unless the settings name another. */
   readonly trusteeKey: ChainSigner;
 }
 
-/** Gives the trustees' log the engine's certifier and sender. @throws KeyError */
-export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: CourierParts): void {
-  const { clock, node, trusteeKey } = parts;
+/** The engine's certifier and sender, with this trustee's paying key and its `sender.db`. @throws KeyError */
+export function composeCourier(
+  settings: NodeSettings,
+  parts: CourierParts,
+): (ports: CourierPorts) => Courier {
+  const { clock, trusteeKey } = parts;
   const file = join(settings.consensus.directory, "sender.db");
   const payerKey = payerKeySourceOf(settings);
   const payer = payerKey && openKey(payerKey, parts);
@@ -39,19 +40,12 @@ export function attachCourier(log: TrusteesLog, settings: NodeSettings, parts: C
     delivers: settings.consensus.delivers,
     resetAdvice: `stop the node, move ${file} and its -wal file aside, and start it again`,
   };
-  const withoutWaiting = { signal: AbortSignal.abort() };
-  log.deliverer.attach(
-    (outcomes, requests) =>
-      new NodeCourier(options, {
-        ...parts,
-        outcomes,
-        requests,
-        signer: payer?.signer ?? trusteeKey,
-        probeSigner: payer?.probe,
-        openStore: () => openSenderStore(file, clock),
-        isPresent: (peerId) => log.store.isOnline(peerId),
-        watchResult: (txId) => void node.lookAtContract(txId, withoutWaiting),
-        onHead: () => node.noteHead(),
-      }),
-  );
+  return (ports) =>
+    new NodeCourier(options, {
+      ...parts,
+      ...ports,
+      signer: payer?.signer ?? trusteeKey,
+      probeSigner: payer?.probe,
+      openStore: () => openSenderStore(file, clock),
+    });
 }

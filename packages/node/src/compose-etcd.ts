@@ -25,8 +25,9 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   const index = createSpentIndex(spentIndexPathOf(settings.journalFile), {
     cluster: settings.charter,
   });
+  const own = { store, accusations: parts.accusations };
   return {
-    ports: { ...parts.portsOf(store), ledger, spent: { index, mark: store } },
+    ports: { ...(parts.wrap?.(own) ?? own), ledger, spent: { index, mark: store } },
     requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),
     ledgerOf: ({ witness }) =>
       ledger && { files: ledger.files, store, onDamage: (error) => witness?.noteDamage(error) },

@@ -2,10 +2,11 @@ import { createRecordFinder, recoverSigner } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { logMetrics, recoverOnce } from "@quorate/engine";
-import { TrusteesLog } from "@quorate/ordering";
+import { withLists } from "@quorate/engine/internal";
+import { LogOrdering, withReleasedMethods } from "@quorate/ordering/internal";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 import { composeAnchoring } from "./compose-anchors.ts";
-import { attachCourier } from "./compose-courier.ts";
+import { composeCourier } from "./compose-courier.ts";
 import type { ComposedOrder, OrderParts } from "./composed-order.ts";
 
 /** The trustees order the votes, deliver results and keep the ledger. @throws SettingFileError */
@@ -16,25 +17,24 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   // The log and the courier check the same signatures.
   const recover = recoverOnce(recoverSigner);
   const keys = { self: gossip.localPeerId, recover, signerOf: createVoteSigner };
-  const delivery = { domain: chain.domain, send: null, turnMs };
+  const delivery = { domain: chain.domain, turnMs };
   const findRecords = createRecordFinder(
     { ...settings.chain, clusterId: settings.clusterId },
     parts,
   );
   const reports = { findRecords, anchoring: composeAnchoring(settings, parts) };
-  const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery, ...reports });
+  const log = new LogOrdering({ ...parts, ...place, ...keys, ...delivery, ...reports });
   const { store, deliverer } = log;
+  const createCourier = composeCourier(settings, { ...parts, recover, trusteeKey: parts.payer });
   logMetrics(parts.metrics, () => {
     const status = log.status();
     return status && { ...status, oldestClaimMs: deliverer.oldestClaimMs };
   });
   return {
     logStatus: () => log.status(),
-    ports: { ...parts.portsOf(store), order: log },
+    ports: { ...portsOf(log, parts), createCourier },
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),
-    attach: (node, charters) =>
-      attachCourier(log, settings, { ...parts, node, charters, recover, trusteeKey: parts.payer }),
     findRecords,
     ledgerOf: () => ({
       files: store.state.ledger,
@@ -44,6 +44,14 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
     folders: { blocks: directory },
     close: () => store.close(),
   };
+}
+
+/** A caller's decorators get a store like etcd's, through which all batches and answers pass. */
+function portsOf(log: LogOrdering, { accusations, wrap }: OrderParts) {
+  if (wrap === undefined) return { log: log.ports, store: log.store, accusations };
+  const wrapped = wrap({ store: withReleasedMethods(log.store, log.exchange), accusations });
+  const store = withLists(wrapped.store);
+  return { log: { ...log.ports, inbox: store }, store, accusations: wrapped.accusations };
 }
 
 function peersOf({ consensus }: NodeSettings): ReadonlyMap<PeerId, readonly string[]> {

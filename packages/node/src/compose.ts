@@ -77,7 +77,7 @@ export type { NodePorts };
 export function composeNode(
   settings: NodeSettings,
   version: string,
-  wrap = (ports: NodePorts<OwnStore>): NodePorts => ports,
+  wrap?: (ports: NodePorts<OwnStore>) => NodePorts,
 ): App {
   const { clusterId, nodeId, api } = settings;
   const submitter = linkOf(settings);
@@ -121,7 +121,8 @@ export function composeNode(
     gossip,
     certifier,
     payer: evmKey.signer,
-    portsOf: (store) => wrap({ store, accusations }),
+    accusations,
+    wrap,
   });
   const { ports } = order;
   const charters = new TrustedCharters(
@@ -169,7 +170,6 @@ export function composeNode(
       tracer: tracing.tracer,
     },
   );
-  order.attach?.(node, charters);
   const tasks = new Tasks({ logger, onFatal: fatal.resolve });
   const watching = tasks.untilStopped;
   const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());

@@ -1,5 +1,6 @@
 import type { Certificate, TxId, Verify } from "@quorate/core";
-import type { NodeStore, OrderingPorts, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
+import type { OwnLogPorts } from "@quorate/engine/internal";
 import type { addLedgerRoutes } from "@quorate/ledger-io";
 import type {
   AccusationJournal,
@@ -41,19 +42,18 @@ export interface OrderParts {
   readonly certifier: TrusteeSigner;
   readonly payer: ChainSigner;
   readonly gossip: Gossip & { readonly link: PeerLink };
-  /** Adds the accusation journal, and the decorators of `composeNode`'s caller. */
-  readonly portsOf: (store: OwnStore) => NodePorts;
+  readonly accusations: AccusationJournal;
+  /** The decorators of `composeNode`'s caller. A node's own program has none. */
+  readonly wrap: ((ports: NodePorts<OwnStore>) => NodePorts) | undefined;
 }
 
 /** All of a node's composition that depends on the setting `order`. */
 export interface ComposedOrder {
-  readonly ports: OrderingPorts & NodePorts<CharterStore>;
+  readonly ports: (OrderingPorts | OwnLogPorts) & NodePorts<CharterStore>;
   /** Asks for abort certificates that this node has missed. */
   readonly requestAborts: (txIds: readonly TxId[], options: Options) => Promise<void>;
   /** Has the trustees sign an id's outcome. Absent where the submitter keeps the certificates. */
   readonly certify?: (txId: TxId, options: Options) => Promise<Certificate | null>;
-  /** Adds the parts that need the node. It is called before the node starts. */
-  readonly attach?: (node: TrusteeNode, charters: TrustedCharters) => void;
   /** Absent where the tally names each result's chain transaction. */
   readonly findRecords?: FindRecords;
   /** Absent with etcd. It gives null until the log is loaded. */

@@ -1,7 +1,8 @@
 import type { Charter, PeerId, Receipt } from "@quorate/core";
-import type { Change, ChangeSet, NodeTally, SignatureAnswers } from "@quorate/ports";
+import type { Change, ChangeSet } from "@quorate/ports";
+import type { OrderedTally } from "@quorate/ports/internal";
 import { News } from "@quorate/runtime";
-import { LogReader, refused } from "./log-reader.ts";
+import { LogFiles, refused } from "./log-files.ts";
 import type { Mempool } from "./mempool/mempool.ts";
 import type { LocalLog } from "./peers/local-log.ts";
 import { Roster, type RosterDependencies } from "./peers/roster.ts";
@@ -12,7 +13,6 @@ import type { TallyDependencies } from "./replicated/tally-state.ts";
 
 export interface LogStoreDependencies extends TallyDependencies, RosterDependencies {
   readonly storage?: LogStorage | undefined;
-  readonly requests: () => SignatureAnswers;
   /** There is none until the node has started. */
   readonly mempool: () => Mempool | undefined;
 }
@@ -23,7 +23,7 @@ const RECEIPTS_MAX = 10_000;
  * The log's tally, as its node reads it. A revision is a number of this process: one for each
  * block, and one for each piece of news from beside the log. The newest receipts are kept in memory.
  */
-export class LogStore extends LogReader implements LocalLog, NodeTally {
+export class LogStore extends LogFiles implements LocalLog, OrderedTally {
   readonly tally: ReplicatedTally;
   readonly roster: Roster;
   readonly #deps: LogStoreDependencies;
@@ -59,7 +59,7 @@ export class LogStore extends LogReader implements LocalLog, NodeTally {
   }
 
   /** For the node's one watch. Nothing older is kept. */
-  watch: NodeTally["watch"] = async (after, onChanges, options) => {
+  watch: OrderedTally["watch"] = async (after, onChanges, options) => {
     while (options.signal?.aborted !== true) {
       const set = this.#unwatched.shift();
       if (set === undefined) await this.#news.next(options);
@@ -67,16 +67,12 @@ export class LogStore extends LogReader implements LocalLog, NodeTally {
     }
   };
 
-  answer: NodeTally["answer"] = (...reply) => this.#deps.requests().answer(...reply);
-
-  asked: NodeTally["asked"] = (options) => this.#deps.requests().asked(options);
-
-  recordViolation: NodeTally["recordViolation"] = (entry, options) =>
+  recordViolation: OrderedTally["recordViolation"] = (entry, options) =>
     this.#deps.mempool()?.accuse(entry, options) ??
     Promise.reject(refused("the log has not begun"));
 
   /** Under rules version 1 no block holds receipts, so they stay with this node. */
-  recordReceipts: NodeTally["recordReceipts"] = async (receipts) => {
+  recordReceipts: OrderedTally["recordReceipts"] = async (receipts) => {
     const reports = this.#deps.mempool()?.reports;
     if (reports?.isOn) reports.addReceipts(receipts);
     else this.#keepReceipts(receipts);
@@ -86,9 +82,9 @@ export class LogStore extends LogReader implements LocalLog, NodeTally {
     this.#receipts = [...receipts.toReversed(), ...this.#receipts].slice(0, RECEIPTS_MAX);
   }
 
-  readReceipts: NodeTally["readReceipts"] = async (limit) => this.#receipts.slice(0, limit);
+  readReceipts: OrderedTally["readReceipts"] = async (limit) => this.#receipts.slice(0, limit);
 
-  announce: NodeTally["announce"] = async (presence, _, options) => {
+  announce: OrderedTally["announce"] = async (presence, _, options) => {
     this.roster.announce(presence);
     await new News().next(options);
   };

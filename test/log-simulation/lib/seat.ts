@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { NodeCourier, overriding, TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { TrusteesLog } from "@quorate/ordering";
+import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryGossip,
   MemoryNetwork,
@@ -38,7 +38,6 @@ const COURIER = {
 };
 /** The folder of the log's files. The journals lie beside it. */
 export const BLOCKS = "blocks/";
-const NO_WAIT = { signal: AbortSignal.abort() };
 
 /** A trustee's machine. Its disk outlives the processes, each a real node with a real log and courier. */
 export class Seat {
@@ -134,6 +133,12 @@ export class Seat {
     writeFileSync(this.disk.path("outcomes"), `${this.#world.first.fingerprint}\n`);
   }
 
+  /** Builds the log, and the node's ports for it. */
+  composeLog(createCourier, dependencies) {
+    const log = new LogOrdering(dependencies);
+    return { log, ports: { log: log.ports, store: log.store, createCourier } };
+  }
+
   #build(process) {
     const world = this.#world;
     const { disk, identity } = this;
@@ -159,7 +164,14 @@ export class Seat {
     const gossip = new MemoryGossip(identity, network, { enter: (work) => process.enter(work) });
     process.onEnd(() => gossip.crash());
     const link = world.network.linkOf(this, process, gossip);
-    const log = new TrusteesLog({
+    const delivery = {
+      ...shared,
+      signer: memoryChainSigner(certifier.address),
+      openStore: () => openSenderStore(disk.path(`${BLOCKS}sender.db`), clock),
+    };
+    const options = { ...COURIER, batchMax: world.batchMax, clusterId, delivers: this.isHonest };
+    const createCourier = (ports) => new NodeCourier(options, { ...delivery, ...ports });
+    const { log, ports } = this.composeLog(createCourier, {
       ...shared,
       self: this.peerId,
       directory: disk.path(BLOCKS),
@@ -170,10 +182,9 @@ export class Seat {
       peers: new Map(world.charter.trustees.map(({ peerId }) => [peerId, []])),
       domain: chain.domain,
       signerOf: simVoteSigner,
-      send: null,
       turnMs: 2_000,
     });
-    const { store, deliverer } = log;
+    const { store } = log;
     const charters = new TrustedCharters(
       { clusterId, first, finality: FINALITY },
       { ...shared, store, addressOf: () => chain.contractAddress, file: this.#charterFile },
@@ -184,8 +195,7 @@ export class Seat {
       { ...NODE, clusterId, nodeId },
       {
         ...shared,
-        order: log,
-        store,
+        ...ports,
         charters,
         certifier,
         gossip,
@@ -196,19 +206,18 @@ export class Seat {
         onFatal: (error) => world.laws.threw(this, error),
       },
     );
-    const delivery = {
-      ...shared,
+    return {
+      process,
+      node,
+      log,
       charters,
-      signer: memoryChainSigner(certifier.address),
-      openStore: () => openSenderStore(disk.path(`${BLOCKS}sender.db`), clock),
-      isPresent: (peerId) => store.isOnline(peerId),
-      watchResult: (txId) => void node.lookAtContract(txId, NO_WAIT),
+      link,
+      gossip,
+      journal,
+      mempool: null,
+      onWire: [],
+      isUp: false,
     };
-    const options = { ...COURIER, batchMax: world.batchMax, clusterId, delivers: this.isHonest };
-    deliverer.attach(
-      (outcomes, requests) => new NodeCourier(options, { ...delivery, outcomes, requests }),
-    );
-    return { process, node, log, link, gossip, journal, mempool: null, onWire: [], isUp: false };
   }
 
   #logger() {

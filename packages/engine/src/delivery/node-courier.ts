@@ -37,20 +37,25 @@ export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
   readonly resetAdvice: string;
 }
 
-export interface NodeCourierDependencies
-  extends SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer" | "charters"> {
-  readonly metrics: MetricsFactory;
+/** What the log and the node give their courier. */
+export interface CourierPorts extends SubmitterUses<"charters"> {
   readonly outcomes: OpenOutcomes;
   readonly requests: SignatureRequests;
-  /** Called again for as long as it throws. Votes go on meanwhile. */
-  readonly openStore: () => OwnSenderStore;
   readonly isPresent: (peerId: PeerId) => boolean;
   /** Makes the node watch the contract for this result. */
   readonly watchResult: (txId: TxId) => void;
-  /** Rejects unless the paying key can sign now. */
-  readonly probeSigner?: ((options: Options) => Promise<void>) | undefined;
   /** Told of each new block. */
   readonly onHead?: () => void;
+}
+
+export interface NodeCourierDependencies
+  extends CourierPorts,
+    SubmitterUses<"clock" | "logger" | "recover" | "chain" | "signer"> {
+  readonly metrics: MetricsFactory;
+  /** Called again for as long as it throws. Votes go on meanwhile. */
+  readonly openStore: () => OwnSenderStore;
+  /** Rejects unless the paying key can sign now. */
+  readonly probeSigner?: ((options: Options) => Promise<void>) | undefined;
 }
 
 /** Between two looks for due outcomes, while any is open. */

@@ -1,21 +1,15 @@
 import type { Batch, Certificate, TxId } from "@quorate/core";
-import type {
-  Change,
-  Courier,
-  CourierCheck,
-  Logger,
-  OpenOutcomes,
-  SignatureRequests,
-} from "@quorate/ports";
-import { Problems, type Options } from "@quorate/runtime";
-import { CallbackCourier, type CallbackCourierDependencies } from "./callback-courier.ts";
+import type { Change, OpenOutcomes } from "@quorate/ports";
+import type { Options } from "@quorate/runtime";
+import { untilAborted } from "@quorate/runtime/internal";
 import type { Tx } from "../replicated/state.ts";
 import type { LocalLog } from "../peers/local-log.ts";
+import type { Exchange } from "./exchange.ts";
 import { Turns, type TurnsDependencies } from "./turns.ts";
 import { UnverifiedResults } from "./unverified-results.ts";
 
-export interface DelivererDependencies extends TurnsDependencies, CallbackCourierDependencies {
-  readonly logger: Logger;
+export interface DelivererDependencies extends TurnsDependencies {
+  readonly exchange: Exchange;
   readonly store: LocalLog;
 }
 
@@ -26,26 +20,26 @@ export const BACKLOG = {
   page: 1_000,
 };
 
-/** Hands the log's outcomes to a courier when this trustee's turn comes. */
+/** Keeps the log's outcomes until they are delivered, and offers each when this trustee's turn comes. */
 export class Deliverer {
-  /** Of the default courier. An attached one reports through `checks`. */
-  readonly problems: Problems;
   readonly #deps: DelivererDependencies;
   readonly #turns: Turns;
   readonly #unverified: UnverifiedResults;
-  #courier: Courier;
+  #onDecided = (): void => {};
 
   constructor(dependencies: DelivererDependencies) {
     this.#deps = dependencies;
-    this.problems = new Problems(dependencies);
     this.#turns = new Turns(dependencies);
     this.#unverified = new UnverifiedResults(dependencies.store.blocks);
-    this.#courier = new CallbackCourier(this.#turns, this.problems, dependencies);
   }
 
-  /** Replaces the default courier. Call it before `run`. */
-  attach(create: (outcomes: OpenOutcomes, requests: SignatureRequests) => Courier): void {
-    this.#courier = create(this.#turns, this.#deps.exchange);
+  get outcomes(): OpenOutcomes {
+    return this.#turns;
+  }
+
+  /** Replaces the listener, which is called when `outcomes` has a new one. */
+  onDecided(listener: () => void): void {
+    this.#onDecided = listener;
   }
 
   /** @param onFound told of each undelivered result that the state held at the start */
@@ -53,7 +47,8 @@ export class Deliverer {
     const { state } = this.#deps.store;
     for (const txId of this.#unverified.all) this.#turns.add("results", txId);
     for (const txId of state.withStatus("ABORTED_BYZANTINE")) this.#turns.add("aborts", txId);
-    await Promise.all([this.#readClaims(options, onFound), this.#courier.run(options)]);
+    await this.#readClaims(options, onFound);
+    await untilAborted(options);
   }
 
   /** The first page comes before any pause. The node works while the rest is read. */
@@ -72,7 +67,7 @@ export class Deliverer {
       if (last === undefined) break;
       await clock.sleep(0);
     }
-    this.#courier.wake();
+    this.#onDecided();
   }
 
   /** Why the node should open no more ids; null while the backlog is within its bound. */
@@ -89,10 +84,6 @@ export class Deliverer {
     return this.#turns.oldestResultMs;
   }
 
-  checks(): readonly CourierCheck[] {
-    return this.#courier.checks();
-  }
-
   onChanges(changes: readonly Change[]): void {
     for (const change of changes)
       if (change.kind === "decision" && change.decision !== null)
@@ -103,7 +94,7 @@ export class Deliverer {
         this.#turns.removeResult(change.txId);
       // Without its votes no trustee would sign it.
       else if (change.kind === "archived") this.release([change.txId]);
-    if (changes.some(({ kind }) => kind === "decision")) this.#courier.wake();
+    if (changes.some(({ kind }) => kind === "decision")) this.#onDecided();
   }
 
   /** The log's word does not end a delivery. This node's own reading of the contract does. */

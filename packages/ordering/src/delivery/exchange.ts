@@ -15,13 +15,8 @@ import {
   signingDigest,
 } from "@quorate/core";
 import { News, type Options } from "@quorate/runtime";
-import type {
-  BatchSignatures,
-  Change,
-  Clock,
-  SignatureExchange,
-  SignatureRequests,
-} from "@quorate/ports";
+import type { BatchSignatures, Clock, SignatureExchange, SignatureRequests } from "@quorate/ports";
+import type { BatchInbox, BatchListener } from "@quorate/ports/internal";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { Tell } from "../peers/notes.ts";
 
@@ -29,7 +24,7 @@ export interface ExchangeDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly tell: Tell;
-  readonly store: Pick<LocalLog, "publish" | "tally">;
+  readonly store: Pick<LocalLog, "tally">;
   readonly recover: Recover;
   readonly domain: SigningDomain;
   /** From then on the cosigner gets no batch, and its answers are dropped. */
@@ -68,14 +63,19 @@ interface Request {
 }
 
 /** Any trustee may ask for signatures. Each node's cosigner judges the batch by its own tally, as it judges a submitter's. */
-export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, SignatureRequests {
+export class Exchange implements BatchInbox, SignatureRequests {
   readonly #deps: ExchangeDependencies;
   /** What others, or this node, have asked for, with this node's signature. */
   readonly #asked = new Map<Bytes32, Asked>();
   readonly #requests = new Set<Request>();
+  #listener: BatchListener | null = null;
 
   constructor(dependencies: ExchangeDependencies) {
     this.#deps = dependencies;
+  }
+
+  listen(listener: BatchListener): void {
+    this.#listener = listener;
   }
 
   /** @returns null if too few trustees have signed within five seconds */
@@ -146,20 +146,19 @@ export class Exchange implements Pick<SignatureExchange, "answer" | "asked">, Si
     const { store, recover, domain } = this.#deps;
     const id = batchIdOf(batch, store.tally.charter.clusterId);
     const asked = this.#asked.get(id) ?? { batch, askers: new Set(), own: null };
-    const changes: Change[] = this.#asked.has(id) ? [] : [{ kind: "batch", id, batch }];
+    const isNew = !this.#asked.has(id);
     this.#asked.set(id, asked);
     asked.askers.add(from);
+    if (isNew) this.#listener?.onAsked(id, batch);
     const others = [...this.#asked].filter(([other, one]) => other !== id && one.askers.has(from));
     for (const [old, { askers }] of others.slice(0, 1 - ASKED_MAX)) {
       askers.delete(from);
-      if (askers.size === 0 && this.#asked.delete(old))
-        changes.push({ kind: "batch", id: old, batch: null });
+      if (askers.size === 0 && this.#asked.delete(old)) this.#listener?.onWithdrawn(old);
     }
     for (const signature of signatures.slice(0, store.tally.charter.trustees.length)) {
       const signer = recover(signingDigest(id, domain), signature);
-      if (signer !== null) changes.push({ kind: "signature", batchId: id, signer, signature });
+      if (signer !== null) this.#listener?.onSignature(id, signer, signature);
     }
-    if (changes.length > 0) store.publish(changes);
     if (asked.own !== null && signatures.length === 0) this.#reply(from, id, asked.own);
   }
 

@@ -52,6 +52,14 @@ export interface Standing {
   readonly value: Value | null;
 }
 
+/** Of an id that this node has seen neither in the contract nor with a signed abort. */
+export function unverifiedStanding(
+  snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">,
+): Standing {
+  const { status } = withClaim(snapshot);
+  return { status: status === "CONFIRMED" ? "SUBMITTED" : status, final: false, value: null };
+}
+
 /** News of a confirmation is checked at once, but no more often than this: etcd's may be forged. */
 const NEWS_MS = 250;
 const WAIT_MS_MIN = 1_000;
@@ -122,8 +130,7 @@ export class Confirmations {
       return { status: "CONFIRMED", final: this.#options.endpoints > 1, value };
     if (this.#deps.isAborted(txId))
       return { status: "ABORTED_BYZANTINE", final: true, value: null };
-    const { status } = withClaim(snapshot);
-    return { status: status === "CONFIRMED" ? "SUBMITTED" : status, final: false, value: null };
+    return unverifiedStanding(snapshot);
   }
 
   /** Tells that the view moved. */

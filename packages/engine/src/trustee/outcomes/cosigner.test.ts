@@ -110,7 +110,18 @@ async function start(
   void charters.run((changed) => void (config = changed), scope);
   await journal.open();
   const problems = new Problems({ clock, logger: memoryLogger() });
-  const parts = { store, view, charters, signer, journal, clock, chain: reads, isOld, problems };
+  const parts = {
+    store,
+    inbox: store,
+    view,
+    charters,
+    signer,
+    journal,
+    clock,
+    chain: reads,
+    isOld,
+    problems,
+  };
   const cosigner = new Cosigner(
     { finality: FINALIZED, endpoints },
     { ...CLUSTER, ...unobserved(), ...parts, config: () => config },

@@ -31,11 +31,12 @@ import {
   type Outcome,
   type OutcomeEntry,
   type OutcomeJournal,
-  type SignatureExchange,
+  type SignatureAnswers,
   signDocument,
   type TallyFeed,
   type TrusteeSigner,
 } from "@quorate/ports";
+import type { BatchListener } from "@quorate/ports/internal";
 import { Job } from "@quorate/runtime";
 import { growingLru } from "../../shared/util/lru.ts";
 import type { NodeUses } from "../uses.ts";
@@ -55,8 +56,8 @@ export interface CosignerDependencies
   extends NodeUses<
     "clock" | "logger" | "problems" | "verify" | "recover" | "config" | "view" | "metrics"
   > {
-  readonly store: Pick<SignatureExchange, "answer" | "asked"> &
-    Pick<TallyFeed, "read" | "readViolations">;
+  readonly inbox: SignatureAnswers;
+  readonly store: Pick<TallyFeed, "read" | "readViolations">;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: TrusteeSigner;
@@ -102,7 +103,7 @@ const WAIT_MS_MAX = 10_000;
  * It signs one outcome for a transaction, for ever. What it signs is in its journal first. A batch is signed as a whole or not
  * at all, and what can't be signed yet binds it to nothing; it is looked at again when the view moves, and by the clock.
  */
-export class Cosigner {
+export class Cosigner implements BatchListener {
   readonly #options: CosignerOptions;
   readonly #deps: CosignerDependencies;
   readonly #asked = new Map<Bytes32, Asked>();
@@ -139,15 +140,24 @@ export class Cosigner {
     if (results.length > 0) journal.remove(results, this.#options.endpoints > 1 ? block : 0n);
   }
 
-  /** Tells of a revision that is in the view. */
+  onAsked(id: Bytes32, batch: Batch): void {
+    this.#take({ id, batch, signatures: new Map() });
+    if (this.#untilDueMs() === 0) this.#job.wake();
+  }
+
+  onWithdrawn(id: Bytes32): void {
+    this.#asked.delete(id);
+  }
+
+  /** Tells of a revision that is in the view. With etcd the batches are among its changes. */
   onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
     this.seen.onView(touched);
     for (const change of set.changes) {
       if (change.kind === "signature")
-        this.#noteSignature(change.batchId, change.signer, change.signature);
+        this.onSignature(change.batchId, change.signer, change.signature);
       else if (change.kind !== "batch") continue;
-      else if (change.batch === null) this.#asked.delete(change.id);
-      else this.#take({ id: change.id, batch: change.batch, signatures: new Map() });
+      else if (change.batch === null) this.onWithdrawn(change.id);
+      else this.onAsked(change.id, change.batch);
     }
     const waiting = this.#waiting();
     if (waiting.length === 0) return;
@@ -180,7 +190,7 @@ export class Cosigner {
       dueMs: 0,
       waitMs: WAIT_MS_MIN,
     });
-    for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
+    for (const [signer, signature] of signatures) this.onSignature(id, signer, signature);
   }
 
   #waiting(): readonly Asked[] {
@@ -195,10 +205,10 @@ export class Cosigner {
   }
 
   async #signDue(options: Call): Promise<void> {
-    const { store, clock, logger, metrics, problems } = this.#deps;
+    const { inbox, clock, logger, metrics, problems } = this.#deps;
     if (!this.#hasAll && this.#asked.size < LIMITS.askedBatchesMax) {
       // A batch that comes twice is one.
-      for (const asked of await store.asked(options)) this.#take(asked);
+      for (const asked of await inbox.asked(options)) this.#take(asked);
       this.#hasAll = this.#asked.size < LIMITS.askedBatchesMax;
     }
     for (const asked of this.#waiting()) {
@@ -270,7 +280,7 @@ export class Cosigner {
 
   /** @returns why it can't be signed now; null when it is */
   async #sign({ id, batch }: Asked, options: Call): Promise<string | null> {
-    const { charters, chain, signer, journal, store } = this.#deps;
+    const { charters, chain, signer, journal, inbox } = this.#deps;
     const old = txIdsOf(batch).find((txId) => this.#deps.isOld?.(txId));
     if (old !== undefined) return `${old} was used before the migration`;
     const counting = charters.counting();
@@ -294,7 +304,7 @@ export class Cosigner {
     // Also when nothing is new: what was put before may not be on disk yet, or never.
     await journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
     const signature = await signDocument(signer, document, chain.domain, options);
-    await store.answer(id, signer.address, signature, options);
+    await inbox.answer(id, signer.address, signature, options);
     const news = judged.value.map(({ txId }) => txId);
     if (batch.kind === "results") this.#deps.onSigned?.(news, charter.rules.settleMs);
     return null;
@@ -379,7 +389,7 @@ export class Cosigner {
     return new Map((await Promise.all(read)).map(({ snapshot }) => [snapshot.txId, snapshot]));
   }
 
-  #noteSignature(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {
+  onSignature(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {
     const { charters, chain, recover, journal, logger } = this.#deps;
     const asked = this.#asked.get(batchId);
     if (asked?.batch.kind !== "aborts" || asked.signers.has(signer)) return;

@@ -1,5 +1,6 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
-import type { AbortOptions, ListedTransaction, NodeTally } from "@quorate/ports";
+import type { AbortOptions, ListedTransaction } from "@quorate/ports";
+import type { OrderedTally } from "@quorate/ports/internal";
 import { eachAlone } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../../shared/evidence/muted.ts";
@@ -12,7 +13,7 @@ import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 interface Dependencies
   extends OwnVoteDependencies,
     NodeUses<"clock" | "problems" | "view" | "config"> {
-  readonly store: NodeTally;
+  readonly store: OrderedTally;
   /** A tally that only this node writes has every open id in its index. */
   readonly isOwnTally: boolean;
   readonly absences: Absences;

@@ -1,10 +1,10 @@
 import { emptySnapshot } from "@quorate/core";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { LogReader } from "./log-reader.ts";
+import { LogFiles } from "./log-files.ts";
 
 test("open ids are read by their index, and a list continues behind an archived id", async () => {
-  const reader = new LogReader(scratchFile("blocks"), true);
+  const reader = new LogFiles(scratchFile("blocks"), true);
   onTestFinished(() => reader.close());
   const { state } = reader;
   state.putHead({ height: 9 });
@@ -31,7 +31,7 @@ test("open ids are read by their index, and a list continues behind an archived 
 });
 
 test("a damaged row is named with its file and the remedy", () => {
-  const reader = new LogReader(scratchFile("blocks"), true);
+  const reader = new LogFiles(scratchFile("blocks"), true);
   onTestFinished(() => reader.close());
   reader.state.db.run("INSERT INTO file VALUES ('head', ?)", Uint8Array.of(1, 2, 3));
   expect(() => reader.state.head()).toThrow(/state\.db .*a row is damaged.*move it/);

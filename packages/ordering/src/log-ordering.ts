@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import { type Replica, restore } from "@quorate/consensus";
 import { assert, type Charter, type TxId, type Value } from "@quorate/core";
 import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
+import type { LogPorts } from "@quorate/ports/internal";
 import { checkOf, type Options, Problems, runTogether } from "@quorate/runtime";
 import { untilAborted } from "@quorate/runtime/internal";
 import { Deliverer, type DelivererDependencies } from "./delivery/deliverer.ts";
@@ -26,25 +27,18 @@ import type { SavedTimer } from "./mempool/clock-timers.ts";
 import { Mempool } from "./mempool/mempool.ts";
 import type { Tell } from "./peers/notes.ts";
 import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.ts";
-import {
-  hostOf,
-  RELEASED_RECORDER,
-  type ReleasedHost,
-  type ReleasedStore,
-  withReleasedMethods,
-} from "./released-log.ts";
 import { LogLedger, type LogLedgerDependencies } from "./reports/log-ledger.ts";
 import { Reporter, type ReportSources } from "./reports/reporter.ts";
 import { OwnSnapshots } from "./snapshots/own-snapshots.ts";
 import { SnapshotSync } from "./snapshots/snapshot-sync.ts";
 import type { LogStorage, StoredState } from "./storage/log-storage.ts";
 
-export interface LogDependencies
+export interface LogOrderingDependencies
   extends Omit<LogLedgerDependencies, "store" | "tell">,
     PeerNetworkDependencies,
     ReportSources,
-    Pick<StrandedClaimsDependencies, "expiryPatienceMs">,
-    Pick<DelivererDependencies, "chain" | "send" | "turnMs"> {
+    Pick<StrandedClaimsDependencies, "chain" | "expiryPatienceMs">,
+    Pick<DelivererDependencies, "turnMs"> {
   readonly directory: string;
   readonly first: Charter;
   /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
@@ -71,11 +65,11 @@ interface Wired extends LogParts {
  *
  * Clock, link, storage and randomness are all dependencies, so a seed can reproduce a run.
  */
-export class TrusteesLog implements Ordering {
-  readonly store: LogStore & ReleasedStore;
+export class LogOrdering implements Ordering {
+  readonly store: LogStore;
   readonly exchange: Exchange;
   readonly deliverer: Deliverer;
-  readonly #deps: LogDependencies & {
+  readonly #deps: LogOrderingDependencies & {
     readonly store: LogStore;
     readonly tell: Tell;
     readonly problems: Problems;
@@ -85,20 +79,18 @@ export class TrusteesLog implements Ordering {
   readonly #divergence: Divergence;
   readonly #parts: { loaded?: LoadedParts; wired?: Wired } = {};
 
-  constructor(dependencies: LogDependencies) {
+  constructor(dependencies: LogOrderingDependencies) {
     const { directory, first, gossip, yieldTurn = () => setImmediate() } = dependencies;
     this.#network = new PeerNetwork(dependencies);
     const tell: Tell = (to, note, everywhere) => {
       if (!this.hasDiverged) this.#network.send(to, JSON.stringify(note), everywhere);
     };
-    const store = new LogStore(directory, first, {
+    this.store = new LogStore(directory, first, {
       ...dependencies,
       tell,
       link: gossip.link,
       mempool: () => this.#parts.wired?.mempool,
-      requests: () => this.exchange,
     });
-    this.store = withReleasedMethods(store);
     const { problems = new Problems(dependencies) } = dependencies;
     this.#deps = { ...dependencies, problems, tell, yieldTurn, store: this.store };
     this.#divergence = new Divergence(this.#deps);
@@ -109,6 +101,18 @@ export class TrusteesLog implements Ordering {
     });
     const isDone = (txId: TxId): boolean => this.#standingOf(txId).status !== null;
     this.deliverer = new Deliverer({ ...this.#deps, exchange: this.exchange, isDone });
+  }
+
+  get ports(): LogPorts {
+    const { store, exchange, deliverer } = this;
+    return {
+      ordering: this,
+      outcomes: deliverer.outcomes,
+      onDecided: (listener) => deliverer.onDecided(listener),
+      requests: exchange,
+      inbox: exchange,
+      isOnline: (peer) => store.isOnline(peer),
+    };
   }
 
   /** From `load` on. */
@@ -155,19 +159,14 @@ export class TrusteesLog implements Ordering {
     this.#parts.loaded = { ledger, own, gate, driver };
   }
 
-  wire(
-    host: OrderingHost | ReleasedHost,
-    hooks: RecorderHooks,
-  ): Mempool & typeof RELEASED_RECORDER {
-    const node = hostOf(host, this.store);
+  wire(node: OrderingHost, hooks: RecorderHooks): Mempool {
     const onWork = (): void => {
       this.#loaded.driver.requestTick();
       this.#parts.wired?.events.wake();
     };
     const [dayTimers] = this.store.blocks.notes<SavedTimer[]>("day-timers");
-    // A node of release 0.1.0 tells of no charters.
-    let nodeEpoch = "observe" in host ? node.charters.verified().length : Infinity;
-    const isNodeBehind = (): boolean => nodeEpoch < this.store.tally.charter.epoch;
+    const isNodeBehind = (): boolean =>
+      node.charters.verified().length < this.store.tally.charter.epoch;
     const mempool = new Mempool({ ...this.#deps, ...hooks, dayTimers, isNodeBehind, onWork });
     const shared = { ...this.#deps, charters: node.charters, exchange: this.exchange };
     const replica = (): Replica => this.#loaded.driver.replica;
@@ -205,12 +204,11 @@ export class TrusteesLog implements Ordering {
     node.observe((seen) => {
       if (seen.kind === "confirmed") this.#onRecorded(seen.txIds);
       else if (seen.kind === "charters") {
-        nodeEpoch = seen.config.set.epoch;
         handover.review();
         mempool.onView();
       }
     });
-    return Object.assign(mempool, RELEASED_RECORDER);
+    return mempool;
   }
 
   /** Rejects when the disk fails. A node that can't keep its journal must end. */
@@ -262,11 +260,7 @@ export class TrusteesLog implements Ordering {
       });
     const ledger = this.ledger.health.check();
     const log = checkOf("log", problem, `block ${tally.head.height} is final`);
-    return [
-      log,
-      ...this.deliverer.checks(),
-      this.#parts.wired?.reporter.withAnchors(ledger) ?? ledger,
-    ];
+    return [log, this.#parts.wired?.reporter.withAnchors(ledger) ?? ledger];
   }
 
   /** Null before `load`. */

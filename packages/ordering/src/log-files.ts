@@ -9,7 +9,6 @@ import {
   type TallyReader,
   type TransactionsPage,
 } from "@quorate/ports";
-import { RELEASED_READER } from "./released-log.ts";
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { type Offered, PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
@@ -25,11 +24,9 @@ export const refused = (message: string) =>
  * The tally as a node's own files have it. A command beside the node reads it too, a second late,
  * and leaves proposals there for the node to pass on.
  */
-export class LogReader implements CharterStore, CharterProposals {
+export class LogFiles implements CharterStore, CharterProposals {
   readonly blocks: BlockLog;
   readonly state: StateStore;
-  restoreCharters = RELEASED_READER.restoreCharters;
-  advanceCharter = RELEASED_READER.advanceCharter;
 
   /** @param storage the log's folder, or stores that are open */
   constructor(storage: string | LogStorage, isOwner = false) {

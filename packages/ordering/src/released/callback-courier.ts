@@ -1,7 +1,7 @@
 import { type Batch, type Charter, LIMITS, type ResultCertificate, txIdsOf } from "@quorate/core";
 import type { Chain, Clock, Courier, CourierCheck, OpenOutcomes } from "@quorate/ports";
 import { Job, type Problems, runTogether, type Options } from "@quorate/runtime";
-import type { Exchange } from "./exchange.ts";
+import type { Exchange } from "../delivery/exchange.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 
 type Send = (certificate: ResultCertificate, charter: Charter, call: Options) => Promise<unknown>;

@@ -1,0 +1,2 @@
+export { LogOrdering } from "./log-ordering.ts";
+export { withReleasedMethods } from "./released/released-store.ts";
