@@ -1,7 +1,7 @@
 import type { SenderLease } from "@quorate/ports";
 import { AbortReview, type AbortReviewDependencies } from "./submitter/claims/abort-review.ts";
 import {
-  Certifier,
+  BatchCertifier,
   type CertifierDependencies,
   type CertifierOptions,
 } from "./delivery/certifying/certifier.ts";
@@ -56,7 +56,7 @@ export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: 
     },
   });
   const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });
-  const certifier: Certifier = new Certifier(lease, options.certifier, {
+  const certifier: BatchCertifier = new BatchCertifier(lease, options.certifier, {
     ...deps,
     onCertified: () => sender.resume(),
     onRecorded: (txIds) => sender.noteRecorded(txIds),

@@ -12,6 +12,14 @@ import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/cryp
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
+import {
+  addEventRoute,
+  addStaticPage,
+  createEventFeed,
+  createOpsServer,
+  roleOfToken,
+  tokensOf,
+} from "@quorate/http";
 import { addLedgerRoutes } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import { type AccusationJournal, httpOrigin, isRemoteSigner } from "@quorate/ports";
@@ -30,17 +38,11 @@ import {
   weiOfGwei,
 } from "@quorate/settings";
 import {
-  addEventRoute,
-  addStaticPage,
-  createEventFeed,
   createLogger,
   createMetrics,
-  createOpsServer,
   createTracing,
   diskOf,
-  roleOfToken,
   systemClock,
-  tokensOf,
   watchDisks,
   watchStorageGrowth,
 } from "@quorate/telemetry";

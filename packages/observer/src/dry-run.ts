@@ -6,14 +6,14 @@ import { Doubt } from "./errors.ts";
 import { OBSERVER_LIMITS } from "./limits.ts";
 import { eventsOf } from "./source/events-of.ts";
 import type { SourceEvent } from "./state.ts";
-import { readStanding, readStatus, type Standing } from "./voting/standing.ts";
+import { readStanding, readStatus, type IdStanding } from "./voting/standing.ts";
 
 /** An event, and how its newest attempt stands. */
 export interface Finding extends SourceEvent, ObservedLog {
   readonly attempt: number;
   readonly txId: string;
   /** `conflict`: the cluster has decided another hash. */
-  readonly standing: Standing["kind"] | "conflict";
+  readonly standing: IdStanding["kind"] | "conflict";
 }
 
 export interface DryRunPage {

@@ -29,7 +29,7 @@ interface Named {
 }
 
 /** What an endpoint named last, and where each other one was when it first did. */
-interface Standing {
+interface HeadStanding {
   readonly hash: Hex;
   readonly others: Map<EndpointIndex, bigint>;
 }
@@ -37,7 +37,7 @@ interface Standing {
 export function createHeadWatch(pool: EndpointPool) {
   const underWay = new Map<EndpointIndex, Promise<Reply<BlockRef>>>();
   const heads = new Map<EndpointIndex, BlockRef>();
-  const standings = new Map<EndpointIndex, Standing>();
+  const standings = new Map<EndpointIndex, HeadStanding>();
 
   // Until its answer is heard none is asked again: a silent one would gather a request per look, and a slow one
   // would never be heard.

@@ -14,7 +14,11 @@ import {
 } from "@quorate/ports";
 import { Job, Problems, type Running, runTogether, untilDone } from "@quorate/runtime";
 import { BatchSize } from "./certifying/batch-size.ts";
-import { Certifier, type CertifierOptions, type CertifierQueue } from "./certifying/certifier.ts";
+import {
+  BatchCertifier,
+  type CertifierOptions,
+  type CertifierQueue,
+} from "./certifying/certifier.ts";
 import type { SubmitterUses } from "./uses.ts";
 import type { Options } from "../shared/uses.ts";
 import { leadAccount, refreshAccount } from "./sending/account.ts";
@@ -178,7 +182,7 @@ export class NodeCourier implements Courier {
     const exchange = new RequestedBatches(clusterId, requests, (id, signatures) =>
       certifier.noteSignatures(id, signatures),
     );
-    const certifier: Certifier = new Certifier(lease, this.#options, {
+    const certifier: BatchCertifier = new BatchCertifier(lease, this.#options, {
       ...shared,
       exchange,
       submissions: certifierQueue(submissions, outcomes),

@@ -22,9 +22,9 @@ import {
   valueBitsOf,
 } from "@quorate/core";
 import { everyCharter, type Standing, type TrusteeNode } from "@quorate/engine";
+import { type Handler, type OpsServer, serve } from "@quorate/http";
 import type { FindRecords, TallyReader } from "@quorate/ports";
 import { describeOldId } from "@quorate/precharter/old-ids";
-import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { provenVotes } from "./proven-votes.ts";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, withReceipt } from "./local-refusal.ts";

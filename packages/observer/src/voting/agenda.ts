@@ -3,13 +3,13 @@ import { attemptIdOf } from "@quorate/chain-evm";
 import type { Clock } from "@quorate/ports";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { OpenEvent, SourceEvent } from "../state.ts";
-import type { Standing } from "./standing.ts";
+import type { IdStanding } from "./standing.ts";
 
 /** An open event, with what is known of its present attempt. */
 export interface Entry extends OpenEvent {
   attempt: number;
   /** `unread` until the attempt has been looked up. */
-  phase: Standing["kind"] | "unread";
+  phase: IdStanding["kind"] | "unread";
   /** These three are times of the monotonic clock. */
   phaseSinceMs: number;
   lookUpAtMs: number;
@@ -128,7 +128,7 @@ export class Agenda {
   }
 }
 
-const PHASE_OF: Readonly<Record<TransactionView["status"], Standing["kind"]>> = {
+const PHASE_OF: Readonly<Record<TransactionView["status"], IdStanding["kind"]>> = {
   COLLECTING: "collecting",
   THRESHOLD_REACHED: "decided",
   SUBMITTED: "decided",

@@ -8,7 +8,7 @@ import {
 import { ObserverError } from "../errors.ts";
 
 /** How one attempt's id stands in the cluster. */
-export type Standing =
+export type IdStanding =
   | { readonly kind: "unopened" }
   | {
       readonly kind: "collecting";
@@ -40,7 +40,7 @@ export async function readStanding(
   nodeId: string,
   txId: string,
   signal: AbortSignal,
-): Promise<Standing> {
+): Promise<IdStanding> {
   try {
     const view = await node.transaction(txId, { signal });
     return view === null ? { kind: "unopened" } : standingOf(view, nodeId);
@@ -51,7 +51,7 @@ export async function readStanding(
   }
 }
 
-function standingOf(view: TransactionView, nodeId: string): Standing {
+function standingOf(view: TransactionView, nodeId: string): IdStanding {
   const own = view.votes.find((vote) => vote.nodeId === nodeId);
   const hasOwnVote = own !== undefined;
   if (view.status === "COLLECTING") {
@@ -74,7 +74,7 @@ function standingOf(view: TransactionView, nodeId: string): Standing {
  * Such an abort counts as final, since a trustee that joined later can't get its certificate. If
  * etcd lied, the event is recorded under a second attempt, and the consumer still spends its key once.
  */
-function archivedStanding(message: string): Standing {
+function archivedStanding(message: string): IdStanding {
   const outcome = parseArchivedOutcome(message);
   if (outcome?.kind === "RECORDED")
     return { kind: "confirmed", value: outcome.value, awaitsOwnVote: false };

@@ -7,7 +7,7 @@ import { OBSERVER_LIMITS } from "../limits.ts";
 import type { ObserverCounters } from "../metrics.ts";
 import type { ObserverState } from "../state.ts";
 import { type Agenda, type Entry, idOf } from "./agenda.ts";
-import { readStanding, readStatus, type Standing } from "./standing.ts";
+import { readStanding, readStatus, type IdStanding } from "./standing.ts";
 import { SupersededVotes } from "./superseded-votes.ts";
 
 export interface VoterDependencies {
@@ -104,8 +104,8 @@ export class Voter {
     entries: readonly Entry[],
     nodeId: string,
     signal: AbortSignal,
-  ): Promise<readonly [Entry, Standing][]> {
-    const lookUpOne = async (entry: Entry): Promise<[Entry, Standing][]> => {
+  ): Promise<readonly [Entry, IdStanding][]> {
+    const lookUpOne = async (entry: Entry): Promise<[Entry, IdStanding][]> => {
       try {
         const standing = await readStanding(this.#deps.node, nodeId, idOf(entry), signal);
         entry.problem = null;
@@ -116,7 +116,7 @@ export class Voter {
         return [];
       }
     };
-    const found: [Entry, Standing][] = [];
+    const found: [Entry, IdStanding][] = [];
     for (let at = 0; at < entries.length; at += OBSERVER_LIMITS.lookupsMax) {
       const some = entries.slice(at, at + OBSERVER_LIMITS.lookupsMax);
       found.push(...(await Promise.all(some.map(lookUpOne))).flat());
@@ -125,7 +125,7 @@ export class Voter {
   }
 
   /** Acts on an attempt's standing. @returns whether it is open and awaits this trustee's vote */
-  #apply(entry: Entry, standing: Standing, deadlineMs: number): boolean {
+  #apply(entry: Entry, standing: IdStanding, deadlineMs: number): boolean {
     this.#deps.agenda.setPhase(entry, standing.kind);
     entry.isClear = isClearBy(standing, entry);
     entry.hold = null;
@@ -265,7 +265,7 @@ export class Voter {
 }
 
 /** An abort says nothing new: an attempt after it may have been decided already. */
-function isClearBy(standing: Standing, { hash, isClear }: Entry): boolean {
+function isClearBy(standing: IdStanding, { hash, isClear }: Entry): boolean {
   if (standing.kind === "unopened") return true;
   if (standing.kind === "aborted") return isClear;
   if (standing.kind !== "collecting") return standing.value === BigInt(hash);

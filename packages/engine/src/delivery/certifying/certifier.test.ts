@@ -24,7 +24,7 @@ import { ReadableProblems } from "../../testing/readable-problems.ts";
 import { Tally } from "../../testing/tally.ts";
 import { TestTrustees } from "../../testing/test-trustees.ts";
 import { BatchSize } from "./batch-size.ts";
-import { Certifier } from "./certifier.ts";
+import { BatchCertifier } from "./certifier.ts";
 
 const BATCH_MAX = 4;
 const cluster = testCluster({ trustees: 4, threshold: 3 });
@@ -47,7 +47,7 @@ class Stage extends Tally {
     const { clock, logger, problems, submissions, chain, store } = this;
     const lease = await submissions.becomeLeader({ chainId: chain.chainId, address: ADDRESS }, 0n);
     const parts = { clock, logger, problems, submissions, chain, exchange: store };
-    const certifier = new Certifier(
+    const certifier = new BatchCertifier(
       lease,
       { batchWindowMs: 10 },
       {

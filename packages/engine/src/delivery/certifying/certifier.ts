@@ -98,7 +98,7 @@ const STORED_MAX = 16;
  * Newcomers sign no result that was voted before their time. So while the contract takes the previous charter, its results
  * are asked for under that one, unless too few of its trustees run.
  */
-export class Certifier implements Running {
+export class BatchCertifier implements Running {
   readonly #options: CertifierOptions;
   readonly #deps: CertifierDependencies;
   readonly #lease: SenderLease;
