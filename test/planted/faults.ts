@@ -246,7 +246,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       instead: "false",
       test: [
         "packages/engine/src/trustee/voting/vote-publisher.test.ts",
-        "what the journal remembers binds",
+        "the same value again gives the same outcome",
       ],
     },
   ],

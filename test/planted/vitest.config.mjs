@@ -13,6 +13,6 @@ export default defineConfig({
     execArgv: ["--conditions=@quorate/source", "--import", PRELOAD],
     maxWorkers: 1,
     isolate: false,
-    testTimeout: 600_000,
+    testTimeout: 240_000,
   },
 });
