@@ -9,6 +9,7 @@ import {
 import { createVoteJournal } from "../../packages/node/src/journals/vote-journal.ts";
 import { SenderFile } from "../../packages/node/src/sender-store/sender-file.ts";
 import { BlockStore } from "../../packages/ordering/src/storage/block-store.ts";
+import { replaceFile } from "../../packages/settings/src/replace-file.ts";
 import { LossyDisk } from "./lossy-disk.ts";
 
 // I3 and I6 rest on these syncs. A killed process loses no write, so only a power cut shows a missing one.
@@ -84,6 +85,12 @@ test("the accusation journal keeps an appended line", async () => {
   journal.append({ txId: "a" });
   disk.powerCut();
   expect(String(disk.copy().get("accusations"))).toBe('{"txId":"a"}\n');
+});
+
+test("a replaced file keeps its new text", async () => {
+  for (const text of ["old", "new"]) await replaceFile(disk.path("file"), text);
+  disk.powerCut();
+  expect(String(disk.copy().get("file"))).toBe("new");
 });
 
 test("a log that has begun again loses only its newest writes", () => {

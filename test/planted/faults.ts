@@ -340,7 +340,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "settings/src/replace-file.ts",
       text: "await fresh.sync();",
       instead: "",
-      test: [POWER_CUT, "the outcome journal keeps"],
+      test: [POWER_CUT, "a replaced file keeps"],
     },
   ],
   sender: [
