@@ -143,7 +143,14 @@ it("pages on into the retired silences, and lists the tally while the submitter 
     txId,
     id: idOf(txId, "SILENT_FAILURE"),
   }));
+  const { evidence } = await json(urlOf("kept", "SILENT_FAILURE"));
+  // PostgreSQL keeps no order of keys.
+  const stored = {
+    ...history[0],
+    evidence: Object.fromEntries(Object.entries(evidence).reverse()),
+  };
   const server = createServer((request, response) => {
+    if (request.url === `/v1/evidence/${stored.id}`) return response.end(JSON.stringify(stored));
     const query = new URL(request.url, submitter.url).searchParams;
     const from = Number(query.get("after"));
     const to = from + Number(query.get("limit"));
@@ -160,6 +167,7 @@ it("pages on into the retired silences, and lists the tally while the submitter 
     const listed = pages.flatMap(({ evidence }) => evidence.map(({ txId }) => txId));
     expect(listed, `by ${limit}`).toEqual(["kept", "old-1", "old-2"]);
   }
+  expect(await json(urlOf("old-1", "SILENT_FAILURE"))).toMatchObject(stored);
 
   await once(server.close(), "close");
   const lacking = expect.stringContaining("does not answer");
