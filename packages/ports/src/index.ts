@@ -157,7 +157,7 @@ export type {
   RecorderMetrics,
   TallyRepairs,
   VoteRecorder,
-} from "./ordering.ts";
+} from "./ordering/ordering.ts";
 export {
   type KnownSpan,
   noTracer,
@@ -202,5 +202,5 @@ export type {
   OpenResult,
   OpenOutcomes,
   SignatureRequests,
-} from "./courier.ts";
+} from "./ordering/courier.ts";
 export type { FindRecords, ReadAnchorAt, RecordPlace } from "./chain-reports.ts";

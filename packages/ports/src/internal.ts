@@ -4,4 +4,4 @@ export type {
   FullOutcomeJournal,
   FullRetentionStore,
 } from "./full-ports.ts";
-export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./log-ports.ts";
+export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";

@@ -1,7 +1,7 @@
 import type { Batch, Bytes32, EvmAddress, PeerId, Signature } from "@quorate/core";
 import type { OpenOutcomes, SignatureRequests } from "./courier.ts";
 import type { NodeFeed, Ordering, TallyRepairs } from "./ordering.ts";
-import type { NodeReports, SignatureAnswers, TallyReader } from "./tally-store.ts";
+import type { NodeReports, SignatureAnswers, TallyReader } from "../tally-store.ts";
 
 /** The tally as a node reads it and reports to it, in either order. */
 export interface OrderedTally extends TallyReader, NodeFeed, NodeReports, Partial<TallyRepairs> {}

@@ -10,8 +10,8 @@ import type {
   Value,
   VerifiedVote,
 } from "@quorate/core";
-import type { AbortOptions } from "./lifecycle.ts";
-import type { Counter, Gauge, Histogram } from "./telemetry/metrics.ts";
+import type { AbortOptions } from "../lifecycle.ts";
+import type { Counter, Gauge, Histogram } from "../telemetry/metrics.ts";
 import type {
   ChangeSet,
   CharterProposal,
@@ -21,8 +21,8 @@ import type {
   SignatureAnswers,
   TallyReader,
   TallyRecorder,
-} from "./tally-store.ts";
-import type { OpenIndex } from "./transaction-lists.ts";
+} from "../tally-store.ts";
+import type { OpenIndex } from "../transaction-lists.ts";
 
 /**
  * Gives all trustees' votes one order, and decides on them: through etcd, or by the trustees' own
