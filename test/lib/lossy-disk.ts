@@ -3,6 +3,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { callbackify } from "node:util";
 
 // The product's own stores run on this disk unchanged. It sees their syncs by wrapping `node:fs` and
 // SQLite's `exec`, and makes the file calls of `node:fs/promises` synchronous, so that a seed repeats its run.
@@ -267,7 +268,7 @@ const FILE_CALLS = {
   ],
   closeSync: [isOpenHere, (fd) => openFiles.delete(fd) && real.closeSync(fd)],
   fdatasyncSync: [isOpenHere, (fd) => void beginSync(openFiles.get(fd).file)()],
-  fdatasync: [isOpenHere, async (fd, done) => done(await syncLater(fd))],
+  fdatasync: [isOpenHere, callbackify(syncLater)],
 };
 const PROMISED_CALLS = {
   open: [diskOf, async (path, flags = "r", mode) => handleOf(fs.openSync(path, flags, mode))],
