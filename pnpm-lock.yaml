@@ -724,6 +724,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings

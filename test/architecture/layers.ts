@@ -56,7 +56,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // The data of the pre-charter release. A node loads only its `archive`.
   precharter: [...SERVICE, "provision", "settings", "sqlite", "store-postgres"],
   // A client of one node, which the command line runs.
-  observer: [...BASE, "api", "chain-evm", "http", "settings", "sqlite", "telemetry"],
+  observer: [...BASE, "api", "chain-evm", "http", "runtime", "settings", "sqlite", "telemetry"],
   // What operators watch. It reads the declarations of all that measures; no app needs it.
   observability: [...BASE, "api", "dashboard", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.

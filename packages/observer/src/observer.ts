@@ -1,5 +1,6 @@
 import { ApiError } from "@quorate/api";
 import { backoffMs } from "@quorate/core";
+import type { Task } from "@quorate/runtime/internal";
 import type { ObserverSettings } from "@quorate/settings";
 import type { Connections } from "./compose.ts";
 import { Doubt } from "./errors.ts";
@@ -53,24 +54,19 @@ export class Observer {
     });
   }
 
-  /** Runs until the signal aborts. It outlasts outages, and rejects on any other failure. */
-  async run(stop: AbortSignal): Promise<void> {
-    const failure = new AbortController();
-    const signal = AbortSignal.any([stop, failure.signal]);
-    const repeat = async (step: () => Promise<number>): Promise<void> => {
-      try {
-        for (;;) await this.#connections.clock.sleep(await step(), { signal });
-      } catch (error) {
-        if (!signal.aborted) failure.abort(error);
-      }
+  /** Each outlasts outages, which its check reports, and rejects on any other failure. */
+  tasks(): Record<string, Task> {
+    const repeat =
+      (step: (signal: AbortSignal) => Promise<number>): Task =>
+      async (options) => {
+        for (;;) await this.#connections.clock.sleep(await step(options.signal), options);
+      };
+    return {
+      reading: repeat((signal) => this.read(signal)),
+      auditing: repeat((signal) => this.audit(signal)),
+      voting: repeat((signal) => this.vote(signal)),
+      listening: repeat((signal) => this.#listen(signal)),
     };
-    await Promise.all([
-      repeat(() => this.read(signal)),
-      repeat(() => this.audit(signal)),
-      repeat(() => this.vote(signal)),
-      repeat(() => this.#listen(signal)),
-    ]);
-    failure.signal.throwIfAborted();
   }
 
   /** One step of the scanner. @returns the pause before the next, in ms */

@@ -1,6 +1,7 @@
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { createOpsServer } from "@quorate/http";
 import type { Clock, Logger } from "@quorate/ports";
+import { runTasks, type Task } from "@quorate/runtime/internal";
 import { type ObserverSettings, VERSION } from "@quorate/settings";
 import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
@@ -53,28 +54,25 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     problems: () => [],
     tokens: () => [],
   });
-  const failure = new AbortController();
-  const signal = AbortSignal.any([options.signal, failure.signal]);
-  const keepRunning = async (runner: RouteRunner): Promise<void> => {
-    try {
-      for (; ; runner.open()) {
-        await runner.run(signal);
-        signal.throwIfAborted();
-        throwIfAllFailed(runners);
-        const fields = { route: runner.name, problem: messageOf(runner.fault) };
-        logger.error("a route has stopped, and the others go on", fields);
-        await clock.sleep(RESTART_MS, { signal });
-      }
-    } catch (error) {
-      if (!signal.aborted) failure.abort(error);
+  const keepRunning = async (runner: RouteRunner, signal: AbortSignal): Promise<void> => {
+    for (; ; runner.open()) {
+      await runner.run(signal);
+      signal.throwIfAborted();
+      throwIfAllFailed(runners);
+      const fields = { route: runner.name, problem: messageOf(runner.fault) };
+      logger.error("a route has stopped, and the others go on", fields);
+      await clock.sleep(RESTART_MS, { signal });
     }
   };
+  const tasks = runners.map((runner): [string, Task] => [
+    runner.name ?? "the route",
+    ({ signal }) => keepRunning(runner, signal),
+  ]);
   try {
     for (const runner of runners) runner.open();
     throwIfAllFailed(runners);
     await server.start();
-    await Promise.all(runners.map(keepRunning));
-    failure.signal.throwIfAborted();
+    await runTasks(Object.fromEntries(tasks), logger, options);
     logger.info("stopped");
   } finally {
     await server.stop();

@@ -1,1 +1,1 @@
-export { Tasks, untilAborted } from "./tasks.ts";
+export { runTasks, type Task, Tasks, untilAborted } from "./tasks.ts";

@@ -2,6 +2,8 @@ import type { Logger } from "@quorate/ports";
 import type { Options } from "./job.ts";
 import { News } from "./news.ts";
 
+export type Task = (options: Options) => Promise<unknown>;
+
 export interface TaskDependencies {
   readonly logger: Logger;
   /** Ends the process, so that its supervisor starts a clean one. */
@@ -24,7 +26,7 @@ export class Tasks {
   }
 
   /** Runs the task at once, up to its first wait. */
-  start(name: string, task: (options: Options) => Promise<unknown>): void {
+  start(name: string, task: Task): void {
     this.#running.push(this.#watch(name, task));
   }
 
@@ -34,7 +36,7 @@ export class Tasks {
     await Promise.all(this.#running);
   }
 
-  async #watch(name: string, task: (options: Options) => Promise<unknown>): Promise<void> {
+  async #watch(name: string, task: Task): Promise<void> {
     try {
       await task(this.untilStopped);
       throw new Error(`${name} ended by itself`);
@@ -44,6 +46,20 @@ export class Tasks {
       this.#deps.onFatal(error);
     }
   }
+}
+
+/** The same for a program that awaits its end. Resolves at the abort. @throws what ended a task earlier */
+export async function runTasks(
+  named: Readonly<Record<string, Task>>,
+  logger: Logger,
+  options: Options,
+): Promise<void> {
+  const failure = new AbortController();
+  const tasks = new Tasks({ logger, onFatal: (error) => failure.abort(error) });
+  for (const [name, task] of Object.entries(named)) tasks.start(name, task);
+  await untilAborted({ signal: AbortSignal.any([options.signal, failure.signal]) });
+  await tasks.stop(new Error("the tasks stop"));
+  failure.signal.throwIfAborted();
 }
 
 /** For a task that has nothing more to do, and must not stop the process. */

@@ -1,5 +1,6 @@
 import { ApiError, type Check, type NodeClient } from "@quorate/api";
 import { roleOfToken } from "@quorate/http";
+import { runTasks, type Task } from "@quorate/runtime/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
 import { type Connections, composeConnections, type Environment } from "../compose.ts";
 import { messageOf, ObserverError } from "../errors.ts";
@@ -72,22 +73,19 @@ export class RouteRunner {
   }
 
   /** Observes until the signal aborts or the route fails, and closes it. A failure is left in `fault`. */
-  async run(stop: AbortSignal): Promise<void> {
+  async run(signal: AbortSignal): Promise<void> {
     if (this.#open === null) return;
     const { connections, state } = this.#open;
-    const failure = new AbortController();
-    const signal = AbortSignal.any([stop, failure.signal]);
     try {
       const verdict = await this.#verify(connections, null, signal);
       this.#applyFromBlock(state);
       const { logger, route, topic } = connections;
       logger.info("observing", { ...route, topic, fromBlock: state.cursor().block + 1 });
       const observer = new Observer(this.#route.settings, state, connections);
-      const work = [observer.run(signal), this.#tend(connections, state, verdict, signal)];
-      await Promise.all(work.map((one) => one.catch((error: unknown) => failure.abort(error))));
-      failure.signal.throwIfAborted();
+      const tending: Task = (until) => this.#tend(connections, state, verdict, until.signal);
+      await runTasks({ ...observer.tasks(), tending }, logger, { signal });
     } catch (error) {
-      if (!stop.aborted) this.#fail(error);
+      if (!signal.aborted) this.#fail(error);
     }
     this.close();
   }

@@ -3,10 +3,13 @@ import { text } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
 import { observerSchema } from "@quorate/settings";
 import { loopbackServer, memoryLogger, realClock, SimClock, scratchFile } from "@quorate/testkit";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { Doubt } from "../errors.ts";
 import { runRoutes } from "../run-observer.ts";
+import { Scanner } from "../source/scanner.ts";
 import { ScriptedNode } from "../testing/scripted-node.ts";
 import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "../testing/scripted-source.ts";
+import { Voter } from "../voting/voter.ts";
 import { deadlineProblem, FinalitySpread } from "./finality-spread.ts";
 import { verifyRoute } from "./verify-route.ts";
 
@@ -193,5 +196,36 @@ describe("the spread of finality", () => {
   test("leaves out one hiccup, and an endpoint that is stuck", async () => {
     expect(await spreadWith((block) => (block === 6 ? 300 : 0))).toBe(0);
     expect(await spreadWith(() => 9_999)).toBe(0);
+  });
+});
+
+describe("a background job", () => {
+  function plant(owner, method, error) {
+    const spy = vi.spyOn(owner.prototype, method).mockRejectedValue(error);
+    onTestFinished(() => spy.mockRestore());
+  }
+
+  test.each([
+    ["source", Scanner, "scan"],
+    ["recheck", Scanner, "recheck"],
+    ["node", Voter, "round"],
+    ["feed", Voter, "listen"],
+  ])("that meets an outage is named by the check %s", async (check, owner, method) => {
+    plant(owner, method, new Doubt("planted"));
+    const world = await setUp(RIGHT);
+    void world.run([world.route(null)]);
+    await expect.poll(world.failing, WAIT).toContain(`${check}: planted`);
+  });
+
+  test.each([
+    ["reading", Scanner, "verify"],
+    ["auditing", Scanner, "audit"],
+    ["voting", Voter, "round"],
+    ["listening", Voter, "listen"],
+  ])("that breaks ends the observer, and is named: %s", async (task, owner, method) => {
+    plant(owner, method, new Error("planted"));
+    const world = await setUp(RIGHT);
+    await expect(world.run([world.route(null)])).rejects.toThrow("planted");
+    expect(world.logger.records.map(({ fields }) => fields.task)).toContain(task);
   });
 });
