@@ -1,6 +1,6 @@
-export { createCharterFile } from "./charter-file.ts";
+export { createCharterFile } from "./charter/charter-file.ts";
 export { envNameOf } from "./environment.ts";
-export { readFirstCharter } from "./first-charter.ts";
+export { readFirstCharter } from "./charter/first-charter.ts";
 export { describeProblems, loadSettings } from "./load-settings.ts";
 export { type ObserverSettings, observerSchema } from "./observer/schema.ts";
 export { readExisting, replaceFile } from "./replace-file.ts";

@@ -11,8 +11,8 @@ import {
 } from "@quorate/core";
 import { FILE_BYTES_MAX, readText, whyCharterIsNewer } from "@quorate/files";
 import type { CharterFile, KeptCharters } from "@quorate/ports";
-import { replaceFile } from "./replace-file.ts";
-import { SettingFileError } from "./setting-file.ts";
+import { replaceFile } from "../replace-file.ts";
+import { SettingFileError } from "../setting-file.ts";
 
 const charterList = listOf(readCharter, Number.POSITIVE_INFINITY);
 const keptCharters = fieldsOf({ charters: charterList, approved: charterList });

@@ -1,7 +1,7 @@
 import type { Charter } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
-import type { NodeSettings } from "./schemas.ts";
-import { SettingFileError } from "./setting-file.ts";
+import type { NodeSettings } from "../schemas.ts";
+import { SettingFileError } from "../setting-file.ts";
 
 /** The charter with which the trustees' own log begins. @throws SettingFileError */
 export function readFirstCharter({ consensus, charter }: NodeSettings): Charter {
