@@ -9,7 +9,7 @@ import { readFixture } from "./lib/fixtures.ts";
 import { fileReadersOf } from "./lib/readers.ts";
 import { CURRENT, SECOND } from "./lib/releases.ts";
 
-// etcd's case is in servers.integration.test.ts, and PostgreSQL's beside its migrations.
+// The cases of etcd and PostgreSQL are beside their adapters.
 
 const NEWER = 99;
 type Raise = (file: string) => void;
