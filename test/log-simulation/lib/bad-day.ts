@@ -187,6 +187,8 @@ export const INCIDENTS = {
     for (const seat of [stale, ...others]) seat.start();
     const running = runningOf(world.members);
     const endLies = drawForger(world, running);
+    // The forger may have the only blocks, and then the restart waits for it.
+    clock.schedule(20_000, endLies);
     await clock.advance(4_000);
     absent.mayHaveDroppedBlocks = (await restartLog(world, running)) && absent.now === null;
     endLies();
