@@ -25,6 +25,9 @@ const SOURCES = [
   "test/hooks/**/*.ts",
   "scripts/lib/{bundler.mjs,grpc-services.mjs,launcher.cjs}",
 ];
+/** How a module reads a file that the bundle embeds, wherever the formatter has broken the line. */
+const ASSET =
+  /readFileSync\(\s*new URL\(\s*"([^"]+)",\s*import\.meta\.url,?\s*\),\s*"utf8",?\s*\)/g;
 /** Libraries try these and do without them. */
 const OPTIONAL = ["pg-native", "bufferutil", "utf-8-validate"];
 /** Fastify loads these only for JSON schemas and for `inject`. The programs use neither. */
@@ -194,13 +197,11 @@ async function bundle({ entry, directory, name, installed, sources }) {
 }
 
 /** Takes in the files that a module of ours loads by a fixed path. Its `import.meta` names `place`, relative to the bundle. */
-function adaptSource(file, readSource, place) {
+export function adaptSource(file, readSource, place) {
   const path = `require("node:path").join(__dirname, ${JSON.stringify(place)})`;
   return readSource(file)
     .replace("const require = createRequire(import.meta.url);", "")
-    .replaceAll(/readFileSync\(new URL\("([^"]+)", import\.meta\.url\), "utf8"\)/g, (_, asset) =>
-      JSON.stringify(readSource(resolve(dirname(file), asset))),
-    )
+    .replaceAll(ASSET, (_, asset) => JSON.stringify(readSource(resolve(dirname(file), asset))))
     .replaceAll("import.meta.dirname", `require("node:path").dirname(${path})`)
     .replaceAll("import.meta.url", `require("node:url").pathToFileURL(${path}).href`);
 }
