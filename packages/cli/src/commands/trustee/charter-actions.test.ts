@@ -315,6 +315,23 @@ describe("trustee replace", () => {
     expect(terminal.stdout()).toContain("nothing needs the former keys of ben any more");
   });
 
+  it("warns of a key that the card keeps, before anything is signed", async () => {
+    const card = { ...MEMBERS[1].trustee, evmAddress: NEW_BEN.evmAddress };
+    const cluster = await as("anna", { openOwnKey: () => expect.fail("no key") });
+    const replacing = replaceAction(idOf("ben"), card, OPTIONS, terminal, cluster);
+    await expect(replacing).rejects.toThrow("no key");
+    expect(terminal.stderr()).toContain("the card keeps the vote key of ben");
+  });
+
+  it("refuses a vote key that is banned for ever", async () => {
+    const card = { ...MEMBERS[1].trustee, evmAddress: NEW_BEN.evmAddress };
+    const bans = new Map([[card.peerId, { grade: "PROOF", reason: "DOUBLE_VOTING" }]]);
+    await expect(
+      replaceAction(idOf("ben"), card, OPTIONS, terminal, await as("anna", { bans })),
+    ).rejects.toThrow("the card's vote key is banned for ever");
+    expect(await proposed()).toEqual([]);
+  });
+
   it("refuses a stranger's name, the same keys, and another trustee's keys or name", async () => {
     await expect(replace("frida")).rejects.toThrow("frida is not a trustee");
     await expect(replace("ben", MEMBERS[1].trustee)).rejects.toThrow("has the present keys of ben");

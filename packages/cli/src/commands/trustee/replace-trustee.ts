@@ -10,6 +10,7 @@ import {
 } from "@quorate/core";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
+import { CliError } from "../../failure.ts";
 import type { Output } from "../../terminal.ts";
 import { type ProposeOptions, proposeAction } from "./charter-actions.ts";
 
@@ -24,13 +25,17 @@ export async function replaceAction(
   out: Output,
   cluster: ClusterAccess,
 ): Promise<void> {
-  const edit = (current: Charter, terms: ChangeTerms): CharterChange =>
-    replaceTrustee(current, nodeId, successor, terms);
-  await proposeAction(edit, options, out, cluster);
+  if (cluster.bans.get(successor.peerId)?.grade === "PROOF")
+    throw new CliError(
+      `the card's vote key is banned for ever: make new keys with ${COMMAND} trustee create`,
+    );
   const leaver = cluster.config.set.byNodeId.get(nodeId);
   if (leaver?.peerId === successor.peerId) out.warn(`the card keeps the vote key of ${nodeId}`);
   if (leaver?.evmAddress === successor.evmAddress)
     out.warn(`the card keeps the EVM key of ${nodeId}`);
+  const edit = (current: Charter, terms: ChangeTerms): CharterChange =>
+    replaceTrustee(current, nodeId, successor, terms);
+  await proposeAction(edit, options, out, cluster);
   if (!out.json)
     out.note(
       `\nThe contract takes the old keys for a day after the change. If they are stolen, end that day\nas soon as the change is in force:\n  ${COMMAND} trustee renew`,
