@@ -66,6 +66,7 @@ export function isCertified({ signatures }: SignedSnapshot, charters: NodeCharte
  *
  * c of the present trustees must have no block, or have signed it. Had the log passed to them, one of
  * any c would be honest and have blocks. So it has not, and its blocks rest on the same keys.
+ * A trustee that has lost its blocks counts among the f faulty ones here, this node too.
  */
 export function isCertifiedForHandover(
   { signatures }: SignedSnapshot,

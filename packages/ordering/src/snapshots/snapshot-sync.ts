@@ -42,6 +42,8 @@ const FAULTS = {
   silent: "a trustee withholds a part of a snapshot, and another peer is asked",
   dropped:
     "a trustee offers a snapshot of blocks that a restart has dropped: it must move its folder of blocks aside",
+  foreign:
+    "a trustee offers a snapshot with a charter that the contract does not hold, which is refused",
   rival:
     "a trustee has another snapshot of the same block, so its state or this node's has diverged",
 };
@@ -54,7 +56,7 @@ interface Behind {
   download: Download | null;
   /** A peer lacked a chunk, so the snapshot may have been pruned too. */
   mayBeOutdated: boolean;
-  /** Snapshots of a dropped branch, each with the number of charters known then. A later restart may return to it. */
+  /** Snapshots of another branch, each with the number of charters known then. A later restart may return to it. */
   readonly refused: Map<ChunkName, number>;
 }
 
@@ -195,8 +197,9 @@ export class SnapshotSync {
       state.snapshots.putCompressed(name, compressed);
     const lackingOfHead = download.lackingOfHead();
     // Each time, because a restart may reach the contract during the download.
-    if (lackingOfHead.length === 0 && !this.#isOnThisBranch(download.head)) {
-      this.#refuseDropped(behind, download);
+    const fault = lackingOfHead.length === 0 ? this.#faultOf(download.head) : null;
+    if (fault !== null) {
+      this.#refuse(behind, download, fault);
       return false;
     }
     const lacking = lackingOfHead.length > 0 ? lackingOfHead : download.advance();
@@ -219,7 +222,16 @@ export class SnapshotSync {
     return segmentAfter(head, this.#deps.charters.verified()).isDropped;
   }
 
-  /** A certified snapshot may stem from blocks that a restart has dropped. Nothing else of it is believed before this. */
+  /** Judges a certified snapshot by the contract's charters and restarts. Nothing else of it is believed before this. */
+  #faultOf(head: Head): "foreign" | "dropped" | null {
+    const held = this.#deps.charters.verified().slice(0, head.charters.length);
+    const isForeign = held.some(
+      ({ charter }, i) => head.charters[i]?.charter.fingerprint !== charter.fingerprint,
+    );
+    if (isForeign) return "foreign";
+    return this.#isOnThisBranch(head) ? null : "dropped";
+  }
+
   #isOnThisBranch(head: Head): boolean {
     const extendsOwn = this.#deps.tally.head.charters.every(
       ({ charter }, i) => head.charters[i]?.charter.fingerprint === charter.fingerprint,
@@ -227,11 +239,11 @@ export class SnapshotSync {
     return extendsOwn && !this.#isDropped(head);
   }
 
-  #refuseDropped(behind: Behind, { target: { root } }: Download): void {
+  #refuse(behind: Behind, { target: { root } }: Download, fault: keyof typeof FAULTS): void {
     behind.refused.set(root, this.#deps.charters.verified().length);
     behind.download = null;
     for (const [peer, offers] of this.#offers)
-      if (offers.some((offer) => offer.root === root)) this.#blame(peer, "dropped", root);
+      if (offers.some((offer) => offer.root === root)) this.#blame(peer, fault, root);
     this.#wake();
   }
 
