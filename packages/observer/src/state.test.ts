@@ -110,6 +110,21 @@ describe("an event that release 0.2.0 holds open", () => {
     expect(check("conflicts")).toContain("is decided with a hash that the receipt lacks");
   });
 
+  test.each([0, 1])(
+    "is compared with its receipt also after --from-block, beside a copy with open = %i",
+    async (open) => {
+      const events = [{ log: first }, { log: first, ordinal: 1, open }];
+      const { work, node, check, restart } = await upgrade([first], events);
+      const copy = voteOn(first, { ordinal: 1 });
+      node.views.set(copy.txId, { status: "CONFIRMED", value: copy.value });
+      restart(5);
+      await work();
+      await work(600_000);
+      expect(node.votes).toEqual([]);
+      expect(check("conflicts")).toContain("is decided with a hash that the receipt lacks");
+    },
+  );
+
   test("is verified also if it was added after a rollback", async () => {
     const { work, node, restartAfter } = await setStage([first]);
     await work();
@@ -229,6 +244,13 @@ describe("a changed source.startBlock", () => {
   });
 });
 
+test("--from-block forgets each verified event of a transaction", async () => {
+  const { work, state, restart } = await setStage([first, second]);
+  await work();
+  restart(5);
+  expect(state().eventsOf(first.transactionHash)).toEqual([]);
+});
+
 test("blocks that --from-block skips are not audited", async () => {
   const late = rawLog(105, 3);
   const { work, poll, node, chain, restart } = await setStage([late]);
@@ -238,4 +260,28 @@ test("blocks that --from-block skips are not audited", async () => {
   await poll(130);
   await work();
   expect(node.votes).toEqual([]);
+});
+
+test("reading goes on after release 0.2.0 has moved the cursor back", async () => {
+  const { work, poll, node, endpoints, restartAfter, state } = await setStage([other]);
+  endpoints[0].serve = () => [];
+  await work();
+  restartAfter((path) => {
+    using database = new DatabaseSync(path);
+    database.exec("UPDATE cursor SET block = 49, hash = NULL");
+  });
+  await work();
+  expect(state().scan.unaudited().blocks).toBe(101);
+  await poll(110);
+  await work();
+  expect(node.votes).toEqual([voteOn(other)]);
+});
+
+test("the refusal of another consumer's file says how not to pay its deposits again", async () => {
+  const { work, state } = await setStage([first]);
+  state().bind({ "destination.consumer": "old" });
+  await work();
+  expect(() => state().bind({ "destination.consumer": "new" })).toThrow(
+    "raise source.startBlock past",
+  );
 });

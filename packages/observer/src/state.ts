@@ -114,7 +114,8 @@ export class ObserverState {
       if (stored === String(value)) continue;
       if (stored !== undefined && isUsed)
         throw new ObserverError(
-          `${this.#path} was made for ${name} ${String(stored)}, not ${value}. Correct the configuration, or name a new stateFile`,
+          `${this.#path} was made for ${name} ${String(stored)}, not ${value}. Correct the configuration, or name a new stateFile. ` +
+            "For a new consumer, first raise source.startBlock past the deposits that the old one has paid",
         );
       insert.run(name, String(value));
     }
@@ -144,7 +145,7 @@ export class ObserverState {
     if (before !== null) logger.info("source.startBlock has changed", { before, startBlock });
     if (dropped > 0)
       logger.warn(
-        "open events before source.startBlock get no more votes: lower it to read them again",
+        "open events before source.startBlock get no more votes: lower it again only if none is paid in another way",
         {
           events: Number(dropped),
           startBlock,
@@ -156,10 +157,17 @@ export class ObserverState {
     return this.scan.cursor();
   }
 
-  /** Makes this the next block to read, and forgets the events from it on. It lifts the stop after a reorg. */
+  /**
+   * Makes this the next block to read, and forgets the events from it on. It lifts the stop after a reorg.
+   * A transaction that release 0.2.0 holds open stays, since only its rows tell what may have been voted.
+   */
   restartAt(next: number): void {
+    const forget = this.#database.prepare(
+      `DELETE FROM event WHERE block >= ? AND transaction_hash NOT IN
+         (SELECT transaction_hash FROM event WHERE open = 1 AND NOT ${IS_VERIFIED})`,
+    );
     atomically(this.#database, () => {
-      this.#database.prepare("DELETE FROM event WHERE block >= ?").run(next);
+      forget.run(next);
       this.scan.moveTo(next);
       this.scan.setCursor({ ...this.cursor(), isReorged: false });
     });

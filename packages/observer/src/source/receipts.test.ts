@@ -127,6 +127,18 @@ describe("the only endpoint that has a log", () => {
   });
 });
 
+test("a system transaction that only its block's receipts have gets its vote", async () => {
+  const { work, node, endpoints } = await stageWith(
+    { serveBlock: (block) => ({ ...block, transactions: [] }) },
+    [other],
+  );
+  for (const endpoint of endpoints)
+    endpoint.serveReceipt = (receipt) =>
+      endpoint.calls.at(-1) === "eth_getBlockReceipts" ? receipt : null;
+  await work();
+  expect(node.votes).toEqual([voteOn(other)]);
+});
+
 test("old blocks that every endpoint has pruned are not passed", async () => {
   const { work, chain, state, check } = await stageWith({ prunedBefore: 500 });
   Object.assign(chain, { final: 1_000, others: 1 });

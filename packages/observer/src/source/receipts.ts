@@ -87,9 +87,9 @@ async function testify(
   };
   if (hashes.length > 1) await readWholeBlock();
   await Promise.all(hashes.filter((hash) => !testimony.has(hash)).map(readOne));
-  // geth forgets where an old transaction is, and still serves its block's receipts.
-  if (hashes.length === 1 && testimony.values().some(({ kind }) => kind === "doubt"))
-    await readWholeBlock();
+  // A block's receipts may be the only place: geth forgets where an old transaction is, and Bor has
+  // left its system transactions out of both the index and the header.
+  if (hashes.length === 1 && !testimony.values().every(hasReceipt)) await readWholeBlock();
   options.signal.throwIfAborted();
   return testimony;
 }

@@ -66,6 +66,8 @@ export class ScanState {
       "INSERT INTO cursor SELECT ?1, NULL, NULL, ?1, 0 WHERE NOT EXISTS (SELECT 1 FROM cursor)",
       startBlock - 1,
     );
+    // Release 0.2.0 knows no spans, and may have moved the cursor back after a rollback.
+    this.#endSpansAt(this.cursor().block);
   }
 
   cursor(): Cursor {
@@ -101,8 +103,7 @@ export class ScanState {
     const rechecked = skips ? block : Math.min(before.rechecked, block);
     this.setCursor({ ...before, block, hash: null, timeMs: null, rechecked });
     // Spans may be joined later, so none may lie before skipped blocks.
-    this.#run("DELETE FROM unaudited WHERE first >= ?", skips ? 0 : next);
-    this.#run("UPDATE unaudited SET last = ?1 WHERE last > ?1", block);
+    this.#endSpansAt(skips ? -1 : block);
   }
 
   /** Gives up all work on the blocks before this one. Call it in a transaction. */
@@ -189,6 +190,11 @@ export class ScanState {
       if (failure !== null)
         this.#addSpan({ first: block, last: block, problem: failure.problem }, failure.dueMs);
     });
+  }
+
+  #endSpansAt(block: number): void {
+    this.#run("DELETE FROM unaudited WHERE first > ?", block);
+    this.#run("UPDATE unaudited SET last = ?1 WHERE last > ?1", block);
   }
 
   /** Joins a new span to the one before it, and a failed one to the failed one after it. */

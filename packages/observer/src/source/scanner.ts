@@ -216,6 +216,7 @@ export class Scanner {
 function reorgDoubt({ block }: Cursor): Doubt {
   return new Doubt(
     `the source has replaced block ${block}, which counted as final, so voting has stopped. ` +
-      "Tell the other trustees, raise source.finality, and restart with --from-block before the reorg",
+      "Reading the new blocks may pay a deposit twice. Raise source.finality, agree with the other trustees " +
+      "on a source.startBlock after the reorg, and restart once with that block as --from-block",
   );
 }

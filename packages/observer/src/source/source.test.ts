@@ -147,7 +147,7 @@ describe("reading the source", () => {
     await work(60_000);
     restart();
     await work();
-    expect(check("source")).toContain("has replaced block 100");
+    expect(check("source")).toMatch(/has replaced block 100.* source.startBlock after the reorg/);
     expect(node.votes).toEqual([voteOn(log)]);
     restart(5);
     await work();
