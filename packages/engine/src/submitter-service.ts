@@ -69,7 +69,7 @@ export interface SubmitterDependencies
   readonly metrics: MetricsFactory;
   /** Leadership or the place in the change stream is lost: the process must end, a new one starts clean. */
   readonly onFatal: (error: unknown) => void;
-  /** Where the jobs of the whole process report. Absent: only those of this service have one. */
+  /** Where the jobs of the whole process report. Default: a list for this service alone. */
   readonly problems?: Problems | undefined;
   /** Takes away what the retention rules let go; runs in every process and works in one. */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };

@@ -74,7 +74,7 @@ interface CommonDependencies
   readonly metrics: MetricsFactory;
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
-  /** Where the jobs of the whole process report. Absent: only those of this node have one. */
+  /** Where the jobs of the whole process report. Default: a list for this node alone. */
   readonly problems?: Problems | undefined;
   readonly diskProblem?: () => string | null;
   /** Absent: this node does not ask for abort certificates that it has missed. */

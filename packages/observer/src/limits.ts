@@ -24,17 +24,17 @@ export const OBSERVER_LIMITS = {
   listingGraceMs: 5_000,
   /** How long after the quorum an endpoint may call a block final, in ms. OP Stack nodes poll Ethereum's finality every 384 s, each on its own timer. */
   endpointBehindMsMax: 900_000,
-  /** No client prunes so few blocks below the final one. Older ranges are probed for receipts. */
+  /** Every client keeps this many blocks below the final one. Older ranges are probed for receipts. */
   unprunedBlocks: 128,
   /** Leads whose receipts are read at once. An endpoint gets at most two requests for each. */
   leadsAtOnce: 16,
-  /** Such pages between two polls, so that a backlog of leads does not hide a new block. */
+  /** Pages of `leadsAtOnce` between two polls, so that a backlog of leads does not hide a new block. */
   leadPagesMax: 8,
   /** Pause before a transaction in doubt is tried again, in ms. It doubles from `min` on. */
   doubtRetryMs: { min: 1_000, max: 60_000 },
   /** Calls that the audit may save up, which bounds its bursts. */
   auditCallsSavedMax: 64,
-  /** The audit is reported beyond this backlog, or if it has had one for so long. Base's final block moves by about 200 at a time. */
+  /** The audit is reported beyond this backlog, or after this long with any backlog. Base's final block moves by about 200 at a time. */
   auditBehind: { blocks: 256, ms: 900_000 },
   /** Spans of unaudited blocks that are kept apart. On a fast chain each range leaves one. */
   spansMax: 1_000,

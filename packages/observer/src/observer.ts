@@ -42,15 +42,11 @@ export class Observer {
       lagSeconds: () => this.#scanner.lagSeconds,
       blockAgeSeconds: () => secondsSince(state.cursor().timeMs ?? Infinity),
       openEvents: () => agenda.size,
-      oldestOpenSeconds: () =>
-        secondsSince(
-          agenda
-            .entries()
-            .reduce(
-              (least, { seenMs }) => Math.min(least, seenMs),
-              state.scan.oldestLeadMs() ?? Infinity,
-            ),
-        ),
+      oldestOpenSeconds: () => {
+        const oldestLeadMs = state.scan.oldestLeadMs() ?? Infinity;
+        const seenMs = agenda.entries().map((entry) => entry.seenMs);
+        return secondsSince(seenMs.reduce((a, b) => Math.min(a, b), oldestLeadMs));
+      },
     });
   }
 

@@ -12,7 +12,7 @@ import {
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { type Offered, PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
-import { type Head, idOf } from "./replicated/state.ts";
+import { type Head, violationIdOf } from "./replicated/state.ts";
 import { StateStore } from "./storage/state-store.ts";
 
 type Port = TallyReader & CharterStore & CharterProposals;
@@ -76,7 +76,10 @@ export class LogFiles implements CharterStore, CharterProposals {
     const id = Buffer.from(after ?? "", "base64url").toString();
     const violations = this.state.violationsAfter(id, limit);
     const last = violations[limit - 1];
-    return { violations, next: last ? Buffer.from(idOf(last)).toString("base64url") : null };
+    return {
+      violations,
+      next: last ? Buffer.from(violationIdOf(last)).toString("base64url") : null,
+    };
   };
 
   listTransactions: Port["listTransactions"] = async ({ after, limit }) =>

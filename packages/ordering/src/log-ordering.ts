@@ -41,7 +41,7 @@ export interface LogOrderingDependencies
     Pick<DelivererDependencies, "turnMs"> {
   readonly directory: string;
   readonly first: Charter;
-  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
   /** Default: the SQLite files in `directory`. */
   readonly storage?: LogStorage | undefined;

@@ -25,10 +25,10 @@ interface Found extends Problem {
   /** Whatever fails for it says the same in other words. */
   readonly isOutage: boolean;
   /** The process's work goes on without this task. */
-  readonly isAdvice?: boolean;
+  readonly isAdvisory?: boolean;
 }
 
-/** A job that has failed for so long, in ms, is reported. A server's restart takes less. */
+/** A job is reported once it has failed for this long, in ms. A server's restart takes less. */
 const LASTING_MS = 10_000;
 
 /**
@@ -37,7 +37,7 @@ const LASTING_MS = 10_000;
  */
 export class Problems {
   readonly #found = new Map<string, Found>();
-  /** Since when each has lasted, by the monotonic clock. */
+  /** When each problem began, by the monotonic clock. */
   readonly #sinceMs = new Map<string, number>();
   readonly #pace = new LogPace();
   readonly #deps: { readonly clock: Clock; readonly logger: Logger };
@@ -65,12 +65,12 @@ export class Problems {
    */
   advise(task: string, thrown: unknown): void {
     const error = thrown === null ? null : errorOf(thrown);
-    this.#note(task, error && { ...failureOf(task, error, needOf(error)), isAdvice: true });
+    this.#note(task, error && { ...failureOf(task, error, needOf(error)), isAdvisory: true });
   }
 
-  /** All that stand against the work, in the order in which they were found. */
+  /** The problems that are not advisory, in the order in which they were found. */
   get all(): readonly Problem[] {
-    return distinct([...this.#found.values()].filter(({ isAdvice }) => !isAdvice));
+    return distinct([...this.#found.values()].filter(({ isAdvisory }) => !isAdvisory));
   }
 
   /**
@@ -80,9 +80,12 @@ export class Problems {
   check(others: readonly Check[]): Check {
     const failing = others.filter(({ ok }) => !ok);
     const nowMs = this.#deps.clock.monotonicMs();
-    const lasting = [...this.#found]
-      .filter(([task]) => nowMs - (this.#sinceMs.get(task) ?? nowMs) >= LASTING_MS)
-      .filter(([, found]) => !failing.some((check) => reports(check, found)));
+    const isLasting = (task: string): boolean =>
+      nowMs - (this.#sinceMs.get(task) ?? nowMs) >= LASTING_MS;
+    const isReported = (found: Found): boolean => failing.some((check) => reports(check, found));
+    const lasting = [...this.#found].filter(
+      ([task, found]) => isLasting(task) && !isReported(found),
+    );
     const texts = distinct(lasting.map(([, found]) => found)).map((first) => {
       const tasks = lasting.filter(([, one]) => keyOf(one) === keyOf(first)).map(([task]) => task);
       return tasks.includes(first.name) ? first.text : `${tasks.join(", ")}: ${first.text}`;
@@ -122,7 +125,7 @@ function failureOf(task: string, error: Error, need: Need | null): Found {
   return { name: need, text: withAdvice(need, error.message), isOutage };
 }
 
-/** The first of each that are one problem. */
+/** Keeps the first report of each problem. */
 function distinct(all: readonly Found[]): readonly Found[] {
   return all.filter((one, at) => all.findIndex((other) => keyOf(other) === keyOf(one)) === at);
 }

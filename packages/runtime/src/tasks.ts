@@ -48,7 +48,10 @@ export class Tasks {
   }
 }
 
-/** The same for a program that awaits its end. Resolves at the abort. @throws what ended a task earlier */
+/**
+ * Runs the tasks until the signal aborts. A task that ends earlier stops the others.
+ * @throws the error that ended that task
+ */
 export async function runTasks(
   named: Readonly<Record<string, Task>>,
   logger: Logger,

@@ -105,21 +105,21 @@ async function printDryRuns(
   options: RunOptions,
   out: Output,
 ): Promise<number> {
-  let isWell = true;
+  let hasPassed = true;
   for (const route of routes) {
     if (route.name !== null) out.note(`Route ${route.name}:`);
     try {
-      if (!(await printDryRun(route, options, out))) isWell = false;
+      if (!(await printDryRun(route, options, out))) hasPassed = false;
     } catch (error) {
       if (routes.length === 1 || options.signal.aborted) throw error;
       out.warn(describeError(error));
-      isWell = false;
+      hasPassed = false;
     }
   }
-  return exitCodeIf(isWell);
+  return exitCodeIf(hasPassed);
 }
 
-/** @returns whether nothing speaks against the route */
+/** @returns false if the route is suspect, or the cluster has decided another hash */
 async function printDryRun(
   route: RouteSettings,
   { fromBlock = route.settings.source.startBlock, logger, signal }: RunOptions,

@@ -140,7 +140,7 @@ async function told(context: EvidenceContext, violation: Violation): Promise<Evi
   };
 }
 
-/** The submitter that has the silences which have left etcd. Null where none leave, or none is configured. */
+/** The submitter, whose history keeps the silences that have left etcd. Null if no silence leaves, or no submitter is configured. */
 function keeperOfRetired({ node, submitter, logStatus }: EvidenceContext): SubmitterLink | null {
   const doSilencesLeave = logStatus === undefined && isUpgraded(node.config);
   return doSilencesLeave && submitter !== undefined && submitter.url !== null ? submitter : null;
@@ -210,12 +210,12 @@ async function withOne<T>(
   const violations = await context.store.readViolations(txId, inTime());
   const violation =
     violations.find((v) => v.peerId === peer && v.type === type) ??
-    (type === "SILENT_FAILURE" ? await retiredSilence(context, txId, peer) : null);
+    (type === "SILENT_FAILURE" ? await findRetiredSilence(context, txId, peer) : null);
   if (violation === null) return refuse("EVIDENCE_UNKNOWN", { id: `${tx}/${peer}/${type}` });
   return violation instanceof Refusal ? violation : answer(context, violation);
 }
 
-async function retiredSilence(context: EvidenceContext, txId: TxId, peer: string) {
+async function findRetiredSilence(context: EvidenceContext, txId: TxId, peer: string) {
   const keeper = keeperOfRetired(context);
   const peerId = parsePeerId(peer);
   return keeper !== null && peerId.ok ? silenceInHistory(keeper, txId, peerId.value) : null;

@@ -8,7 +8,7 @@ import { type ObservedRoute, RouteBoard } from "./route-board.ts";
 const { routes } = NODE_API;
 
 const TELL_MS = 10_000;
-/** Each look costs six requests to each endpoint. So it is shared for a time, and few are made. */
+/** Reading a consumer costs six requests to each endpoint. So at most `max` are read, and cached, in each `freshMs`. */
 const LOOKS = { freshMs: 5_000, max: 32 } as const;
 
 export interface ObserverDeskDependencies {
@@ -24,8 +24,8 @@ export interface ObserverDeskDependencies {
 }
 
 /**
- * What a node does for observers. It reads a consumer for its own, which have no endpoint of the
- * cluster's chain. And it exchanges their reports with the other nodes:
+ * What a node does for its observers. It reads a consumer's contract for them, because they have no
+ * endpoint of the cluster's chain. It also exchanges their reports with the other nodes:
  *
  *     observer ─ POST /v1/routes ─► node ─ a notice every 10 s ─► each other node ─► status
  */

@@ -16,13 +16,13 @@ export const SETTING_OF_TERM = {
 } as const;
 export const TERMS = Object.keys(SETTING_OF_TERM) as readonly (keyof typeof SETTING_OF_TERM)[];
 
-/** As many as one report may have. A further route displaces the one that was heard longest ago. */
+/** The same limit as for one report. A further route displaces the one that was heard longest ago. */
 const ROUTES_OF_A_TRUSTEE_MAX = 32;
 /** Observers and nodes report every 10 s, so three reports in a row are missing. */
 const SILENT_MS = 35_000;
-/** A route that no trustee reports for so long is taken to be closed. */
+/** A route counts as closed when no trustee has reported it for this long. */
 const FORGET_MS = 3_600_000;
-/** The least time that a cursor may be behind. A report takes up to 20 s to arrive. */
+/** A cursor may always be behind for this long. A report takes up to 20 s to arrive. */
 const PATIENCE_MS_MIN = 60_000;
 
 interface Entry {
@@ -62,7 +62,7 @@ export class RouteBoard {
       const hasReached = (block: number): boolean => report.isReading && report.block >= block;
       let behind = entries.get(key)?.behind ?? null;
       if (behind === null || hasReached(behind.block)) {
-        const block = this.#leadOf(key);
+        const block = this.#blockToReach(key);
         behind = hasReached(block) ? null : { block, sinceMs: heardMs };
       }
       entries.delete(key);
@@ -77,7 +77,7 @@ export class RouteBoard {
     return entries.filter((entry) => !this.#isSilent(entry)).map(({ report }) => report);
   }
 
-  /** Forgets closed routes, and all who are trustees no more. */
+  /** Forgets closed routes, and former trustees. */
   prune(trustees: readonly Trustee[]): void {
     for (const peerId of this.#entries.keys())
       if (!trustees.some((trustee) => trustee.peerId === peerId)) this.#entries.delete(peerId);
@@ -117,12 +117,13 @@ export class RouteBoard {
     return { state: "lagging", since: dated(entry.behind.sinceMs) };
   }
 
-  /** The block that two trustees have read, so that one false report makes no trustee lag. */
-  #leadOf(key: string): number {
+  /** With three or more reports this is the second highest block, so one false report makes no trustee lag. */
+  #blockToReach(key: string): number {
     const entries = [...this.#entries.values()].flatMap((routes) => routes.get(key) ?? []);
     const blocks = entries.filter((one) => !this.#isSilent(one)).map(({ report }) => report.block);
     blocks.sort((a, b) => b - a);
-    return blocks[blocks.length > 2 ? 1 : 0] ?? -1;
+    const [highest, second] = blocks;
+    return (blocks.length > 2 ? second : highest) ?? -1;
   }
 
   #routesHeardWithin(ageMs: number): ReadonlySet<string> {

@@ -13,7 +13,7 @@ export function problemsOfRoutes({
     all.filter(({ state }) => state !== "silent").map(({ nodeId }) => nodeId);
   const reporting = new Set(routes.flatMap(observersOf));
   const usual = routes.filter((route) => 2 * observersOf(route).length >= reporting.size);
-  // The others have a problem of their own already.
+  // An offline or banned trustee is reported already.
   const present = trustees.filter(({ online, banned }) => online && !banned);
   return present.flatMap(({ nodeId }) => {
     if (!reporting.has(nodeId)) return delayOf(nodeId, routes);
@@ -46,7 +46,7 @@ function describeDifference(
     const extra = own.find((route) => !usual.includes(route));
     return extra === undefined ? null : `most do not observe ${nameOf(extra)}`;
   }
-  // An own route that all trustees have is no misspelling of the lacking one.
+  // A route that all observers of the lacking one have too is no misspelling of it.
   const isSuspect = (route: ObservedRoute): boolean =>
     lacking.trustees.some(({ nodeId }) => !route.trustees.some((one) => one.nodeId === nodeId));
   const [differences] = own

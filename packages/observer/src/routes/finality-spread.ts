@@ -2,11 +2,10 @@ import { LogProbe } from "@quorate/chain-evm/internal";
 import type { Clock } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import { formatDuration } from "@quorate/settings/duration";
+import { OBSERVER_LIMITS } from "../limits.ts";
 
 /** Each node of the OP Stack asks for Ethereum's finality on a timer of its own, once an epoch. */
 const OP_STACK_SPREAD_MS = 384_000;
-/** An endpoint that is later than this is stuck. That is its own fault, and no trait of the chain. */
-const DELAY_MS_MAX = 900_000;
 /** The median of an endpoint's last delays counts, so that one hiccup gives no warning. */
 const DELAYS = { min: 3, max: 5 } as const;
 
@@ -32,7 +31,7 @@ export class FinalitySpread {
   get spreadMs(): number {
     const medians = [...this.#endpoints.values()]
       .filter(({ delaysMs }) => delaysMs.length >= DELAYS.min)
-      .map(({ delaysMs }) => delaysMs.toSorted((a, b) => a - b)[(delaysMs.length - 1) >> 1] ?? 0);
+      .map(({ delaysMs }) => lowerMedianOf(delaysMs));
     return Math.max(0, ...medians);
   }
 
@@ -46,14 +45,21 @@ export class FinalitySpread {
       if (newest > this.#newest) late.awaited ??= { block: newest, sinceMs: nowMs };
       if (late.awaited === null) continue;
       const delayMs = nowMs - late.awaited.sinceMs;
-      if (delayMs > DELAY_MS_MAX) late.awaited = null;
+      // A stuck endpoint says nothing about the chain.
+      if (delayMs > OBSERVER_LIMITS.endpointBehindMsMax) late.awaited = null;
       else if (value >= late.awaited.block) {
         late.awaited = null;
-        if (late.delaysMs.push(delayMs) > DELAYS.max) late.delaysMs.shift();
+        late.delaysMs.push(delayMs);
+        if (late.delaysMs.length > DELAYS.max) late.delaysMs.shift();
       }
     }
     this.#newest = newest;
   }
+}
+
+function lowerMedianOf(values: readonly number[]): number {
+  const middle = Math.floor((values.length - 1) / 2);
+  return values.toSorted((a, b) => a - b)[middle] ?? 0;
 }
 
 /** The spread that the source's kind of chain is known to have, or 0. It never rejects. */
@@ -72,6 +78,7 @@ export async function knownSpreadMs(
 /** Null if the deadline covers the spread. */
 export function deadlineProblem(deadlineMs: number, spreadMs: number): string | null {
   if (deadlineMs >= spreadMs) return null;
+  // Twice the spread, rounded up to five minutes.
   const minutes = 5 * Math.ceil((2 * spreadMs) / 300_000);
   return (
     `the source's endpoints call a block final up to ${Math.round(spreadMs / 1_000)} s apart, and the cluster's deadline is ${formatDuration(deadlineMs)}. ` +

@@ -65,7 +65,7 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   return { kind: "wrong", detail };
 }
 
-/** Without the consumer's word, only their checksums speak for the addresses. */
+/** When the consumer can't confirm the addresses, only their checksums can be checked. */
 function unlessMistyped(
   { written }: RouteSettings,
   kind: "unverifiable" | "unknown",

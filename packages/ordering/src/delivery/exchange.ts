@@ -37,10 +37,10 @@ export interface ExchangeDependencies {
 const ASKED_MAX = 4;
 /** Own batches that wait at the others at once. One place stays free for a certificate of aborts. */
 const IN_FLIGHT_MAX = ASKED_MAX - 1;
-/** A batch that is not signed after so long makes room for another. */
-const AGAIN_MS = 1_000;
+/** A batch that is still unsigned after this long makes room for another, in ms. */
+const FLIGHT_MS = 1_000;
 /** The time between two asks for one batch doubles up to this. A certifier waits 10 s for a trustee that has returned. */
-const AGAIN_MS_MAX = 4_000;
+const REPEAT_MS_MAX = 4_000;
 const CERTIFY_TIMEOUT_MS = 5_000;
 
 /** A batch that this node is asked to sign. */
@@ -115,11 +115,13 @@ export class Exchange implements BatchInbox, SignatureRequests {
     for (;;) {
       const byStage = Map.groupBy(this.#requests, ({ stage }) => stage);
       const waiting = byStage.get("waiting");
-      if (waiting === undefined || (byStage.get("in flight")?.length ?? 0) >= IN_FLIGHT_MAX) return;
+      const inFlight = byStage.get("in flight")?.length ?? 0;
+      if (waiting === undefined || inFlight >= IN_FLIGHT_MAX) return;
       const next = waiting.reduce((best, other) => (other.asks < best.asks ? other : best));
-      const restMs = backoffMs(next.asks++, AGAIN_MS, AGAIN_MS_MAX) - AGAIN_MS;
+      const restMs = backoffMs(next.asks, FLIGHT_MS, REPEAT_MS_MAX) - FLIGHT_MS;
+      next.asks += 1;
       next.stage = "in flight";
-      next.cancelTimer = this.#deps.clock.schedule(AGAIN_MS, () => this.#rest(next, restMs));
+      next.cancelTimer = this.#deps.clock.schedule(FLIGHT_MS, () => this.#rest(next, restMs));
       this.#ask({ batch: next.batch, signatures: [] });
     }
   }

@@ -32,7 +32,7 @@ export interface Application {
   dueAfter(nowMs: number): number;
   /** The payload of this trustee's next block. */
   propose(): string;
-  /** Only its votes, and a charter, because the whole payload has proved invalid. */
+  /** A payload of only votes and a charter, for when that of `propose` has proved invalid. */
   proposePlain(): string;
   isValid(block: Block): boolean;
   /** Called once for each final block, in order, after it is stored. */

@@ -14,7 +14,7 @@ export interface LogApplicationDependencies {
   readonly logger: Logger;
 }
 
-/** The state is committed so long after a block, in ms. A restart executes the blocks since then again. */
+/** The state is committed this long after a block, in ms. A restart executes the blocks since then again. */
 const COMMIT_MS = 1_000;
 
 /** Answers what consensus asks, and tells the other parts what each final block has done. */

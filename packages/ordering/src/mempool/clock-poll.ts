@@ -48,7 +48,7 @@ interface Polling {
 const PAUSE_MS = { first: 100, longest: 5_000 } as const;
 /** A poll counts as lost after so long, in ms. */
 const LOST_MS = { first: 1_000, longest: 8_000 } as const;
-/** An answer that has votes and falls short is repeated no sooner, unless a block has come. In ms. */
+/** The least time between two incomplete answers to one peer at the same height, in ms. */
 const REPEAT_MS = 1_000;
 /** Ids of one clock that one answer covers. It must exceed the ids of one block. */
 const IDS_MAX = 2_500;
@@ -120,8 +120,8 @@ export class ClockPoll {
       if (leftOut !== null) marks[clock] = (store.tally.tx(leftOut).clocks[clock] ?? 1) - 1;
       workMs += txIds.length * COST_MS.polledId;
     }
-    if (votes.length > 0 && POLLED.some((clock) => marks[clock] < poll.marks[clock]))
-      this.#shortAnswers.set(from, now);
+    const fallsShort = POLLED.some((clock) => marks[clock] < poll.marks[clock]);
+    if (votes.length > 0 && fallsShort) this.#shortAnswers.set(from, now);
     tell(from, { kind: "waiting", marks, parts: framePartsOf(votes, verify).map(fieldsOfPart) });
     return workMs + votes.length * COST_MS.polledVote;
   }
@@ -131,10 +131,8 @@ export class ClockPoll {
     const count = parts.reduce((sum, { part }) => sum + part.votes.length, 0);
     if (count > WAITING_VOTES_MAX || !this.#deps.store.tally.charter.byPeerId.has(from)) return;
     if (!parts.every(({ part }) => this.#take(part))) return;
-    this.#endPoll(
-      from,
-      POLLED.some((clock) => marks[clock] > this.#answerOf(from, clock)),
-    );
+    const hasProgress = POLLED.some((clock) => marks[clock] > this.#answerOf(from, clock));
+    this.#endPoll(from, hasProgress);
     this.#answered.set(from, marks);
     this.wake();
   }

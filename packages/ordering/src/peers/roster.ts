@@ -17,7 +17,7 @@ export interface RosterStore {
   publish(changes: readonly Change[]): void;
 }
 
-/** A peer without a hello or a packet for so long is offline, in ms. */
+/** A peer is offline after this long without a hello or a packet, in ms. */
 const PRESENCE_MS = 10_000;
 
 /** Which trustees are online, which can deliver, and which charters they propose. All that comes with their hellos. */

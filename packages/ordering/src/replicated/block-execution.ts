@@ -28,7 +28,7 @@ import { attestationsNeeded } from "./charter-change.ts";
 import { attestExpiry } from "./expiry.ts";
 import { type Clock, CLOCKS, type Payload } from "./payload.ts";
 import { commonPlace, isSameAnchor, type Place, placesOf } from "./reports.ts";
-import { idOf, type Tx, type Violation } from "./state.ts";
+import { violationIdOf, type Tx, type Violation } from "./state.ts";
 import { encodeRow } from "./state-codec.ts";
 import type { StateTables } from "./state-tables.ts";
 import { TALLY_MAX, type TallyState } from "./tally-state.ts";
@@ -247,7 +247,10 @@ export class BlockExecution {
   /** An id knows its voters by name, and the name may have another key there. Then only the ban counts. */
   #convict({ violation, ban }: StandaloneViolation): void {
     const { txId, peerId } = violation;
-    if (this.#store.violationsOf(txId).some((one) => idOf(one) === idOf(violation))) return;
+    if (
+      this.#store.violationsOf(txId).some((one) => violationIdOf(one) === violationIdOf(violation))
+    )
+      return;
     const nodeId = this.#tally.setOf(this.#tx(txId).snapshot).byPeerId.get(peerId)?.nodeId ?? null;
     this.#accuse({ ...violation, nodeId });
     this.#ban(ban);

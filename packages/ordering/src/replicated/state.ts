@@ -14,8 +14,11 @@ import type { Clock, Marks } from "./payload.ts";
 
 export type Violation = StandaloneViolation["violation"];
 
-export const idOf = ({ txId, peerId, type }: Pick<Violation, "txId" | "peerId" | "type">): string =>
-  `${txId}/${peerId}/${type}`;
+export const violationIdOf = ({
+  txId,
+  peerId,
+  type,
+}: Pick<Violation, "txId" | "peerId" | "type">): string => `${txId}/${peerId}/${type}`;
 
 /** Where a block has a vote: the block, which of its parts, and which of that part's votes. */
 export type VotePlace = readonly [height: number, part: number, vote: number];

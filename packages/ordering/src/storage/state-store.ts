@@ -19,7 +19,7 @@ import { withEvidenceInOrder } from "./evidence-order.ts";
 import { PART_SCHEMA, PartStore } from "./part-store.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
 import { CLOCKS, type Clock } from "../replicated/payload.ts";
-import { type Head, idOf, type Tx, type Violation } from "../replicated/state.ts";
+import { type Head, violationIdOf, type Tx, type Violation } from "../replicated/state.ts";
 import type { StateTables } from "../replicated/state-tables.ts";
 import { decodeFields, decodeRow, encodeRow, type StoredId } from "../replicated/state-codec.ts";
 
@@ -183,7 +183,7 @@ export class StateStore implements StateTables {
   }
 
   putViolation(violation: Violation): void {
-    this.db.run("REPLACE INTO violation VALUES (?, ?)", idOf(violation), pack(violation));
+    this.db.run("REPLACE INTO violation VALUES (?, ?)", violationIdOf(violation), pack(violation));
   }
 
   /** No id has a slash, and "0" follows it. */

@@ -30,7 +30,7 @@ export type FileVerdict =
       readonly newer?: true;
     };
 
-/** As for an audit that has not finished. */
+/** `quorate audit` has the same code for a check that it could not finish. */
 const EXIT_NOT_CHECKED = 2;
 
 /** Checks each file, and says of each in one sentence what it proves. */
@@ -68,7 +68,8 @@ named. Exit code 0: every file is good, 1: one is not, 2: one needs a newer rele
     const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
     out.answer({ ok, files: verdicts }, sentences.join("\n"));
     const isAnyBad = verdicts.some((verdict) => !verdict.ok && !verdict.newer);
-    return ok || isAnyBad ? exitCodeIf(ok) : EXIT_NOT_CHECKED;
+    if (!ok && !isAnyBad) return EXIT_NOT_CHECKED;
+    return exitCodeIf(ok);
   },
 });
 
@@ -101,8 +102,9 @@ async function setPins(
 function judgeFile(file: string, pins: ReadonlySet<string> | null): FileVerdict {
   const bytes = loadEvidence(file);
   if (bytes.ok) return judgeBytes(file, bytes.value, pins);
-  const newer = whyEvidenceIsNewer(file);
-  return { file, ok: false, problem: newer ?? bytes.error, ...(newer !== null && { newer: true }) };
+  const problem = whyEvidenceIsNewer(file);
+  if (problem !== null) return { file, ok: false, problem, newer: true };
+  return { file, ok: false, problem: bytes.error };
 }
 
 function whyEvidenceIsNewer(file: string): string | null {

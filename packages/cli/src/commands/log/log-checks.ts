@@ -17,7 +17,7 @@ import type { Output } from "../../terminal.ts";
 /** A running node stores its status every 2 s. */
 const STATUS_AGE_MS_MAX = 15_000;
 
-/** The least that tolerate one liar. */
+/** The fewest trustees that tolerate one liar. */
 const TRUSTEES_MIN = 4;
 
 export const LOSS =

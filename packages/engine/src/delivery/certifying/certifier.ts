@@ -76,7 +76,7 @@ const SOON_MS = 50;
 const PAUSE_COUNTS_MS = 100;
 /** Trustees that run sign within so long, in ms. */
 const PATIENCE_MS = 10_000;
-/** A trustee that has returned signs only once it has caught up. So long is that no refusal, in ms. */
+/** A trustee that has returned must catch up before it signs. It gets this long, in ms. */
 const CATCH_UP_MS = 30_000;
 /** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
 const REFUSED_MS = 60_000;
@@ -95,8 +95,8 @@ const STORED_MAX = 16;
  * A batch is signed as a whole. When enough trustees run and do not sign, something in it is not as they see it: it is asked
  * for again in halves, until what is right is signed and what is not is alone.
  *
- * Newcomers sign no result that was voted before their time. So while the contract takes the previous charter, its results
- * are asked for under that one, unless too few of its trustees run.
+ * A new trustee signs no result that was voted before it joined. So while the contract still takes the previous charter,
+ * results of that charter are certified under it, unless too few of its trustees run.
  */
 export class BatchCertifier implements Running {
   readonly #options: CertifierOptions;
@@ -310,7 +310,7 @@ export class BatchCertifier implements Running {
       if (hasQuorum) {
         back.push(asked);
         otherwise.push(...this.#afterRefusal(batch));
-      } else if (await this.#belongsElsewhere(batch, options)) back.push(asked);
+      } else if (await this.#fitsOtherCharter(batch, options)) back.push(asked);
     }
     await this.#withdraw(back, options);
     for (const next of otherwise) await this.#askFor(next, options);
@@ -321,8 +321,8 @@ export class BatchCertifier implements Running {
     return present.length >= signaturesNeeded(kind, charter);
   }
 
-  /** While too few trustees run there is nothing wrong with a batch. But those of the other charter may sign its ids. */
-  async #belongsElsewhere(batch: Batch, options: Options): Promise<boolean> {
+  /** Whether to withdraw a batch that too few trustees can sign, because the other charter's may sign its ids. */
+  async #fitsOtherCharter(batch: Batch, options: Options): Promise<boolean> {
     const [current] = this.#deps.charters.counting();
     if (batch.charter !== current?.fingerprint) return true;
     if (batch.kind === "aborts") return false;
@@ -350,7 +350,7 @@ export class BatchCertifier implements Running {
     return batch.kind === "results" && other ? [{ ...batch, charter: other.fingerprint }] : [];
   }
 
-  /** Groups results by the charter under which they are asked for. Only a day of grace needs their epochs read. */
+  /** Groups results by the charter under which they are asked for. Their epochs are read only during a day of grace. */
   async #byCharter(
     current: Charter,
     items: readonly ResultItem[],

@@ -1,11 +1,11 @@
-/** Blocks in one request. Providers allow from ten to all. */
+/** Blocks in one request. Some providers allow ten, others any number. */
 const SPAN = { first: 1_000n, max: 100_000n } as const;
 /** The next span is chosen for so many keys, so that a busy chain's events are seldom read twice. */
 const KEYS_AIMED_AT = 450n;
 /** A refusal is forgotten after so many reads, because it may have been an outage and no limit. */
-const READS_A_REFUSAL_LASTS = 100;
+const REFUSAL_READS = 100;
 
-const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
 /**
  * How many blocks to ask for in one `eth_getLogs`. Endpoints refuse a wide range in many different
@@ -34,6 +34,6 @@ export class BlockSpan {
     const half = (blocks + 1n) / 2n;
     this.#blocks = this.#served > half && this.#served < blocks ? this.#served : half;
     // No limit refuses a single block.
-    this.#refusal = blocks === 1n ? null : { blocks, readsLeft: READS_A_REFUSAL_LASTS };
+    this.#refusal = blocks === 1n ? null : { blocks, readsLeft: REFUSAL_READS };
   }
 }

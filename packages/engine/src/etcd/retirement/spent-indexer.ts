@@ -9,7 +9,7 @@ import {
 } from "@quorate/ports";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
-import { BlockSpan } from "./block-span.ts";
+import { BlockSpan, min } from "./block-span.ts";
 
 export interface IndexerDependencies extends Uses<"clock"> {
   readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
@@ -40,8 +40,6 @@ const PACE = { burstReads: 1_000, burstMs: 50, steadyMs: 1_000 } as const;
 
 type Direction = "newer" | "older";
 
-const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
-
 /**
  * Fills the index of spent keys from final `Recorded` events on which the endpoints agree.
  *
@@ -59,7 +57,7 @@ export class SpentIndexer {
   readonly #recent = new Map<Hex, Value>();
   #lastStep: Promise<unknown> = Promise.resolve();
   #steps = 0;
-  /** Since the index was last current. */
+  /** Reads with few keys since the index was last current. */
   #sparseReads = 0;
   #hasSearchedAgain = false;
   /** By the monotonic clock. */
@@ -222,7 +220,7 @@ export class SpentIndexer {
       const isEmpty = read.keys.length === 0 && !read.hasDeployment;
       if (isEmpty && !this.isFresh) read = await ask();
       span.onServed(blocks, read.keys.length);
-      this.#sparseReads += Number(read.keys.length < KEYS_OF_A_BUSY_READ);
+      if (read.keys.length < KEYS_OF_A_BUSY_READ) this.#sparseReads += 1;
       return read.keys.length > KEYS_PER_READ && blocks > 1n ? null : read;
     } catch (error) {
       span.onFailed(blocks);

@@ -41,7 +41,7 @@ export interface TrustOptions {
 }
 
 export interface TrustDependencies {
-  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
   readonly store: CharterStore;
   readonly chain: Pick<

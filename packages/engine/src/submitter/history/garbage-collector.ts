@@ -23,7 +23,7 @@ export interface CollectorOptions extends CollectionOptions {
 }
 
 export interface CollectorDependencies extends CollectionDependencies {
-  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
   readonly election: Election;
   readonly metrics: MetricsFactory;

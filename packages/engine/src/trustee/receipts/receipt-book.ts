@@ -54,7 +54,7 @@ type Messages = Omit<Refusal, "bytes"> &
 const TASK = "writing receipts";
 
 interface Dependencies {
-  /** The process's list, whose check names a job that keeps failing. Absent: that is only logged. */
+  /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
   readonly store: Pick<TallyRecorder, "recordReceipts">;
   readonly signer: VoteSigner;

@@ -62,7 +62,7 @@ const INTERVALS_MAX = 8;
 interface Waiting {
   readonly txId: TxId;
   readonly value: Value;
-  /** Of a vote that no client asked for, or whose charter only the store could tell. */
+  /** The only charter to sign under. Set if no client asked for the vote, or the store had to name its charter. */
   readonly onlyUnder: Charter | undefined;
   readonly resolve: (outcome: CastOutcome) => void;
 }
