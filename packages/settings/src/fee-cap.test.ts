@@ -27,3 +27,10 @@ test.for([
   const request = { schema: nodeSchema, file: null, env: {}, set: [...NODE, ...set] };
   expect(nodeFeeCapWei(unwrap(loadSettings(request)), { rules: { version } })).toBe(capWei);
 });
+
+test("a cap that a program sets on loaded settings holds", () => {
+  const request = { schema: nodeSchema, file: null, env: {}, set: [...NODE, "sender.batchMax=5"] };
+  const loaded = unwrap(loadSettings(request));
+  const settings = { ...loaded, sender: { ...loaded.sender, feeCapGwei: 30 } };
+  expect(nodeFeeCapWei(settings, { rules: { version: 1 } })).toBe(30n * GWEI);
+});

@@ -1,5 +1,5 @@
 import type { Charter } from "@quorate/core";
-import { type NodeSettings, nodeSenderOf } from "./schemas.ts";
+import { FEE_CAP_GWEI_DEFAULT, type NodeSettings, nodeSenderOf } from "./schemas.ts";
 import { weiOfGwei } from "./wei.ts";
 
 /** More than any account holds, so no offer reaches it. */
@@ -11,7 +11,10 @@ export const NO_FEE_CAP_WEI: bigint = 2n ** 128n;
  */
 export function nodeFeeCapWei(settings: NodeSettings, first: Pick<Charter, "rules">): bigint {
   const { sender } = settings;
-  const isChosen = sender !== undefined && sender.hasDefaultFeeCap !== true;
-  if (!isChosen && first.rules.version < 2) return NO_FEE_CAP_WEI;
+  // A program that changes the cap of loaded settings leaves their mark in place.
+  const isDefault =
+    sender === undefined ||
+    (sender.hasDefaultFeeCap === true && sender.feeCapGwei === FEE_CAP_GWEI_DEFAULT);
+  if (isDefault && first.rules.version < 2) return NO_FEE_CAP_WEI;
   return weiOfGwei(nodeSenderOf(settings).feeCapGwei);
 }
