@@ -2,9 +2,21 @@
 -- submitters can be rolled back. The script may be repeated, and reads and rewrites no row.
 
 -- PostgreSQL refuses DELETE on a published table that has neither a key nor a replica identity.
-ALTER TABLE frame_part REPLICA IDENTITY FULL;
-ALTER TABLE frame_part_archive REPLICA IDENTITY FULL;
-ALTER TABLE vote_history_archive REPLICA IDENTITY FULL;
+-- Where the operator has given it one, that stays: a publication's list of columns may rely on it.
+DO $$
+DECLARE
+  unidentified regclass;
+BEGIN
+  FOR unidentified IN
+    SELECT oid FROM pg_class
+    WHERE oid = ANY ('{frame_part,frame_part_archive,vote_history_archive}'::regclass[])
+      AND relreplident = 'd'
+      AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = pg_class.oid AND indisprimary)
+  LOOP
+    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL', unidentified);
+  END LOOP;
+END
+$$;
 
 -- BLAKE3 of up to 1,024 bytes, which is one chunk. Votes are hashed with it, and PostgreSQL lacks it.
 CREATE OR REPLACE FUNCTION vote_hash(input bytea) RETURNS bytea

@@ -221,6 +221,19 @@ test("a role keeps its work: new tables get the grants of their older relatives"
     await expect(as("outsider", "shared", `TABLE ${table}`)).rejects.toThrow("permission denied");
 });
 
+test("a role that a policy limits gets no new table, whose rows the policy would not hide", async () => {
+  await createReleased("limited");
+  await server.pool("limited").query(`CREATE ROLE tenant; CREATE ROLE dumper BYPASSRLS;
+    GRANT USAGE ON SCHEMA limited TO tenant, dumper;
+    GRANT SELECT ON vote_history, node_reputation TO tenant, dumper;
+    ALTER TABLE vote_history ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY own ON vote_history USING (node_id = current_user)`);
+  await run("limited");
+  await expect(as("tenant", "limited", "TABLE frame_part")).rejects.toThrow("permission denied");
+  expect(await as("tenant", "limited", "TABLE absence")).toEqual([]);
+  expect(await as("dumper", "limited", "TABLE frame_part")).toEqual([]);
+});
+
 test("all that can't be kept is named at once, before anything changes", async () => {
   const pool = server.pool("blocked");
   await pool.query(`CREATE ROLE keeper LOGIN PASSWORD 'keeper'; CREATE ROLE stranger;
@@ -274,4 +287,17 @@ test("a schema of 0.2.0 gets its additions from the owner, and keeps its version
     "SELECT version, vote_proof('a', 'b'), (SELECT count(*)::int FROM report) FROM schema_version",
   );
   expect(rows).toEqual([{ version: 7, vote_proof: null, count: 0 }]);
+});
+
+test("the additions keep a replica identity that the operator has chosen", async () => {
+  const pool = server.pool("chosen");
+  await pool.query(`CREATE SCHEMA chosen; ${schemaAt(7).text}; INSERT INTO schema_version VALUES (7);
+    CREATE UNIQUE INDEX own ON frame_part (signature, revision);
+    ALTER TABLE frame_part REPLICA IDENTITY USING INDEX own;
+    ALTER TABLE frame_part_archive ADD PRIMARY KEY (signature, revision);
+    CREATE PUBLICATION chosen
+      FOR TABLE frame_part (signature, revision), frame_part_archive (signature, revision)`);
+  await run("chosen");
+  await pool.query("DELETE FROM frame_part; DELETE FROM frame_part_archive");
+  expect((await pool.query("SELECT vote_proof('a', 'b')")).rows).toEqual([{ vote_proof: null }]);
 });

@@ -41,7 +41,8 @@ const DEPENDENTS = `
     FROM pg_depend
     LEFT JOIN pg_rewrite r ON classid = 'pg_rewrite'::regclass AND r.oid = objid AND rulename = '_RETURN'
     LEFT JOIN pg_type t ON refclassid = 'pg_type'::regclass AND t.oid = refobjid
-    LEFT JOIN pg_class c ON c.reltype <> 0 AND c.reltype IN (t.oid, t.typelem)
+    LEFT JOIN pg_type element ON element.oid = t.typelem
+    LEFT JOIN pg_class c ON c.oid = COALESCE(element.typrelid, t.typrelid)
     WHERE deptype IN ('n', 'a')
   ), reached (class, id, depth) AS (
     SELECT class, id, 1 FROM links JOIN widened ON used = attrelid

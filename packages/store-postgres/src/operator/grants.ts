@@ -21,10 +21,16 @@ const GRANTS = `
     UNION ALL SELECT NULL, COALESCE(proacl, acldefault('f', proowner)) FROM pg_proc WHERE oid = $1
   ) AS lists (attname, list), aclexplode(list) AS acl`;
 
+/** Whether row security hides rows of the table $1 from a grant's holder. */
+const IS_LIMITED = `
+  EXISTS (SELECT FROM pg_class WHERE oid = $1 AND relrowsecurity AND relowner <> grantee)
+  AND NOT EXISTS (SELECT FROM pg_roles WHERE oid = grantee AND rolbypassrls)`;
+
 /**
  * The statements that give `target` the grants that an object has now.
  * @param target as it follows `ON` in a GRANT
- * @param columns if given, grants on other columns are left out
+ * @param columns those of `target`, if that is another table. Grants on other columns are then left
+ * out, and so are those that a policy limits, because `target` lacks the policy
  */
 export async function grantsLike(
   queries: Queries,
@@ -36,7 +42,8 @@ export async function grantsLike(
     `reading the grants for ${target}`,
     `SELECT format('GRANT %s %s ON %s TO %s %s', privilege_type, '(' || quote_ident(attname) || ')',
        $2::text, ${GRANTEE}, CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END) AS statement
-     FROM (${GRANTS}) AS grants WHERE COALESCE(attname = ANY ($3::name[]), true)`,
+     FROM (${GRANTS}) AS grants
+     WHERE $3::name[] IS NULL OR (COALESCE(attname = ANY ($3), true) AND NOT (${IS_LIMITED}))`,
     [oid, target, columns],
   );
   return rows.map((row) => textOf(row, "statement"));
