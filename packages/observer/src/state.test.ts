@@ -232,6 +232,16 @@ describe("a changed source.startBlock", () => {
     expect(node.votes).toEqual([voteOn(other)]);
   });
 
+  test("is not undercut by a listed copy of an earlier transaction", async () => {
+    const { work, node, endpoints, settings, restart } = await setStage([first, other]);
+    endpoints[0].serve = (logs) => [...logs, { ...first, blockNumber: 7 }];
+    settings.source.startBlock = 6;
+    restart();
+    await work();
+    await work();
+    expect(node.votes).toEqual([voteOn(other)]);
+  });
+
   test("leaves the stop after a reorg in force", async () => {
     const { work, chain, settings, restart, check } = await setStage([]);
     await work();

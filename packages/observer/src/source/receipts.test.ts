@@ -127,6 +127,15 @@ describe("the only endpoint that has a log", () => {
   });
 });
 
+test("endpoints whose block lacks a transaction do not overrule its receipt", async () => {
+  const { work, endpoints, check } = await setStage([first], 3);
+  const serveBlock = (block) => ({ ...block, transactions: [] });
+  for (const endpoint of endpoints.slice(0, 2))
+    Object.assign(endpoint, { serveBlock, prunedBefore: 50 });
+  await work();
+  expect(check("receipts")).toContain("its block lacks the transaction");
+});
+
 test("a system transaction that only its block's receipts have gets its vote", async () => {
   const { work, node, endpoints } = await stageWith(
     { serveBlock: (block) => ({ ...block, transactions: [] }) },
@@ -161,6 +170,15 @@ describe("the audit", () => {
       expect([metric("events_total", { step: "recovered" }), check("audit")]).toEqual([3, "works"]);
     },
   );
+
+  test("names a block whose body is pruned", async () => {
+    const { poll, chain, endpoints, check } = await setStage([first]);
+    chain.final = 5;
+    endpoints[0].prunedBefore = 50;
+    endpoints[0].serveBlock = (block) => ({ ...block, transactions: [], gasUsed: 21_000 });
+    await poll(1);
+    expect(check("audit")).toMatch(/blocks 5 to 5 .* it has pruned the block/);
+  });
 
   test("names blocks without receipts, goes on, and returns to them", async () => {
     const serveReceipt = (receipt, hash) => (isFirst(hash) ? receipt : null);
