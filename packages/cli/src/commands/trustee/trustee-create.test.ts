@@ -64,6 +64,34 @@ describe("trustee create", () => {
     expect(made.stderr).toContain("chooses the endpoints too (127.0.0.1:8545)");
   });
 
+  it("gives new keys the first charter of the old directory, and proposes to replace", async () => {
+    const names = ["anna", "ben", "cleo", "dora"];
+    for (const name of names) await create(name);
+    const cards = names.map((name) => at(name, "card.json"));
+    await done(
+      "cluster",
+      "create",
+      ...cards,
+      "-t",
+      "3",
+      "--order",
+      "trustees",
+      "--out",
+      at("ours"),
+    );
+    const like = [...ADDRESS, "--like", at("ours/anna/node.json")];
+    const made = await quorate("trustee", "create", "anna", "--out", at("new"), ...like);
+    expect(readJson(at("new/charter.json"))).toEqual(readJson(at("ours/charter.json")));
+    expect(made.stderr).toContain("trustee replace anna card.json");
+    expect(made.stderr).not.toContain("first charter.json");
+
+    await writeFile(at("ours/anna/charter.json"), "{}");
+    const joined = await create("frida", ...like);
+    await expect(stat(at("frida/charter.json"))).rejects.toThrow("ENOENT");
+    expect(joined.stderr).toContain("put the cluster's first charter.json into");
+    expect(joined.stderr).toContain("trustee add card.json");
+  });
+
   it("sees the chain by endpoints of its own", async () => {
     const rpcUrls = ["https://one.example", "https://two.example"];
     const made = await create("frida", ...(await annasCluster()), "--rpc", rpcUrls.join(","));

@@ -3,6 +3,7 @@ import { copyFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
+import { loadCharter } from "@quorate/files";
 import { listenAddressFor } from "@quorate/ports";
 import { LIST_FILE } from "@quorate/precharter/old-ids";
 import { type ClusterPlace, makeMember, planJoin, writeCluster } from "@quorate/provision";
@@ -82,6 +83,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   // A node of a migrated cluster needs it, and verifies it against the charter.
   if (joined !== null && existsSync(joined.oldIdsFile))
     await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
+  const hasCharter = joined?.order === "trustees" && (await copyFirstCharter(joined, out));
   const { peerId, evmAddress } = trustee;
   const card = join(out, "card.json");
   terminal.answer(
@@ -94,6 +96,10 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
       `${like} chooses the endpoints too (${hosts}), and with them the chain that this node sees: name your own with --rpc, or in chain.rpcUrls`,
     );
   }
+  const proposal =
+    joined?.nodeId === nodeId
+      ? `${COMMAND} trustee replace ${nodeId} card.json`
+      : `${COMMAND} trustee add card.json`;
   const steps =
     joined === null
       ? [
@@ -103,7 +109,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
       : [
           `compare the cluster's charter with another trustee: ${joined.charter}`,
           `compare chain.finality too: ${JSON.stringify(placeOf(joined).chain.finality)}`,
-          `hand ${card} to a trustee, who proposes it: ${COMMAND} trustee add card.json`,
+          `hand ${card} to a trustee, who proposes it: ${proposal}`,
           `${COMMAND} node --config ${join(out, "node.json")}`,
         ];
   if (joined?.etcd.userName !== undefined)
@@ -112,11 +118,24 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     );
   if (joined?.order === "trustees")
     steps.unshift(
-      `put the cluster's first charter.json into ${out}, and fund ${evmAddress}`,
+      hasCharter
+        ? `fund ${evmAddress}`
+        : `put the cluster's first charter.json into ${out}, and fund ${evmAddress}`,
       `check that consensus.peers in ${join(out, "node.json")} has the present address of at least one trustee`,
     );
   steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
+}
+
+/** @returns false if the other configuration has come without the charter that it names */
+async function copyFirstCharter(
+  { consensus, charter }: NodeSettings,
+  out: string,
+): Promise<boolean> {
+  const read = loadCharter(consensus.charterFile);
+  if (!read.ok || read.value.charter.fingerprint !== charter) return false;
+  await copyFile(consensus.charterFile, join(out, "charter.json"));
+  return true;
 }
 
 /** A node's configuration from `--cluster`. Undefined where no flag asks to join a cluster. */
