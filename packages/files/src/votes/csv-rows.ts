@@ -82,9 +82,7 @@ function findHeader(head: readonly string[], wanted: ColumnNames): Header {
       if (!columns.ok) throw new InputError(`line ${at + 1}: ${columns.error}`);
       return { ...columns.value, line: at + 1, delimiter, names };
     }
-  throw new InputError(
-    `it has no header: add a first line with the columns ${wantedColumns(wanted)}`,
-  );
+  throw new InputError(`it has no header with the columns ${wantedColumns(wanted)}`);
 }
 
 /** Empty if the line is no CSV with this delimiter. A title need not be. */

@@ -54,6 +54,7 @@ it.each([
   [`c,3\n${CLEAN}`, /^line 1: .*above the header/],
   ["id,tx,value\n1,a,1", /^line 1: .*--id-column/],
   ["a,1\nb,2", /no header/],
+  ["id,amount\na,1", /no header with the columns "id" and "value" \(--id-column/],
   ["id,value\n", /no votes/],
   ["", /no votes/],
   ["PK\u0003\u0004\0\0", /save a workbook as CSV/],
