@@ -11,7 +11,7 @@ import {
 } from "@quorate/chain-evm";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
-import { LogReader } from "@quorate/ordering";
+import { LogFiles } from "@quorate/ordering/internal";
 import type {
   Chain,
   ChainReceipt,
@@ -48,7 +48,7 @@ export interface ClusterAccess {
   /** The same store where it is etcd; absent with the trustees' order. */
   readonly etcd?: EtcdTallyStore | undefined;
   /** The same store where it is the trustees' log. */
-  readonly log?: LogReader | undefined;
+  readonly log?: LogFiles | undefined;
   readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
   /** The charters as signatures and the contract support them, never as etcd alone tells them. */
   readonly config: ClusterConfig;
@@ -98,7 +98,7 @@ export async function withCluster<T>(
   await chain.start();
   try {
     const where = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
-    const run = async (store: LogReader | EtcdTallyStore): Promise<T> => {
+    const run = async (store: LogFiles | EtcdTallyStore): Promise<T> => {
       const charters = new TrustedCharters(
         { clusterId, first, finality },
         {
@@ -115,8 +115,8 @@ export async function withCluster<T>(
       if (charters.problem !== null) out.warn(charters.problem);
       return await task({
         store,
-        etcd: store instanceof LogReader ? undefined : store,
-        log: store instanceof LogReader ? store : undefined,
+        etcd: store instanceof LogFiles ? undefined : store,
+        log: store instanceof LogFiles ? store : undefined,
         chain,
         config: verified,
         bans: bansInForce((await store.readBans()).bans, verified, verify),
@@ -139,7 +139,7 @@ export async function withCluster<T>(
       throw new CliError(
         `${directory} holds no log: give this command where the node runs, after its first start`,
       );
-    const log = new LogReader(directory);
+    const log = new LogFiles(directory);
     return await run(log).finally(() => log.close());
   } finally {
     await chain.stop();

@@ -14,7 +14,7 @@ import {
   refusePrecharterJournal,
 } from "@quorate/files/journals";
 import { findLedgerDamage } from "@quorate/ledger-io";
-import { LogReader } from "@quorate/ordering";
+import { LogFiles } from "@quorate/ordering/internal";
 import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate/settings";
 import { messageOf } from "../failure.ts";
 import { check, type DoctorCheck } from "./check.ts";
@@ -79,7 +79,7 @@ async function checkLog(
         throw new Error(
           `log.db is missing or empty: move ${directory} aside, and the node rejoins`,
         );
-      new LogReader(directory).close();
+      new LogFiles(directory).close();
       if (!isRunning) verifyDatabase(join(directory, "sender.db"), SENDER_FILE);
     }),
   ];

@@ -2,7 +2,8 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { createEvmChain, openKey, readKeyFile } from "@quorate/chain-evm";
 import { type Charter, type PeerId, valueBitsOf } from "@quorate/core";
-import { LogReader, quorumSizeOf } from "@quorate/ordering";
+import { quorumSizeOf } from "@quorate/ordering";
+import { LogFiles } from "@quorate/ordering/internal";
 import {
   type BanEntry,
   type Clock,
@@ -50,7 +51,7 @@ export async function readStoredLog(settings: NodeSettings): Promise<StoredLog> 
     const config = { set, signed, sets: new Map([[set.epoch, set]]), epochVersion: 1n };
     return { height: 0, config, bans: new Map(), known: [] };
   }
-  const log = new LogReader(directory);
+  const log = new LogFiles(directory);
   try {
     return {
       height: Number(await log.revision()),

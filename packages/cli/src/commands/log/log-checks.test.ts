@@ -1,7 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { addTrustee, charterToJson, renewCharter, restartLog, unwrap } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
-import { LogReader, writeHalt } from "@quorate/ordering";
+import { writeHalt } from "@quorate/ordering";
+import { LogFiles } from "@quorate/ordering/internal";
 import { scratchFile, testCluster } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
@@ -15,7 +16,7 @@ const RESTART = unwrap(restartLog(set, FINAL, TERMS));
 
 /** @param states a letter for each trustee: ready, halted, halted with a lost journal, or offline */
 function clusterWith(states: string, more = {}) {
-  const log = new LogReader(scratchFile("blocks"), true);
+  const log = new LogFiles(scratchFile("blocks"), true);
   onTestFinished(() => log.close());
   const committee = [...set.byPeerId.keys()];
   const nodes = new Map();

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Charter, PeerId } from "@quorate/core";
 import {
-  type LogReader,
   type Survey,
   planRestart,
   readHalt,
@@ -9,6 +8,7 @@ import {
   type RestartPlan,
   whyUnready,
 } from "@quorate/ordering";
+import type { LogFiles } from "@quorate/ordering/internal";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
 import { CliError } from "../../failure.ts";
@@ -24,12 +24,12 @@ export const LOSS =
   "too many journals of blocks are lost or missing, so the newest final blocks may be lost too";
 
 /** @throws CliError */
-export function logOf({ log }: ClusterAccess): LogReader {
+export function logOf({ log }: ClusterAccess): LogFiles {
   if (log !== undefined) return log;
   throw new CliError("etcd orders this cluster's votes, so it has no log of the trustees");
 }
 
-function freshStatus(log: LogReader): Survey | null {
+function freshStatus(log: LogFiles): Survey | null {
   const status = readSurvey(log.blocks);
   return status !== null && Date.now() - status.atMs <= STATUS_AGE_MS_MAX ? status : null;
 }
