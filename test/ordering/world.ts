@@ -160,7 +160,7 @@ export async function openWorld(
     );
     const changes = [];
     node.committed.subscribe((one) => changes.push(...one.changes));
-    // A node keeps its ordering and its recorder to itself.
+    // A node keeps its ordering and its vote queue to itself.
     const wire = vi.spyOn(order.implementation.prototype, "wire");
     await finish(node.start());
     const { contexts, results } = wire.mock;

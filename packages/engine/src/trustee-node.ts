@@ -135,6 +135,7 @@ export class TrusteeNode {
     const wired = wireOrdering(options, dependencies, {
       ...dependencies,
       ...own,
+      trusteeSigner: dependencies.certifier,
       nodeMetrics: this.#metrics,
       lent: {
         committed: this.committed,
@@ -366,6 +367,7 @@ export class TrusteeNode {
     const { clock } = this.#deps;
     const parts = wireNode(this.#options, this.#wired, {
       ...this.#deps,
+      trusteeSigner: this.#deps.certifier,
       screen: this.retired?.screen.bind(this.retired),
       onConfirmed: (txIds) => this.#onConfirmed(txIds),
       config: () => this.config,

@@ -45,7 +45,7 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
     readonly charters: TrustedCharters;
-    readonly certifier: TrusteeSigner;
+    readonly trusteeSigner: TrusteeSigner;
     readonly outcomes: OutcomeJournal;
     readonly journal: VoteJournal;
     readonly isOld: (txId: TxId) => boolean;
@@ -66,7 +66,7 @@ export type NodeParts = ReturnType<typeof wireNode>;
  *
  *     ordering → courier → each trustee's cosigner → courier → chain → confirmations → ordering
  *
- * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` is the ordering's recorder.
+ * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` is the ordering's vote queue.
  * `deadlines` reports when time is up. `accusations` keeps evidence on disk until the tally has it.
  * With etcd a node has no courier: the submitter asks for signatures, and sends.
  */
@@ -81,7 +81,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
     ...deps,
     inbox,
     isOwnTally,
-    signer: deps.certifier,
+    signer: deps.trusteeSigner,
     journal: deps.outcomes,
     spentValue: (txId) => retired?.spentValue(txId),
     onSigned: (txIds, settleMs): void => intake.noteSigned(txIds, settleMs),

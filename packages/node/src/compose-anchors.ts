@@ -9,7 +9,7 @@ export function composeAnchoring(settings: NodeSettings, parts: OrderParts): Anc
   const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
   return {
     chain: parts.chain,
-    certifier: parts.certifier,
+    certifier: parts.trusteeSigner,
     finality: settings.chain.finality,
     readAnchorAt: createAnchorsAtBlocks(settings.chain, parts),
     send: privateKey ? createAnchorSender({ ...settings.chain, privateKey }, parts) : null,

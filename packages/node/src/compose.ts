@@ -98,7 +98,7 @@ export function composeNode(
   const seed = readSeed(settings.keyFile);
   const keys = { signer: createVoteSigner(seed), verify: verifyOnce(verifyEd25519) };
   const evmKey = openTrusteeKey(evmKeySourceOf(settings), shared);
-  const { certifier } = evmKey;
+  const trusteeSigner = evmKey.certifier;
   const journalAt = (file: string, what: string): AccusationJournal =>
     createAccusationJournal(file, (line) =>
       logger.error(`a line of ${what} is not readable`, { file, line, remedy: ACCUSATIONS_REMEDY }),
@@ -121,7 +121,7 @@ export function composeNode(
     ...keys,
     chain,
     gossip,
-    certifier,
+    trusteeSigner,
     payer: evmKey.signer,
     accusations,
     wrap,
@@ -161,7 +161,7 @@ export function composeNode(
       ...keys,
       charters,
       gossip,
-      certifier,
+      certifier: trusteeSigner,
       requestAborts: order.requestAborts,
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
@@ -234,8 +234,8 @@ export function composeNode(
       // Only the folder of each file is measured.
       for (const [name, folder] of Object.entries(order.folders)) files[name] = join(folder, name);
       diskProblem = watchDisks(files, { clock, metrics, signal: watching.signal });
-      if (isRemoteSigner(certifier))
-        tasks.start("signer", (until) => watchSigner(certifier, { ...shared, ...until }));
+      if (isRemoteSigner(trusteeSigner))
+        tasks.start("signer", (until) => watchSigner(trusteeSigner, { ...shared, ...until }));
       await startUp.reach(() => node.start(options), options);
       startUp.done();
       desk.start(watching.signal);

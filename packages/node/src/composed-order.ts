@@ -39,7 +39,7 @@ export interface OrderParts {
   readonly signer: VoteSigner;
   readonly verify: Verify;
   readonly chain: Chain;
-  readonly certifier: TrusteeSigner;
+  readonly trusteeSigner: TrusteeSigner;
   readonly payer: ChainSigner;
   readonly gossip: Gossip & { readonly link: PeerLink };
   readonly accusations: AccusationJournal;

@@ -99,7 +99,7 @@ async function ask(
   const witness = new Witness(nodeId, {
     ...common,
     signer,
-    certifier,
+    trusteeSigner: certifier,
     confirmed: () => null,
     ...quietly(),
     metrics: quietMetrics,

@@ -68,7 +68,7 @@ export interface WitnessDependencies
     NodeUses<"verify" | "problems" | "recover" | "config" | "signer"> {
   readonly store: OrderSource;
   readonly chain: Pick<Chain, "domain" | "recordsOf">;
-  readonly certifier: TrusteeSigner;
+  readonly trusteeSigner: TrusteeSigner;
   /** What this node has read in the contract before. */
   readonly confirmed: (txId: TxId) => Value | null;
 }
@@ -204,7 +204,7 @@ export class Witness {
   }
 
   async #cosign(request: Request, options: Options): Promise<void> {
-    const { files, signer, certifier, chain, clock } = this.#deps;
+    const { files, signer, trusteeSigner, chain, clock } = this.#deps;
     const note = parseNote(request.checkpoint ?? "");
     const target = headIn(request.checkpoint ?? "");
     if (!note.ok || target === null) return;
@@ -242,7 +242,7 @@ export class Witness {
       const size = copy.fold.state.shard.before + target.size;
       const document = anchorDocument(charter.fingerprint, size, bytes32Of(target.root));
       const anchor = request.anchor
-        ? await signDocument(certifier, document, chain.domain, options)
+        ? await signDocument(trusteeSigner, document, chain.domain, options)
         : null;
       await this.#reply({ checkpoint, certified: null, anchor, rollCall: null }, options);
     }

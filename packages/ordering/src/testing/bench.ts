@@ -27,7 +27,7 @@ export function clusterOf(options: TestClusterOptions): TestCluster {
   return { ...testCluster({ ...options, signerOf: simVoteSigner }), verify: simVerify };
 }
 
-function recorderMetrics() {
+function voteQueueMetrics() {
   const metrics = memoryMetrics();
   const named = (name: string, ...labels: string[]) => ({ name, help: name, labels });
   return {
@@ -50,7 +50,7 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
     const shared = { ...cluster, self, clock, domain: DOMAIN };
     const tally = new ReplicatedTally(cluster.set, state, shared);
     const hooks = { onConflict: () => {}, onRefused: () => {}, onWork: () => {} };
-    const metrics = recorderMetrics();
+    const metrics = voteQueueMetrics();
     const mempool = new Mempool({
       ...shared,
       ...hooks,
