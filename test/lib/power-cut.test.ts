@@ -6,7 +6,7 @@ import {
   beginJournal,
   createOutcomeJournal,
 } from "../../packages/node/src/journals/outcome-journal.ts";
-import { createVoteJournal } from "../../packages/node/src/journals/vote-journal.ts";
+import { createVoteJournal } from "../../packages/files/src/journals/vote-journal.ts";
 import { SenderFile } from "../../packages/node/src/sender-store/sender-file.ts";
 import { BlockStore } from "../../packages/ordering/src/storage/block-store.ts";
 import { replaceFile } from "../../packages/settings/src/replace-file.ts";

@@ -305,7 +305,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "vote-journal-not-synced",
       rule: "the vote journal outlasts a power cut",
-      module: "node/src/journals/vote-journal.ts",
+      module: "files/src/journals/vote-journal.ts",
       text: "await log.datasync();",
       instead: "",
       test: [POWER_CUT, "the vote journal keeps"],

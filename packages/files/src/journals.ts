@@ -14,6 +14,6 @@ export { OutcomeReader } from "./journals/outcome-reader.ts";
 export {
   SPENT_INDEX,
   spentIndexPathOf,
-  VOTE_JOURNAL,
   verifyDatabase,
 } from "./journals/databases.ts";
+export { VOTE_JOURNAL } from "./journals/vote-journal.ts";

@@ -11,6 +11,7 @@ import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import { createVoteJournal } from "@quorate/files/internal";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import {
   addEventRoute,
@@ -58,7 +59,6 @@ import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
-import { createVoteJournal } from "./journals/vote-journal.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
 import { ObserverDesk } from "./observers/observer-desk.ts";
 import { watchSigner } from "./watch-signer.ts";

@@ -13,7 +13,7 @@ import {
 } from "@quorate/testkit";
 import { createAccusationJournal } from "../../../packages/node/src/journals/accusation-journal.ts";
 import { createOutcomeJournal } from "../../../packages/node/src/journals/outcome-journal.ts";
-import { createVoteJournal } from "../../../packages/node/src/journals/vote-journal.ts";
+import { createVoteJournal } from "../../../packages/files/src/journals/vote-journal.ts";
 import { openSenderStore } from "../../../packages/node/src/sender-store/sqlite-sender-store.ts";
 import { LossyDisk } from "../../lib/lossy-disk.ts";
 

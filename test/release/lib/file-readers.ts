@@ -73,7 +73,10 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   },
 
   "votes.journal": async ({ load }, path) => {
-    const { createVoteJournal } = await load("node/src/journals/vote-journal.ts");
+    const { createVoteJournal } = await load(
+      "files/src/journals/vote-journal.ts",
+      "node/src/journals/vote-journal.ts",
+    );
     const journal = createVoteJournal(path(`${NODE}/votes.journal`), ownerOf(path));
     await journal.open();
     const reading = { votes: ALL_IDS.map((txId) => journal.get(txId)), hasGaps: journal.hasGaps };

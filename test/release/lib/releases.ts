@@ -15,8 +15,11 @@ export interface Release {
   readonly root: string;
   /** Node's arguments that run one of its programs. */
   programOf(app: AppName | "@quorate/cli"): readonly string[];
-  /** Imports one of its modules, by the path below `packages`. It may lie elsewhere in that version. */
-  readonly load: (path: string) => Promise<Module>;
+  /**
+   * Imports one of its modules, by the path below `packages`. It may lie elsewhere in that version.
+   * @param formerPath for a module that has changed its package, and whose name is not unique
+   */
+  readonly load: (path: string, formerPath?: string) => Promise<Module>;
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any -- its types are those of another commit
@@ -51,9 +54,10 @@ export const PRECHARTER: Tag = {
 /** A module that is not at the path is looked for by its name: in its package, and then in all. */
 function loaderOf(root: string): Release["load"] {
   const cwd = join(root, "packages");
-  return async (path) => {
+  return async (path, formerPath = path) => {
     const name = basename(path);
-    for (const pattern of [path, `${path.split("/")[0]}/src/**/${name}`, `*/src/**/${name}`]) {
+    const inPackage = `${formerPath.split("/")[0]}/src/**/${name}`;
+    for (const pattern of [path, formerPath, inPackage, `*/src/**/${name}`]) {
       const [found, ...others] = globSync(pattern, { cwd });
       if (found !== undefined && others.length === 0) return await import(join(cwd, found));
     }

@@ -1,20 +1,6 @@
 import { existsSync } from "node:fs";
 import { SqliteFileError, type SqliteFormat, verifySqlite } from "@quorate/sqlite";
 
-const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
-  CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
-
-export const VOTE_JOURNAL: SqliteFormat = {
-  name: "the vote journal",
-  migrations: [SCHEMA],
-  remedies: {
-    damaged: "move it and its -wal file aside: the node then completes a new one from etcd",
-    locked: "another process runs with this key and this journal. Stop it first",
-    other: 'check its disk, "journalFile" and "charter"',
-  },
-};
-
 const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
 
 export const spentIndexPathOf = (journalFile: string): string => `${journalFile}.spent`;

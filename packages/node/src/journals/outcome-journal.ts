@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
-import type { Bytes32, TxId } from "@quorate/core";
+import type { TxId } from "@quorate/core";
+import type { JournalOwner } from "@quorate/files/internal";
 import type { OutcomeLine } from "@quorate/files/journals";
 import type { Outcome } from "@quorate/ports";
 import type { FullOutcomeJournal } from "@quorate/ports/internal";
@@ -7,11 +8,6 @@ import { replaceFile } from "@quorate/settings";
 import { OutcomeFiles } from "./outcome-files.ts";
 
 /** Whose journal it is. */
-export interface JournalOwner {
-  /** The fingerprint of the cluster's first charter. */
-  readonly cluster: Bytes32;
-}
-
 type Change = Extract<OutcomeLine, { readonly txId: TxId }>;
 
 /** Makes an outcome journal for a trustee that was never here before. Any file that is there stays. */

@@ -1,10 +1,10 @@
 import { appendFileSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { assert, parseWideValue, unwrap } from "@quorate/core";
+import type { JournalOwner } from "@quorate/files/internal";
 import { SPENT_INDEX } from "@quorate/files/journals";
 import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError } from "@quorate/sqlite";
-import type { JournalOwner } from "./outcome-journal.ts";
 
 interface OpenFile {
   readonly database: DatabaseSync;

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
+import { createVoteJournal } from "@quorate/files/internal";
 import { SPENT_INDEX, VOTE_JOURNAL, verifyDatabase } from "@quorate/files/journals";
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createSpentIndex } from "./spent-index.ts";
-import { createVoteJournal } from "./vote-journal.ts";
 
 const OWNER = { cluster: `0x${"11".repeat(32)}` };
 const PAGE_BYTES = 4_096;

@@ -4,7 +4,7 @@ import { SILENT } from "@quorate/ports";
 import { createPool } from "@quorate/store-postgres";
 import { Etcd3 } from "etcd3";
 import { createSpentIndex } from "../../../../packages/node/src/journals/spent-index.ts";
-import { createVoteJournal } from "../../../../packages/node/src/journals/vote-journal.ts";
+import { createVoteJournal } from "../../../../packages/files/src/journals/vote-journal.ts";
 import { addAgedRows } from "../../../../packages/store-postgres/src/testing/aged-rows.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 

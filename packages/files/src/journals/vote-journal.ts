@@ -1,9 +1,26 @@
 import { appendFile, type FileHandle, open } from "node:fs/promises";
-import { assert, parseEpoch, parseWideValue, unwrap } from "@quorate/core";
-import { VOTE_JOURNAL } from "@quorate/files/journals";
+import { assert, type Bytes32, parseEpoch, parseWideValue, unwrap } from "@quorate/core";
 import type { VoteJournal } from "@quorate/ports";
-import { openSqlite, SqliteFileError } from "@quorate/sqlite";
-import type { JournalOwner } from "./outcome-journal.ts";
+import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+
+const SCHEMA = `
+  CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
+  CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
+
+export const VOTE_JOURNAL: SqliteFormat = {
+  name: "the vote journal",
+  migrations: [SCHEMA],
+  remedies: {
+    damaged: "move it and its -wal file aside: the node then completes a new one from etcd",
+    locked: "another process runs with this key and this journal. Stop it first",
+    other: 'check its disk, "journalFile" and "charter"',
+  },
+};
+
+export interface JournalOwner {
+  /** The fingerprint of the cluster's first charter. */
+  readonly cluster: Bytes32;
+}
 
 // With `synchronous = FULL` SQLite would sync each commit on the event loop. `append` syncs the write-ahead log off it.
 // The exclusive lock keeps a second process out, and that log in place.

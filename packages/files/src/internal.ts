@@ -1,0 +1,1 @@
+export { createVoteJournal, type JournalOwner } from "./journals/vote-journal.ts";
