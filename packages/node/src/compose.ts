@@ -63,7 +63,7 @@ import { prepareKeptFiles } from "./kept-files.ts";
 import { ObserverDesk } from "./observers/observer-desk.ts";
 import { watchSigner } from "./watch-signer.ts";
 
-/** Lower bounds: the engine widens the waits under load. */
+/** The engine widens the waits under load. `batchMax` ids share one etcd Txn of at most 128 operations. */
 const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
 const PUBLISHER = { windowMs: 4, intervalMs: 50 };
 /** For so long a crashed node still counts as online. */
