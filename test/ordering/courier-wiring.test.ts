@@ -23,8 +23,8 @@ test("a node wakes its courier for a result, hears its new heads, and shows its 
   });
   const [{ ports, wake }] = couriers;
 
-  await cast("a", 7);
   wake.mockClear();
+  await cast("a", 7);
   await clock.advance(RULES.settleMs + 2_000);
   expect.soft(wake).toHaveBeenCalled();
 
