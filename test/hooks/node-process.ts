@@ -11,8 +11,13 @@ void runMain(
   { name: "quorate node", description: "A node for tests.", version: VERSION, schema: nodeSchema },
   (settings) => {
     const { nodeId, clusterId } = settings;
+    const steps = hooks.record({ program: "node", name: nodeId, clusterId });
+    // With `wrap` this node would take its batches from an imitation of etcd's watch, as no real one does.
+    if (settings.order === "trustees") {
+      if (steps === null && hooks.fault === null) return composeNode(settings, VERSION);
+      throw new Error("a node records steps and has fault points only with etcd");
+    }
     return composeNode(settings, VERSION, (bare) => {
-      const steps = hooks.record({ program: "node", name: nodeId, clusterId });
       // Inside of faults: what is recorded is what reached the world.
       const real = steps === null ? bare : { ...bare, store: recordedTally(bare.store, steps) };
       return hooks.fault === null ? real : withNodeFaultPoints(real, hooks.fault);
