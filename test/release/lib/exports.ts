@@ -37,16 +37,34 @@ export function* exportsOf(root: string): Iterable<string> {
 /** By exported name. A declaration is undefined where it lies outside the repository. */
 function declarationsIn(file: string, root: string) {
   const found = new Map();
-  for (const statement of parseAst(readFileSync(file, "utf8"), { lang: "ts" }).body) {
+  for (const statement of statementsIn(file)) {
     if (statement.type !== "ExportNamedDeclaration") continue;
     const { declaration, specifiers, source } = statement;
-    if (declaration?.id) found.set(declaration.id.name, declaration);
+    if (declaration?.id) found.set(declaration.id.name, withInherited(declaration, file, root));
     for (const { id, init } of declaration?.declarations ?? []) found.set(id.name, init);
     const originFile = source && resolve(source.value, file, root);
     const origin = originFile ? declarationsIn(originFile, root) : null;
     for (const { local, exported } of specifiers) found.set(exported.name, origin?.get(local.name));
   }
   return found;
+}
+
+const statementsIn = (file: string) => parseAst(readFileSync(file, "utf8"), { lang: "ts" }).body;
+
+/** A class, with the members that it inherits from a class of another file. */
+function withInherited(declaration, file: string, root: string) {
+  const name = declaration.superClass?.name;
+  if (name === undefined) return declaration;
+  const imported = statementsIn(file).find(
+    ({ type, specifiers }) =>
+      type === "ImportDeclaration" && specifiers.some(({ local }) => local.name === name),
+  );
+  const parentFile = imported && resolve(imported.source.value, file, root);
+  const parent = parentFile ? declarationsIn(parentFile, root).get(name) : undefined;
+  const own = declaration.body.body;
+  const isOverridden = ({ key }) => own.some((member) => member.key?.name === key?.name);
+  const inherited = (parent?.body.body ?? []).filter((member) => !isOverridden(member));
+  return { ...declaration, body: { body: [...own, ...inherited] } };
 }
 
 /** Follows a re-export into another package too, so that what moves there stays guarded. */
