@@ -661,52 +661,6 @@ importers:
         specifier: workspace:*
         version: link:../testkit
 
-  packages/observability:
-    dependencies:
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/dashboard':
-        specifier: workspace:*
-        version: link:../dashboard
-      '@quorate/devkit':
-        specifier: workspace:*
-        version: link:../devkit
-      '@quorate/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@quorate/localcluster':
-        specifier: workspace:*
-        version: link:../localcluster
-      '@quorate/network-libp2p':
-        specifier: workspace:*
-        version: link:../network-libp2p
-      '@quorate/observer':
-        specifier: workspace:*
-        version: link:../observer
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
-      '@quorate/store-etcd':
-        specifier: workspace:*
-        version: link:../store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../store-postgres
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
-      yaml:
-        specifier: 2.9.1
-        version: 2.9.1
-    devDependencies:
-      '@grafana/schema':
-        specifier: 11.6.0
-        version: 11.6.0
-
   packages/observer:
     dependencies:
       '@quorate/api':
@@ -1057,6 +1011,52 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+
+  test/observability:
+    dependencies:
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../../packages/api
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../../packages/dashboard
+      '@quorate/devkit':
+        specifier: workspace:*
+        version: link:../../packages/devkit
+      '@quorate/engine':
+        specifier: workspace:*
+        version: link:../../packages/engine
+      '@quorate/localcluster':
+        specifier: workspace:*
+        version: link:../../packages/localcluster
+      '@quorate/network-libp2p':
+        specifier: workspace:*
+        version: link:../../packages/network-libp2p
+      '@quorate/observer':
+        specifier: workspace:*
+        version: link:../../packages/observer
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../../packages/ports
+      '@quorate/store-etcd':
+        specifier: workspace:*
+        version: link:../../packages/store-etcd
+      '@quorate/store-postgres':
+        specifier: workspace:*
+        version: link:../../packages/store-postgres
+      '@quorate/telemetry':
+        specifier: workspace:*
+        version: link:../../packages/telemetry
+      yaml:
+        specifier: 2.9.1
+        version: 2.9.1
+    devDependencies:
+      '@grafana/schema':
+        specifier: 11.6.0
+        version: 11.6.0
 
 packages:
 

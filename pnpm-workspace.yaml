@@ -1,5 +1,6 @@
 packages:
   - packages/*
+  - test/observability
 # Only this install script runs. It places Node 24, which a newcomer's machine may lack.
 onlyBuiltDependencies:
   - node

@@ -80,7 +80,7 @@ export const COMMANDS = {
   "test:compose": (args) => runSource("test/compose/main.ts", args),
   "test:browser": (args) => runSource("test/browser/main.ts", args, SERVERS),
   "check:observability": (args) =>
-    runSource("packages/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
+    runSource("test/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
   check: runStaticChecks,
   test: (args) => runTestCommand(args, { all: false }),
   "test:all": (args) => runTestCommand(args, { all: true }),

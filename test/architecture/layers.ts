@@ -15,7 +15,6 @@ const SERVICE = [
 const ADAPTERS = [...SERVICE, "network-libp2p", "store-postgres"];
 /** They start servers and kill processes. The command line needs them for `demo` and `dev`. */
 export const LOCAL_CLUSTERS = ["devkit", "localcluster"];
-const MEASURED = ["engine", "network-libp2p", "observer", ...STORES, "telemetry"];
 
 /** What each package may import of the others. A package that is not here is refused. */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
@@ -57,8 +56,6 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   precharter: [...SERVICE, "provision", "settings", "sqlite", "store-postgres"],
   // A client of one node, which the command line runs.
   observer: [...BASE, "api", "chain-evm", "http", "runtime", "settings", "sqlite", "telemetry"],
-  // What operators watch. It reads the declarations of all that measures; no app needs it.
-  observability: [...BASE, "api", "dashboard", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.
   node: [
     ...SERVICE,

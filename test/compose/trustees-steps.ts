@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { readDashboards } from "../../packages/observability/src/dashboards.ts";
+import { readDashboards } from "../observability/src/dashboards.ts";
 import { ROOT } from "./program.ts";
 import { comesBack, decide, type Scene, type Steps, TRUSTEES, until } from "./scenario.ts";
 

@@ -51,13 +51,13 @@ export const PRECHARTER: Tag = {
   commit: "6650e65a52f413e3c82363a27604646e67763bf4",
 };
 
-/** A module that is not at the path is looked for by its name: in its package, and then in all. */
+/** A module that is not at the path is looked for below `test`, and then by its name: in its package, and in all. */
 function loaderOf(root: string): Release["load"] {
   const cwd = join(root, "packages");
   return async (path, formerPath = path) => {
     const name = basename(path);
     const inPackage = `${formerPath.split("/")[0]}/src/**/${name}`;
-    for (const pattern of [path, formerPath, inPackage, `*/src/**/${name}`]) {
+    for (const pattern of [path, formerPath, `../test/${path}`, inPackage, `*/src/**/${name}`]) {
       const [found, ...others] = globSync(pattern, { cwd });
       if (found !== undefined && others.length === 0) return await import(join(cwd, found));
     }
