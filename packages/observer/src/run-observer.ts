@@ -10,7 +10,7 @@ import { RouteMetrics } from "./routes/route-metrics.ts";
 import { RouteRunner } from "./routes/route-runner.ts";
 
 export interface RunOptions {
-  /** The first block to read, whatever the cursor says. */
+  /** The first block to read, whatever the cursor says. Not below `source.startBlock`. */
   readonly fromBlock?: number | undefined;
   readonly logger: Logger;
   readonly signal: AbortSignal;
@@ -43,6 +43,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     const { name } = route;
     const own = name === null ? logger : logger.child({ route: name });
     const fromBlock = (options.route ?? name) === name ? options.fromBlock : undefined;
+    if (fromBlock !== undefined) refuseExcludedBlock(route, fromBlock);
     return new RouteRunner(route, { clock, logger: own, metrics: metrics.of(name) }, fromBlock);
   });
   const server = createOpsServer({
@@ -78,6 +79,16 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     await server.stop();
     for (const runner of runners) runner.close();
   }
+}
+
+function refuseExcludedBlock({ name, settings }: RouteSettings, fromBlock: number): void {
+  const { startBlock } = settings.source;
+  if (fromBlock >= startBlock) return;
+  const ofRoute = name === null ? "" : ` of route ${name}`;
+  throw new ObserverError(
+    `--from-block ${fromBlock} is below source.startBlock ${startBlock}${ofRoute}, and earlier deposits may have been paid in another way. ` +
+      "If those blocks really belong to this consumer, lower source.startBlock",
+  );
 }
 
 function throwIfAllFailed(runners: readonly RouteRunner[]): void {

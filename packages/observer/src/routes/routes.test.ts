@@ -55,13 +55,18 @@ async function setUp(look) {
       stateFile: scratchFile(`${name}.db`),
     }),
   });
-  const run = (routes) => {
+  const run = (routes, options = {}) => {
     const stop = new AbortController();
     // The pauses between reports and restarts take a tenth of a second.
     const clock = Object.create(realClock, {
       sleep: { value: (ms, options) => realClock.sleep(Math.min(ms, 100), options) },
     });
-    const ended = runRoutes(routes, { logger: world.logger, signal: stop.signal, clock });
+    const ended = runRoutes(routes, {
+      logger: world.logger,
+      signal: stop.signal,
+      clock,
+      ...options,
+    });
     onTestFinished(() => (stop.abort(), ended.catch(() => {})));
     return ended;
   };
@@ -124,6 +129,20 @@ describe("a route's verification", () => {
     world.look = differing({ clusterId: "old" });
     await expect(ended).rejects.toThrow("its clusterId is old");
   });
+});
+
+test("--from-block below its route's source.startBlock is refused", async () => {
+  const { route, run, votes } = await setUp(RIGHT);
+  const routes = [route("a"), route("b", OTHER)];
+  routes[0].settings.source.startBlock = 5;
+  routes[1].settings.source.startBlock = 6;
+  await expect(
+    run(routes, { fromBlock: 5, route: "b", signal: AbortSignal.abort() }),
+  ).rejects.toThrow(
+    /--from-block 5 is below source.startBlock 6 of route b.*lower source.startBlock/,
+  );
+  void run(routes, { fromBlock: 5, route: "a" });
+  await expect.poll(() => votes.length, WAIT).toBe(1);
 });
 
 test("a single route keeps its checks' and metrics' names, and reports no endpoint", async () => {
