@@ -31,6 +31,11 @@ export interface LogEndpointOptions {
   readonly rangeBlocksMax: number;
 }
 
+interface ListOptions extends AbortOptions {
+  /** A log with malformed content is listed without topics and data. By default it fails the call. */
+  readonly keepsUnreadable?: boolean;
+}
+
 /** The narrowest limit that providers commonly set. */
 const RANGE_BLOCKS_FIRST = 10;
 /** A provider may cut a long list without an error. So a list of this length is asked for in halves. */
@@ -116,7 +121,7 @@ export class LogEndpoint {
    * place in the transaction. An index may omit logs and keep orphaned ones, so take ordinals and
    * content from `receipt`.
    */
-  async logs(from: number, to: number, options: AbortOptions): Promise<readonly SourceLog[]> {
+  async logs(from: number, to: number, options: ListOptions): Promise<readonly SourceLog[]> {
     const pages: (readonly SourceLog[])[] = [];
     let next = from;
     for (let requests = 0; next <= to; requests++) {
@@ -200,7 +205,7 @@ export class LogEndpoint {
   async #page(
     from: number,
     to: number,
-    options: AbortOptions,
+    { keepsUnreadable = false, ...options }: ListOptions,
   ): Promise<readonly SourceLog[] | null> {
     const { address, topic } = this.#options;
     const blocks = to - from + 1;
@@ -215,7 +220,7 @@ export class LogEndpoint {
       if (error.kind === "unreachable") throw error;
       return null;
     }
-    const logs = readListedLogs(answer, this.#options, { from, to });
+    const logs = readListedLogs(answer, this.#options, { from, to }, keepsUnreadable);
     if (listOf(answer).length >= LOGS_TRUSTED_MAX && blocks > 1) {
       this.#narrow(blocks);
       return null;

@@ -30,3 +30,14 @@ test.each([undefined, null, "0x", `0x${"0".repeat(512)}`])(
     expect(mayHaveEvent({ logsBloom, transactions: [], gasUsed: "0x5208" })).toBe(true);
   },
 );
+
+test("a block is empty if its root says so, or if only an unusual root says otherwise", () => {
+  const empty = { transactions: [], gasUsed: "0x0" };
+  const logsBloom = `0x${"f".repeat(512)}`;
+  expect(mayHaveEvent({ ...empty, logsBloom, transactionsRoot: keccak256("0x80") })).toBe(false);
+  expect(mayHaveEvent({ ...empty, logsBloom, transactionsRoot: `0x${"0".repeat(64)}` })).toBe(
+    false,
+  );
+  expect(mayHaveEvent({ ...empty, transactionsRoot: FILTER.topic })).toBe(false);
+  expect(mayHaveEvent({ ...empty, logsBloom, transactionsRoot: FILTER.topic })).toBe(true);
+});

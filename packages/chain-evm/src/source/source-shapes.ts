@@ -4,7 +4,7 @@
 import { isRecord } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import { keccakOfHex, parseHex } from "../rpc/hex.ts";
-import { malformed } from "../rpc/json-rpc.ts";
+import { malformed, RpcFailure } from "../rpc/json-rpc.ts";
 import { quantityOrNull, readBytes, readEvent, readQuantity } from "../rpc/rpc-shapes.ts";
 
 /** The logs of one event of one contract. */
@@ -50,24 +50,33 @@ interface IndexedLog {
 }
 
 const BLOOM_BYTES = 256;
+/** The root of an empty trie, and the zeros of chains that compute none. */
+const EMPTY_ROOTS: readonly string[] = [keccakOfHex("0x80"), `0x${"0".repeat(64)}`];
 
 export function readHeader(answer: unknown, filter: EventFilter): SourceHeader {
   if (!isRecord(answer)) throw malformed("has a bad block");
-  const transactions = readTransactions(answer);
+  const bloomAdmits = bloomHas(answer["logsBloom"], filter);
+  const transactions = readTransactions(answer, bloomAdmits);
   return {
     block: Number(readQuantity(answer["number"], "block number")),
     hash: readBytes(answer["hash"], 32, "block hash"),
     timeMs: 1_000 * Number(readQuantity(answer["timestamp"], "block timestamp")),
     transactions,
-    mayHaveEvent: transactions?.length !== 0 && (bloomHas(answer["logsBloom"], filter) ?? true),
+    mayHaveEvent: transactions?.length !== 0 && (bloomAdmits ?? true),
   };
 }
 
-function readTransactions({ transactions, gasUsed }: Fields): readonly Hex[] | null {
+function readTransactions(
+  { transactions, transactionsRoot, gasUsed }: Fields,
+  bloomAdmits: boolean | null,
+): readonly Hex[] | null {
   const list = transactions === null ? [] : transactions;
   if (!Array.isArray(list)) return null;
   // Some clients serve a pruned block with an empty list.
   if (list.length === 0 && (quantityOrNull(gasUsed) ?? 0n) > 0n) return null;
+  // Neither sign is enough alone: some chains fill each bloom, and others have roots of their own.
+  const root = parseHex(transactionsRoot);
+  if (list.length === 0 && bloomAdmits && root && !EMPTY_ROOTS.includes(root)) return null;
   return list.map((one: unknown) =>
     readBytes(isRecord(one) ? one["hash"] : one, 32, "transaction hash"),
   );
@@ -85,16 +94,20 @@ function bloomHas(value: unknown, { address, topic }: EventFilter): boolean | nu
   });
 }
 
-/** The answer of `eth_getLogs`, without what is removed, pending, repeated or was not asked for. */
+/**
+ * The answer of `eth_getLogs`, without what is removed, pending, repeated or was not asked for.
+ * @param keepsUnreadable a log with malformed content is listed without topics and data
+ */
 export function readListedLogs(
   answer: unknown,
   filter: EventFilter,
   range: { readonly from: number; readonly to: number },
+  keepsUnreadable: boolean,
 ): readonly SourceLog[] {
   const listed = entriesOf(answer, filter)
     .filter((entry) => entry["removed"] !== true && entry["blockNumber"] !== null)
     .map((entry) =>
-      readLog(
+      (keepsUnreadable ? readLogOrPlace : readLog)(
         entry,
         Number(readQuantity(entry["blockNumber"], "log blockNumber")),
         readBytes(entry["transactionHash"], 32, "log transactionHash"),
@@ -161,6 +174,15 @@ function readLog(entry: Fields, block: number, transactionHash: Hex): IndexedLog
     log: { ...readEvent({ ...entry, data }), block, transactionHash },
     index: index === null ? null : Number(index),
   };
+}
+
+function readLogOrPlace(entry: Fields, block: number, transactionHash: Hex): IndexedLog {
+  try {
+    return readLog(entry, block, transactionHash);
+  } catch (error) {
+    if (!(error instanceof RpcFailure)) throw error;
+    return readLog({ ...entry, topics: [], data: "0x" }, block, transactionHash);
+  }
 }
 
 /** Logs without an index keep their order. */

@@ -236,7 +236,7 @@ async function list(
   // changed parent, in this range or in the next.
   const { from, to } = range;
   const last = await endpoint.header(to, options);
-  const logs = await endpoint.logs(from, to, options);
+  const logs = await endpoint.logs(from, to, { ...options, keepsUnreadable: true });
   const parent = from === 0 ? null : await endpoint.header(from - 1, options);
   if (range.mayBePruned)
     await requireReceipts(endpoint, parent?.transactions?.length ? parent : last, options);

@@ -25,6 +25,12 @@ describe("each log gets one vote under its true key, although every index", () =
     ["keeps an orphaned copy at the same height", (logs) => inRange(logs, [rawLog(5, 1, 3)])],
     ["omits the first log of a transaction", (logs) => logs.slice(1)],
     ["changes the data", (logs) => logs.map((log) => ({ ...log, data: word(1) }))],
+    ["has malformed data", (logs) => logs.map((log) => ({ ...log, data: "0x123" }))],
+    ["has no data", (logs) => logs.map((log) => ({ ...log, data: null }))],
+    [
+      "has a malformed topic",
+      (logs) => logs.map((log) => ({ ...log, topics: [log.topics[0], 7] })),
+    ],
   ])("%s", async (_, serve) => {
     const { work, node, metric, check } = await stageWith({ serve });
     await work();
@@ -171,14 +177,17 @@ describe("the audit", () => {
     },
   );
 
-  test("names a block whose body is pruned", async () => {
-    const { poll, chain, endpoints, check } = await setStage([first]);
-    chain.final = 5;
-    endpoints[0].prunedBefore = 50;
-    endpoints[0].serveBlock = (block) => ({ ...block, transactions: [], gasUsed: 21_000 });
-    await poll(1);
-    expect(check("audit")).toMatch(/blocks 5 to 5 .* it has pruned the block/);
-  });
+  test.each([{ gasUsed: 21_000 }, { gasUsed: 0, transactionsRoot: word(1) }])(
+    "names a block whose body is pruned, by %j",
+    async (sign) => {
+      const { poll, chain, endpoints, check } = await setStage([first]);
+      chain.final = 5;
+      endpoints[0].prunedBefore = 50;
+      endpoints[0].serveBlock = (block) => ({ ...block, transactions: [], ...sign });
+      await poll(1);
+      expect(check("audit")).toMatch(/blocks 5 to 5 .* it has pruned the block/);
+    },
+  );
 
   test("names blocks without receipts, goes on, and returns to them", async () => {
     const serveReceipt = (receipt, hash) => (isFirst(hash) ? receipt : null);
