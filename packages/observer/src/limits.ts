@@ -8,6 +8,8 @@ export const OBSERVER_LIMITS = {
   roundEventsMax: 128,
   /** Requests to the node at a time. */
   lookupsMax: 16,
+  /** Ordinals beyond a receipt's that are looked up. Any trustee can open such ids, so the search must end. */
+  surplusOrdinalsMax: 8,
   /** Pause between two rounds, in ms. It keeps the lookups below the node's 2,000 requests a second. */
   roundPauseMs: 100,
   /** Time between two lookups of an unchanged id, in ms. The node's event feed reports most changes sooner. */

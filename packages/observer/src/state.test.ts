@@ -1,9 +1,11 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { DEADLINE_MS } from "./testing/scripted-node.ts";
 import { rawLog, word } from "./testing/scripted-source.ts";
 import { setStage, voteOn } from "./testing/stage.ts";
+import { Agenda } from "./voting/agenda.ts";
+import { Intake } from "./voting/intake.ts";
 
 const first = rawLog(5, 1);
 const second = { ...rawLog(5, 1, 1), data: word(26) };
@@ -125,6 +127,25 @@ describe("an event that release 0.2.0 holds open", () => {
     },
   );
 
+  test("gets no vote if its copy is decided, and the node no longer knows the value", async () => {
+    const events = [{ log: first }, { log: first, ordinal: 1 }];
+    const { work, node, check } = await upgrade([first], events);
+    node.views.set(voteOn(first, { ordinal: 1 }).txId, { status: "CONFIRMED", value: null });
+    await work();
+    expect(node.votes).toEqual([]);
+    expect(check("conflicts")).toContain("is decided with a hash that the receipt lacks");
+  });
+
+  test("outlasts a false lead to its transaction in another block", async () => {
+    const { state, connections, metric } = await upgrade([other], [{ log: other }]);
+    const agenda = new Agenda(connections().clock);
+    const intake = new Intake({ ...connections(), state: state(), agenda });
+    const { transactionHash } = other;
+    intake.accept({ block: 4, transactionHash, logs: [], isRecovered: false });
+    expect(state().eventsOf(transactionHash)).toMatchObject([{ block: 6, isOpen: true }]);
+    expect([state().supersededOf(transactionHash), metric("conflicts_total")]).toEqual([[], 0]);
+  });
+
   test("is verified also if it was added after a rollback", async () => {
     const { work, node, restartAfter } = await setStage([first]);
     await work();
@@ -182,6 +203,43 @@ describe("no log of a transaction gets a vote", () => {
     node.views.set(voteOn(first, { ordinal: 199 }).txId, { status: "CONFIRMED", value: "1" });
     await work();
     expect(node.votes).toEqual([]);
+  });
+});
+
+describe("an ordinal beyond the receipt's, after the state file was lost,", () => {
+  const idAt = (ordinal, attempt = 1) => voteOn(first, { ordinal, attempt }).txId;
+  const recorded = { status: "CONFIRMED", value: "1" };
+
+  test.each([
+    ["is recorded", { [idAt(1)]: recorded }, 1],
+    ["is recorded in a later attempt", { [idAt(1)]: ABORTED, [idAt(1, 2)]: recorded }, 1],
+    ["is recorded after an aborted one", { [idAt(1)]: ABORTED, [idAt(2)]: recorded }, 1],
+    ["has this trustee's open vote", { [idAt(1)]: voteOf("self", "1") }, 0],
+    ["has an abort that is not final", { [idAt(1)]: { ...ABORTED, final: false } }, 0],
+  ])("holds up its transaction if it %s", async (_, views, conflicts) => {
+    const { work, node, check, metric } = await setStage([first, other]);
+    for (const [txId, view] of Object.entries(views)) node.views.set(txId, view);
+    await work();
+    await work(60_000);
+    expect([node.votes, metric("conflicts_total")]).toEqual([[voteOn(other)], conflicts]);
+    expect(check("conflicts")).toContain(first.transactionHash);
+  });
+
+  test.each([ABORTED, voteOf("other", "1")])("holds up nothing with %j", async (view) => {
+    const { work, node } = await setStage([first]);
+    node.views.set(idAt(1), view);
+    await work();
+    expect(node.votes).toEqual([voteOn(first)]);
+  });
+
+  test("is looked up once for a transaction that gets votes, and never for a finished one", async () => {
+    const { work, node } = await setStage([first, second, other]);
+    const done = voteOn(other);
+    node.views.set(done.txId, { status: "CONFIRMED", value: done.value, absent: [] });
+    const lookUp = vi.spyOn(node.views, "get");
+    await work();
+    const known = [...TRUE_VOTES, done].map(({ txId }) => txId);
+    expect(lookUp.mock.calls.flat().filter((txId) => !known.includes(txId))).toEqual([idAt(2)]);
   });
 });
 

@@ -1,7 +1,7 @@
 import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
-import { FIRST_ATTEMPT } from "@quorate/chain-evm";
+import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
 import { backoffMs, formatValueHex } from "@quorate/core";
-import type { Clock, Logger } from "@quorate/ports";
+import type { Clock, Hex, Logger } from "@quorate/ports";
 import type { Health } from "../health.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { ObserverCounters } from "../metrics.ts";
@@ -9,8 +9,11 @@ import type { ObserverState } from "../state.ts";
 import { type Agenda, type Entry, idOf } from "./agenda.ts";
 import { readStanding, readStatus, type IdStanding } from "./standing.ts";
 import { SupersededVotes } from "./superseded-votes.ts";
+import { findSurplus } from "./surplus-ordinals.ts";
 
 export interface VoterDependencies {
+  readonly route: Route;
+  readonly topic: Hex;
   readonly node: NodeClient;
   readonly agenda: Agenda;
   readonly state: ObserverState;
@@ -60,10 +63,8 @@ export class Voter {
       }
       const free = await this.#withoutHeld([...joining, ...opening], status, signal);
       const isFree = (entry: Entry): boolean => free.has(entry);
-      await this.#cast(
-        [...joining.filter(isFree), ...opening.filter(isFree).slice(0, room)],
-        signal,
-      );
+      const chosen = [...joining.filter(isFree), ...opening.filter(isFree).slice(0, room)];
+      await this.#cast(await this.#withoutSurplus(chosen, status.nodeId, signal), signal);
       for (const entry of due) agenda.lookUpLater(entry);
     } catch (error) {
       this.#status = null;
@@ -173,6 +174,39 @@ export class Voter {
       }
     }
     return free;
+  }
+
+  /** Holds up each transaction that may be recorded beyond its last ordinal. It comes last, so only a vote costs a lookup. */
+  async #withoutSurplus(
+    entries: readonly Entry[],
+    nodeId: string,
+    signal: AbortSignal,
+  ): Promise<readonly Entry[]> {
+    const lookUpOne = async ([transactionHash, own]: [Hex, Entry[]]): Promise<void> => {
+      const logCount = this.#deps.state.eventsOf(transactionHash).length;
+      try {
+        const surplus = await findSurplus(
+          this.#deps,
+          nodeId,
+          { transactionHash, logCount },
+          signal,
+        );
+        if (surplus === null) return;
+        const { txId, isDecided } = surplus;
+        const hold = `${txId} ${isDecided ? "is" : "may be"} decided under an ordinal that the receipt lacks`;
+        for (const entry of own) {
+          entry.hold = hold;
+          if (isDecided) this.#reportConflict(entry, hold);
+        }
+      } catch (error) {
+        if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
+        for (const entry of own) entry.problem = error.message;
+      }
+    };
+    const transactions = [...Map.groupBy(entries, (one) => one.transactionHash)];
+    for (let at = 0; at < transactions.length; at += OBSERVER_LIMITS.lookupsMax)
+      await Promise.all(transactions.slice(at, at + OBSERVER_LIMITS.lookupsMax).map(lookUpOne));
+    return entries.filter(({ hold, problem }) => hold === null && problem === null);
   }
 
   /** The contract holds another hash for this event, so its whole transaction is closed. */

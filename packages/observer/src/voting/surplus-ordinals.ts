@@ -1,0 +1,42 @@
+import type { NodeClient } from "@quorate/api";
+import { attemptIdOf, FIRST_ATTEMPT, logKeyOf, type Route } from "@quorate/chain-evm";
+import type { Hex } from "@quorate/ports";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import { readStanding } from "./standing.ts";
+
+/** An id under an ordinal that its transaction's receipt lacks. */
+export interface Surplus {
+  readonly txId: string;
+  /** Otherwise it may still be decided with this trustee's vote, or its abort is not final. */
+  readonly isDecided: boolean;
+}
+
+/**
+ * Release 0.2.0 numbered orphaned copies too, so it may have recorded a log beyond the receipt's last
+ * ordinal. Only the cluster remembers that once the state file is lost. Ordinals were opened in
+ * order, so the search ends at the first unopened one: normally after one lookup.
+ *
+ * @throws ApiError
+ */
+export async function findSurplus(
+  { node, route, topic }: { readonly node: NodeClient; readonly route: Route; readonly topic: Hex },
+  nodeId: string,
+  { transactionHash, logCount }: { readonly transactionHash: Hex; readonly logCount: number },
+  signal: AbortSignal,
+): Promise<Surplus | null> {
+  for (let beyond = 0; beyond < OBSERVER_LIMITS.surplusOrdinalsMax; beyond++) {
+    const ordinal = logCount + beyond;
+    const key = logKeyOf(route, { transactionHash, ordinal, topics: [topic], data: "0x" });
+    for (let attempt = FIRST_ATTEMPT; ; attempt++) {
+      const txId = attemptIdOf(key, attempt);
+      const standing = await readStanding(node, nodeId, txId, signal);
+      if (standing.kind === "aborted" && standing.isFinal) continue;
+      if (standing.kind === "unopened" && attempt === FIRST_ATTEMPT) return null;
+      if (standing.kind === "unopened") break;
+      // Another trustee's lone vote must hold up nothing.
+      if (standing.kind === "collecting" && !standing.hasOwnVote) break;
+      return { txId, isDecided: "value" in standing };
+    }
+  }
+  return null;
+}
