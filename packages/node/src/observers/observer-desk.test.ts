@@ -43,9 +43,9 @@ function setUp(deadlineMs = 30_000) {
     }
   };
   const trustees = set.trustees.map(({ nodeId }) => ({ nodeId, online: true, banned: false }));
-  const causes = () =>
-    problemsOfRoutes({ routes: desk.view(), trustees }).map(({ cause }) => cause);
-  return { desk, told, hear, pass, causes };
+  const problems = () => problemsOfRoutes({ routes: desk.view(), trustees, threshold: 3 });
+  const causes = () => problems().map(({ cause }) => cause);
+  return { desk, told, hear, pass, problems, causes };
 }
 
 const naming = (nodeId, what) => [expect.stringMatching(new RegExp(`${nodeId} ${what}`))];
@@ -75,6 +75,22 @@ test.each([
   expect(causes()).toEqual(naming(FOUR, "lags"));
   await pass(10, () => [growing(100)]);
   expect(causes()).toEqual([]);
+});
+
+test.each([
+  ["report only another route", [SECOND], ["critical"]],
+  ["report no more, as after a rollback", [], ["warning"]],
+  ["differ only in their finality", [{ ...ROUTE, finality: "12" }], []],
+])("a route's lack of observers, if two of four trustees %s", async (_name, own, severities) => {
+  const { pass, problems } = setUp();
+  const lacks = () => problems().filter(({ cause }) => /deposit .* be decided/.test(cause));
+  await pass(60, (at) => (at < 2 ? [ROUTE] : []));
+  expect(problems()).toEqual([]);
+  if (own.length === 0) await pass(10, () => [ROUTE]);
+  await pass(60, (at) => (at < 2 ? [ROUTE] : own));
+  expect(lacks().map(({ severity }) => severity)).toEqual(severities);
+  await pass(10, () => [ROUTE, SECOND]);
+  expect(lacks()).toEqual([]);
 });
 
 test("a delay within half of the deadline is no lag", async () => {

@@ -2,20 +2,23 @@ import type { NodeStatus, Problem } from "@quorate/api";
 import { type ObservedRoute, SETTING_OF_TERM, TERMS } from "./route-board.ts";
 
 const COMPARE = "Compare the trustees' observer.json. All must name the same routes.";
+const RESTART = "Ask the operators whose observers report no more to start them.";
 const ASK = "Ask its operator to run: quorate doctor --config observer.json";
 
-/** Names each trustee whose observer lags, is silent, or has other routes than most. */
+const observersOf = ({ trustees }: ObservedRoute): readonly string[] =>
+  trustees.filter(({ state }) => state !== "silent").map(({ nodeId }) => nodeId);
+
+/** Names a route with too few observers, and each trustee whose observer lags, is silent, or has other routes than most. */
 export function problemsOfRoutes({
   routes = [],
   trustees,
-}: Pick<NodeStatus, "routes" | "trustees">): Problem[] {
-  const observersOf = ({ trustees: all }: ObservedRoute): readonly string[] =>
-    all.filter(({ state }) => state !== "silent").map(({ nodeId }) => nodeId);
+  threshold,
+}: Pick<NodeStatus, "routes" | "trustees" | "threshold">): Problem[] {
   const reporting = new Set(routes.flatMap(observersOf));
   const usual = routes.filter((route) => 2 * observersOf(route).length >= reporting.size);
   // An offline or banned trustee is reported already.
   const present = trustees.filter(({ online, banned }) => online && !banned);
-  return present.flatMap(({ nodeId }) => {
+  const ofTrustees = present.flatMap(({ nodeId }) => {
     if (!reporting.has(nodeId)) return delayOf(nodeId, routes);
     const own = routes.filter((route) => observersOf(route).includes(nodeId));
     const difference = describeDifference(own, usual);
@@ -23,6 +26,34 @@ export function problemsOfRoutes({
     const cause = `the routes of ${nodeId} differ from the others': ${difference}`;
     return [warning(cause, COMPARE, null), ...delayOf(nodeId, own)];
   });
+  return [...shortageOf(routes, trustees.length, threshold), ...ofTrustees];
+}
+
+/**
+ * The worst route that fewer than t trustees serve. It is critical only if too many trustees report
+ * other routes instead. One without any report may be of release 0.2.0, and so may one that has fallen silent.
+ */
+function shortageOf(routes: readonly ObservedRoute[], total: number, threshold: number): Problem[] {
+  const reporting = new Set(routes.flatMap(observersOf));
+  const problems = routes.flatMap((route): Problem[] => {
+    // The finality changes when a trustee votes, and not on which ids.
+    const alike = routes.filter((other) =>
+      TERMS.every((term) => term === "finality" || other[term] === route[term]),
+    );
+    const serving = new Set(alike.flatMap(observersOf));
+    const known = new Set(alike.flatMap(({ trustees }) => trustees.map(({ nodeId }) => nodeId)));
+    // One trustee's route is its own mistake or claim, and one that none serves is closed.
+    if (known.size < 2 || serving.size === 0) return [];
+    const elsewhere = [...reporting].filter((nodeId) => !known.has(nodeId)).length;
+    const silent = known.size - serving.size;
+    if (total - elsewhere - silent >= threshold) return [];
+    const cause = `only ${serving.size} of the ${threshold} trustees needed report ${nameOf(route)}: no deposit on it can be decided`;
+    return total - elsewhere < threshold
+      ? [{ ...warning(cause, COMPARE, null), severity: "critical" }]
+      : [warning(`${cause}, unless others observe it without reporting`, RESTART, null)];
+  });
+  const worst = problems.find(({ severity }) => severity === "critical") ?? problems[0];
+  return worst === undefined ? [] : [worst];
 }
 
 /** One problem for all of a trustee's routes, so that no trustee can flood the list. */
