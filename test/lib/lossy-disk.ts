@@ -8,7 +8,7 @@ import { callbackify } from "node:util";
 // The product's own stores run on this disk unchanged. It sees their syncs by wrapping `node:fs` and
 // SQLite's `exec`, and makes the file calls of `node:fs/promises` synchronous, so that a seed repeats its run.
 
-const real = { ...fs, exec: DatabaseSync.prototype.exec };
+const real = { ...fs, exec: Reflect.get(DatabaseSync.prototype, "exec") };
 const disks = new Set<LossyDisk>();
 /** By file descriptor. */
 const openFiles = new Map();
