@@ -133,7 +133,7 @@ test("a damaged tile is named, and the ledger is fetched again under the old ple
   await node.stop();
   for (const file of globSync(pathOf(node, "ledger/*/tile/entries/*.p/*"))) truncateSync(file);
   await node.start();
-  await soon(() => readFileSync(node.logFile, "utf8")).toMatch(/tile\/entries.*FILES\.md/);
+  await soon(() => readFileSync(node.logFile, "utf8")).toMatch(/tile\/entries.*recovery\.md/);
   await node.stop();
   for (const file of globSync(pathOf(node, "ledger/*")))
     if (!file.endsWith("pledge.json")) rmSync(file, { recursive: true });

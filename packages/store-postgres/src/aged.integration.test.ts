@@ -76,6 +76,7 @@ test("no call of any store scans the rows of finished ids, nor does a trigger", 
   const violations = measured(createViolationHistory(pool));
   for (const filter of [{}, { txId: ids[0] }, { trustee: "node-b" }, { groupAbsences: true }])
     await violations.list({ after: "4900", limit: 100, ...filter });
+  await violations.read(auditRows.violation(2n, ids[0], "Z", "SILENT_FAILURE"));
   for (const prune of Object.values(measured(createHistoryPruning(pool))))
     expect(await prune({ olderThanMs: 0, limit: 5 })).toBe(5);
 

@@ -1,5 +1,5 @@
 import type { Charter } from "@quorate/core";
-import { overriding, type TrustedCharters } from "@quorate/engine";
+import { News, overriding, type TrustedCharters } from "@quorate/engine";
 import type { ClusterConfig, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import { type TallyGuard, valueOf } from "@quorate/testkit";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
@@ -150,7 +150,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       counting = [config.set];
       return config;
     };
-    return { readConfig, follow: readConfig, run: async () => {}, counting: () => counting };
+    const run: TrustedCharters["run"] = (_onChange, options) => new News().next(options);
+    return { readConfig, follow: readConfig, run, counting: () => counting };
   }),
   "receipts-dropped": node("store", () => ({ recordReceipts: async () => {} })),
   "threshold-minus-one": chartered((real) => {
