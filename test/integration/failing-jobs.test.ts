@@ -32,7 +32,7 @@ async function start(order) {
     servers,
     directory: join(directory, "cluster"),
     clusterId: unwrap(parseClusterId("jobs")),
-    trustees: order === "etcd" ? 2 : 4,
+    trustees: order === "etcd" ? 3 : 4,
     threshold: order === "etcd" ? 2 : 3,
     ledger: { anchorMs: 60_000 },
     programOf: (app) => hookedProgram(app, null),
@@ -66,7 +66,8 @@ async function findEach(app, prefix, expected) {
 
 test.each(["etcd", "trustees"])("each job that keeps failing is named: %s", async (order) => {
   const { cluster, directory } = await start(order);
-  const clients = cluster.nodes.map((node) => createNodeClient(node));
+  // One trustee does not vote, so the id has a deadline to judge.
+  const clients = cluster.nodes.slice(0, -1).map((node) => createNodeClient(node));
   await Promise.all(clients.map((client) => client.vote("tx-1", "7")));
   const end = await clients[0].transaction("tx-1", { until: ["CONFIRMED"], timeoutMs: 60_000 });
   expect(end.status).toBe("CONFIRMED");

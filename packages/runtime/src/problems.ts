@@ -73,6 +73,11 @@ export class Problems {
     return distinct([...this.#found.values()].filter(({ isAdvisory }) => !isAdvisory));
   }
 
+  /** Those of these tasks alone. */
+  ofTasks(tasks: readonly string[]): readonly Problem[] {
+    return distinct(tasks.flatMap((task) => this.#found.get(task) ?? []));
+  }
+
   /**
    * The advisory check `jobs`, which names each task that keeps failing.
    * @param others the process's other checks. A failure that one of them reports is left out

@@ -1,8 +1,8 @@
 import { recordKeyOf } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
-import { MemoryChain, memoryLogger, memorySpentIndex, SimClock } from "@quorate/testkit";
+import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
-import { CLUSTER, DAY_MS } from "../../testing/fixtures.ts";
+import { CLUSTER, DAY_MS, quietly } from "../../testing/fixtures.ts";
 import { overriding } from "../../shared/util/port-overrides.ts";
 import { SpentKeys } from "./spent-keys.ts";
 
@@ -41,7 +41,7 @@ function setUp() {
         index,
         mark: { readRetiredThrough: async () => state.mark },
         clock: overriding(clock, { nowMs: () => clock.nowMs() + state.skewMs }),
-        logger: memoryLogger(),
+        ...quietly(clock),
       },
     );
     void keys.run({ signal: stop.signal });

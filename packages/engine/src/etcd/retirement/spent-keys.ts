@@ -1,6 +1,6 @@
 import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
 import type { AbortOptions, Chain, FinalityMode, RetirementMark, SpentIndex } from "@quorate/ports";
-import { Job, Problems, runTogether } from "@quorate/runtime";
+import { Job, runTogether } from "@quorate/runtime";
 import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
@@ -18,7 +18,7 @@ export interface SpentKeysOptions {
   readonly finality: FinalityMode;
 }
 
-export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger"> {
+export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "finalizedHead" | "recordedIn" | "recordsOf" | "charterInForce">;
 }
 
@@ -37,6 +37,11 @@ export interface Caution {
   readonly needsIndex?: boolean;
 }
 
+const JOBS = {
+  indexing: "indexing spent keys",
+  marking: "reading what has left etcd",
+  asking: "asking the contract for spent keys",
+} as const;
 const POLL_MS = 5_000;
 /** Votes wait this long for the contract, and confirmations for its events, at most. */
 const ASK_MS = 3_000;
@@ -55,7 +60,6 @@ export class SpentKeys {
   readonly #options: SpentKeysOptions;
   readonly #deps: SpentKeysDependencies;
   readonly #indexer: SpentIndexer;
-  readonly #problems: Problems;
   /** Values that the contract showed when asked. They may not be final, so they are not stored. */
   readonly #answers = new Map<TxId, Value>();
   /** Ids that left etcd while the index lacked them. The endpoints may have omitted their events. */
@@ -72,7 +76,6 @@ export class SpentKeys {
     this.#options = options;
     this.#deps = dependencies;
     this.#indexer = new SpentIndexer(dependencies);
-    this.#problems = new Problems(dependencies);
   }
 
   /** Why votes depend on the contract's answer at present; null when the index can do without it. */
@@ -86,7 +89,8 @@ export class SpentKeys {
     const effect = this.#isChainAway
       ? "votes are refused until the chain endpoints answer"
       : "the node asks the contract before it votes";
-    const causes = this.#problems.all.map(({ text }) => `; ${text}`).join("");
+    const failures = this.#deps.problems.ofTasks(Object.values(JOBS));
+    const causes = failures.map(({ text }) => `; ${text}`).join("");
     const lack =
       this.#mark === null
         ? "may lack results that etcd no longer has"
@@ -96,18 +100,17 @@ export class SpentKeys {
 
   /** Follows the chain and the mark until aborted. */
   run(options: Options): Promise<void> {
-    const shared = { clock: this.#deps.clock, problems: this.#problems };
     const indexing = {
-      name: "indexing spent keys",
+      name: JOBS.indexing,
       everyMs: () => (this.#isCatchingUp ? this.#indexer.catchUpPauseMs : POLL_MS),
       work: (call: Options) => this.#followChain(call),
     };
     const marking = {
-      name: "reading what has left etcd",
+      name: JOBS.marking,
       everyMs: () => POLL_MS,
       work: (call: Options) => this.readMark(call),
     };
-    return runTogether([new Job(indexing, shared), new Job(marking, shared)], options);
+    return runTogether([new Job(indexing, this.#deps), new Job(marking, this.#deps)], options);
   }
 
   /** The events that fill the index also confirm results. */
@@ -197,16 +200,15 @@ export class SpentKeys {
   /** @returns whether the contract has answered in time */
   async #ask(txIds: readonly TxId[]): Promise<boolean> {
     if (this.#isChainAway) return false;
-    const task = "asking the contract for spent keys";
     try {
       const read = await this.#withinAskTime((timeout) => this.#readNewest(txIds, timeout));
       for (const [txId, value] of read) this.#answers.set(txId, value);
       forgetOldest(this.#answers);
-      this.#problems.noteTask(task, null);
+      this.#deps.problems.advise(JOBS.asking, null);
       return true;
     } catch (error) {
       this.#isChainAway = true;
-      this.#problems.noteTask(task, error instanceof Error ? error : new Error(String(error)));
+      this.#deps.problems.advise(JOBS.asking, error);
       return false;
     }
   }
@@ -257,6 +259,7 @@ export class SpentKeys {
         throw error;
       });
     this.#isChainAway = false;
+    this.#deps.problems.advise(JOBS.asking, null);
     this.#isCatchingUp = await this.#indexer.step(final?.number ?? null, options);
     if (!this.#isCatchingUp) await this.#resolveDoubts(options);
   }
