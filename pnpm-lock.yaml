@@ -4,7 +4,7 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
-packageExtensionsChecksum: sha256-uaQ5lDDoz/kLNWfJF4MB2gJ+NPOqyQDBxk4pUZWugK4=
+packageExtensionsChecksum: sha256-RSX8Gx4tTe3epof2q/C/+vjxvNPGcUAe7XtmimWBERY=
 
 importers:
 
@@ -37,6 +37,9 @@ importers:
       '@noble/hashes':
         specifier: 2.4.0
         version: 2.4.0
+      '@openzeppelin/contracts':
+        specifier: 5.7.0
+        version: 5.7.0
       '@quorate/api':
         specifier: workspace:*
         version: link:packages/api
@@ -1634,6 +1637,9 @@ packages:
   '@opentelemetry/semantic-conventions@1.45.0':
     resolution: {integrity: sha512-aOP45mbcOKbQVvFWfQmgoOPT8R2iwbbbgl83k4CujGV9BrJhFr3qG55MFpwFs4YLabpuW3HhzUY9eQxPlDqaZw==}
     engines: {node: '>=14'}
+
+  '@openzeppelin/contracts@5.7.0':
+    resolution: {integrity: sha512-IL2AZpI+7THMzt1u6Cxmc1zLwVnudtUGvrqXQ/HnbLKfQ/8dIWMMQPDwPIjRQzNrlAo4cxZaCGRB/XvwPo9ILA==}
 
   '@oxc-project/types@0.156.0':
     resolution: {integrity: sha512-1Duyg48TdJNdyhEB8Xn1L36bT9Pv6GUtlKjHxOys8xkaF/rQq3XJE+bAurSK/AgIz5mGFsb77cn9Pb20+WCScw==}
@@ -4074,6 +4080,8 @@ snapshots:
       '@opentelemetry/semantic-conventions': 1.45.0
 
   '@opentelemetry/semantic-conventions@1.45.0': {}
+
+  '@openzeppelin/contracts@5.7.0': {}
 
   '@oxc-project/types@0.156.0': {}
 

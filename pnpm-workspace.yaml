@@ -23,6 +23,7 @@ packageExtensions:
       "@libp2p/tcp": 11.0.28
       "@multiformats/multiaddr": 13.0.3
       "@noble/hashes": 2.4.0
+      "@openzeppelin/contracts": 5.7.0
       "@quorate/api": workspace:*
       "@quorate/backup": workspace:*
       "@quorate/chain-evm": workspace:*
