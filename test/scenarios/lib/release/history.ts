@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import type { Release } from "../../../release/lib/releases.ts";
 import { checkLedger } from "../check/ledger.ts";
 import { epochIn } from "../check/log-files.ts";
@@ -53,6 +53,12 @@ async function removeOffender(drill: OldCluster): Promise<void> {
       // The trustees' log adopts a charter some blocks after the nodes.
       if (drill.order === "trustees" && epochIn(path(node.name, "blocks")) < 2) return false;
       return (await oldApi.createNodeClient(node).status()).epoch === 2;
+    });
+  // A released submitter puts a result off for a minute if it sees that before the result's charter.
+  for (const { name } of drill.cluster.submitters)
+    await drill.until(`${name} to adopt the second charter`, async () => {
+      const { charters } = JSON.parse(await readFile(path(name, "charters.json"), "utf8"));
+      return charters.length === 2;
     });
 }
 

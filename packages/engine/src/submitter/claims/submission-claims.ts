@@ -71,6 +71,8 @@ interface Claimed {
 const AGAIN_MS = 60_000;
 /** How soon a claim that could be neither queued nor removed is looked at again, in ms. */
 const RETRY_MS = 5_000;
+/** How soon a transaction under a charter that this process has yet to adopt is looked at again, in ms. */
+const AHEAD_MS = 1_000;
 /** So many ended transactions are looked up in the database in one go. */
 const ENDED_AT_ONCE = 1_000;
 
@@ -340,12 +342,14 @@ export class SubmissionClaims {
   #refuse(snapshot: TxSnapshot, claim: Refusal): void {
     const { txId } = snapshot;
     const now = this.#deps.clock.monotonicMs();
+    // Nodes may adopt a charter some seconds before this process does.
+    const isEarly = claim.kind === "expired" && this.#repair.isAhead(snapshot);
     // These stay due: a repair may fail, and the charter before may turn out to count.
     if (claim.kind === "expired" || claim.kind === "unbacked")
       this.#states.move(txId, "settling", {
         kind: "settling",
         untilMs: null,
-        dueMs: now + AGAIN_MS,
+        dueMs: now + (isEarly ? AHEAD_MS : AGAIN_MS),
       });
     // Old news or a forged status may have hidden a claim.
     else
@@ -354,7 +358,7 @@ export class SubmissionClaims {
         "settling",
         isTaken(snapshot) ? { kind: "claimed", dueMs: now } : null,
       );
-    reportRefusedClaim(txId, claim, this.#deps);
+    if (!isEarly) reportRefusedClaim(txId, claim, this.#deps);
   }
 
   /**

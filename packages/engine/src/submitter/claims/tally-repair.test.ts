@@ -10,6 +10,7 @@ import {
   logged,
   names,
   nextOf,
+  votesOf,
 } from "../../testing/fixtures.ts";
 
 let stage: ClaimsStage;
@@ -118,6 +119,20 @@ test("a claim under a charter that is not adopted yet waits, and holds up no oth
   stage.isBehind = false;
   await stage.pass(20_000);
   expect(await stage.status("ahead")).toBe("COLLECTING");
+});
+
+test("a result under a charter that is not adopted yet is claimed soon after that, without an error", async () => {
+  stage.isBehind = true;
+  const { queued, count } = await stage.start();
+  const next = nextOf(CLUSTER);
+  await stage.forge("a", "THRESHOLD_REACHED", 2_000, {
+    under: next,
+    newVotes: votesOf("a", "77777", next),
+  });
+  await stage.advance(next);
+  stage.isBehind = false;
+  await stage.pass(2_000);
+  expect([queued, count("expired")]).toEqual([["a"], 0]);
 });
 
 test("a repair that fails is tried again", async () => {
