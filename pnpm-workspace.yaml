@@ -15,12 +15,12 @@ packageExtensions:
   quorate:
     dependencies:
       "@biomejs/biome": 2.6.8
-      "@chainsafe/libp2p-gossipsub": npm:@libp2p/gossipsub@17.1.1
+      "@chainsafe/libp2p-gossipsub": npm:@libp2p/gossipsub@17.2.9
       "@chainsafe/libp2p-noise": 17.0.0
       "@chainsafe/libp2p-yamux": 8.0.1
-      "@libp2p/crypto": 5.1.23
-      "@libp2p/interface": 3.3.0
-      "@libp2p/tcp": 11.0.28
+      "@libp2p/crypto": 5.2.2
+      "@libp2p/interface": 3.5.0
+      "@libp2p/tcp": 11.0.30
       "@multiformats/multiaddr": 13.0.3
       "@noble/hashes": 2.4.0
       "@openzeppelin/contracts": 5.7.0
@@ -56,7 +56,7 @@ packageExtensions:
       etcd3: 1.1.2
       fast-check: 4.10.2
       it-length-prefixed: 11.0.1
-      libp2p: 3.3.11
+      libp2p: 3.6.2
       node: 24.21.0
       oxlint: 1.94.0
       oxlint-tsgolint: 7.0.2007

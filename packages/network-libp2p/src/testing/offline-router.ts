@@ -57,7 +57,7 @@ export function offlineRouter(
       async function* stream(): AsyncIterable<Uint8Array> {
         yield rpc;
       }
-      await router.pipePeerReadStream(toLibp2pPeerId(forwarder), stream());
+      await router.pipePeerReadStream(toLibp2pPeerId(forwarder), { source: stream() });
       const [failure] = failures.splice(0);
       if (failure !== undefined) throw failure;
       return heard;
