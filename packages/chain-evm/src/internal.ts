@@ -7,3 +7,22 @@ export {
   readConsumer,
 } from "./consumer/read-consumer.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
+export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
+export {
+  type Allowance,
+  type ForgedPayment,
+  guardCalls,
+  guardErrorOf,
+  NATIVE_ASSET,
+} from "./guard/guard-calls.ts";
+export { type GuardEvent, type PaymentEvent, readGuardEvents } from "./guard/guard-events.ts";
+export {
+  type GuardBlock,
+  type GuardOrigin,
+  GuardReader,
+  type GuardRequest,
+  type GuardStatus,
+  type HoldTimes,
+  type LogState,
+} from "./guard/guard-reader.ts";
+export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";

@@ -59,15 +59,43 @@ export interface Bridge {
 }
 
 export async function deployBridge(options: BridgeOptions): Promise<Bridge> {
-  const { clusterId, fundsWei } = options;
+  const { clusterId } = options;
   const recorder = checkedHex("recorder", options.recorder, 20);
+  const { bridge, destination, payout } = await deployBothSides(options, (sourceChainId, vault) => {
+    const args = [recorder, clusterId, BigInt(sourceChainId), vault] as const;
+    return encodeDeployData({ abi: payoutAbi, bytecode: payoutBytecode, args });
+  });
+  const cluster = { rpc: destination.client, recorder, clusterId };
+  return {
+    ...bridge,
+    recordedAttempt: (log, bounds) => recordedAttemptOf(cluster, bridge.route, log, bounds),
+    pay: (log, attempt) => pay(destination, payout, log, attempt),
+    payments: async () => {
+      const filter = { address: payout, abi: payoutAbi, fromBlock: 0n, strict: true } as const;
+      const events = await getContractEvents(destination.client, filter);
+      return events.map(({ args: { key, to, amount } }) => ({
+        key,
+        to: to.toLowerCase(),
+        amountWei: amount,
+      }));
+    },
+  };
+}
+
+/** What does not depend on the kind of payout contract. */
+export type BridgeBase = Omit<Bridge, "recordedAttempt" | "pay" | "payments">;
+
+/** Deploys the vault, and then the payout contract whose creation code `payoutOf` returns. */
+export async function deployBothSides(
+  options: BridgeOptions,
+  payoutOf: (sourceChainId: number, vault: Hex) => Hex,
+): Promise<{ bridge: BridgeBase; destination: Wallet; payout: Hex }> {
   const source = await openWallet(options.source);
   const destination = await openWallet(options.destination);
   const vault = await deploy(source, { data: vaultBytecode });
-  const args = [recorder, clusterId, BigInt(source.chainId), vault] as const;
   const payout = await deploy(destination, {
-    data: encodeDeployData({ abi: payoutAbi, bytecode: payoutBytecode, args }),
-    value: fundsWei,
+    data: payoutOf(source.chainId, vault),
+    value: options.fundsWei,
   });
   const route = {
     sourceChainId: source.chainId,
@@ -75,7 +103,6 @@ export async function deployBridge(options: BridgeOptions): Promise<Bridge> {
     destinationChainId: destination.chainId,
     consumer: payout,
   };
-  const cluster = { rpc: destination.client, recorder, clusterId };
   const depositCall = (to: string, value: bigint): Call => ({
     to: vault,
     data: encodeFunctionData({
@@ -86,7 +113,7 @@ export async function deployBridge(options: BridgeOptions): Promise<Bridge> {
     value,
   });
 
-  return {
+  const bridge: BridgeBase = {
     route,
     deposit: async (to, amountWei) => {
       const [log] = numberLogs((await source.transact(depositCall(to, amountWei))).logs);
@@ -98,20 +125,10 @@ export async function deployBridge(options: BridgeOptions): Promise<Bridge> {
       numberLogs(
         await getContractEvents(source.client, { address: vault, abi: vaultAbi, fromBlock: 0n }),
       ),
-    recordedAttempt: (log, bounds) => recordedAttemptOf(cluster, route, log, bounds),
-    pay: (log, attempt) => pay(destination, payout, log, attempt),
-    payments: async () => {
-      const filter = { address: payout, abi: payoutAbi, fromBlock: 0n, strict: true } as const;
-      const events = await getContractEvents(destination.client, filter);
-      return events.map(({ args: { key, to, amount } }) => ({
-        key,
-        to: to.toLowerCase(),
-        amountWei: amount,
-      }));
-    },
     balanceWei: (address) =>
       getBalance(destination.client, { address: checkedHex("address", address, 20) }),
   };
+  return { bridge, destination, payout };
 }
 
 async function deploy(wallet: Wallet, call: Call): Promise<Hex> {

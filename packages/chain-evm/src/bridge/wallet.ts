@@ -19,6 +19,7 @@ export interface Call {
 export interface Wallet {
   readonly client: Client;
   readonly chainId: number;
+  readonly address: Hex;
   /** Resolves to the transaction's hash once the endpoint has it. Calls may overlap. */
   send(call: Call): Promise<Hex>;
   /** Also waits for a block, and rejects if the transaction reverted there. */
@@ -52,5 +53,5 @@ export async function openWallet({ rpcUrl, privateKey }: WalletOptions): Promise
     return receipt;
   };
 
-  return { client, chainId: await getChainId(client), send, transact };
+  return { client, chainId: await getChainId(client), address: account.address, send, transact };
 }

@@ -5,8 +5,11 @@ import { expect } from "vitest";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 
-/** Compiles a source that imports from "contracts/". Returns all its contracts by name. */
-export function compileWithKit(body: string, { optimize = true } = {}) {
+/**
+ * Compiles a source that imports from "contracts/" and "@openzeppelin/". Returns all its contracts
+ * by name. `edit` may change the text of each imported file.
+ */
+export function compileWithKit(body: string, { optimize = true, edit = (text) => text } = {}) {
   const content = `// SPDX-License-Identifier: Apache-2.0\npragma solidity ^0.8.20;\n${body}`;
   const settings = {
     optimizer: { enabled: optimize },
@@ -15,7 +18,10 @@ export function compileWithKit(body: string, { optimize = true } = {}) {
     outputSelection: { "*": { "*": ["abi", "evm.bytecode.object"] } },
   };
   const input = { language: "Solidity", sources: { "Main.sol": { content } }, settings };
-  const load = (path) => ({ contents: readFileSync(join(ROOT, path), "utf8") });
+  const load = (path) => {
+    const file = join(ROOT, path.startsWith("@") ? "node_modules" : "", path);
+    return { contents: edit(readFileSync(file, "utf8")) };
+  };
   const { errors = [], contracts } = JSON.parse(
     solc.compile(JSON.stringify(input), { import: load }),
   );

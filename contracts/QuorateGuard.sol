@@ -1,0 +1,405 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity ^0.8.20;
+
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+import {Pausable} from "@openzeppelin/contracts/utils/Pausable.sol";
+import {ReentrancyGuard} from "@openzeppelin/contracts/utils/ReentrancyGuard.sol";
+import {IQuorateRecorder256} from "./IQuorateRecorder256.sol";
+import {Quorate} from "./Quorate.sol";
+
+/// @title The base of a contract that pays for observed logs, and limits what t stolen keys can take.
+/// @notice A payment within its asset's allowance is made at once. Another is held for the delay, in
+/// which any one guardian can pause. The owner then moves the contract to a new cluster.
+/// Guardians and owner do not follow the charter, because t stolen keys can replace that.
+/// @dev Implement `_paymentOf` and `_pay`. Compile with the optimizer.
+abstract contract QuorateGuard is Pausable, ReentrancyGuard {
+    struct Settings {
+        address recorder;
+        string clusterId;
+        uint256 sourceChainId;
+        address source;
+        /// No observer votes on an earlier log. A successor starts after its predecessor's last block.
+        uint64 firstSourceBlock;
+        /// Trusted with all funds after the delay, so a multisig of cold keys.
+        address owner;
+        address[] guardians;
+        uint32 delaySeconds;
+        /// They start full. An asset without one has all its payments held.
+        Allowance[] allowances;
+    }
+
+    /// @notice At most `capacity` at once. From empty it refills evenly in `refillSeconds`.
+    struct Allowance {
+        address asset;
+        uint128 capacity;
+        uint32 refillSeconds;
+    }
+
+    struct Payment {
+        /// A token's address, or zero for the chain's own coin.
+        address asset;
+        address to;
+        uint256 amount;
+    }
+
+    /// @notice A payment that no true log explains, as its `Paid` event names it.
+    struct ForgedPayment {
+        bytes32 key;
+        bytes32 logHash;
+    }
+
+    enum State {
+        /// Neither held nor paid. The recorder may or may not have its hash.
+        Open,
+        Held,
+        /// Held, and the delay has passed.
+        Matured,
+        Paid,
+        /// Its KEY was paid for a log with other content. One of the two is forged.
+        Displaced
+    }
+
+    /// @dev `level` is the available amount times `refillSeconds`, so that no refill is rounded away.
+    struct Bucket {
+        uint128 capacity;
+        uint32 refillSeconds;
+        uint160 level;
+        uint64 updatedAt;
+    }
+
+    struct Hold {
+        uint64 since;
+        uint32 delaySeconds;
+    }
+
+    enum Guardian {
+        None,
+        Armed,
+        Used
+    }
+
+    /// @notice Bounds the harm of a mistyped delay, which takes itself to shorten.
+    uint32 public constant DELAY_SECONDS_MAX = 30 days;
+    /// @notice An announcement lapses so long after it became ready, so that none is forgotten and used later.
+    uint32 public constant ANNOUNCEMENT_SECONDS = 7 days;
+
+    uint256 public immutable sourceChainId;
+    address public immutable source;
+    /// @notice The first topic of the one event that this contract pays for.
+    bytes32 public immutable sourceEvent;
+    uint64 public immutable firstSourceBlock;
+    /// @notice This and the other block numbers tell readers where to begin their search for events.
+    uint64 public immutable deployedAtBlock = uint64(block.number);
+
+    address public recorder;
+    /// @notice How often the contract has moved. A hold counts only until the next move.
+    uint32 public moves;
+    uint32 public delaySeconds;
+    string public clusterId;
+    address public owner;
+    uint64 private _resumedAt;
+    /// @dev An announcement counts only while its owner stays.
+    uint32 private _ownerChanges;
+    uint64 public resumedAtBlock = uint64(block.number);
+    uint64 public movedAtBlock = uint64(block.number);
+
+    /// @notice The hash of the log that a KEY was paid for, or zero.
+    mapping(bytes32 key => bytes32 logHash) public paidHashOf;
+
+    address[] private _assets;
+    mapping(address asset => Bucket) private _buckets;
+    address[] private _guardians;
+    mapping(address account => Guardian) private _guardianOf;
+    mapping(uint32 moves => mapping(bytes32 logHash => Hold)) private _holds;
+    mapping(uint32 ownerChanges => mapping(bytes32 callHash => uint256)) private _readyAt;
+
+    event Paid(bytes32 indexed key, bytes32 indexed transactionHash, uint32 ordinal, bytes32 logHash, Payment payment);
+    event Held(bytes32 indexed key, bytes32 indexed transactionHash, uint32 ordinal, bytes32 logHash, Payment payment);
+    event HoldCancelled(bytes32 indexed logHash);
+    event Rearmed(address indexed guardian);
+    event Announced(bytes32 indexed callHash, bytes call, uint256 readyAt);
+    event Revoked(bytes32 indexed callHash);
+    event Moved(address recorder, string clusterId);
+    event Unspent(bytes32 indexed key, bytes32 logHash);
+    event AllowanceSet(address indexed asset, uint128 capacity, uint32 refillSeconds);
+    event DelaySet(uint32 delaySeconds);
+    event GuardiansSet(address[] guardians);
+    event OwnerSet(address indexed owner);
+
+    error NotA256BitRecorder(address recorder);
+    error WrongEvent(bytes32 expected);
+    error StillHeld(uint256 until);
+    error NotHeld(bytes32 logHash);
+    error NotOwner(address caller);
+    error NotAGuardian(address account);
+    error NotArmed(address guardian);
+    error NotAnnounced(bytes32 callHash);
+    error NotReady(uint256 readyAt);
+    error InvalidSetting(string name);
+
+    modifier onlyOwner() {
+        if (msg.sender != owner) revert NotOwner(msg.sender);
+        _;
+    }
+
+    constructor(Settings memory settings, bytes32 sourceEvent_) {
+        sourceChainId = settings.sourceChainId;
+        source = settings.source;
+        sourceEvent = sourceEvent_;
+        firstSourceBlock = settings.firstSourceBlock;
+        _setCluster(settings.recorder, settings.clusterId);
+        _setOwner(settings.owner);
+        _setGuardians(settings.guardians);
+        _setDelay(settings.delaySeconds);
+        for (uint256 i = 0; i < settings.allowances.length; ++i) {
+            _setAllowance(settings.allowances[i], settings.allowances[i].capacity);
+        }
+    }
+
+    /// @notice What a log asks to be paid. It must depend on nothing but the log and constants.
+    function _paymentOf(Quorate.Log calldata log) internal view virtual returns (Payment memory);
+
+    /// @notice Makes the payment, and gives away no more than its amount. If it reverts, the log stays payable.
+    function _pay(Payment memory payment, Quorate.Log calldata log) internal virtual;
+
+    // Anyone
+
+    /// @notice Pays a recorded log, or holds it if it exceeds the allowance. Present it again after the delay.
+    /// @param attempt Any attempt whose result is the log's hash.
+    function present(Quorate.Log calldata log, uint256 attempt) external nonReentrant whenNotPaused {
+        (bytes32 key, bytes32 logHash) = _identify(log);
+        if (isSpent(key)) revert Quorate.AlreadySpent(key);
+        Quorate.requireResult(recorder, clusterId, Quorate.attemptIdOf(key, attempt), uint256(logHash));
+        Payment memory payment = _paymentOf(log);
+
+        (, uint256 until) = holdOf(logHash);
+        if (until != 0) {
+            if (block.timestamp < until) revert StillHeld(until);
+            delete _holds[moves][logHash];
+        } else if (!_takeAllowance(payment)) {
+            _holds[moves][logHash] = Hold(uint64(block.timestamp), delaySeconds);
+            emit Held(key, log.transactionHash, log.ordinal, logHash, payment);
+            return;
+        }
+        paidHashOf[key] = logHash;
+        emit Paid(key, log.transactionHash, log.ordinal, logHash, payment);
+        _pay(payment, log);
+    }
+
+    /// @notice Whether a log with this KEY has been paid.
+    function isSpent(bytes32 key) public view returns (bool) {
+        return paidHashOf[key] != 0;
+    }
+
+    /// @notice Where a log stands. `heldUntil` is zero unless it is held or matured.
+    function stateOf(Quorate.Log calldata log) external view returns (State state, uint256 heldUntil, bool isPaused) {
+        (bytes32 key, bytes32 logHash) = _identify(log);
+        isPaused = paused();
+        if (isSpent(key)) return (paidHashOf[key] == logHash ? State.Paid : State.Displaced, 0, isPaused);
+        (, heldUntil) = holdOf(logHash);
+        if (heldUntil != 0) state = block.timestamp < heldUntil ? State.Held : State.Matured;
+    }
+
+    /// @notice When the delay of a hold began and ends, in seconds since the Unix epoch. Zeros without a hold.
+    /// @dev A resumption restarts it. A longer delay applies to it, and a shorter one does not.
+    function holdOf(bytes32 logHash) public view returns (uint256 since, uint256 until) {
+        Hold memory hold = _holds[moves][logHash];
+        if (hold.since == 0) return (0, 0);
+        since = Math.max(hold.since, _resumedAt);
+        until = since + Math.max(hold.delaySeconds, delaySeconds);
+    }
+
+    /// @notice The assets that have been given an allowance.
+    function assets() external view returns (address[] memory) {
+        return _assets;
+    }
+
+    function allowanceOf(address asset) public view returns (uint128 capacity, uint32 refillSeconds, uint256 available) {
+        Bucket memory bucket = _buckets[asset];
+        if (bucket.refillSeconds == 0) return (0, 0, 0);
+        return (bucket.capacity, bucket.refillSeconds, _levelOf(bucket) / bucket.refillSeconds);
+    }
+
+    function guardians() external view returns (address[] memory) {
+        return _guardians;
+    }
+
+    /// @notice Whether an account is a guardian that may pause.
+    function isArmed(address account) public view returns (bool) {
+        return _guardianOf[account] == Guardian.Armed;
+    }
+
+    /// @notice From when an announced call may be made. Zero if it was made or revoked, or has lapsed.
+    function readyAtOf(bytes32 callHash) public view returns (uint256) {
+        uint256 readyAt = _readyAt[_ownerChanges][callHash];
+        return block.timestamp < readyAt + ANNOUNCEMENT_SECONDS ? readyAt : 0;
+    }
+
+    // A guardian or the owner
+
+    /// @notice Stops payments and new holds until the owner resumes. A guardian can do so once.
+    function pause() external whenNotPaused {
+        if (msg.sender != owner) {
+            if (_guardianOf[msg.sender] == Guardian.None) revert NotAGuardian(msg.sender);
+            if (!isArmed(msg.sender)) revert NotArmed(msg.sender);
+            _guardianOf[msg.sender] = Guardian.Used;
+        }
+        _pause();
+    }
+
+    // The owner, at once
+
+    /// @notice Ends the pause, and restarts the delay of every hold.
+    function resume() external onlyOwner {
+        _resumedAt = uint64(block.timestamp);
+        resumedAtBlock = uint64(block.number);
+        _unpause();
+    }
+
+    function rearm(address guardian) external onlyOwner {
+        if (_guardianOf[guardian] == Guardian.None) revert NotAGuardian(guardian);
+        _guardianOf[guardian] = Guardian.Armed;
+        emit Rearmed(guardian);
+    }
+
+    /// @notice Forgets a hold. The log can be presented anew, so a mistake loses no true deposit.
+    function cancelHold(bytes32 logHash) external onlyOwner {
+        if (_holds[moves][logHash].since == 0) revert NotHeld(logHash);
+        delete _holds[moves][logHash];
+        emit HoldCancelled(logHash);
+    }
+
+    /// @notice Starts the delay of one call of this contract, given with its selector and arguments.
+    function announce(bytes calldata call) external onlyOwner {
+        bytes32 callHash = keccak256(call);
+        uint256 readyAt = block.timestamp + delaySeconds;
+        _readyAt[_ownerChanges][callHash] = readyAt;
+        emit Announced(callHash, call, readyAt);
+    }
+
+    function revoke(bytes32 callHash) external onlyOwner {
+        if (readyAtOf(callHash) == 0) revert NotAnnounced(callHash);
+        delete _readyAt[_ownerChanges][callHash];
+        emit Revoked(callHash);
+    }
+
+    // The owner, after an announcement and the delay
+
+    /// @notice Follows another cluster from now on. All holds are void. A pause stays.
+    /// @param forged Their keys become unspent. A pair that does not match what was paid is skipped.
+    /// If they are too many for one transaction, move to the same cluster again with the rest.
+    function move(address recorder_, string calldata clusterId_, ForgedPayment[] calldata forged) external onlyOwner {
+        _useAnnouncement();
+        ++moves;
+        movedAtBlock = uint64(block.number);
+        _setCluster(recorder_, clusterId_);
+        for (uint256 i = 0; i < forged.length; ++i) {
+            bytes32 key = forged[i].key;
+            if (!isSpent(key) || paidHashOf[key] != forged[i].logHash) continue;
+            delete paidHashOf[key];
+            emit Unspent(key, forged[i].logHash);
+        }
+        emit Moved(recorder_, clusterId_);
+    }
+
+    /// @notice Needs no announcement if neither capacity nor rate rises. The available amount never rises by it.
+    function setAllowance(Allowance calldata allowance) external onlyOwner {
+        (uint256 capacity, uint256 refillSeconds, uint256 available) = allowanceOf(allowance.asset);
+        bool isFaster = allowance.capacity * refillSeconds > capacity * allowance.refillSeconds;
+        if (allowance.capacity > capacity || isFaster) _useAnnouncement();
+        _setAllowance(allowance, Math.min(available, allowance.capacity));
+    }
+
+    /// @notice Needs no announcement unless the delay gets shorter.
+    function setDelay(uint32 delaySeconds_) external onlyOwner {
+        if (delaySeconds_ < delaySeconds) _useAnnouncement();
+        _setDelay(delaySeconds_);
+    }
+
+    /// @notice Replaces all guardians. The new ones are armed.
+    function setGuardians(address[] calldata guardians_) external onlyOwner {
+        _useAnnouncement();
+        _setGuardians(guardians_);
+    }
+
+    /// @notice The owner announces this call and the new owner makes it, so a mistyped address never owns.
+    /// The other announcements become void.
+    function takeOwnership(address owner_) external {
+        if (msg.sender != owner_) revert NotOwner(msg.sender);
+        _useAnnouncement();
+        ++_ownerChanges;
+        _setOwner(owner_);
+    }
+
+    /// @notice Reverts unless the present call was announced and is ready. Each announcement works once.
+    function _useAnnouncement() internal {
+        bytes32 callHash = keccak256(msg.data);
+        uint256 readyAt = readyAtOf(callHash);
+        if (readyAt == 0) revert NotAnnounced(callHash);
+        if (block.timestamp < readyAt) revert NotReady(readyAt);
+        delete _readyAt[_ownerChanges][callHash];
+    }
+
+    function _identify(Quorate.Log memory log) private view returns (bytes32 key, bytes32 logHash) {
+        if (log.topics.length == 0 || log.topics[0] != sourceEvent) revert WrongEvent(sourceEvent);
+        Quorate.Route memory route = Quorate.Route(sourceChainId, source, block.chainid, address(this));
+        return (Quorate.logKeyOf(route, log), Quorate.logHashOf(route, log));
+    }
+
+    /// @dev Takes all of the amount or nothing.
+    function _takeAllowance(Payment memory payment) private returns (bool) {
+        Bucket storage bucket = _buckets[payment.asset];
+        if (bucket.refillSeconds == 0) return false;
+        uint256 level = _levelOf(bucket);
+        // Dividing first keeps a forged amount of 2^256 - 1 from overflowing.
+        if (payment.amount > level / bucket.refillSeconds) return false;
+        bucket.level = uint160(level - payment.amount * bucket.refillSeconds);
+        bucket.updatedAt = uint64(block.timestamp);
+        return true;
+    }
+
+    /// @dev The sum is below 2^160 + 2^128 * 2^64, so it can't overflow. The result fits 160 bits.
+    function _levelOf(Bucket memory bucket) private view returns (uint256) {
+        uint256 capacity = bucket.capacity;
+        return Math.min(bucket.level + capacity * (block.timestamp - bucket.updatedAt), capacity * bucket.refillSeconds);
+    }
+
+    function _setAllowance(Allowance memory allowance, uint256 available) private {
+        if (allowance.refillSeconds == 0) revert InvalidSetting("refillSeconds");
+        if (_buckets[allowance.asset].refillSeconds == 0) _assets.push(allowance.asset);
+        uint160 level = uint160(available * allowance.refillSeconds);
+        _buckets[allowance.asset] = Bucket(allowance.capacity, allowance.refillSeconds, level, uint64(block.timestamp));
+        emit AllowanceSet(allowance.asset, allowance.capacity, allowance.refillSeconds);
+    }
+
+    function _setCluster(address recorder_, string memory clusterId_) private {
+        (bool ok, bytes memory answer) = recorder_.staticcall(abi.encodeCall(IQuorateRecorder256.VALUE_BITS, ()));
+        if (!ok || uint256(bytes32(answer)) != 256) revert NotA256BitRecorder(recorder_);
+        if (bytes(clusterId_).length == 0) revert InvalidSetting("clusterId");
+        recorder = recorder_;
+        clusterId = clusterId_;
+    }
+
+    function _setDelay(uint32 delaySeconds_) private {
+        if (delaySeconds_ == 0 || delaySeconds_ > DELAY_SECONDS_MAX) revert InvalidSetting("delaySeconds");
+        delaySeconds = delaySeconds_;
+        emit DelaySet(delaySeconds_);
+    }
+
+    function _setGuardians(address[] memory guardians_) private {
+        if (guardians_.length == 0) revert InvalidSetting("guardians");
+        for (uint256 i = 0; i < _guardians.length; ++i) delete _guardianOf[_guardians[i]];
+        for (uint256 i = 0; i < guardians_.length; ++i) {
+            if (guardians_[i] == address(0) || isArmed(guardians_[i])) revert InvalidSetting("guardians");
+            _guardianOf[guardians_[i]] = Guardian.Armed;
+        }
+        _guardians = guardians_;
+        emit GuardiansSet(guardians_);
+    }
+
+    function _setOwner(address owner_) private {
+        if (owner_ == address(0)) revert InvalidSetting("owner");
+        owner = owner_;
+        emit OwnerSet(owner_);
+    }
+}

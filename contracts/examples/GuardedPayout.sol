@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity ^0.8.20;
+
+import {LowLevelCall} from "@openzeppelin/contracts/utils/LowLevelCall.sol";
+import {Quorate} from "../Quorate.sol";
+import {QuorateGuard} from "../QuorateGuard.sol";
+
+/// @title Payout with a guard. It pays each deposit of Vault once, in ether, from its own funds.
+contract GuardedPayout is QuorateGuard {
+    error TransferFailed(address to, uint256 amount);
+
+    constructor(Settings memory settings) payable QuorateGuard(settings, keccak256("Deposit(address,uint256)")) {}
+
+    receive() external payable {}
+
+    function _paymentOf(Quorate.Log calldata log) internal pure override returns (Payment memory) {
+        return Payment(address(0), address(uint160(uint256(log.topics[1]))), abi.decode(log.data, (uint256)));
+    }
+
+    function _pay(Payment memory payment, Quorate.Log calldata) internal override {
+        // The recipient's answer is not copied: a huge one would cost the presenter gas.
+        if (!LowLevelCall.callNoReturn(payment.to, payment.amount, "")) revert TransferFailed(payment.to, payment.amount);
+    }
+}

@@ -1,0 +1,61 @@
+// The data of each call that changes a QuorateGuard, and the meaning of its reverts.
+
+import { decodeErrorResult, encodeFunctionData } from "viem";
+import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
+import { guardAbi as abi, guardedPayoutAbi } from "./guard.generated.ts";
+
+/** At most `capacity` at once. From empty it refills evenly in `refillSeconds`. */
+export interface Allowance {
+  /** A token's address, or `NATIVE_ASSET`. */
+  readonly asset: Hex;
+  readonly capacity: bigint;
+  readonly refillSeconds: number;
+}
+
+/** A payment that no true log explains. */
+export interface ForgedPayment {
+  readonly key: Hex;
+  readonly logHash: Hex;
+}
+
+/** The chain's own coin. */
+export const NATIVE_ASSET: Hex = "0x0000000000000000000000000000000000000000";
+
+const address = (text: string): Hex => checkedHex("an address", text, 20);
+
+/**
+ * `move`, `setGuardians`, `takeOwnership`, a higher allowance and a shorter delay need
+ * `announce(data)` first, and then the guard's delay.
+ */
+export const guardCalls = {
+  present: (log: ObservedLog, attempt: number): Hex =>
+    encodeFunctionData({ abi, functionName: "present", args: [log, BigInt(attempt)] }),
+  pause: (): Hex => encodeFunctionData({ abi, functionName: "pause" }),
+  resume: (): Hex => encodeFunctionData({ abi, functionName: "resume" }),
+  rearm: (guardian: string): Hex =>
+    encodeFunctionData({ abi, functionName: "rearm", args: [address(guardian)] }),
+  cancelHold: (logHash: Hex): Hex =>
+    encodeFunctionData({ abi, functionName: "cancelHold", args: [logHash] }),
+  announce: (data: Hex): Hex => encodeFunctionData({ abi, functionName: "announce", args: [data] }),
+  revoke: (callHash: Hex): Hex =>
+    encodeFunctionData({ abi, functionName: "revoke", args: [callHash] }),
+  move: (recorder: string, clusterId: string, forged: readonly ForgedPayment[]): Hex =>
+    encodeFunctionData({ abi, functionName: "move", args: [address(recorder), clusterId, forged] }),
+  setAllowance: (allowance: Allowance): Hex =>
+    encodeFunctionData({ abi, functionName: "setAllowance", args: [allowance] }),
+  setDelay: (delaySeconds: number): Hex =>
+    encodeFunctionData({ abi, functionName: "setDelay", args: [delaySeconds] }),
+  setGuardians: (guardians: readonly string[]): Hex =>
+    encodeFunctionData({ abi, functionName: "setGuardians", args: [guardians.map(address)] }),
+  takeOwnership: (owner: string): Hex =>
+    encodeFunctionData({ abi, functionName: "takeOwnership", args: [address(owner)] }),
+};
+
+/** The name of the error in a revert's data, such as StillHeld. Null if the kit has no such error. */
+export function guardErrorOf(data: Hex): string | null {
+  try {
+    return decodeErrorResult({ abi: [...abi, ...guardedPayoutAbi], data }).errorName;
+  } catch {
+    return null;
+  }
+}

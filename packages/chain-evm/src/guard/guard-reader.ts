@@ -1,0 +1,212 @@
+import {
+  type ContractFunctionArgs,
+  type ContractFunctionName,
+  type ContractFunctionReturnType,
+  decodeFunctionResult,
+  encodeFunctionData,
+  numberToHex,
+} from "viem";
+import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
+import { isRefusal, malformed } from "../rpc/json-rpc.ts";
+import { isRevert } from "../rpc/rpc-errors.ts";
+import { readData } from "../rpc/rpc-shapes.ts";
+import type { Allowance } from "./guard-calls.ts";
+import { GUARD_EVENT_KINDS, type GuardEvent, readGuardEvents, topicOf } from "./guard-events.ts";
+import { guardAbi } from "./guard.generated.ts";
+
+/** One JSON-RPC request. The reader believes its answer, so a caller with several endpoints compares. */
+export type GuardRequest = (method: string, params: readonly unknown[]) => Promise<unknown>;
+
+/** Give a number to read several views from one state. */
+export type GuardBlock = number | "latest" | "safe" | "finalized";
+
+/** What a guard was deployed with, and keeps for ever. */
+export interface GuardOrigin {
+  readonly sourceChainId: number;
+  readonly source: Hex;
+  /** The event's first topic. */
+  readonly sourceEvent: Hex;
+  readonly firstSourceBlock: number;
+  readonly deployedAtBlock: number;
+}
+
+export interface GuardStatus {
+  readonly recorder: Hex;
+  readonly clusterId: string;
+  readonly moves: number;
+  /** No open hold is older. At first it is the block of the deployment, as is `resumedAtBlock`. */
+  readonly movedAtBlock: number;
+  readonly resumedAtBlock: number;
+  readonly isPaused: boolean;
+  readonly delaySeconds: number;
+  readonly owner: Hex;
+}
+
+const STATES = ["open", "held", "matured", "paid", "displaced"] as const;
+
+export interface LogState {
+  /** `open`: neither held nor paid. `displaced`: its KEY was paid for a log with other content. */
+  readonly state: (typeof STATES)[number];
+  /** In seconds since the Unix epoch. Null unless it is held or matured. */
+  readonly heldUntil: number | null;
+  readonly isPaused: boolean;
+}
+
+/** When the delay of a hold began and ends, in seconds since the Unix epoch. */
+export interface HoldTimes {
+  readonly since: number;
+  readonly until: number;
+}
+
+export interface EventFilter {
+  /** Both are included. The range goes into one request, so the caller pages. */
+  readonly fromBlock: number;
+  readonly toBlock: number;
+  readonly kinds?: readonly GuardEvent["kind"][];
+  /** Only the payments, holds and unspendings of one KEY. */
+  readonly key?: Hex;
+}
+
+type Abi = typeof guardAbi;
+type ViewName = ContractFunctionName<Abi, "view">;
+
+const lower = (address: Hex): Hex => checkedHex("an address", address);
+
+/** Reads a `QuorateGuard`. Addresses are in lower case. Each method rejects if its request does. */
+export class GuardReader {
+  readonly address: Hex;
+  readonly #request: GuardRequest;
+
+  constructor(address: string, request: GuardRequest) {
+    this.address = checkedHex("the guard's address", address, 20);
+    this.#request = request;
+  }
+
+  /** Null if the address has no contract, or one that is no guard. */
+  async origin(block: GuardBlock = "latest"): Promise<GuardOrigin | null> {
+    const data = encodeFunctionData({ abi: guardAbi, functionName: "firstSourceBlock" });
+    const probe = await this.#call(data, block).catch((error: unknown) => {
+      if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
+      throw error;
+    });
+    if (probe === "0x") return null;
+    const [sourceChainId, source, sourceEvent, deployedAtBlock] = await Promise.all([
+      this.#view("sourceChainId", [], block),
+      this.#view("source", [], block),
+      this.#view("sourceEvent", [], block),
+      this.#view("deployedAtBlock", [], block),
+    ]);
+    return {
+      sourceChainId: Number(sourceChainId),
+      source: lower(source),
+      sourceEvent,
+      firstSourceBlock: Number(probe),
+      deployedAtBlock: Number(deployedAtBlock),
+    };
+  }
+
+  async status(block: GuardBlock = "latest"): Promise<GuardStatus> {
+    const [recorder, clusterId, moves, movedAt, resumedAt, isPaused, delaySeconds, owner] =
+      await Promise.all([
+        this.#view("recorder", [], block),
+        this.#view("clusterId", [], block),
+        this.#view("moves", [], block),
+        this.#view("movedAtBlock", [], block),
+        this.#view("resumedAtBlock", [], block),
+        this.isPaused(block),
+        this.#view("delaySeconds", [], block),
+        this.#view("owner", [], block),
+      ]);
+    return {
+      recorder: lower(recorder),
+      clusterId,
+      moves,
+      movedAtBlock: Number(movedAt),
+      resumedAtBlock: Number(resumedAt),
+      isPaused,
+      delaySeconds,
+      owner: lower(owner),
+    };
+  }
+
+  isPaused(block: GuardBlock = "latest"): Promise<boolean> {
+    return this.#view("paused", [], block);
+  }
+
+  async stateOf(log: ObservedLog, block: GuardBlock = "latest"): Promise<LogState> {
+    const [index, heldUntil, isPaused] = await this.#view("stateOf", [log], block);
+    const state = STATES[index];
+    if (state === undefined) throw malformed("is no state of a log");
+    return { state, heldUntil: heldUntil === 0n ? null : Number(heldUntil), isPaused };
+  }
+
+  /** Null if the log was never held, or its hold was paid, cancelled or made void by a move. */
+  async holdOf(logHash: Hex, block: GuardBlock = "latest"): Promise<HoldTimes | null> {
+    const [since, until] = await this.#view("holdOf", [logHash], block);
+    return until === 0n ? null : { since: Number(since), until: Number(until) };
+  }
+
+  /** Null if the KEY is unspent. */
+  async paidHashOf(key: Hex, block: GuardBlock = "latest"): Promise<Hex | null> {
+    const hash = await this.#view("paidHashOf", [key], block);
+    return BigInt(hash) === 0n ? null : hash;
+  }
+
+  isArmed(account: string, block: GuardBlock = "latest"): Promise<boolean> {
+    return this.#view("isArmed", [checkedHex("account", account, 20)], block);
+  }
+
+  async guardians(block: GuardBlock = "latest"): Promise<{ address: Hex; isArmed: boolean }[]> {
+    const addresses = (await this.#view("guardians", [], block)).map(lower);
+    return await Promise.all(
+      addresses.map(async (address) => ({ address, isArmed: await this.isArmed(address, block) })),
+    );
+  }
+
+  async allowances(block: GuardBlock = "latest"): Promise<(Allowance & { available: bigint })[]> {
+    const assets = (await this.#view("assets", [], block)).map(lower);
+    return await Promise.all(
+      assets.map(async (asset) => {
+        const [capacity, refillSeconds, available] = await this.#view(
+          "allowanceOf",
+          [asset],
+          block,
+        );
+        return { asset, capacity, refillSeconds, available };
+      }),
+    );
+  }
+
+  /** From when an announced call may be made. Null if it was made or revoked, or has lapsed. */
+  async readyAtOf(callHash: Hex, block: GuardBlock = "latest"): Promise<number | null> {
+    const readyAt = await this.#view("readyAtOf", [callHash], block);
+    return readyAt === 0n ? null : Number(readyAt);
+  }
+
+  async events(filter: EventFilter): Promise<GuardEvent[]> {
+    const { fromBlock, toBlock, kinds = GUARD_EVENT_KINDS, key } = filter;
+    const topics = [kinds.map(topicOf), ...(key === undefined ? [] : [key])];
+    const range = { fromBlock: numberToHex(fromBlock), toBlock: numberToHex(toBlock) };
+    const answer = await this.#request("eth_getLogs", [
+      { address: this.address, topics, ...range },
+    ]);
+    return readGuardEvents(answer, this.address);
+  }
+
+  async #view<Name extends ViewName>(
+    functionName: Name,
+    args: ContractFunctionArgs<Abi, "view", Name>,
+    block: GuardBlock,
+  ): Promise<ContractFunctionReturnType<Abi, "view", Name>> {
+    // viem's types can't follow a function's name through a type parameter.
+    const call = { abi: guardAbi, functionName, args };
+    const data = await this.#call(encodeFunctionData(call as never), block);
+    if (data === "0x") throw malformed(`shows no guard at ${this.address}`);
+    return decodeFunctionResult({ ...call, data } as never) as never;
+  }
+
+  async #call(data: Hex, block: GuardBlock): Promise<Hex> {
+    const tag = typeof block === "number" ? numberToHex(block) : block;
+    return readData(await this.#request("eth_call", [{ to: this.address, data }, tag]), "result");
+  }
+}
