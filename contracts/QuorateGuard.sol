@@ -89,6 +89,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     bytes32 public immutable sourceEvent;
     uint64 public immutable firstSourceBlock;
     /// @notice This and the other block numbers tell readers where to begin their search for events.
+    /// On some rollups they are the parent chain's numbers.
     uint64 public immutable deployedAtBlock = uint64(block.number);
 
     address public recorder;
@@ -97,7 +98,8 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     uint32 public delaySeconds;
     string public clusterId;
     address public owner;
-    uint64 private _resumedAt;
+    /// @notice When the last pause ended, in seconds since the Unix epoch. Zero before the first.
+    uint64 public resumedAt;
     /// @dev An announcement counts only while its owner stays.
     uint32 private _ownerChanges;
     uint64 public resumedAtBlock = uint64(block.number);
@@ -205,7 +207,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     function holdOf(bytes32 logHash) public view returns (uint256 since, uint256 until) {
         Hold memory hold = _holds[moves][logHash];
         if (hold.since == 0) return (0, 0);
-        since = Math.max(hold.since, _resumedAt);
+        since = Math.max(hold.since, resumedAt);
         until = since + Math.max(hold.delaySeconds, delaySeconds);
     }
 
@@ -251,7 +253,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
 
     /// @notice Ends the pause, and restarts the delay of every hold.
     function resume() external onlyOwner {
-        _resumedAt = uint64(block.timestamp);
+        resumedAt = uint64(block.timestamp);
         resumedAtBlock = uint64(block.number);
         _unpause();
     }

@@ -133,6 +133,11 @@ export class GuardReader {
     return this.#view("paused", [], block);
   }
 
+  /** When the last pause ended, in seconds since the Unix epoch. Zero before the first. */
+  async resumedAt(block: GuardBlock = "latest"): Promise<number> {
+    return Number(await this.#view("resumedAt", [], block));
+  }
+
   async stateOf(log: ObservedLog, block: GuardBlock = "latest"): Promise<LogState> {
     const [index, heldUntil, isPaused] = await this.#view("stateOf", [log], block);
     const state = STATES[index];
