@@ -5,7 +5,7 @@ import type { GossipRefusal } from "@quorate/ports";
 import { realClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { latin1, peerIdFromSeed } from "./identity.ts";
-import { voteTopic } from "./options.ts";
+import { dhtProtocol, voteTopic } from "./options.ts";
 import { rawPeer } from "./testing/raw-peer.ts";
 import {
   addressOf,
@@ -146,6 +146,22 @@ describe("a trustee", () => {
     stream.send(new Uint8Array(4_000_000));
     await eventually("the stream ends", () => stream.status !== "open");
     expect(echoed).toBeLessThan(1_000_000);
+  });
+
+  it("that sends the DHT a message of a million empty entries loses that stream before it is decoded", async () => {
+    const [a, b] = await pair();
+    const connection = await (await attackerOf(a)).dial(addressOf(a.gossip));
+    const stream = await connection.newStream(dhtProtocol(CLUSTER));
+    let answered = 0;
+    stream.addEventListener("message", ({ data }) => {
+      answered += data.byteLength;
+    });
+    // Its length of 2 MiB, the type PING, and then empty `closer` fields.
+    const head = Buffer.from("808080010805", "hex");
+    stream.send(Buffer.concat([head, Buffer.alloc(2 ** 21 - 2, Buffer.from("4200", "hex"))]));
+    await eventually("the stream ends", () => stream.status !== "open");
+    expect(answered).toBe(0);
+    await stillTalk(a, b, "after");
   });
 });
 
