@@ -36,11 +36,10 @@ const SERVERS = [
 ];
 /** Each starts `dev up` on the usual ports, so they run one at a time. */
 const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
-/** Clusters under load, and the compose stack: each has the machine to itself. */
-const ALONE = [
-  "test/scenarios/scenarios.integration.test.ts",
-  "test/compose/**/*.integration.test.ts",
-];
+/** It mostly builds images and waits for health checks, so it runs beside the long tests. */
+const COMPOSE = ["test/compose/**/*.integration.test.ts"];
+/** Clusters under load have the machine to themselves. */
+const ALONE = ["test/scenarios/scenarios.integration.test.ts"];
 const NEVER = ["**/node_modules/**", "**/dist/**"];
 
 // `npm test` runs "unit", "seeded" and "servers", `npm run test:all` the others too (scripts/lib/tests.mjs).
@@ -92,7 +91,7 @@ export default defineConfig({
         test: {
           name: "long",
           include: [INTEGRATION, ...WORLDS],
-          exclude: [...SERVERS, ...DEV, ...ALONE, ...NEVER],
+          exclude: [...SERVERS, ...DEV, ...COMPOSE, ...ALONE, ...NEVER],
           ...REAL,
         },
       },
@@ -100,6 +99,11 @@ export default defineConfig({
         resolve,
         ssr,
         test: { name: "dev", include: DEV, maxWorkers: 1, sequence: { groupOrder: 2 } },
+      },
+      {
+        resolve,
+        ssr,
+        test: { name: "compose", include: COMPOSE, maxWorkers: 1, sequence: { groupOrder: 2 } },
       },
       {
         resolve,

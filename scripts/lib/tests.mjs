@@ -75,21 +75,23 @@ async function runAll({ check, projects, program }) {
   await projects(["unit"]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
-    await projects(["seeded", "models"], runInBackground);
+    await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
   };
   const useProcesses = async () => {
-    await projects(["servers", "long"]);
+    await Promise.all([projects(["servers", "long"]), projects(["compose"], printAtEnd(capture))]);
     await Promise.all([projects(["dev"]), program(BROWSER)]);
   };
   await Promise.all([compute(), useProcesses()]);
   await projects(["alone"]);
 }
 
-/** Prints the output when the program has ended. Resolves to the exit code. */
-async function runInBackground(command, args, options) {
-  const { code, output } = await captureAtLowPriority(command, args, options);
-  process.stdout.write(output);
-  return code;
+/** A way to run a program that prints the output when it has ended, and resolves to the exit code. */
+function printAtEnd(run) {
+  return async (command, args, options) => {
+    const { code, output } = await run(command, args, options);
+    process.stdout.write(output);
+    return code;
+  };
 }
 
 /** Format, types and lint alone. Resolves to the exit code. */

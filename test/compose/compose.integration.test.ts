@@ -8,7 +8,7 @@ import { STEPS, STOP_STEP } from "./scenario.ts";
 import type { Stack } from "./stack.ts";
 
 /** Builds of a Debian and of our images included, on a machine that does other things too. */
-const RUN_MS = 900_000;
+const RUN_MS = 1_800_000;
 const TAKE_DOWN_MS = 120_000;
 
 const stopped = new AbortController();

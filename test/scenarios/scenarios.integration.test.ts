@@ -18,12 +18,7 @@ const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
 /** These judge no speed, and get a process each. The longest come first, so that both lanes end together. */
-const APART = [
-  ["upgrade-0.2.0-etcd"],
-  ["upgrade-0.2.0-trustees"],
-  ["bridge"],
-  ["arbitrum", "load-balanced"],
-];
+const APART = [["upgrade-0.2.0-etcd"], ["bridge"], ["arbitrum", "load-balanced"]];
 /** These judge speed or depend on it, so they come last, with the machine to themselves. */
 const ALONE = ["baseline", "soak", "send-before-commit", "storm"];
 

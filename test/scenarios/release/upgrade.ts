@@ -69,7 +69,7 @@ export const scenarios: readonly Scenario[] = [
   {
     name: "upgrade-0.2.0-trustees",
     summary: `a cluster of ${SECOND.version} without servers, with observers and a snapshot, is upgraded under load, and a node and an observer rolled back: nothing is lost, old programs work, a node rejoins without its blocks`,
-    short: true,
+    short: false,
     settings: LOAD,
     play: (context) =>
       upgrade(context, {
