@@ -301,6 +301,9 @@ importers:
       '@quorate/provision':
         specifier: workspace:*
         version: link:../provision
+      '@quorate/relay':
+        specifier: workspace:*
+        version: link:../relay
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings
@@ -811,6 +814,43 @@ importers:
         specifier: workspace:*
         version: link:../settings
 
+  packages/relay:
+    dependencies:
+      '@quorate/chain-evm':
+        specifier: workspace:*
+        version: link:../chain-evm
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
+      '@quorate/observer':
+        specifier: workspace:*
+        version: link:../observer
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@quorate/settings':
+        specifier: workspace:*
+        version: link:../settings
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
+      '@quorate/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
+    devDependencies:
+      '@quorate/devkit':
+        specifier: workspace:*
+        version: link:../devkit
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/runtime:
     dependencies:
       '@quorate/core':
@@ -1044,6 +1084,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../../packages/ports
+      '@quorate/relay':
+        specifier: workspace:*
+        version: link:../../packages/relay
       '@quorate/store-etcd':
         specifier: workspace:*
         version: link:../../packages/store-etcd

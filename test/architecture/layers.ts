@@ -56,6 +56,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   precharter: [...SERVICE, "provision", "settings", "sqlite", "store-postgres"],
   // A client of one node, which the command line runs.
   observer: [...BASE, "api", "chain-evm", "http", "runtime", "settings", "sqlite", "telemetry"],
+  // It reads the source with the observer's scanner, and asks no node.
+  relay: [...BASE, "chain-evm", "http", "observer", "runtime", "settings", "sqlite", "telemetry"],
   // Apps: anything below them; nothing imports an app.
   node: [
     ...SERVICE,
@@ -81,6 +83,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "precharter",
     "provision",
     "observer",
+    "relay",
     ...LOCAL_CLUSTERS,
   ],
 };

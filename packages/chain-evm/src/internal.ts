@@ -1,5 +1,20 @@
 // For Quorate's own packages. These names are no offer, and may change in any release.
+export { AgreedChain } from "./calls/agreed-chain.ts";
+export {
+  type Call,
+  CallSender,
+  type CallSenderOptions,
+  type Ending,
+} from "./calls/call-sender.ts";
 export { LogProbe } from "./client/log-probe.ts";
+export { attemptsToSearch, firstAttempts } from "./consumer/attempts.ts";
+export {
+  ConsumerAt,
+  ConsumerError,
+  type ConsumerFacts,
+  encodePresentation,
+  readConsumerFacts,
+} from "./consumer/consumer-state.ts";
 export {
   type ConsumerChain,
   type ConsumerLook,

@@ -27,6 +27,9 @@ const MODULES = [
   words(() => import("./commands/observe.ts"), {
     observe: "turn the final logs of a source chain into this trustee's votes",
   }),
+  words(() => import("./commands/relay.ts"), {
+    relay: "pay recorded deposits: present their logs to the consumer contract",
+  }),
   words(() => import("./commands/query.ts"), {
     tx: "show a transaction: status, votes, violations, place on the chain",
     status: "show a node and its cluster: trustees, bans, and what is wrong",

@@ -1,3 +1,4 @@
 // What only Quorate's own packages use. It may change in any release.
 export { newerCharterError } from "./charter/newer-charter.ts";
 export { conflictOf } from "./tally/conflict.ts";
+export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement.ts";

@@ -7,14 +7,18 @@ const ESSENTIAL: readonly string[] = ["source", "node"];
 
 /** The present problem of each part, for `/ready`. A lasting problem is logged once a minute. */
 export class Health {
-  readonly #problems = new Map<string, string | null>(
-    ESSENTIAL.map((name) => [name, "not asked yet"]),
-  );
+  readonly #essential: readonly string[];
+  readonly #problems: Map<string, string | null>;
   readonly #pace = new LogPace();
   readonly #clock: Clock;
   readonly #logger: Logger;
 
-  constructor(dependencies: { readonly clock: Clock; readonly logger: Logger }) {
+  constructor(
+    dependencies: { readonly clock: Clock; readonly logger: Logger },
+    essential: readonly string[] = ESSENTIAL,
+  ) {
+    this.#essential = essential;
+    this.#problems = new Map(essential.map((name) => [name, "not asked yet"]));
     this.#clock = dependencies.clock;
     this.#logger = dependencies.logger;
   }
@@ -33,7 +37,7 @@ export class Health {
       name,
       ok: problem === null,
       detail: problem ?? "works",
-      advisory: !ESSENTIAL.includes(name),
+      advisory: !this.#essential.includes(name),
     }));
   }
 }

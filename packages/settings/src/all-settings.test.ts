@@ -7,6 +7,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import type { z } from "zod";
 import { envNameOf } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
+import { relaySchema } from "./relay/schema.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
 import { ADDRESS, fileOf, KEYLESS, NODE, runWith } from "./testing/fixtures.ts";
@@ -191,6 +192,7 @@ test("the tables of docs/reference/settings.md are what the schemas say", async 
     Node: node.filter((row) => !submitter.includes(row)),
     Submitter: submitter.filter((row) => !node.includes(row)),
     Observer: settingsOf(observerSchema).map((setting) => rowOf({ ...setting, flag: undefined })),
+    Relay: settingsOf(relaySchema).map((setting) => rowOf({ ...setting, flag: undefined })),
   });
   const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
   const page = join(import.meta.dirname, "../../../docs/reference/settings.md");

@@ -14,6 +14,7 @@ import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
 import { withoutPrecharterSettings } from "./precharter/old-settings.ts";
+import { relaySchema } from "./relay/schema.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
@@ -104,7 +105,7 @@ export function settleTree<Schema extends z.ZodType>(
 }
 
 const allPaths = (): string[] =>
-  [nodeSchema, submitterSchema, observerSchema].flatMap((schema) =>
+  [nodeSchema, submitterSchema, observerSchema, relaySchema].flatMap((schema) =>
     settingsOf(schema).map(({ path }) => path),
   );
 

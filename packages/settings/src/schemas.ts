@@ -219,13 +219,14 @@ const signer = z.discriminatedUnion(
   { error: "must be keyFile, keystore or remote" },
 );
 
-/** The kinds of settings that observer/schema.ts shares. */
+/** The kinds of settings that the observer and the relay share. */
 export const FIELDS = {
   finality,
   httpUrl,
   log: common.log,
   parsed,
   path,
+  signer,
   urlWithoutPassword,
   whole,
 };

@@ -1,9 +1,8 @@
 import { gather, type LogEndpoint } from "@quorate/chain-evm/source";
-import type { Clock } from "@quorate/ports";
+import type { Clock, Counter } from "@quorate/ports";
 import { Doubt, messageOf } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
-import type { ObserverCounters } from "../metrics.ts";
 
 export interface Answer<T> {
   readonly endpoint: LogEndpoint;
@@ -13,7 +12,7 @@ export interface Answer<T> {
 export interface PanelDependencies {
   readonly clock: Clock;
   readonly health: Health;
-  readonly counters: ObserverCounters;
+  readonly counters: { readonly endpointFaults: Counter<"kind"> };
 }
 
 export interface Question<T> {

@@ -31,7 +31,7 @@ const source = z
       .string()
       .meta({ help: "the event's signature, such as Deposit(address indexed to, uint256 amount)" }),
     startBlock: whole(0, Number.MAX_SAFE_INTEGER).meta({
-      help: "the first block whose events get votes, usually that of the contract's deployment",
+      help: "the first block whose events count, usually that of the contract's deployment",
     }),
     finality: finality.meta({
       help: "when a block counts as final: finalized, safe, or a number of confirmations",

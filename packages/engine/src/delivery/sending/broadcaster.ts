@@ -1,4 +1,5 @@
 import { carriesBatch } from "@quorate/core";
+import { REACTIONS } from "@quorate/core/internal";
 import type {
   Attempt,
   Chain,
@@ -19,39 +20,6 @@ export interface BroadcasterDependencies
   readonly submissions: Pick<SenderStore, "isLeader" | "liveSlots" | "noteSent">;
   readonly batchSize: BatchSize;
 }
-
-/** What an answer calls for, beside sending the same bytes again. Endpoints' words schedule work and decide nothing. */
-export type Reaction =
-  /** To wait for its block, and to offer more when that takes long. */
-  | "wait"
-  /** What the market asks now, soon. */
-  | "offer-more"
-  /** The gas estimated anew, soon. */
-  | "more-gas"
-  /** A smaller batch: the nonce is given up soon. */
-  | "less-gas"
-  /** To offer more when that lasts: it may have arrived, or have been too cheap. */
-  | "offer-later"
-  /** To give the nonce up when that lasts. More money does not help. */
-  | "be-patient"
-  /** Nothing: it is in no pool, and no other transaction would be. */
-  | "nothing";
-
-export const REACTIONS: Readonly<Record<SendOutcome["kind"], Reaction>> = {
-  accepted: "wait",
-  "already-known": "wait",
-  "nonce-too-low": "wait",
-  underpriced: "wait",
-  "tip-too-low": "offer-more",
-  "fee-too-low": "offer-more",
-  "gas-too-low": "more-gas",
-  "gas-too-high": "less-gas",
-  "cost-capped": "less-gas",
-  rejected: "be-patient",
-  unknown: "offer-later",
-  "insufficient-funds": "nothing",
-  unreachable: "nothing",
-};
 
 /** What has a used nonce is sent so much less often: only a reorg would make use of it, and there may be many. */
 const USED_PAUSES = 4;

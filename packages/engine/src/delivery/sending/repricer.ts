@@ -4,9 +4,9 @@ import {
   capFees,
   carriesBatch,
   LIMITS,
-  mayRaise,
   ordinaryCap,
 } from "@quorate/core";
+import { chooseReplacement, REACTIONS, type Reaction } from "@quorate/core/internal";
 import {
   type Chain,
   ChainError,
@@ -21,7 +21,7 @@ import { throwIfFenced } from "@quorate/runtime";
 import type { SubmitterUses } from "../uses.ts";
 import type { Options } from "../../shared/uses.ts";
 import { agreedCount } from "./account.ts";
-import { type Broadcaster, REACTIONS, type Reaction } from "./broadcaster.ts";
+import type { Broadcaster } from "./broadcaster.ts";
 import { deliveryOf } from "./deliveries.ts";
 import { checkFunds } from "./funds.ts";
 import { newestRecords } from "../../shared/contract/recent-records.ts";
@@ -200,23 +200,17 @@ export class Repricer {
   ): "BUMP" | "CANCEL" | null {
     const newest = slot.attempts.at(-1);
     if (newest === undefined) return null;
-    const reaction = this.#reaction(slot);
-    const again = carriesBatch(newest.kind) ? "BUMP" : "CANCEL";
-    // A smaller batch passes, and it needs a nonce of its own.
-    if (reaction === "less-gas" && again === "BUMP" && slot.items.length > 1) return "CANCEL";
     const { thereMs } = this.#deps.broadcaster.sendingOf(slot.nonce) ?? {};
-    const isGivenUp = isHead && nowMs - (thereMs ?? nowMs) >= this.#options.cancelAfterMs;
-    if (reaction === "more-gas" || reaction === "less-gas") return isGivenUp ? "CANCEL" : again;
-    if (reaction === "nothing") return null;
-    const isTipTooLow = offered.maxPriorityFeePerGasWei < market.maxPriorityFeePerGasWei;
-    if (offered.maxFeePerGasWei < market.maxFeePerGasWei) return again;
-    if (reaction === "offer-more" && isTipTooLow) return again;
-    // Behind the head of the line nothing can be mined, whatever it offers; and where gas is free no offer is better.
-    if (!isHead || market.maxFeePerGasWei === 0n || !this.#isLate(slot, nowMs)) return null;
-    if (isGivenUp && again === "BUMP") return "CANCEL";
-    // A bump leaves room for the cancellation that may have to outbid it.
-    if (!mayRaise(offered, market, again === "BUMP" ? 2 : 1)) return null;
-    return reaction === "be-patient" && !isGivenUp ? null : again;
+    const unmined = {
+      offered,
+      reaction: this.#reaction(slot),
+      isEmpty: !carriesBatch(newest.kind),
+      isDivisible: slot.items.length > 1,
+      isHead,
+      isLate: this.#isLate(slot, nowMs),
+      isOverdue: nowMs - (thereMs ?? nowMs) >= this.#options.cancelAfterMs,
+    };
+    return chooseReplacement(unmined, market);
   }
 
   async #replace(

@@ -1,0 +1,397 @@
+import { bumpFees, capFees, type EvmAddress, highestOffer, ordinaryCap } from "@quorate/core";
+import { chooseReplacement, REACTIONS } from "@quorate/core/internal";
+import {
+  type AbortOptions,
+  ChainError,
+  type ChainReceipt,
+  type ChainSigner,
+  type Fees,
+  type Hex,
+  type SendOutcome,
+} from "@quorate/ports";
+import { bytesToHex } from "viem";
+import { middleOf, readAgreed, readSeveral } from "../client/agreement.ts";
+import * as reads from "../client/chain-reads.ts";
+import type { PoolDependencies } from "../client/endpoint-pool.ts";
+import { createMarketReader, feesFor } from "../client/fees.ts";
+import { chooseEstimate, gatherEstimates, transferGas } from "../client/gas.ts";
+import { min } from "../rpc/figures.ts";
+import { addressHex } from "../rpc/hex.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
+import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
+
+export interface Call {
+  readonly to: EvmAddress;
+  readonly data: Hex;
+}
+
+export interface CallSenderOptions extends AgreedChainOptions {
+  /** No other process may send from its account. */
+  readonly signer: ChainSigner;
+  /** Most ever offered as max fee, in wei per gas. */
+  readonly feeCapWei: bigint;
+  /** A transaction that is unmined for so long is replaced, in ms. */
+  readonly bumpAfterMs: number;
+  /** One that offers enough is cancelled after so many ms. By default it never is. */
+  readonly cancelAfterMs?: number;
+  /** A call that needs more gas is refused. */
+  readonly gasMax?: bigint;
+}
+
+export interface Refusal {
+  readonly kind: "refused";
+  readonly reason: string;
+}
+
+export type Simulation = { readonly kind: "passes"; readonly gasLimit: bigint } | Refusal;
+
+/** What has used a call's nonce, in a block that need not be final. */
+export type Ending =
+  /** The call itself. The receipt says whether it has reverted. */
+  | { readonly kind: "mined"; readonly call: Call; readonly receipt: ChainReceipt }
+  /** The empty transfer that replaced it. */
+  | { readonly kind: "cancelled"; readonly call: Call; readonly receipt: ChainReceipt }
+  /** A transaction that this process has not signed, or whose receipt no endpoints agree on. */
+  | { readonly kind: "lost"; readonly call: Call; readonly receipt: null };
+
+interface Attempt {
+  readonly hash: Hex;
+  readonly raw: Hex;
+  readonly fees: Fees;
+  readonly isEmpty: boolean;
+}
+
+/** A nonce in use. Its times are of the monotonic clock. */
+interface Slot {
+  readonly nonce: bigint;
+  /** Null for a nonce that fills a gap. */
+  readonly call: Call | null;
+  readonly gasLimit: bigint;
+  /** Newest first. Any of them may be the one that is mined. */
+  attempts: readonly [Attempt, ...Attempt[]];
+  outcome: SendOutcome | null;
+  signedMs: number;
+  sentMs: number;
+  /** Since when it is the lowest unused nonce, and endpoints may have a transaction for it. */
+  headSinceMs: number | null;
+  usedSinceMs: number | null;
+}
+
+/** Receipts come late. A used nonce without one counts as lost after so many ms. */
+const RECEIPT_PATIENCE_MS = 10_000;
+/** Pools drop transactions, so the same bytes go out again at least this often, in ms. */
+const RESEND_MS = 15_000;
+const POLL_MS = 250;
+
+/**
+ * Sends calls that are safe to repeat, because the contract refuses a second one. So, unlike the
+ * submitter, it stores no nonce: a new process reads the account's count, and outbids what an
+ * earlier one has left in the pools. Fees and replacements follow the submitter's rules.
+ *
+ * Call one method at a time. Each may reject with a ChainError or a SignerError, and loses nothing then.
+ */
+export class CallSender {
+  readonly #chain: AgreedChain;
+  readonly #options: CallSenderOptions;
+  readonly #deps: PoolDependencies;
+  readonly #from: Hex;
+  readonly #readMarket: ReturnType<typeof createMarketReader>;
+  readonly #slots = new Map<bigint, Slot>();
+  /** The account's used nonces at the last `tend`. */
+  #count = 0n;
+  /** The market's fees, once they were needed since the last `tend`. */
+  #market: Fees | null = null;
+  /** Since when the lowest unused nonce has no slot, although transactions wait on or behind it. */
+  #vacancy: {
+    readonly nonce: bigint;
+    readonly sinceMs: number;
+    readonly hasStranger: boolean;
+  } | null = null;
+  #isCapped = false;
+
+  constructor(options: CallSenderOptions, dependencies: PoolDependencies) {
+    this.#chain = new AgreedChain(options, dependencies);
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#from = addressHex(options.signer.address);
+    this.#readMarket = createMarketReader(this.#chain.pool);
+  }
+
+  /** How many of its transactions wait for a block. */
+  get unmined(): number {
+    return this.#waiting().length;
+  }
+
+  /** The pools hold transactions of an earlier process, which may well be the calls that are due now. */
+  get isWaitingForStranger(): boolean {
+    return this.#vacancy?.hasStranger === true && !this.#isLate(this.#vacancy.sinceMs);
+  }
+
+  /** Why its transactions are not mined. Null if nothing is known against them. */
+  get problem(): string | null {
+    const [head] = this.#waiting();
+    if (head === undefined) return null;
+    if (this.#isCapped)
+      return `a transaction can't be replaced within the fee cap of ${this.#options.feeCapWei} wei per gas: wait, or raise the cap`;
+    if (head.outcome === null || REACTIONS[head.outcome.kind] === "wait") return null;
+    const advice = head.outcome.kind === "insufficient-funds" ? `. Fund ${this.#from}` : "";
+    return `no endpoint takes the transaction of nonce ${head.nonce}: ${head.outcome.detail}${advice}`;
+  }
+
+  /** Runs a call on the newest block, which costs nothing. */
+  async simulate({ to, data }: Call, options: AbortOptions): Promise<Simulation> {
+    const { gasMax = null } = this.#options;
+    const limit = gasMax === null ? {} : { gas: quantity(gasMax) };
+    const transaction = { from: this.#from, to: addressHex(to), data, ...limit };
+    const tooCostly: Refusal = {
+      kind: "refused",
+      reason: `it needs more than ${gasMax ?? "a block's"} gas`,
+    };
+    try {
+      const estimates = await gatherEstimates(
+        this.#chain.pool,
+        (call) => reads.estimateGas(call, transaction),
+        options,
+      );
+      const needed = chooseEstimate(estimates, gasMax);
+      if (gasMax !== null && needed > gasMax) return tooCostly;
+      // The call may take another branch once it is mined, as when a guard pays what it would have held.
+      const wanted = 2n * needed;
+      return { kind: "passes", gasLimit: min(wanted, gasMax ?? wanted) };
+    } catch (error) {
+      if (!(error instanceof ChainError)) throw error;
+      if (error.code === "BATCH_TOO_LARGE") return tooCostly;
+      if (error.code === "REVERTED") return { kind: "refused", reason: error.message };
+      throw error;
+    }
+  }
+
+  /** Sends a call with the lowest free nonce. Call `tend` first. If it rejects, nothing was sent. */
+  async send(call: Call, gasLimit: bigint, options: AbortOptions): Promise<void> {
+    let nonce = this.#count;
+    while (this.#slots.has(nonce)) nonce++;
+    await this.#open(nonce, call, gasLimit, options);
+  }
+
+  /**
+   * Resends and replaces what waits for a block, and fills the gaps that a reorg has left.
+   * @param onEnding is told of each call once
+   */
+  async tend(onEnding: (ending: Ending) => void, options: AbortOptions): Promise<void> {
+    const { number } = await this.#chain.head(options);
+    this.#count = await readAgreed(
+      this.#chain.pool,
+      "transaction count",
+      (call) => reads.transactionCountAt(call, this.#from, number),
+      options,
+    );
+    this.#market = null;
+    const used = [...this.#slots.values()].filter(({ nonce }) => nonce < this.#count);
+    await Promise.all(used.map((slot) => this.#settle(slot, onEnding, options)));
+    await this.#watchVacancy(options);
+    for (const slot of this.#waiting()) await this.#push(slot, options);
+  }
+
+  /**
+   * Sends one call until it is in a block, or the contract refuses it. After a rejection, call it
+   * again: it resumes the transaction that is under way. Don't mix it with `send`.
+   */
+  async sendUntilMined(
+    call: Call,
+    options: AbortOptions,
+  ): Promise<{ readonly kind: "mined"; readonly receipt: ChainReceipt } | Refusal> {
+    const isOwn = (other: Call | null): boolean =>
+      other?.to === call.to && other.data === call.data;
+    for (;;) {
+      const endings: Ending[] = [];
+      await this.tend((ending) => endings.push(ending), options);
+      const ending = endings.find((one) => isOwn(one.call));
+      if (ending?.kind === "mined") return ending;
+      if (!this.#slots.values().some((slot) => isOwn(slot.call))) {
+        const simulation = await this.simulate(call, options);
+        if (simulation.kind === "refused") return simulation;
+        await this.send(call, simulation.gasLimit, options);
+      }
+      await this.#deps.clock.sleep(POLL_MS, options);
+    }
+  }
+
+  /** The slots of unused nonces, lowest first. */
+  #waiting(): readonly Slot[] {
+    const waiting = [...this.#slots.values()].filter(({ nonce }) => nonce >= this.#count);
+    return waiting.sort((a, b) => Number(a.nonce - b.nonce));
+  }
+
+  async #settle(
+    slot: Slot,
+    onEnding: (ending: Ending) => void,
+    options: AbortOptions,
+  ): Promise<void> {
+    const { call, nonce } = slot;
+    for (const { hash, isEmpty } of slot.attempts) {
+      const receipt = await this.#receiptOf(hash, options);
+      if (receipt === null) continue;
+      this.#slots.delete(nonce);
+      if (call !== null) onEnding({ kind: isEmpty ? "cancelled" : "mined", call, receipt });
+      return;
+    }
+    const nowMs = this.#deps.clock.monotonicMs();
+    slot.usedSinceMs ??= nowMs;
+    if (nowMs - slot.usedSinceMs < RECEIPT_PATIENCE_MS) return;
+    this.#slots.delete(nonce);
+    if (call !== null) onEnding({ kind: "lost", call, receipt: null });
+  }
+
+  /** One receipt that can't be read must not hold up the other nonces. */
+  async #receiptOf(hash: Hex, options: AbortOptions): Promise<ChainReceipt | null> {
+    try {
+      return await readAgreed(
+        this.#chain.pool,
+        "receipt",
+        (call) => reads.canonicalReceipt(call, hash, null),
+        options,
+      );
+    } catch (error) {
+      if (error instanceof ChainError) return null;
+      throw error;
+    }
+  }
+
+  /** An earlier process or a reorg may have left a transaction on the next nonce, or none at all. */
+  async #watchVacancy(options: AbortOptions): Promise<void> {
+    const nonce = this.#count;
+    const [lowest] = this.#waiting();
+    const hasStranger = lowest?.nonce !== nonce && (await this.#pendingCount(options)) > nonce;
+    const hasGap = lowest !== undefined && lowest.nonce > nonce;
+    if (!hasStranger && !hasGap) {
+      this.#vacancy = null;
+      return;
+    }
+    const sinceMs =
+      this.#vacancy?.nonce === nonce ? this.#vacancy.sinceMs : this.#deps.clock.monotonicMs();
+    this.#vacancy = { nonce, sinceMs, hasStranger };
+    if (!hasGap || !this.#isLate(sinceMs)) return;
+    const gasLimit = await transferGas(this.#chain.pool, this.#from, options);
+    for (let gap = nonce; gap < lowest.nonce; gap++) await this.#open(gap, null, gasLimit, options);
+  }
+
+  async #pendingCount(options: AbortOptions): Promise<bigint> {
+    const counts = await readSeveral(
+      this.#chain.pool,
+      (call) => reads.transactionCountAt(call, this.#from, "pending"),
+      options,
+    );
+    return middleOf(counts);
+  }
+
+  /** Replaces or resends the transaction of an unused nonce, if that is due. */
+  async #push(slot: Slot, options: AbortOptions): Promise<void> {
+    const { clock } = this.#deps;
+    const { bumpAfterMs, cancelAfterMs = Number.POSITIVE_INFINITY } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const reaction = slot.outcome === null ? null : REACTIONS[slot.outcome.kind];
+    const isHead = slot.nonce === this.#count;
+    slot.usedSinceMs = null;
+    slot.headSinceMs = isHead && reaction !== "nothing" ? (slot.headSinceMs ?? nowMs) : null;
+    // "underpriced": a transaction of an earlier process holds the nonce, and has had its time.
+    const isLate = this.#isLate(slot.signedMs) || slot.outcome?.kind === "underpriced";
+    if (isHead) this.#isCapped = false;
+    if (isLate || reaction === "offer-more") {
+      const offered = highestOffer(slot.attempts.map(({ fees }) => fees));
+      const { isEmpty } = slot.attempts[0];
+      const isOverdue = nowMs - (slot.headSinceMs ?? nowMs) >= cancelAfterMs;
+      const unmined = { offered, reaction, isEmpty, isDivisible: false, isHead, isLate, isOverdue };
+      const kind = chooseReplacement(unmined, await this.#marketFees(options));
+      if (kind !== null && (await this.#replace(slot, kind, offered, options))) return;
+    }
+    if (nowMs - slot.sentMs >= Math.min(RESEND_MS, bumpAfterMs))
+      await this.#broadcast(slot, options);
+  }
+
+  /** @returns false if the fee cap leaves no room */
+  async #replace(
+    slot: Slot,
+    kind: "BUMP" | "CANCEL",
+    offered: Fees,
+    options: AbortOptions,
+  ): Promise<boolean> {
+    const { feeCapWei } = this.#options;
+    const capWei = kind === "CANCEL" ? feeCapWei : ordinaryCap(feeCapWei);
+    const fees = bumpFees(offered, await this.#marketFees(options), capWei);
+    if (fees === null) {
+      this.#isCapped = true;
+      return false;
+    }
+    const wanted = kind === "BUMP" ? slot.call : null;
+    // An empty transfer is cheaper than a call that has become needless.
+    const isRefused = wanted !== null && (await this.simulate(wanted, options)).kind === "refused";
+    const call = isRefused ? null : wanted;
+    const gasLimit =
+      call === null ? await transferGas(this.#chain.pool, this.#from, options) : slot.gasLimit;
+    const attempt = await this.#sign(slot.nonce, call, gasLimit, fees, options);
+    this.#deps.logger.warn("a chain transaction that is not mined is replaced", {
+      nonce: slot.nonce.toString(),
+      kind: call === null ? "CANCEL" : "BUMP",
+      maxFeePerGasWei: fees.maxFeePerGasWei.toString(),
+    });
+    slot.attempts = [attempt, ...slot.attempts];
+    slot.signedMs = this.#deps.clock.monotonicMs();
+    await this.#broadcast(slot, options);
+    return true;
+  }
+
+  async #open(
+    nonce: bigint,
+    call: Call | null,
+    gasLimit: bigint,
+    options: AbortOptions,
+  ): Promise<void> {
+    const fees = capFees(await this.#marketFees(options), ordinaryCap(this.#options.feeCapWei));
+    const attempt = await this.#sign(nonce, call, gasLimit, fees, options);
+    const nowMs = this.#deps.clock.monotonicMs();
+    const slot: Slot = {
+      nonce,
+      call,
+      gasLimit,
+      attempts: [attempt],
+      outcome: null,
+      signedMs: nowMs,
+      sentMs: nowMs,
+      headSinceMs: null,
+      usedSinceMs: null,
+    };
+    this.#slots.set(nonce, slot);
+    await this.#broadcast(slot, options);
+  }
+
+  async #sign(
+    nonce: bigint,
+    call: Call | null,
+    gasLimit: bigint,
+    fees: Fees,
+    options: AbortOptions,
+  ): Promise<Attempt> {
+    const { signer, chainId } = this.#options;
+    const { to, data } = call ?? { to: signer.address, data: "0x" as const };
+    const transaction = { chainId, nonce, to, data, valueWei: 0n, gasLimit, fees };
+    const { hash, raw } = await signer.sign(transaction, options);
+    return { hash, raw: bytesToHex(raw), fees, isEmpty: call === null };
+  }
+
+  async #broadcast(slot: Slot, options: AbortOptions): Promise<void> {
+    const [{ hash, raw }] = slot.attempts;
+    slot.sentMs = this.#deps.clock.monotonicMs();
+    slot.outcome = await this.#chain.pool.sendRaw(raw, options);
+    const fields = { nonce: slot.nonce.toString(), hash, outcome: slot.outcome.kind };
+    this.#deps.logger.debug("chain transaction sent", fields);
+  }
+
+  async #marketFees(options: AbortOptions): Promise<Fees> {
+    this.#market ??= feesFor(await this.#readMarket(options), this.#chain.pool.tips.leastWei);
+    return this.#market;
+  }
+
+  #isLate(sinceMs: number): boolean {
+    return this.#deps.clock.monotonicMs() - sinceMs >= this.#options.bumpAfterMs;
+  }
+}

@@ -1,0 +1,121 @@
+import type { Hex, Logger } from "@quorate/ports";
+import { composeRelay, type LogReport, relayTransaction, runRelay } from "@quorate/relay/internal";
+import { describeProblems, loadSettings } from "@quorate/settings";
+import { type RelaySettings, relaySchema } from "@quorate/settings/internal";
+import { createLogger, createMetrics, systemClock } from "@quorate/telemetry";
+import { InvalidArgumentError } from "commander";
+import { argument, command, flag, flagOr, repeated, toggle } from "../command.ts";
+import { CliError, EXIT, exitCodeIf, usageError } from "../failure.ts";
+import { interruptible } from "../signals.ts";
+import type { Output } from "../terminal.ts";
+
+/** Observers try again at most an hour after an abort, so these cover an outage of weeks. */
+const ATTEMPTS_DEFAULT = 1_000;
+
+const WORDS: Readonly<Record<LogReport["stage"], string>> = {
+  new: "not looked at",
+  unrecorded: "not recorded yet: the trustees' observers must vote on it first",
+  payable: "payable",
+  sent: "sent, waiting for a block",
+  held: "held by the guard",
+  paused: "not paid: the guard is paused",
+  refused: "not sent",
+  parked: "not paid",
+  displaced: "not paid: the guard has paid its KEY for a log with other content. Tell its owner",
+  paid: "paid",
+  excluded: "never payable",
+};
+
+const relay = command({
+  inputs: {
+    transactionHash: argument<string | undefined>(
+      "[txhash]",
+      "the hash of a transaction on the source chain, whose logs are to be paid",
+    ),
+    follows: toggle("--follow", "pay every recorded log, until stopped"),
+    config: flag("-c, --config <file>", "the relay's configuration (JSON) [QUORATE_CONFIG]"),
+    set: repeated("--set <path=value>", "any setting by its path; repeatable"),
+    attemptsMax: flagOr(
+      ATTEMPTS_DEFAULT,
+      "--attempts-max <count>",
+      "with a hash: how many attempts of each log are searched",
+      attemptCount,
+    ),
+  },
+  json: "with a hash, print one JSON document; otherwise log JSON despite log.pretty",
+  examples: [
+    "quorate relay --config relay.json --follow",
+    `quorate relay --config relay.json 0x${"5e".repeat(32)}`,
+  ],
+  notes: `Anyone may run a relay, and several may run at once. It needs no token. A configuration:
+  {
+    "source": {
+      "rpcUrls": ["https://a.example", "https://b.example", "https://c.example"],
+      "chainId": 1, "address": "0x…", "startBlock": 21000000,
+      "event": "Deposit(address indexed to, uint256 amount)"
+    },
+    "destination": { "rpcUrls": ["https://d.example"], "chainId": 100, "consumer": "0x…" },
+    "payerKeyFile": "relay.key"
+  }
+For a consumer that is no guard, name its function in destination.function.
+docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.`,
+  run: async ({ transactionHash, follows, config, set, attemptsMax }, out) => {
+    if ((transactionHash === undefined) === (follows === undefined))
+      throw usageError("give either a source transaction's hash or --follow");
+    const hash = transactionHash === undefined ? null : parseTransactionHash(transactionHash);
+    const file = config || (process.env["QUORATE_CONFIG"] ?? null);
+    const loaded = loadSettings({ schema: relaySchema, file, env: process.env, set });
+    if (!loaded.ok) throw usageError(describeProblems(loaded.error));
+    const settings = loaded.value;
+    const logger = createLogger({
+      level: hash !== null && settings.log.level === "info" ? "warn" : settings.log.level,
+      pretty: !out.json && (hash !== null || settings.log.pretty),
+      destination: "stderr",
+    });
+    return await interruptible(
+      (name) => new CliError(`stopped by ${name}. A transaction that was sent may still be mined`),
+      async (signal) => {
+        if (hash !== null)
+          return await payOne(settings, { hash, attemptsMax, logger, signal }, out);
+        await runRelay(settings, { logger, signal });
+        return EXIT.ok;
+      },
+    ).finally(() => logger.flush());
+  },
+});
+
+export const COMMANDS = { relay };
+
+/** The text is not repeated in the error: it may be a private key. */
+function parseTransactionHash(text: string): Hex {
+  const digits = /^0x([0-9a-f]{64})$/.exec(text.trim().toLowerCase())?.[1];
+  if (digits !== undefined) return `0x${digits}`;
+  throw usageError("that is no transaction's hash, which is 0x and 64 hexadecimal digits");
+}
+
+function attemptCount(text: string): number {
+  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be a whole number from 1 to 999999.");
+}
+
+async function payOne(
+  settings: RelaySettings,
+  given: { hash: Hex; attemptsMax: number; logger: Logger; signal: AbortSignal },
+  out: Output,
+): Promise<number> {
+  const { hash: transactionHash, attemptsMax, logger, signal } = given;
+  const environment = { clock: systemClock(), logger, metrics: createMetrics() };
+  const onProgress = (report: LogReport): void => {
+    if (report.stage === "sent") out.note(lineOf(report));
+  };
+  const request = { transactionHash, attemptsMax, onProgress, signal };
+  const logs = await relayTransaction(settings, composeRelay(settings, environment), request);
+  out.answer({ transactionHash, logs }, logs.map(lineOf).join("\n"));
+  return exitCodeIf(logs.every(({ stage }) => stage === "paid"));
+}
+
+function lineOf({ ordinal, stage, detail, presentedIn }: LogReport): string {
+  const own = presentedIn === null ? "" : ` in transaction ${presentedIn}`;
+  const words = stage === "paid" && own === "" ? "paid already" : WORDS[stage];
+  return `log ${ordinal}: ${words}${stage === "parked" ? "" : own}${detail === null ? "" : `: ${detail}`}`;
+}

@@ -1,0 +1,45 @@
+import { numberLogs, type ObservedLog } from "@quorate/chain-evm";
+import type { Hex } from "@quorate/ports";
+import { Doubt } from "../errors.ts";
+import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
+
+export type FoundTransaction =
+  /** No endpoint has its receipt: it is pending, pruned, or of another chain. */
+  | { readonly kind: "unknown" }
+  | { readonly kind: "not final"; readonly block: number; readonly final: number }
+  /** `logs` are those of the event, as the receipts of a quorum have them. There may be none. */
+  | { readonly kind: "final"; readonly block: number; readonly logs: readonly ObservedLog[] };
+
+/** Looks a transaction up by its hash alone. @param transactionHash in lower case @throws Doubt */
+export async function findTransaction(
+  source: AgreedSource,
+  transactionHash: Hex,
+  signal: AbortSignal,
+): Promise<FoundTransaction> {
+  const final = await source.finalBlock(signal);
+  const answers = await source.panel.ask(
+    source.panel.endpoints,
+    {
+      put: (endpoint, options) => endpoint.receipt(transactionHash, options),
+      isEnough: (sofar) =>
+        sofar.filter(({ value }) => value !== null).length >= source.panel.quorum,
+    },
+    signal,
+  );
+  // A receipt of one endpoint only says where to look.
+  const blocks = [...new Set(answers.flatMap(({ value }) => value?.block ?? []))];
+  const leads = blocks
+    .filter((block) => block <= final)
+    .map((block) => ({ block, transactionHash, listings: {} }));
+  const rulings = (await source.verify(leads, "all", signal)).filter(
+    ({ lead }) => lead.transactionHash === transactionHash,
+  );
+  for (const { lead, verdict } of rulings)
+    if (verdict.kind === "included")
+      return { kind: "final", block: lead.block, logs: numberLogs(verdict.logs) };
+  const block = blocks.find((one) => one > final);
+  if (block !== undefined) return { kind: "not final", block, final };
+  for (const { lead, verdict } of rulings)
+    if (verdict.kind === "doubt") throw new Doubt(describeDoubt(lead, verdict.problem));
+  return { kind: "unknown" };
+}

@@ -1,0 +1,79 @@
+import { openKey, type Route } from "@quorate/chain-evm";
+import {
+  AgreedChain,
+  CallSender,
+  type ConsumerFacts,
+  readConsumerFacts,
+} from "@quorate/chain-evm/internal";
+import type { EvmAddress } from "@quorate/core";
+import {
+  composeSource,
+  type Environment,
+  Health,
+  routeOf,
+  type SourceConnection,
+} from "@quorate/observer/internal";
+import type { AbortOptions } from "@quorate/ports";
+import { payerKeySourceOf, weiOfGwei } from "@quorate/settings";
+import type { RelaySettings } from "@quorate/settings/internal";
+import { RelayError } from "./errors.ts";
+import { type RelayCounters, relayCounters } from "./metrics.ts";
+
+export interface Connections extends Environment, SourceConnection {
+  readonly route: Route;
+  /** The destination. */
+  readonly chain: AgreedChain;
+  readonly sender: CallSender;
+  readonly payer: EvmAddress;
+  /** Asks a remote signer whether it serves the payer. @throws SignerError */
+  readonly probeSigner: (options?: AbortOptions) => Promise<void>;
+  readonly health: Health;
+  readonly counters: RelayCounters;
+}
+
+/** The relay is not ready while one of these checks fails. */
+const ESSENTIAL = ["source", "destination", "sending"];
+
+/** Opens the key, and makes the clients of both chains. It sends no request. @throws RelayError, KeyError */
+export function composeRelay(settings: RelaySettings, environment: Environment): Connections {
+  const { destination, payerKeyFile, payerSigner } = settings;
+  const keySource = payerKeySourceOf({ payerKeyFile, payerSigner });
+  if (keySource === null)
+    throw new RelayError("a relay needs a key that pays for gas: set payerKeyFile or payerSigner");
+  const { signer, probe } = openKey(keySource, environment);
+  const health = new Health(environment, ESSENTIAL);
+  const counters = relayCounters(environment.metrics);
+  const sending = {
+    ...destination,
+    ...settings.sender,
+    signer,
+    feeCapWei: weiOfGwei(settings.sender.feeCapGwei),
+    gasMax: BigInt(settings.sender.paymentGasMax),
+  };
+  return {
+    ...environment,
+    ...composeSource(settings.source, { ...environment, health, counters }),
+    route: routeOf(settings),
+    chain: new AgreedChain(destination, environment),
+    sender: new CallSender(sending, environment),
+    payer: signer.address,
+    probeSigner: probe,
+    health,
+    counters,
+  };
+}
+
+/** @throws ConsumerError or RelayError if the settings don't fit the consumer, and ChainError in an outage */
+export async function verifyConsumer(
+  { destination }: RelaySettings,
+  { chain, route, topic }: Connections,
+  options: AbortOptions,
+): Promise<ConsumerFacts> {
+  const { number } = await chain.head(options);
+  const facts = await readConsumerFacts(chain.contractReader(options), route, topic, number);
+  if (!facts.isGuard && destination.function === undefined)
+    throw new RelayError(
+      `the consumer ${route.consumer} is no guard: set destination.function to the name of its function that takes a log and an attempt, such as pay`,
+    );
+  return facts;
+}

@@ -1,0 +1,70 @@
+import type { ObservedLog } from "@quorate/chain-evm";
+import type { Hex } from "@quorate/ports";
+
+/**
+ * Where an open log stands. Each look at the destination may lead to any stage.
+ *
+ *     new ─► unrecorded ─► payable ─► sent ─► paid ─► closed, once that is final
+ *                           ▲   │       │
+ *                           └───┴───────┴──── held, paused, refused, parked, displaced
+ *
+ * - `refused`: its simulation reverts, or needs too much gas. That has cost nothing.
+ * - `parked`: its transaction has failed on the chain, and is not sent again for a long time.
+ * - `displaced`: a guard has paid its KEY for another log. It is paid if a move makes the KEY unspent.
+ */
+export const STAGES = [
+  "new",
+  "unrecorded",
+  "payable",
+  "sent",
+  "held",
+  "paused",
+  "refused",
+  "parked",
+  "displaced",
+  "paid",
+] as const;
+
+export type Stage = (typeof STAGES)[number];
+
+/** A final log of the source whose payment is not final. Its times are of the wall clock. */
+export interface Entry {
+  readonly key: Hex;
+  readonly log: ObservedLog;
+  readonly block: number;
+  readonly seenMs: number;
+  readonly stage: Stage;
+  readonly stageSinceMs: number;
+  readonly dueMs: number;
+  readonly looks: number;
+  /** The attempt that was last found recorded. */
+  readonly attempt: number | null;
+  /** How often its transaction has failed on the chain. */
+  readonly failures: number;
+  readonly parkedUntilMs: number;
+  /** The destination's block at which it was first seen paid. */
+  readonly paidAtBlock: number | null;
+  readonly paidAtHash: Hex | null;
+}
+
+/** What a look at the destination has found. */
+export interface Finding {
+  /** `closed`: its payment is final. `excluded`: it is older than a guard's `firstSourceBlock`. */
+  readonly stage: Stage | "closed" | "excluded";
+  readonly changes?: Partial<Entry>;
+  /** For a person. */
+  readonly detail?: string;
+  /** When its stage is expected to end. */
+  readonly untilMs?: number;
+  /** This relay's transaction that has led to the stage. */
+  readonly presentedIn?: Hex;
+  /** For a payable log. */
+  readonly payment?: Payment;
+}
+
+export interface Payment {
+  readonly data: Hex;
+  readonly gasLimit: bigint;
+  /** It releases a hold. */
+  readonly isRelease: boolean;
+}

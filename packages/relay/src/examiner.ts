@@ -1,0 +1,147 @@
+import {
+  type AgreedChain,
+  type CallSender,
+  ConsumerAt,
+  type ConsumerFacts,
+  encodePresentation,
+} from "@quorate/chain-evm/internal";
+import { backoffMs } from "@quorate/core";
+import type { AbortOptions, BlockRef, ChainReceipt, Clock, Hex } from "@quorate/ports";
+import type { RelaySettings } from "@quorate/settings/internal";
+import type { Entry, Finding, Payment } from "./entry.ts";
+import { RELAY_LIMITS } from "./limits.ts";
+
+export interface ExaminerDependencies {
+  readonly chain: AgreedChain;
+  readonly sender: CallSender;
+  readonly clock: Clock;
+  /** The attempts to read at this look. */
+  readonly attemptsOf: (entry: Entry) => readonly number[];
+}
+
+/** This relay's own transaction for a log, once a block has used its nonce. */
+export interface Outcome {
+  readonly payment: Payment;
+  readonly receipt: ChainReceipt;
+}
+
+/** Finds where logs stand at one block of the destination. It sends and stores nothing. */
+export class Examiner {
+  readonly consumer: ConsumerAt;
+  readonly #settings: RelaySettings;
+  readonly #deps: ExaminerDependencies;
+  readonly #head: BlockRef;
+  readonly #options: AbortOptions;
+  readonly #hashes = new Map<bigint, Promise<Hex | null>>();
+  #final: Promise<BlockRef | null> | undefined;
+
+  constructor(
+    settings: RelaySettings,
+    at: { readonly facts: ConsumerFacts; readonly head: BlockRef },
+    dependencies: ExaminerDependencies,
+    options: AbortOptions,
+  ) {
+    const read = dependencies.chain.contractReader(options);
+    this.consumer = new ConsumerAt(read, at.facts, at.head.number);
+    this.#settings = settings;
+    this.#deps = dependencies;
+    this.#head = at.head;
+    this.#options = options;
+    this.#hashes.set(at.head.number, Promise.resolve(at.head.hash));
+  }
+
+  /** @param outcome from this block or an earlier one @throws ChainError */
+  async examine(entry: Entry, outcome: Outcome | null): Promise<Finding> {
+    const { firstSourceBlock } = this.consumer.facts;
+    if (entry.block < firstSourceBlock)
+      return {
+        stage: "excluded",
+        detail: `the guard pays from source block ${firstSourceBlock} on`,
+      };
+    const paidAt = await this.#paidAt(entry);
+    if (paidAt !== null && !(await this.#isFinal(paidAt))) return { stage: "paid" };
+    const spending = await this.consumer.spendingOf(entry.log);
+    if (spending.kind === "paid") return await this.#paid(paidAt);
+    if (spending.kind === "displaced") return { stage: "displaced" };
+    if ((await this.consumer.terms()).isPaused) return { stage: "paused" };
+    if (spending.kind !== "held") return await this.#unspent(entry, false, outcome);
+    const { untilMs, isMatured } = spending;
+    const held: Finding = { stage: "held", untilMs, detail: `until ${timeOf(untilMs)}` };
+    if (isMatured) return await this.#unspent(entry, true, outcome);
+    // A chain that makes no empty blocks never shows the hold matured. Its simulation tells.
+    if (outcome !== null || this.#deps.clock.nowMs() < untilMs) return held;
+    const finding = await this.#unspent(entry, true, null);
+    return finding.stage === "refused" ? held : finding;
+  }
+
+  /**
+   * A payment is final once the block at which it was seen is. That needs no state of an old block,
+   * which many endpoints have pruned.
+   */
+  async #paid(finalPaidAt: bigint | null): Promise<Finding> {
+    const { number, hash } = this.#head;
+    if (finalPaidAt !== null || (await this.#isFinal(number))) return { stage: "closed" };
+    return { stage: "paid", changes: { paidAtBlock: Number(number), paidAtHash: hash } };
+  }
+
+  async #unspent(entry: Entry, isRelease: boolean, outcome: Outcome | null): Promise<Finding> {
+    const { sender, clock, attemptsOf } = this.#deps;
+    const { destination } = this.#settings;
+    const { log, parkedUntilMs } = entry;
+    const attempt =
+      (entry.attempt === null ? null : await this.consumer.findAttempt(log, [entry.attempt])) ??
+      (await this.consumer.findAttempt(log, attemptsOf(entry)));
+    if (attempt === null) return { stage: "unrecorded" };
+    const changes = { attempt };
+    // Another relay, a pause or a move would have changed the log's state, and a reorg the block.
+    const isUnchanged = outcome?.payment.isRelease === isRelease;
+    if (isUnchanged && (await this.#isCanonical(outcome.receipt)))
+      return this.#park(entry, outcome);
+    if (clock.nowMs() < parkedUntilMs) return { stage: "parked", changes, untilMs: parkedUntilMs };
+    const data = encodePresentation(destination.function ?? "present", log, attempt);
+    const simulation = await sender.simulate({ to: destination.consumer, data }, this.#options);
+    if (simulation.kind === "refused")
+      return { stage: "refused", changes, detail: simulation.reason };
+    const payment = { data, gasLimit: simulation.gasLimit, isRelease };
+    return { stage: "payable", changes, payment };
+  }
+
+  #park({ failures }: Entry, { receipt }: Outcome): Finding {
+    const pauseMs = backoffMs(failures, this.#settings.sender.parkMs, RELAY_LIMITS.parkMsMax);
+    const parkedUntilMs = this.#deps.clock.nowMs() + pauseMs;
+    const what = receipt.status === "reverted" ? "has reverted" : "has paid nothing";
+    return {
+      stage: "parked",
+      changes: { failures: failures + 1, parkedUntilMs },
+      untilMs: parkedUntilMs,
+      detail: `it passed its simulation, but transaction ${receipt.hash} ${what}`,
+    };
+  }
+
+  /** The block at which the log was seen paid, unless a reorg has removed it. */
+  async #paidAt({ stage, paidAtBlock, paidAtHash }: Entry): Promise<bigint | null> {
+    if (stage !== "paid" || paidAtBlock === null || paidAtHash === null) return null;
+    const block = { blockNumber: BigInt(paidAtBlock), blockHash: paidAtHash };
+    return (await this.#isCanonical(block)) ? block.blockNumber : null;
+  }
+
+  async #isCanonical(block: {
+    readonly blockNumber: bigint;
+    readonly blockHash: Hex;
+  }): Promise<boolean> {
+    const { blockNumber } = block;
+    if (blockNumber > this.#head.number) return false;
+    const hash =
+      this.#hashes.get(blockNumber) ?? this.#deps.chain.hashAt(blockNumber, this.#options);
+    this.#hashes.set(blockNumber, hash);
+    return (await hash) === block.blockHash;
+  }
+
+  async #isFinal(number: bigint): Promise<boolean> {
+    this.#final ??= this.#deps.chain.finalBlock(this.#settings.destination.finality, this.#options);
+    const final = await this.#final;
+    return final !== null && final.number >= number;
+  }
+}
+
+const timeOf = (ms: number): string => new Date(ms).toISOString();

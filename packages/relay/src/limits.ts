@@ -1,0 +1,17 @@
+/** The relay's bounds, each with the reason for its number. */
+export const RELAY_LIMITS = {
+  /** Logs of one stage that a round looks at. Each stage has its own share, so a backlog in one delays no other. */
+  pageEntriesMax: 16,
+  /** A log is looked at again after this share of the time that it has spent in its stage. */
+  patienceShare: 0.25,
+  /** Longest pause between two looks at a log, in ms. */
+  lookMsMax: 300_000,
+  /** While nothing can be sent, payable logs are still looked at this often, since another relay may pay them, in ms. */
+  blockedLookMs: 60_000,
+  /** With no open log the destination is read only this often, in ms. So is the payer's balance. */
+  idleMs: 30_000,
+  /** The pause of a parked payment doubles up to this many ms: a month. */
+  parkMsMax: 30 * 86_400_000,
+  /** Longest pause after failures, in ms. */
+  retryMsMax: 15_000,
+} as const;

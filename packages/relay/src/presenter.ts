@@ -1,0 +1,203 @@
+import {
+  attemptsToSearch,
+  type Call,
+  type ConsumerFacts,
+  type Ending,
+} from "@quorate/chain-evm/internal";
+import { type AbortOptions, ChainError } from "@quorate/ports";
+import type { RelaySettings } from "@quorate/settings/internal";
+import { type Connections, verifyConsumer } from "./compose.ts";
+import { type Entry, type Finding, type Payment, STAGES } from "./entry.ts";
+import { Examiner, type Outcome } from "./examiner.ts";
+import { RELAY_LIMITS } from "./limits.ts";
+import type { RelayState } from "./state.ts";
+
+export interface PresenterDependencies extends Connections {
+  readonly state: RelayState;
+  /** Told when a log's stage changes, after that is stored. */
+  readonly onStep: (entry: Entry, finding: Finding) => void;
+  /** The attempts to read at one look. By default they grow with the log's wait. */
+  readonly attemptsOf?: (entry: Entry) => readonly number[];
+}
+
+interface Sent {
+  readonly entry: Entry;
+  readonly payment: Payment;
+  /** When its gas was charged. */
+  readonly atMs: number;
+}
+
+interface Look {
+  readonly entry: Entry;
+  readonly finding: Finding;
+}
+
+/** Looks at the open logs that are due, and presents those that the consumer would pay or hold. */
+export class Presenter {
+  readonly #settings: RelaySettings;
+  readonly #deps: PresenterDependencies;
+  readonly #sent = new Map<Call, Sent>();
+  /** Logs whose nonce is used. They stay in the stage `sent` until they have been examined. */
+  readonly #ended = new Map<Entry, Outcome | null>();
+  #facts: ConsumerFacts | null = null;
+  #terms = "";
+  /** The gas limit of a payment that the day's gas had no room for. */
+  #withheldGas: bigint | null = null;
+
+  constructor(settings: RelaySettings, dependencies: PresenterDependencies) {
+    this.#settings = settings;
+    this.#deps = dependencies;
+  }
+
+  get isIdle(): boolean {
+    return this.#deps.state.isEmpty && this.#deps.sender.unmined === 0;
+  }
+
+  /** Why payable logs wait. Null if they don't. */
+  get problem(): string | null {
+    if (this.#withheldGas === null || this.#hasGasFor(this.#withheldGas))
+      return this.#deps.sender.problem;
+    return `the last day's payments have used up sender.dailyGasMax, ${this.#settings.sender.dailyGasMax} gas: wait, or raise it`;
+  }
+
+  /**
+   * @returns whether more logs are due
+   * @throws ChainError and SignerError in an outage; ConsumerError and RelayError for wrong settings
+   */
+  async round(options: AbortOptions): Promise<boolean> {
+    const { chain, sender, state, clock } = this.#deps;
+    this.#facts ??= await verifyConsumer(this.#settings, this.#deps, options);
+    await sender.tend((ending) => this.#noteEnding(ending), options);
+    const head = await chain.head(options);
+    const { attemptsOf = (entry) => attemptsToSearch(clock.nowMs() - entry.seenMs, entry.looks) } =
+      this.#deps;
+    const at = { facts: this.#facts, head };
+    const examiner = new Examiner(this.#settings, at, { ...this.#deps, attemptsOf }, options);
+    const terms = JSON.stringify(await examiner.consumer.terms());
+    // A move, a pause or its end concerns every log.
+    if (terms !== this.#terms) state.makeAllDue();
+    this.#terms = terms;
+
+    const ended = [...this.#ended].filter(
+      ([, outcome]) => (outcome?.receipt.blockNumber ?? 0n) <= head.number,
+    );
+    const pages = this.#duePages();
+    const due = pages.flat().map((entry) => [entry, null] as const);
+    const failures: ChainError[] = [];
+    const looks = await Promise.all(
+      [...due, ...ended].map(async ([entry, outcome]): Promise<Look[]> => {
+        try {
+          const finding = await examiner.examine(entry, outcome);
+          const own = outcome?.receipt.status === "success" && {
+            presentedIn: outcome.receipt.hash,
+          };
+          return [{ entry, finding: { ...finding, ...own } }];
+        } catch (error) {
+          if (!(error instanceof ChainError)) throw error;
+          // It may concern this log alone, which then must not stay at the head of its stage.
+          failures.push(error);
+          return this.#ended.has(entry) ? [] : [{ entry, finding: { stage: entry.stage } }];
+        }
+      }),
+    );
+    const entries = looks.flat().map((look) => [this.#store(look), look.finding.payment] as const);
+    for (const [entry, payment] of entries)
+      if (entry !== null && payment !== undefined) await this.#present(entry, payment, options);
+    this.#deps.health.report("logs", failures[0]?.message ?? null);
+    const isPageFull = pages.some((page) => page.length === RELAY_LIMITS.pageEntriesMax);
+    return isPageFull && failures.length === 0;
+  }
+
+  /** Payable logs come first, since they have waited for room in the window. */
+  #duePages(): readonly (readonly Entry[])[] {
+    const { state, clock } = this.#deps;
+    const { pageEntriesMax, blockedLookMs } = RELAY_LIMITS;
+    const nowMs = clock.nowMs();
+    const room = this.#room();
+    const payable =
+      room > 0
+        ? state.due("payable", nowMs, room)
+        : state.due("payable", nowMs - blockedLookMs, pageEntriesMax);
+    const others = STAGES.filter((stage) => stage !== "payable" && stage !== "sent");
+    return [payable, ...others.map((stage) => state.due(stage, nowMs, pageEntriesMax))];
+  }
+
+  #room(): number {
+    const { sender } = this.#deps;
+    return sender.isWaitingForStranger ? 0 : this.#settings.sender.windowMax - sender.unmined;
+  }
+
+  /** @returns the entry as it is now, or null if it has left the list */
+  #store({ entry, finding }: Look): Entry | null {
+    const { state, clock, onStep } = this.#deps;
+    const { stage, untilMs } = finding;
+    this.#ended.delete(entry);
+    if (stage === "closed" || stage === "excluded") {
+      state.remove(entry.key);
+      onStep(entry, finding);
+      return null;
+    }
+    const nowMs = clock.nowMs();
+    const stageSinceMs = stage === entry.stage ? entry.stageSinceMs : nowMs;
+    const { patienceShare, lookMsMax } = RELAY_LIMITS;
+    const patienceMs = Math.min((nowMs - stageSinceMs) * patienceShare, lookMsMax);
+    const isAhead = untilMs !== undefined && untilMs > nowMs;
+    const pauseMs = Math.min(patienceMs, isAhead ? untilMs - nowMs : Number.POSITIVE_INFINITY);
+    const dueMs =
+      finding.payment === undefined
+        ? nowMs + Math.max(pauseMs, this.#settings.destination.pollMs)
+        : Math.max(nowMs, stageSinceMs + this.#settings.sender.standbyMs);
+    const next = {
+      ...entry,
+      ...finding.changes,
+      stage,
+      stageSinceMs,
+      dueMs,
+      looks: entry.looks + 1,
+    };
+    state.update(next);
+    if (stage !== entry.stage) onStep(next, finding);
+    return next;
+  }
+
+  /** Sends a payment, if its standby has passed and both the window and the day's gas have room. */
+  async #present(entry: Entry, payment: Payment, options: AbortOptions): Promise<void> {
+    const { sender, state, clock } = this.#deps;
+    const atMs = clock.nowMs();
+    if (entry.dueMs > atMs || this.#room() <= 0) return;
+    if (!this.#hasGasFor(payment.gasLimit)) {
+      this.#withheldGas = payment.gasLimit;
+      state.update({ ...entry, dueMs: atMs + RELAY_LIMITS.blockedLookMs });
+      return;
+    }
+    const call = { to: this.#settings.destination.consumer, data: payment.data };
+    // Charged first, so that a process that keeps crashing can't exceed the cap.
+    state.chargeGas(atMs, payment.gasLimit);
+    try {
+      await sender.send(call, payment.gasLimit, options);
+    } catch (error) {
+      if (options.signal?.aborted !== true) state.chargeGas(atMs, -payment.gasLimit);
+      throw error;
+    }
+    const sent = this.#store({ entry, finding: { stage: "sent" } });
+    if (sent !== null) this.#sent.set(call, { entry: sent, payment, atMs });
+  }
+
+  #hasGasFor(gasLimit: bigint): boolean {
+    const { state, clock } = this.#deps;
+    return state.gasOfDay(clock.nowMs()) + gasLimit <= BigInt(this.#settings.sender.dailyGasMax);
+  }
+
+  #noteEnding({ kind, call, receipt }: Ending): void {
+    const { state, counters, logger } = this.#deps;
+    const sent = this.#sent.get(call);
+    if (sent === undefined) return;
+    const { entry, payment, atMs } = sent;
+    this.#sent.delete(call);
+    this.#ended.set(entry, receipt === null ? null : { payment, receipt });
+    if (receipt !== null) state.chargeGas(atMs, receipt.gasUsed - payment.gasLimit);
+    const outcome = kind === "mined" ? receipt.status : kind;
+    counters.transactions.inc({ outcome });
+    logger.info("a transaction has ended", { key: entry.key, hash: receipt?.hash, outcome });
+  }
+}

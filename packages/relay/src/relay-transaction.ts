@@ -1,0 +1,105 @@
+import { logKeyOf, type ObservedLog } from "@quorate/chain-evm";
+import { firstAttempts } from "@quorate/chain-evm/internal";
+import { findTransaction } from "@quorate/observer/internal";
+import { type Hex, isRetryable } from "@quorate/ports";
+import type { RelaySettings } from "@quorate/settings/internal";
+import type { Connections } from "./compose.ts";
+import type { Entry, Finding } from "./entry.ts";
+import { RelayError } from "./errors.ts";
+import { Presenter } from "./presenter.ts";
+import { RelayState } from "./state.ts";
+
+/** Where one log of the transaction stands. */
+export interface LogReport {
+  readonly key: Hex;
+  readonly ordinal: number;
+  readonly stage: Exclude<Finding["stage"], "closed">;
+  readonly detail: string | null;
+  /** The transaction that this command has sent for it, once that is mined. */
+  readonly presentedIn: Hex | null;
+}
+
+export interface TransactionRequest {
+  /** In lower case. */
+  readonly transactionHash: Hex;
+  /** How many attempts of each log are searched. */
+  readonly attemptsMax: number;
+  readonly onProgress: (report: LogReport) => void;
+  readonly signal: AbortSignal;
+}
+
+const UNDER_WAY: readonly Finding["stage"][] = ["new", "payable", "sent"];
+/** Rounds in a row that may fail or be blocked. The first offer is often refused, and then raised. */
+const BAD_ROUNDS_MAX = 5;
+
+/**
+ * Presents the logs of one source transaction, and waits for their blocks. It uses no state file.
+ * @throws RelayError if the transaction has no final log of the event, or a payment can't be sent
+ */
+export async function relayTransaction(
+  settings: RelaySettings,
+  connections: Connections,
+  request: TransactionRequest,
+): Promise<readonly LogReport[]> {
+  const { route, clock, health } = connections;
+  const { signal } = request;
+  const { block, logs } = await finalLogsOf(settings, connections, request);
+  const keyed = logs.map((log) => ({ ...log, key: logKeyOf(route, log) }));
+  const reports = new Map<Hex, LogReport>();
+  const onStep = ({ key, log }: Entry, finding: Finding): void => {
+    const report: LogReport = {
+      key,
+      ordinal: log.ordinal,
+      stage: finding.stage === "closed" ? "paid" : finding.stage,
+      detail: finding.detail ?? null,
+      presentedIn: finding.presentedIn ?? reports.get(key)?.presentedIn ?? null,
+    };
+    reports.set(key, report);
+    request.onProgress(report);
+  };
+  const isUnderWay = ({ key }: { readonly key: Hex }): boolean =>
+    UNDER_WAY.includes(reports.get(key)?.stage ?? "new");
+  const state = new RelayState(":memory:", block, "");
+  try {
+    state.add(keyed, block, clock.nowMs());
+    const atOnce = { ...settings, sender: { ...settings.sender, standbyMs: 0 } };
+    const attemptsOf = (): readonly number[] => firstAttempts(request.attemptsMax);
+    const presenter = new Presenter(atOnce, { ...connections, state, onStep, attemptsOf });
+    for (let badRounds = 0; ; await clock.sleep(settings.destination.pollMs, { signal })) {
+      const problem = await presenter.round({ signal }).then(
+        () => presenter.problem ?? health.checks().find(isFailedLook)?.detail ?? null,
+        (error: unknown) => (isRetryable(error) ? error.message : Promise.reject(error)),
+      );
+      if (!keyed.some(isUnderWay)) return keyed.flatMap(({ key }) => reports.get(key) ?? []);
+      badRounds = problem === null ? 0 : badRounds + 1;
+      if (badRounds === BAD_ROUNDS_MAX)
+        throw new RelayError(`${problem}. It is safe to repeat the command`);
+    }
+  } finally {
+    state.close();
+  }
+}
+
+const isFailedLook = (check: { readonly name: string; readonly ok: boolean }): boolean =>
+  check.name === "logs" && !check.ok;
+
+async function finalLogsOf(
+  { source: settings }: RelaySettings,
+  { source }: Connections,
+  { transactionHash, signal }: TransactionRequest,
+): Promise<{ readonly block: number; readonly logs: readonly ObservedLog[] }> {
+  const found = await findTransaction(source, transactionHash, signal);
+  if (found.kind === "unknown")
+    throw new RelayError(
+      `the source chain ${settings.chainId} has no transaction ${transactionHash}. It is of another chain, or not mined yet, or the endpoints have pruned it`,
+    );
+  if (found.kind === "not final")
+    throw new RelayError(
+      `the transaction is in block ${found.block}, and the source is final only up to block ${found.final}: try again later`,
+    );
+  if (found.logs.length === 0)
+    throw new RelayError(
+      `the transaction has no log of ${settings.event} from ${settings.address}: it has reverted, or belongs to another route`,
+    );
+  return found;
+}

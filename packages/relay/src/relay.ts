@@ -1,0 +1,161 @@
+import { logKeyOf, numberLogs } from "@quorate/chain-evm";
+import { backoffMs } from "@quorate/core";
+import { Doubt, Scanner, type TransactionSink } from "@quorate/observer/internal";
+import { ChainError, SignerError } from "@quorate/ports";
+import type { Task } from "@quorate/runtime/internal";
+import type { RelaySettings } from "@quorate/settings/internal";
+import type { Connections } from "./compose.ts";
+import { type Entry, type Finding, STAGES } from "./entry.ts";
+import { RELAY_LIMITS } from "./limits.ts";
+import { type RelayGauges, relayGauges } from "./metrics.ts";
+import { Presenter } from "./presenter.ts";
+import type { RelayState } from "./state.ts";
+
+/** These need a person's attention. */
+const TROUBLES: readonly Finding["stage"][] = ["refused", "parked", "displaced"];
+
+/**
+ * Connects the steps. Reading and paying run side by side, so an outage stops only one.
+ *
+ *     source → Scanner → RelayState → Presenter → CallSender → consumer
+ */
+export class Relay {
+  readonly #settings: RelaySettings;
+  readonly #state: RelayState;
+  readonly #connections: Connections;
+  readonly #scanner: Scanner;
+  readonly #presenter: Presenter;
+  readonly #gauges: RelayGauges;
+  #failedReads = 0;
+  #failedRounds = 0;
+  #balanceReadMs = Number.NEGATIVE_INFINITY;
+
+  constructor(settings: RelaySettings, state: RelayState, connections: Connections) {
+    const { route, clock } = connections;
+    this.#settings = settings;
+    this.#state = state;
+    this.#connections = connections;
+    const sink: TransactionSink = {
+      has: (transactionHash) => state.has(transactionHash),
+      accept: ({ block, logs }) => {
+        const keyed = numberLogs(logs).map((log) => ({ ...log, key: logKeyOf(route, log) }));
+        state.add(keyed, block, clock.nowMs());
+      },
+    };
+    this.#scanner = new Scanner(settings.source, { ...connections, state: state.scan, sink });
+    const onStep = (entry: Entry, finding: Finding): void => this.#report(entry, finding);
+    this.#presenter = new Presenter(settings, { ...connections, state, onStep });
+    this.#gauges = relayGauges(connections.metrics);
+  }
+
+  /** Each outlasts outages, which its check reports, and rejects on any other failure. */
+  tasks(): Record<string, Task> {
+    const repeat =
+      (step: (signal: AbortSignal) => Promise<number>): Task =>
+      async (options) => {
+        for (;;) await this.#connections.clock.sleep(await step(options.signal), options);
+      };
+    return {
+      reading: repeat((signal) => this.read(signal)),
+      auditing: repeat((signal) => this.#audit(signal)),
+      paying: repeat((signal) => this.pay(signal)),
+    };
+  }
+
+  /** One step of the scanner. @returns the pause before the next, in ms */
+  async read(signal: AbortSignal): Promise<number> {
+    const { pollMs } = this.#settings.source;
+    if (this.#state.scan.cursor().isReorged) this.#beginAgain();
+    const isBehind = await this.#check("source", () => this.#scanner.scan(signal));
+    const hasRecheck =
+      isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
+    const leads = await this.#scanner.verify(signal);
+    if (isBehind === null) return backoffMs(this.#failedReads++, pollMs, RELAY_LIMITS.retryMsMax);
+    this.#failedReads = 0;
+    if (leads === "refused") return pollMs;
+    return isBehind || hasRecheck || leads === "more" ? 0 : pollMs;
+  }
+
+  /** One round of the presenter. @returns the pause before the next, in ms */
+  async pay(signal: AbortSignal): Promise<number> {
+    const { chain, payer, health, clock } = this.#connections;
+    const { pollMs } = this.#settings.destination;
+    const isBalanceDue = clock.monotonicMs() - this.#balanceReadMs >= RELAY_LIMITS.idleMs;
+    if (this.#presenter.isIdle && !isBalanceDue && this.#failedRounds === 0) return pollMs;
+    const hasMore = await this.#check("destination", async () => {
+      const isDue = await this.#presenter.round({ signal });
+      if (isBalanceDue) {
+        this.#gauges.balanceWei.set({}, Number(await chain.balanceWei(payer, { signal })));
+        this.#balanceReadMs = clock.monotonicMs();
+      }
+      return isDue;
+    });
+    const { problem } = this.#presenter;
+    health.report("sending", problem);
+    this.#gauges.blocked.set({}, Number(hasMore === null || problem !== null));
+    if (hasMore === null) return backoffMs(this.#failedRounds++, pollMs, RELAY_LIMITS.retryMsMax);
+    this.#failedRounds = 0;
+    return hasMore ? 0 : pollMs;
+  }
+
+  /** Sets the gauges that follow from the state. Call it before each scrape. */
+  measure(): void {
+    const { lagSeconds, openLogs, oldestSeconds, dailyGasRatio } = this.#gauges;
+    const nowMs = this.#connections.clock.nowMs();
+    lagSeconds.set({}, this.#scanner.lagSeconds);
+    dailyGasRatio.set({}, Number(this.#state.gasOfDay(nowMs)) / this.#settings.sender.dailyGasMax);
+    for (const stage of STAGES) {
+      const { count, sinceMs } = this.#state.census(stage);
+      openLogs.set({ stage }, count);
+      oldestSeconds.set({ stage }, Math.max(0, nowMs - (sinceMs ?? nowMs)) / 1_000);
+    }
+  }
+
+  async #audit(signal: AbortSignal): Promise<number> {
+    await this.#scanner.audit(signal);
+    return this.#settings.source.pollMs;
+  }
+
+  /** An observer must stop at such a reorg. A relay need not, since it can cause no false payment. */
+  #beginAgain(): void {
+    this.#connections.logger.error(
+      "the source has replaced a final block, so it is read again from source.startBlock: raise source.finality",
+      { block: this.#state.scan.cursor().block },
+    );
+    this.#state.beginAgain();
+  }
+
+  #report({ key, log }: Entry, { stage, detail }: Finding): void {
+    const { counters, logger } = this.#connections;
+    counters.steps.inc({ stage });
+    const fields = {
+      key,
+      transactionHash: log.transactionHash,
+      ordinal: log.ordinal,
+      stage,
+      detail,
+    };
+    if (TROUBLES.includes(stage)) logger.warn("a log is not paid", fields);
+    else if (stage === "sent" || stage === "held") logger.info("a log has moved on", fields);
+    else logger.debug("a log has moved on", fields);
+  }
+
+  /** Does the work, and reports how it went under this name. Null in an outage. */
+  async #check<T>(name: string, work: () => Promise<T>): Promise<T | null> {
+    const { health } = this.#connections;
+    try {
+      const result = await work();
+      health.report(name, null);
+      return result;
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+      // The scanner's advice for a reorg is an observer's.
+      const isReorged = error instanceof Doubt && this.#state.scan.cursor().isReorged;
+      health.report(name, isReorged ? "it has replaced a final block" : error.message);
+      return null;
+    }
+  }
+}
+
+const isOutage = (error: unknown): error is Error =>
+  error instanceof Doubt || error instanceof ChainError || error instanceof SignerError;

@@ -1,0 +1,49 @@
+import { createOpsServer } from "@quorate/http";
+import type { Logger } from "@quorate/ports";
+import { runTasks } from "@quorate/runtime/internal";
+import { VERSION } from "@quorate/settings";
+import type { RelaySettings } from "@quorate/settings/internal";
+import { createMetrics, systemClock } from "@quorate/telemetry";
+import { composeRelay } from "./compose.ts";
+import { Relay } from "./relay.ts";
+import { explainStateError, RelayState } from "./state.ts";
+
+export interface RelayOptions {
+  readonly logger: Logger;
+  readonly signal: AbortSignal;
+}
+
+/** Pays every recorded log, and serves `/health`, `/ready` and `/metrics`, until the signal aborts. */
+export async function runRelay(settings: RelaySettings, options: RelayOptions): Promise<void> {
+  const { logger } = options;
+  const metrics = createMetrics();
+  const connections = composeRelay(settings, { clock: systemClock(), logger, metrics });
+  const { route, topic, payer, health } = connections;
+  const subject = [...Object.values(route), topic].join(" ");
+  const state = new RelayState(settings.stateFile, settings.source.startBlock, subject);
+  const relay = new Relay(settings, state, connections);
+  const text = (): Promise<string> => {
+    relay.measure();
+    return metrics.text();
+  };
+  const server = createOpsServer({
+    ...settings.api,
+    metrics: { contentType: metrics.contentType, text },
+    logger,
+    version: VERSION,
+    checks: () => health.checks(),
+    problems: () => [],
+    tokens: () => [],
+  });
+  try {
+    await server.start();
+    logger.info("relaying", { ...route, topic, payer, fromBlock: state.scan.cursor().block + 1 });
+    await runTasks(relay.tasks(), logger, options);
+    logger.info("stopped");
+  } catch (error) {
+    throw explainStateError(settings.stateFile, error);
+  } finally {
+    await server.stop();
+    state.close();
+  }
+}

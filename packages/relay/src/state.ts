@@ -1,0 +1,165 @@
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import type { ObservedLog } from "@quorate/chain-evm";
+import { ScanState } from "@quorate/observer/internal";
+import type { Hex } from "@quorate/ports";
+import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { Entry, Stage } from "./entry.ts";
+
+const FORMAT: SqliteFormat = {
+  name: "the relay's state",
+  migrations: [
+    `CREATE TABLE binding (subject TEXT NOT NULL) STRICT;
+     CREATE TABLE entry (
+       key TEXT PRIMARY KEY, transaction_hash TEXT NOT NULL, ordinal INTEGER NOT NULL,
+       topics TEXT NOT NULL, data TEXT NOT NULL, block INTEGER NOT NULL, seen_ms INTEGER NOT NULL,
+       stage TEXT NOT NULL DEFAULT 'new', stage_since_ms INTEGER NOT NULL,
+       due_ms INTEGER NOT NULL DEFAULT 0, looks INTEGER NOT NULL DEFAULT 0, attempt INTEGER,
+       failures INTEGER NOT NULL DEFAULT 0, parked_until_ms INTEGER NOT NULL DEFAULT 0,
+       paid_at_block INTEGER, paid_at_hash TEXT
+     ) STRICT;
+     CREATE INDEX entry_of_transaction ON entry (transaction_hash);
+     CREATE INDEX due_entry ON entry (stage, due_ms);
+     CREATE INDEX oldest_entry ON entry (stage, stage_since_ms);
+     CREATE TABLE gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT;`,
+  ],
+  remedies: {
+    locked: "another relay uses it. Each needs its own stateFile and its own key",
+    damaged: "move it and its -wal file aside. The relay then reads again from source.startBlock",
+  },
+};
+
+const COLUMNS = `key, transaction_hash AS transactionHash, ordinal, topics, data, block,
+  seen_ms AS seenMs, stage, stage_since_ms AS stageSinceMs, due_ms AS dueMs, looks, attempt, failures,
+  parked_until_ms AS parkedUntilMs, paid_at_block AS paidAtBlock, paid_at_hash AS paidAtHash`;
+
+const HOUR_MS = 3_600_000;
+const DAY_HOURS = 24;
+
+/** Gives an error of SQLite the file's name and the remedy. A damaged page shows only when it is read. */
+export function explainStateError(path: string, error: unknown): unknown {
+  return error instanceof Error && "errcode" in error
+    ? new SqliteFileError(path, FORMAT, error)
+    : error;
+}
+
+/**
+ * The cursor, the open logs, and the gas of the last day, in one SQLite file. A lost or older file
+ * only repeats work, because the consumer pays each KEY once.
+ */
+export class RelayState {
+  readonly scan: ScanState;
+  readonly #database: DatabaseSync;
+  readonly #startBlock: number;
+  readonly #statements = new Map<string, StatementSync>();
+
+  /** @param subject what the logs depend on. A file that was made for something else begins again */
+  constructor(path: string, startBlock: number, subject: string) {
+    this.#database = openSqlite(path, FORMAT, "exclusive");
+    this.#startBlock = startBlock;
+    this.scan = new ScanState(this.#database, startBlock);
+    // The transactions of an earlier process are unknown, so their logs need a new look.
+    this.#sql("UPDATE entry SET stage = 'new', due_ms = 0 WHERE stage = 'sent'").run();
+    const binding = `${subject} ${startBlock}`;
+    if (this.#sql("SELECT subject FROM binding").get()?.["subject"] === binding) return;
+    this.beginAgain();
+    atomically(this.#database, () => {
+      this.#sql("DELETE FROM binding").run();
+      this.#sql("INSERT INTO binding VALUES (?)").run(binding);
+    });
+  }
+
+  /** Forgets the cursor and the logs. */
+  beginAgain(): void {
+    atomically(this.#database, () => {
+      this.#sql("DELETE FROM entry").run();
+      this.scan.dropBefore(Number.MAX_SAFE_INTEGER);
+      const block = this.#startBlock - 1;
+      this.scan.setCursor({ block, hash: null, timeMs: null, rechecked: block, isReorged: false });
+    });
+  }
+
+  /** Whether a log of this transaction is open. */
+  has(transactionHash: Hex): boolean {
+    const select = this.#sql("SELECT 1 FROM entry WHERE transaction_hash = ? LIMIT 1");
+    return select.get(transactionHash) !== undefined;
+  }
+
+  get isEmpty(): boolean {
+    return this.#sql("SELECT 1 FROM entry LIMIT 1").get() === undefined;
+  }
+
+  /** A log that is open already stays as it is. */
+  add(logs: readonly (ObservedLog & { readonly key: Hex })[], block: number, nowMs: number): void {
+    const insert = this.#sql(
+      `INSERT OR IGNORE INTO entry (key, transaction_hash, ordinal, topics, data, block, seen_ms, stage_since_ms)
+       VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?7)`,
+    );
+    atomically(this.#database, () => {
+      for (const { key, transactionHash, ordinal, topics, data } of logs)
+        insert.run(key, transactionHash, ordinal, topics.join(), data, block, Math.floor(nowMs));
+    });
+  }
+
+  /** The longest due first, and of those the first in the chain. */
+  due(stage: Stage, nowMs: number, limit: number): readonly Entry[] {
+    type Row = Omit<Entry, "log"> & Omit<ObservedLog, "topics"> & { topics: string };
+    const rows: unknown = this.#sql(
+      `SELECT ${COLUMNS} FROM entry WHERE stage = ? AND due_ms <= ? ORDER BY due_ms, rowid LIMIT ?`,
+    ).all(stage, nowMs, limit);
+    return (rows as Row[]).map(({ transactionHash, ordinal, topics, data, ...rest }) => ({
+      ...rest,
+      log: { transactionHash, ordinal, topics: topics.split(",") as Hex[], data },
+    }));
+  }
+
+  update(entry: Entry): void {
+    const times = [entry.stageSinceMs, entry.dueMs, entry.parkedUntilMs].map(Math.floor);
+    const { stage, looks, attempt, failures, paidAtBlock, paidAtHash, key } = entry;
+    this.#sql(
+      `UPDATE entry SET stage_since_ms = ?, due_ms = ?, parked_until_ms = ?, stage = ?, looks = ?,
+         attempt = ?, failures = ?, paid_at_block = ?, paid_at_hash = ? WHERE key = ?`,
+    ).run(...times, stage, looks, attempt, failures, paidAtBlock, paidAtHash, key);
+  }
+
+  remove(key: Hex): void {
+    this.#sql("DELETE FROM entry WHERE key = ?").run(key);
+  }
+
+  makeAllDue(): void {
+    this.#sql("UPDATE entry SET due_ms = 0 WHERE due_ms > 0").run();
+  }
+
+  /** How many logs are in a stage, and since when the oldest is. */
+  census(stage: Stage): { readonly count: number; readonly sinceMs: number | null } {
+    const row: unknown = this.#sql(
+      "SELECT count(*) AS count, min(stage_since_ms) AS sinceMs FROM entry WHERE stage = ?",
+    ).get(stage);
+    return row as { count: number; sinceMs: number | null };
+  }
+
+  /** Adds to the gas of that moment's hour. A negative amount gives back what was not used. */
+  chargeGas(atMs: number, gas: bigint): void {
+    const hour = Math.floor(atMs / HOUR_MS);
+    this.#sql("DELETE FROM gas WHERE hour < ?").run(hour - DAY_HOURS);
+    this.#sql("INSERT INTO gas VALUES (?1, ?2) ON CONFLICT DO UPDATE SET used = used + ?2").run(
+      hour,
+      gas,
+    );
+  }
+
+  /** The gas of this hour and of the 24 before it. */
+  gasOfDay(nowMs: number): bigint {
+    const select = this.#sql("SELECT total(used) AS used FROM gas WHERE hour >= ?");
+    return BigInt(Number(select.get(Math.floor(nowMs / HOUR_MS) - DAY_HOURS)?.["used"]));
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+
+  #sql(text: string): StatementSync {
+    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
+    this.#statements.set(text, statement);
+    return statement;
+  }
+}

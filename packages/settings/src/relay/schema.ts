@@ -1,0 +1,81 @@
+import { LIMITS, parseEvmAddress } from "@quorate/core";
+import { z } from "zod";
+import { observerSchema } from "../observer/schema.ts";
+import { FEE_CAP_GWEI_DEFAULT, FIELDS } from "../schemas.ts";
+
+const { finality, httpUrl, log, parsed, path, signer, whole } = FIELDS;
+
+const DAY_MS = 86_400_000;
+
+const destination = z.strictObject({
+  rpcUrls: z
+    .array(httpUrl)
+    .min(1, { message: "is missing" })
+    .meta({ help: "endpoints of the cluster's chain, best three of different providers" }),
+  chainId: whole(1, Number.MAX_SAFE_INTEGER).meta({ help: "the id of the cluster's chain" }),
+  consumer: parsed(parseEvmAddress).meta({ help: "the contract there that pays" }),
+  function: z
+    .string()
+    .regex(/^[A-Za-z_$][\w$]*$/, { message: "must be a function's name alone, such as pay" })
+    .optional()
+    .meta({
+      help: "for a consumer that is no guard: the name of its function that takes a log and an attempt",
+    }),
+  finality: finality.meta({
+    help: "when a payment counts as final: finalized, safe, or a number of confirmations",
+  }),
+  pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often that chain is read" }),
+  timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" }),
+});
+
+const sender = z
+  .strictObject({
+    feeCapGwei: z.number().positive().max(1_000_000).default(FEE_CAP_GWEI_DEFAULT).meta({
+      help: "most ever offered as max fee, in gwei per gas",
+    }),
+    paymentGasMax: whole(21_000, Number.MAX_SAFE_INTEGER).default(500_000).meta({
+      help: "a payment that needs more gas is not sent",
+    }),
+    dailyGasMax: whole(21_000, Number.MAX_SAFE_INTEGER).default(200_000_000).meta({
+      help: "the most gas for payments within 24 hours; further ones wait",
+    }),
+    windowMax: whole(1, LIMITS.nonceWindowMax)
+      .default(LIMITS.nonceWindowDefault)
+      .meta({ help: "unmined transactions at once" }),
+    bumpAfterMs: whole(100, DAY_MS).default(60_000).meta({
+      help: "an unmined transaction is replaced after so long by one that offers more",
+    }),
+    cancelAfterMs: whole(100, DAY_MS).default(300_000).meta({
+      help: "an unmined transaction that offers enough is replaced after so long by an empty one",
+    }),
+    standbyMs: whole(0, DAY_MS).default(0).meta({
+      help: "how long a payable log is left to other relays; without it two relays often pay gas for the same log",
+    }),
+    parkMs: whole(1_000, 30 * DAY_MS)
+      .default(3_600_000)
+      .meta({
+        help: "how long a payment that failed on the chain is not sent again; it doubles with each failure",
+      }),
+  })
+  .refine(({ paymentGasMax, dailyGasMax }) => paymentGasMax <= dailyGasMax, {
+    path: ["dailyGasMax"],
+    message: "must be at least sender.paymentGasMax",
+  });
+
+/** The settings of `quorate relay`. */
+export const relaySchema = z.strictObject({
+  source: observerSchema.shape.source,
+  destination,
+  payerKeyFile: path.optional().meta({
+    help: "file with the private key of the account that pays for gas, unless payerSigner names another place",
+  }),
+  payerSigner: signer.prefault({ kind: "keyFile" }),
+  sender: sender.prefault({}),
+  stateFile: path
+    .default("relay.db")
+    .meta({ help: "the cursor and the open logs; it needs no backup" }),
+  api: observerSchema.shape.api,
+  log,
+});
+
+export type RelaySettings = z.output<typeof relaySchema>;
