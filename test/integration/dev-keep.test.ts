@@ -19,7 +19,7 @@ async function inNewDirectory() {
     run(process.execPath, [...appCommand("@quorate/cli"), ...line.split(" ")], { cwd });
   onTestFinished(async () => void (await quorate("dev down")), 60_000);
   const up = async (flags: string) => {
-    const { stdout, stderr } = await quorate(`dev up --detach --json ${flags}`);
+    const { stdout, stderr } = await quorate(`dev up --detach --json --base-port=0 ${flags}`);
     return { ...JSON.parse(stdout), stderr };
   };
   return { quorate, up };

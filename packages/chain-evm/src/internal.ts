@@ -41,3 +41,5 @@ export {
   type LogState,
 } from "./guard/guard-reader.ts";
 export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
+export { openWallet } from "./bridge/wallet.ts";
+export { DevNode } from "./client/dev-node.ts";

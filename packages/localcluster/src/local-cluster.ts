@@ -16,6 +16,7 @@ import { freePort, type LoggedProcess, type ProcessExit, startTogether } from "@
 import type { AbortOptions } from "@quorate/ports";
 import {
   type ClusterPlace,
+  type ClusterRequest,
   configFile as configFileOf,
   initCluster,
   loopbackAddresses,
@@ -80,8 +81,21 @@ export interface AppPlace {
 
 export type Settings = Readonly<Record<string, unknown>>;
 
+/** A chain that runs already, in place of the servers' Anvil. */
+interface GivenChain {
+  readonly place: ClusterRequest["chain"];
+  readonly feeCapGwei?: number | undefined;
+  /** Funds the payers and the trustees, and deploys the contract. */
+  deploy(
+    first: Charter,
+    payers: readonly EvmAddress[],
+    options: AbortOptions,
+  ): Promise<Deployment & { readonly factory?: EvmAddress }>;
+}
+
 export interface StartClusterParameters {
   readonly servers: LocalServers;
+  readonly chain?: GivenChain | undefined;
   /** Does not exist yet or is empty; keys, configurations and logs go there. */
   readonly directory: string;
   readonly clusterId: ClusterId;
@@ -146,6 +160,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   const hasEtcd = servers.order === "etcd";
   const loopback = loopbackAddresses(ports);
   const addresses = loopback.nodes.map((free, i) => placeOf(`trustee-${i + 1}`).addresses ?? free);
+  const chain = parameters.chain ?? anvilOf(parameters);
   const planned = planCluster(
     {
       clusterId,
@@ -156,12 +171,8 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
       servers: hasEtcd
         ? { etcdHosts: servers.etcd.endpoints, postgresUrl: servers.postgres.url }
         : null,
-      chain: {
-        rpcUrls: [servers.anvil.rpcUrl],
-        chainId: servers.anvil.chainId,
-        finality: parameters.confirmations ?? 2,
-        pollMs: 250,
-      },
+      chain: chain.place,
+      feeCapGwei: chain.feeCapGwei,
       logLevel: parameters.logLevel ?? "info",
     },
     () => ({ ...loopback, nodes: addresses }),
@@ -169,9 +180,10 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   if (!planned.ok) throw new LocalClusterError(`no such cluster: ${planned.error.join("; ")}`);
   const plan = planned.value;
   const anchor = makeEvmKey();
+  const payers = [plan.submitterAddress, anchor.address];
   // Side by side: the contract waits for a block.
   const [recorder, outcome] = await Promise.all([
-    deployOnAnvil(servers.anvil, plan.charter, [plan.submitterAddress, anchor.address], { signal }),
+    chain.deploy(plan.charter, payers, { signal }),
     hasEtcd ? initCluster(plan.charter, servers.etcd.endpoints, { signal }) : "created",
   ]);
   if (outcome !== "created")
@@ -188,6 +200,13 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   const ledger = parameters.ledger && { ...parameters.ledger, key: anchor.key };
   let { files } = plan;
   if (ledger) files = hasEtcd ? withLedger(files, urls, ledger) : withAnchors(files, ledger);
+  // A chain without the usual CREATE2 factory has the contract at another address.
+  const isMoved = recorder.address !== plan.place.chain.contractAddress;
+  const moved = { contractAddress: recorder.address, factoryAddress: recorder.factory };
+  if (isMoved)
+    files = files.map((file) =>
+      /\/(node|submitter)\.json$/.test(file.path) ? withSettings(file, [{ chain: moved }]) : file,
+    );
   await writeCluster({ files: filesOf(files, apis, placeOf) }, directory, { signal });
   onProgress?.(
     `contract ${recorder.address} deployed${hasEtcd ? ", first charter written to etcd" : ""}`,
@@ -223,7 +242,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     clusterId,
     directory,
     set: plan.charter,
-    place: plan.place,
+    place: isMoved ? { ...plan.place, chain: { ...plan.place.chain, ...moved } } : plan.place,
     nodes: byNumber,
     get submitter() {
       return submitters[0] ?? lacking("submitter");
@@ -232,6 +251,14 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     recorder,
     submitterAddress: plan.submitterAddress,
     stop,
+  };
+}
+
+function anvilOf({ servers: { anvil }, confirmations = 2 }: StartClusterParameters): GivenChain {
+  const { rpcUrl, chainId } = anvil;
+  return {
+    place: { rpcUrls: [rpcUrl], chainId, finality: confirmations, pollMs: 250 },
+    deploy: (first, payers, options) => deployOnAnvil(anvil, first, payers, options),
   };
 }
 

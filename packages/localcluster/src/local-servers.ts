@@ -18,6 +18,8 @@ export interface StartLocalServersParameters {
   readonly directory: string;
   /** 0 starts only Anvil: the trustees then order the votes themselves. */
   readonly etcdMembers: 0 | 1 | 3;
+  /** False starts no Anvil: each cluster then names its own `chain`. */
+  readonly withAnvil?: boolean;
   /** Where the chain is kept while Anvil is stopped. */
   readonly chainFile?: string;
   /** To resume servers that ran in this directory: their ports. etcd remembers its own. */
@@ -35,6 +37,7 @@ export interface LocalServers {
   /** Both throw where the trustees order the votes. */
   readonly etcd: EtcdCluster;
   readonly postgres: PostgresServer;
+  /** Throws where none was started. */
   readonly anvil: AnvilServer;
   /** Anvil, then PostgreSQL, then etcd, each in good order. Idempotent; goes on after a failure and then rejects with it. */
   stop(options?: AbortOptions): Promise<void>;
@@ -61,34 +64,42 @@ export async function startLocalServers(
     port: parameters.anvilPort,
   };
   const database = { dataDir: at("postgres"), resumeOnPort: parameters.postgresPort };
-  if (etcdMembers === 0) {
-    await mkdir(directory, { recursive: true });
-    const anvil = await told("Anvil", startAnvil({ ...chain, signal: parameters.signal }));
-    return {
-      order: "trustees",
-      anvil,
-      stop: (options) => anvil.stop(options),
-      get etcd() {
-        return lacking("etcd");
-      },
-      get postgres() {
-        return lacking("PostgreSQL");
-      },
-    };
+  const started: { etcd?: EtcdCluster; postgres?: PostgresServer; anvil?: AnvilServer } = {};
+  const starts: ((signal: AbortSignal) => Promise<Server>)[] = [];
+  if (parameters.withAnvil !== false)
+    starts.push(
+      async (signal) => (started.anvil = await told("Anvil", startAnvil({ ...chain, signal }))),
+    );
+  if (etcdMembers !== 0) {
+    const members = { dataDir: at("etcd"), members: etcdMembers };
+    starts.push(
+      async (signal) =>
+        (started.postgres = await told("PostgreSQL", startPostgres({ ...database, signal }))),
+      async (signal) => (started.etcd = await told("etcd", startEtcd({ ...members, signal }))),
+    );
   }
-  const [etcd, postgres, anvil] = await startTogether<[EtcdCluster, PostgresServer, AnvilServer]>(
-    [
-      (signal) => told("etcd", startEtcd({ dataDir: at("etcd"), members: etcdMembers, signal })),
-      (signal) => told("PostgreSQL", startPostgres({ ...database, signal })),
-      (signal) => told("Anvil", startAnvil({ ...chain, signal })),
-    ],
-    parameters,
-  );
+  await mkdir(directory, { recursive: true });
+  const all = await startTogether<Server[]>(starts, parameters);
+  return serversOf(started, (options) => stopEach(all, options));
+}
+
+type Server = Pick<LocalServers, "stop">;
+
+function serversOf(
+  { etcd, postgres, anvil }: Partial<Pick<LocalServers, "etcd" | "postgres" | "anvil">>,
+  stop: LocalServers["stop"],
+): LocalServers {
   return {
-    order: "etcd",
-    etcd,
-    postgres,
-    anvil,
-    stop: (options) => stopEach([anvil, postgres, etcd], options),
+    order: etcd === undefined ? "trustees" : "etcd",
+    get etcd() {
+      return etcd ?? lacking("etcd");
+    },
+    get postgres() {
+      return postgres ?? lacking("PostgreSQL");
+    },
+    get anvil() {
+      return anvil ?? lacking("Anvil", "each cluster names its own chain");
+    },
+    stop,
   };
 }

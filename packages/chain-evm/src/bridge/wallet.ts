@@ -1,5 +1,11 @@
 import { type Client, createClient, type Hex, http, type TransactionReceipt } from "viem";
-import { estimateGas, getChainId, sendTransaction, waitForTransactionReceipt } from "viem/actions";
+import {
+  estimateGas,
+  getBalance,
+  getChainId,
+  sendTransaction,
+  waitForTransactionReceipt,
+} from "viem/actions";
 import { toAccount } from "../signer/local-signer.ts";
 
 /** A funded account on a local chain. No other sender may use it meanwhile. */
@@ -20,6 +26,7 @@ export interface Wallet {
   readonly client: Client;
   readonly chainId: number;
   readonly address: Hex;
+  balanceWei(): Promise<bigint>;
   /** Resolves to the transaction's hash once the endpoint has it. Calls may overlap. */
   send(call: Call): Promise<Hex>;
   /** Also waits for a block, and rejects if the transaction reverted there. */
@@ -53,5 +60,7 @@ export async function openWallet({ rpcUrl, privateKey }: WalletOptions): Promise
     return receipt;
   };
 
-  return { client, chainId: await getChainId(client), address: account.address, send, transact };
+  const { address } = account;
+  const balanceWei = (): Promise<bigint> => getBalance(client, { address });
+  return { client, chainId: await getChainId(client), address, balanceWei, send, transact };
 }

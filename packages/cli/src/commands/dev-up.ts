@@ -1,23 +1,28 @@
 import { resolve } from "node:path";
 import { DEFAULT_RULES, rulesProblems, thresholdProblems } from "@quorate/core";
 import { InvalidArgumentError } from "commander";
-import { command, flagOr, type Input, toggle } from "../command.ts";
+import { command, flag, flagOr, type Input, toggle } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
 import { startDetached } from "../dev/detach.ts";
 import {
   type ClusterShape,
   findResumable,
+  requireSamePlace,
   runsIn,
   shapeOf,
   unsavedSeconds,
 } from "../dev/last-run.ts";
+import { openOwnChain, PAID } from "../dev/own-chain.ts";
 import { ensureServersOf } from "../dev/playground.ts";
+import { ANY_PORTS, choosePorts } from "../dev/ports.ts";
 import { runningState } from "../dev/state.ts";
 import { type DevSummary, dirFlag, renderSummary } from "../dev/summary.ts";
 import { supervise } from "../dev/supervise.ts";
-import { CliError, usageErrors } from "../failure.ts";
-import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER, RULES, rulesFrom } from "../options.ts";
+import { CliError, usageError, usageErrors } from "../failure.ts";
+import { anyNumber, DEV_DIRECTORY_DEFAULT, httpUrl, ORDER, RULES, rulesFrom } from "../options.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
+import { finalityFrom } from "./cluster/chain-choice.ts";
+import { basePortFrom } from "./cluster/create-cluster.ts";
 import { VALUE_BITS } from "./cluster/value-bits.ts";
 
 export const ETCD = flagOr(1, "--etcd <members>", "etcd members, 1 or 3", (text): 1 | 3 => {
@@ -42,6 +47,21 @@ export const up = command({
     order: ORDER,
     valueBits: VALUE_BITS,
     ...RULES,
+    rpc: flag("--rpc <url>", "use this chain, such as a Hardhat node, and start no Anvil", httpUrl),
+    finality: flag(
+      "--finality <depth>",
+      "with --rpc: finalized, safe or a number of confirmations; else what fits the chain",
+      finalityFrom,
+    ),
+    payWith: flag(
+      "--pay-with <file>",
+      `with --rpc, where no ether can be created: this key pays for the contract, and ${PAID.text} to each account`,
+    ),
+    basePort: flag(
+      "--base-port <port>",
+      "submitter API; node i at base+i, its API at base+100+i; 0 takes free ports (default: 7600 if free)",
+      (text) => (text === "0" ? ANY_PORTS : basePortFrom(text)),
+    ),
     keep: toggle("--keep", "resume the last cluster with its chain; without this it is deleted"),
     detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
     dir: flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "where data, keys and logs go"),
@@ -53,29 +73,42 @@ export const up = command({
     "quorate dev up --keep",
     "quorate dev up --order trustees",
     "quorate dev up --value-bits 256",
+    "quorate dev up --rpc http://127.0.0.1:8545 --base-port 8600",
     "quorate dev up --deadline-ms 1h",
     "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
   ],
   notes: "Servers that this machine lacks are fetched first. That needs no root.",
-  run: async ({ keep, detach, dir: given, typed, policy, settleMs, deadlineMs, ...flags }, out) => {
-    const dir = resolve(given);
+  run: async (given, out) => {
+    const { keep, detach, typed, rpc, finality, payWith, basePort } = given;
+    if (rpc === undefined && (finality ?? payWith) !== undefined)
+      throw usageError("--finality and --pay-with need --rpc");
+    const dir = resolve(given.dir);
     const running = await runningState(dir);
     if (running !== null)
       throw new CliError(
         `a cluster runs in ${dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down ${dirFlag(dir)}`.trimEnd(),
       );
     const last = keep ? await findResumable(dir) : null;
-    const shape = last === null ? flags : shapeOf(last, typed);
-    const rules = rulesFrom({ policy, settleMs, deadlineMs });
+    if (last !== null) requireSamePlace(last, given);
+    const { trustees, threshold, etcd, order, valueBits } = given;
+    const shape =
+      last === null ? { trustees, threshold, etcd, order, valueBits } : shapeOf(last, typed);
+    const rules = rulesFrom(given);
     const problems = [
       ...thresholdProblems(shape.trustees, shape.threshold),
       ...rulesProblems({ ...DEFAULT_RULES, ...rules }),
     ];
     if (problems.length > 0) throw usageErrors(problems);
-    // Before the last cluster is deleted, and where the user sees the progress.
+    // All this comes before the last cluster is deleted, and where the user sees the progress.
+    const ports = await choosePorts(last === null ? basePort : ANY_PORTS, shape.trustees);
+    const chain =
+      last === null && rpc !== undefined
+        ? await openOwnChain({ rpc, finality, payWith }, shape.valueBits, out)
+        : undefined;
+    const withAnvil = last === null ? chain === undefined : !last.chain.isOwn;
     await interruptible(
       (name) => new CliError(`interrupted by ${name}`, { exitCode: exitCodeAfter(name) }),
-      (signal) => ensureServersOf(shape.order, out, signal),
+      (signal) => ensureServersOf(shape.order, out, signal, { withAnvil }),
     );
     out.note(last === null ? await anewNotice(dir, keep === true) : await resumeNotice(last));
     if (last !== null && Object.keys(rules).length > 0)
@@ -83,10 +116,13 @@ export const up = command({
         "warning: a resumed cluster keeps its rules. Change them with `trustee rules` and `dev approve`",
       );
 
-    const options = { dir, shape, rules, last };
-    const tell = (summary: DevSummary) =>
+    const options = { dir, shape, rules, last, place: { ...ports, chain } };
+    const tell = (summary: DevSummary) => {
       out.answer(summary, renderSummary(summary, out.dataStyle));
-    if (detach) return tell(await startDetached(options, out));
+      if (out.json) for (const warning of summary.warnings) out.warn(warning);
+    };
+    if (detach)
+      return tell(await startDetached(options, { rpc, finality, payWith, basePort }, out));
     await supervise(options, out, (summary) => {
       tell(summary);
       // Behind --detach there is a parent that waits for it.
@@ -99,8 +135,8 @@ export const up = command({
 async function anewNotice(dir: string, keep: boolean): Promise<string> {
   if (keep) return `beginning anew: ${dir} has no cluster to resume`;
   if ((await runsIn(dir)).length === 0)
-    return "beginning anew, with new keys and an empty chain; next time, --keep resumes this cluster";
-  return `beginning anew: the last cluster in ${dir} is deleted with its chain; use --keep to resume a cluster`;
+    return "beginning anew, with new keys and a new contract; next time, --keep resumes this cluster";
+  return `beginning anew: the last cluster in ${dir} is deleted, with its Anvil's chain; use --keep to resume a cluster`;
 }
 
 async function resumeNotice(last: DevSummary): Promise<string> {

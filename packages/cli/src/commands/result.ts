@@ -24,12 +24,12 @@ import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
 import { DEV_DIRECTORY_DEFAULT, httpUrls, parsedBy, TX } from "../options.ts";
 import { fields } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
-import { type Finality, finalityFrom } from "./cluster/chain-choice.ts";
+import { type Finality, finalityFrom, forDevelopment } from "./cluster/chain-choice.ts";
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1_000;
-/** As `dev up` and `cluster create` choose it. */
-const DEVELOPMENT_CONFIRMATIONS = 2;
+/** A chain without a block for so long may make one only for a transaction. */
+const STILL_MS = 15_000;
 const AGREED = { agreed: true };
 
 const PLACE = {
@@ -88,7 +88,7 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
     const { clusterId, chainId, contractAddress } = place;
     const chain = createEvmChain(place, toolDependencies());
     const read = (): Promise<Reading> => readResult(chain, place, txId);
-    const reading = wait ? untilFinal(read, timeout * 1_000, out) : read();
+    const reading = wait ? untilFinal(read, explainerOf(chain), timeout * 1_000, out) : read();
     const { record, final } = await reading.finally(() => chain.stop());
     const key = recordKeyOf(clusterId, txId);
     out.answer(
@@ -131,9 +131,21 @@ function describeFinality(final: boolean | null): string {
   return final ? "yes" : "not yet: a reorg can undo it";
 }
 
+/** @returns a function that says what a recorded result waits for. It watches the head from call to call. */
+function explainerOf(chain: FullChain): () => Promise<string> {
+  let head = { number: -1n, sinceMs: 0 };
+  return async () => {
+    const { number } = await chain.head();
+    if (number !== head.number) head = { number, sinceMs: performance.now() };
+    if (performance.now() - head.sinceMs < STILL_MS) return "waiting until it is final…";
+    return `waiting for blocks on top of it, but the chain stands still at block ${number}. If it mines only for transactions, as Hardhat and Ganache do, give --finality 0, and set the cluster's chain.finality to 0`;
+  };
+}
+
 /** Resolves to the last reading if the time runs out. Endpoints may fail or differ meanwhile. */
 async function untilFinal(
   read: () => Promise<Reading>,
+  whyNotFinal: () => Promise<string>,
   timeoutMs: number,
   out: Output,
 ): Promise<Reading> {
@@ -144,7 +156,7 @@ async function untilFinal(
     try {
       const reading = await read();
       if (reading.final !== false) return reading;
-      progress = reading.record === null ? "waiting for a result…" : "waiting until it is final…";
+      progress = reading.record === null ? "waiting for a result…" : await whyNotFinal();
     } catch (error) {
       if (!(error instanceof ChainError) || !error.retryable) throw error;
       progress = `retrying: ${error.message}`;
@@ -193,7 +205,9 @@ async function findPlace(given: ValuesOf<typeof PLACE>): Promise<Place> {
   if (rpc === undefined || contract === undefined || clusterId === undefined)
     throw usageError("give all of --rpc, --contract and --cluster-id");
   const chainId = await chainIdAt(rpc);
-  const usual = DEVELOPMENT_CHAINS.includes(chainId) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
+  const usual = DEVELOPMENT_CHAINS.includes(chainId)
+    ? (await forDevelopment(chainId, rpc)).finality
+    : "finalized";
   return {
     rpcUrls: rpc,
     chainId,

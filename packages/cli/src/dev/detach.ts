@@ -10,12 +10,18 @@ import type { SuperviseOptions } from "./supervise.ts";
 import { flagOf } from "./last-run.ts";
 
 /** Starts a supervisor in a process of its own, and waits for its summary. Each step of its start has a deadline. */
-export async function startDetached(options: SuperviseOptions, terminal: Terminal) {
+export async function startDetached(
+  options: SuperviseOptions,
+  placeFlags: Readonly<Record<string, string | number | undefined>>,
+  terminal: Terminal,
+) {
   await mkdir(options.dir, { recursive: true });
   const logFile = join(options.dir, "supervisor.log");
   await using log = await open(logFile, "w", 0o600);
-  const choices = { ...options.shape, ...options.rules };
-  const flags = Object.entries(choices).map(([name, value]) => `${flagOf(name)}=${value}`);
+  const choices = { ...options.shape, ...options.rules, ...placeFlags };
+  const flags = Object.entries(choices)
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${flagOf(name)}=${value}`);
   flags.push(`--dir=${options.dir}`);
   if (options.last !== null) flags.push("--keep");
   const child = spawn(process.execPath, [...appCommand("@quorate/cli"), "dev", "up", ...flags], {

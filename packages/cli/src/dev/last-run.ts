@@ -4,7 +4,10 @@ import { basename, join } from "node:path";
 import { precharterMessage, type ValueBits, valueBitsOf } from "@quorate/core";
 import { listenProblem } from "@quorate/devkit";
 import type { LocalServers } from "@quorate/localcluster";
+import { portsFrom } from "@quorate/provision";
 import { CliError, usageError } from "../failure.ts";
+import { requireContract } from "./own-chain.ts";
+import { ANY_PORTS } from "./ports.ts";
 import { readState } from "./state.ts";
 import type { DevSummary } from "./summary.ts";
 
@@ -66,7 +69,8 @@ export async function findResumable(directory: string): Promise<DevSummary | nul
   // The directory may have been moved since.
   const run = join(directory, basename(state.summary.directory));
   const last = { ...state.summary, directory: run };
-  if (!existsSync(chainFileOf(run)))
+  if (last.chain.isOwn) await requireContract(last.chain.rpcUrl, last.chain.contractAddress);
+  else if (!existsSync(chainFileOf(run)))
     throw new CliError(
       `the cluster can't be resumed: ${chainFileOf(run)} is missing. Anvil saves the chain there once a minute and when it stops. ${BEGIN_ANEW}`,
     );
@@ -89,8 +93,9 @@ async function requireFreePorts({
   chain,
 }: DevSummary): Promise<void> {
   const apps = [...nodes, submitter].map((app) => app?.url);
+  const anvil = chain.isOwn ? undefined : chain.rpcUrl;
   const taken: number[] = [];
-  for (const url of [...apps, ...(etcd?.endpoints ?? []), postgres?.url, chain.rpcUrl])
+  for (const url of [...apps, ...(etcd?.endpoints ?? []), postgres?.url, anvil])
     if (url !== undefined && (await listenProblem(portOf(url))) !== null) taken.push(portOf(url));
   if (taken.length > 0)
     throw new CliError(
@@ -116,8 +121,27 @@ export function shapeOf(last: DevSummary, asked: Partial<ClusterShape>): Cluster
   return shape;
 }
 
+/** @throws CliError if a flag asks a cluster that is to be resumed for another chain or other ports */
+export function requireSamePlace(
+  { chain, nodes }: DevSummary,
+  asked: Readonly<Record<"rpc" | "finality" | "basePort", string | number | undefined>>,
+): void {
+  const firstApi = portsFrom(Number(asked.basePort), 1).nodes[0]?.api;
+  const fits = {
+    rpc: chain.isOwn && asked.rpc === chain.rpcUrl,
+    finality: asked.finality === chain.finality,
+    basePort: asked.basePort === ANY_PORTS || nodes.some(({ url }) => portOf(url) === firstApi),
+  };
+  for (const name of ["rpc", "finality", "basePort"] as const)
+    if (asked[name] !== undefined && !fits[name])
+      throw usageError(
+        `the last cluster was not made with this ${flagOf(name)}: leave it out to resume the cluster. ${BEGIN_ANEW}`,
+      );
+}
+
 /** For how long Anvil went on after it last saved the chain. That is 0 unless it was killed. */
-export async function unsavedSeconds({ directory }: DevSummary): Promise<number> {
+export async function unsavedSeconds({ directory, chain }: DevSummary): Promise<number> {
+  if (chain.isOwn) return 0;
   const saved = await stat(chainFileOf(directory));
   const logged = await stat(join(directory, "servers", "anvil.log")).catch(() => saved);
   const unsavedMs = logged.mtimeMs - saved.mtimeMs;

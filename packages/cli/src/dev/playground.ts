@@ -24,9 +24,11 @@ export async function ensureServersOf(
   order: LocalServers["order"],
   terminal: Terminal,
   signal: AbortSignal,
+  { withAnvil = true } = {},
 ): Promise<Record<string, string>> {
   const stores = order === "etcd" ? (["etcd", "postgres"] as const) : [];
-  const versions = await ensureServers([...stores, "anvil"], { signal, onProgress: terminal.note });
+  const names = withAnvil ? ([...stores, "anvil"] as const) : stores;
+  const versions = await ensureServers(names, { signal, onProgress: terminal.note });
   signal.throwIfAborted();
   return versions;
 }

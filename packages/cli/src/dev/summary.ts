@@ -1,5 +1,5 @@
 import { dirname, join, resolve } from "node:path";
-import { valueBitsOf } from "@quorate/core";
+import { hostOf, valueBitsOf } from "@quorate/core";
 import { locateEtcd } from "@quorate/devkit";
 import type { LocalCluster, LocalServers } from "@quorate/localcluster";
 import { schemaOf } from "@quorate/store-postgres";
@@ -12,14 +12,20 @@ import type { Style } from "../terminal.ts";
 /** What `dev up` prints. */
 export type DevSummary = Awaited<ReturnType<typeof summaryOf>>;
 
-export async function summaryOf(directory: string, servers: LocalServers, cluster: LocalCluster) {
-  const [{ anvil }, [submitter]] = [servers, cluster.submitters];
+export async function summaryOf(
+  directory: string,
+  servers: LocalServers,
+  cluster: LocalCluster,
+  { isOwnChain, warnings }: { readonly isOwnChain: boolean; readonly warnings: readonly string[] },
+) {
+  const [submitter] = cluster.submitters;
+  const { rpcUrls, chainId, finality } = cluster.place.chain;
   const { etcd, postgres } = servers.order === "etcd" ? servers : {};
   return {
     clusterId: cluster.clusterId,
     directory,
     resumed: false,
-    warnings: [] as string[],
+    warnings,
     supervisorPid: process.pid,
     threshold: cluster.set.threshold,
     valueBits: valueBitsOf(cluster.set),
@@ -34,8 +40,11 @@ export async function summaryOf(directory: string, servers: LocalServers, cluste
       psql: postgres.psql,
     },
     chain: {
-      rpcUrl: anvil.rpcUrl,
-      chainId: anvil.chainId,
+      rpcUrl: rpcUrls[0] ?? "",
+      chainId,
+      finality,
+      // It is that of `--rpc`. Release 0.2.0 leaves this out.
+      isOwn: isOwnChain,
       contractAddress: cluster.recorder.address,
       submitterAddress: submitter && cluster.submitterAddress,
     },
@@ -45,6 +54,12 @@ export async function summaryOf(directory: string, servers: LocalServers, cluste
 /** What must follow a `dev` command so that it finds this directory. Empty for the usual one. */
 export const dirFlag = (dir: string): string =>
   resolve(dir) === resolve(DEV_DIRECTORY_DEFAULT) ? "" : `--dir ${shellWord(dir)}`;
+
+/** The user's own URL may hold a provider's key. */
+function chainLine({ isOwn, rpcUrl, chainId, finality }: DevSummary["chain"]): string {
+  if (!isOwn) return `${rpcUrl} (chain id ${chainId})`;
+  return `yours, at ${hostOf(rpcUrl)} (chain id ${chainId}, finality ${finality})`;
+}
 
 /** The running cluster for a person: addresses, and lines to try. */
 export function renderSummary(summary: DevSummary, style: Style): string {
@@ -72,7 +87,7 @@ export function renderSummary(summary: DevSummary, style: Style): string {
             ["postgres", postgres.url],
           ] as const)
         : []),
-      ["chain", `${chain.rpcUrl} (chain id ${chain.chainId})`],
+      ["chain", chainLine(chain)],
       ["contract", chain.contractAddress],
       ["values", `${valueBitsOf(summary)} bits`],
       ["files", summary.directory],

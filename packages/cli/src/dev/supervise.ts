@@ -1,19 +1,16 @@
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseClusterId, type Rules, unwrap } from "@quorate/core";
-import { listenProblem, type ProcessExit, stopEach } from "@quorate/devkit";
-import {
-  BASE_PORT_DEFAULT,
-  type LocalApp,
-  type LocalServers,
-  portsFrom,
-} from "@quorate/localcluster";
+import { type ProcessExit, stopEach } from "@quorate/devkit";
+import type { LocalApp, LocalServers } from "@quorate/localcluster";
 import { CliError } from "../failure.ts";
 import { interruptible } from "../signals.ts";
 import type { Terminal } from "../terminal.ts";
 import { takeOrders } from "./control.ts";
 import { beginRun, type ClusterShape, chainFileOf, portOf } from "./last-run.ts";
+import type { OwnChain } from "./own-chain.ts";
 import { withPlayground } from "./playground.ts";
+import type { ChosenPorts } from "./ports.ts";
 import { processRef } from "./process-ref.ts";
 import { type RunningCluster, resumeCluster } from "./resume.ts";
 import { type DevComponent, type DevState, isNamed, writeState } from "./state.ts";
@@ -24,6 +21,8 @@ export interface SuperviseOptions {
   readonly shape: ClusterShape;
   /** For a new cluster. The other rules have their defaults. */
   readonly rules: Partial<Rules>;
+  /** For a new cluster. Without a chain it gets an Anvil. */
+  readonly place: ChosenPorts & { readonly chain?: OwnChain | undefined };
   /** The cluster to resume. Null begins anew. */
   readonly last: DevSummary | null;
 }
@@ -47,6 +46,8 @@ export function supervise(
   };
   return interruptible(onSignal, async (signal) => {
     const { dir, shape, rules, last } = options;
+    const { warnings, ...given } = options.place;
+    const isOwnChain = last === null ? given.chain !== undefined : last.chain.isOwn;
     const supervisor = await processRef(process.pid);
     if (supervisor === null) throw new CliError("this system does not tell when a process started");
     const directory = last?.directory ?? (await beginRun(dir));
@@ -56,6 +57,7 @@ export function supervise(
     const place = {
       directory,
       etcdMembers: shape.order === "etcd" ? shape.etcd : 0,
+      withAnvil: !isOwnChain,
       chainFile: chainFileOf(directory),
       anvilPort: last === null ? undefined : portOf(last.chain.rpcUrl),
       postgresPort: last?.postgres && portOf(last.postgres.url),
@@ -73,11 +75,11 @@ export function supervise(
           valueBits: shape.valueBits,
           rules,
           ledger: { anchorMs: 60_000 },
-          ...(await usualPorts(shape.trustees, terminal)),
+          ...given,
           onProgress: terminal.note,
           onDeath,
         });
-        const summary = await summaryOf(directory, servers, made);
+        const summary = await summaryOf(directory, servers, made, { isOwnChain, warnings });
         return { nodes: made.nodes, submitters: made.submitters, summary };
       };
       const cluster =
@@ -115,15 +117,6 @@ async function reportDeath(app: LocalApp, { code, signal }: ProcessExit, termina
   terminal.note(`${ended}; its log is ${app.logFile}:\n${await app.logTail()}`);
 }
 
-async function usualPorts(trustees: number, terminal: Terminal) {
-  const ports = portsFrom(BASE_PORT_DEFAULT, trustees);
-  const all = [ports.submitterApi, ...ports.nodes.flatMap((node) => [node.network, node.api])];
-  const problems = await Promise.all(all.map((port) => listenProblem(port)));
-  if (problems.every((problem) => problem === null)) return { ports };
-  terminal.note("the usual ports are taken; free ones are used");
-  return {};
-}
-
 /** Until the signal: says when a server's process is gone. The apps say so themselves. */
 async function watchServers(running: Set<Part>, out: Terminal, signal: AbortSignal) {
   while (await sleep(WATCH_INTERVAL_MS, true, { signal }).catch(() => false))
@@ -134,7 +127,7 @@ async function watchServers(running: Set<Part>, out: Terminal, signal: AbortSign
     }
 }
 
-function partsOf(servers: LocalServers, { nodes, submitters }: RunningCluster) {
+function partsOf(servers: LocalServers, { nodes, submitters, summary }: RunningCluster) {
   const { etcd, postgres } = servers.order === "etcd" ? servers : {};
   return [
     ...(etcd?.members ?? []).map(
@@ -143,7 +136,9 @@ function partsOf(servers: LocalServers, { nodes, submitters }: RunningCluster) {
     ...(postgres
       ? [{ kind: "postgres", name: "postgres", url: postgres.url, own: postgres } as const]
       : []),
-    { kind: "chain", name: "chain", url: servers.anvil.rpcUrl, own: servers.anvil },
+    ...(summary.chain.isOwn
+      ? []
+      : [{ kind: "chain", name: "chain", url: servers.anvil.rpcUrl, own: servers.anvil } as const]),
     ...nodes.map((own) => ({ kind: "node", name: own.name, url: own.url, own }) as const),
     ...submitters.map((own) => ({ kind: "submitter", name: own.name, url: own.url, own }) as const),
   ] as const;

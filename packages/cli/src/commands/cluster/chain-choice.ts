@@ -1,4 +1,5 @@
-import { type ChainLook, lookAtChain } from "@quorate/chain-evm";
+import { type ChainLook, lookAtChain, WELL_KNOWN_FACTORY } from "@quorate/chain-evm";
+import { DevNode } from "@quorate/chain-evm/internal";
 import { hostOf, type ValueBits } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
 import type { ClusterRequest } from "@quorate/provision";
@@ -43,25 +44,28 @@ export async function chooseChain(given: {
   readonly finality?: Finality | undefined;
   /** Default 64. */
   readonly valueBits?: ValueBits | undefined;
+  /** What to do if no endpoint answers, for a command without `--chain-id`. */
+  readonly ifSilent?: string;
 }): Promise<ChainChoice> {
   const look = await askFirst(given.rpc, given.valueBits);
   if ("recorder" in look && look.recorder.kind === "unsupported")
     throw usageError(`chain ${look.chainId} can't run the contract: ${look.recorder.why}`);
   if (given.chainId !== undefined && DEVELOPMENT_CHAINS.includes(given.chainId))
-    return forDevelopment(given.chainId, given.finality);
+    return await forDevelopment(given.chainId, "problem" in look ? [] : given.rpc, given.finality);
   const where = given.rpc.map(hostOf).join(", ");
   if ("problem" in look) {
     const { problem, mayComeLater } = look;
     if (!mayComeLater) throw usageError(problem);
-    if (given.chainId === undefined)
-      throw usageError(`${problem}; if it is to answer later only, name the chain with --chain-id`);
+    const { ifSilent = "if it is to answer later only, name the chain with --chain-id" } = given;
+    if (given.chainId === undefined) throw usageError(`${problem}; ${ifSilent}`);
     const finality = given.finality ?? "finalized";
     return { chainId: given.chainId, finality, why: [`could not be asked: ${problem}`] };
   }
   const { chainId, namesFinal } = look;
   if (given.chainId !== undefined && given.chainId !== chainId)
     throw usageError(`${where} is on chain ${chainId}, not on ${given.chainId}`);
-  if (DEVELOPMENT_CHAINS.includes(chainId)) return forDevelopment(chainId, given.finality);
+  if (DEVELOPMENT_CHAINS.includes(chainId))
+    return await forDevelopment(chainId, given.rpc, given.finality);
   if (given.finality === undefined && !namesFinal)
     throw usageError(
       `chain ${chainId} names no final block: say after how many confirmations one is final, such as --finality 30`,
@@ -69,9 +73,29 @@ export async function chooseChain(given: {
   return { chainId, finality: given.finality ?? "finalized", ...paceOf(look) };
 }
 
-function forDevelopment(chainId: number, finality: Finality = 2): ChainChoice {
-  return { chainId, finality, pollMs: 250, why: ["a chain for development"] };
+/** A chain that mines only for transactions would never put blocks on top of the newest result. */
+export async function forDevelopment(
+  chainId: number,
+  rpc: readonly string[],
+  finality?: Finality,
+): Promise<ChainChoice> {
+  const choice = { chainId, pollMs: 250, why: ["a chain for development"] };
+  const answers = await Promise.all(devNodesAt(rpc).map((node) => node.minesOnDemand()));
+  if (!answers.includes(true)) return { ...choice, finality: finality ?? 2 };
+  const why = [...choice.why, "which mines only for transactions"];
+  return { ...choice, finality: finality ?? 0, why };
 }
+
+/** Whether the chain has the CREATE2 factory that the planned address assumes. Null if no endpoint tells. */
+export async function hasUsualFactory(rpc: readonly string[]): Promise<boolean | null> {
+  const answers = await Promise.all(
+    devNodesAt(rpc).map((node) => node.hasCode(WELL_KNOWN_FACTORY)),
+  );
+  return answers.includes(true) || (answers.includes(false) ? false : null);
+}
+
+const devNodesAt = (urls: readonly string[]): DevNode[] =>
+  urls.map((url) => new DevNode(url, { clock: systemClock() }));
 
 function paceOf({ blockMs, baseFeePerGasWei, recorder }: ChainLook) {
   const baseFeeGwei = Number(baseFeePerGasWei) / 1e9;

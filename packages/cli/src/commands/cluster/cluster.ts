@@ -99,7 +99,12 @@ const deployContract = command({
         await updateConfig(file, "chain", { contractAddress: address, factoryAddress: factory });
 
     out.note(made === null ? "it was there already" : `in block ${made.blockNumber}`);
-    out.answer({ chainId, address, factory, ...made }, address);
+    const movedFrom = address === contractAddress ? null : contractAddress;
+    if (movedFrom !== null)
+      out.warn(
+        `the contract's address is ${address}, not the planned ${movedFrom}: the chain lacks the usual CREATE2 factory, so one was deployed at ${factory}. The ${configs.size} configurations in ${directory} are rewritten: hand them out only now`,
+      );
+    out.answer({ chainId, address, factory, movedFrom, ...made }, address);
   },
 });
 

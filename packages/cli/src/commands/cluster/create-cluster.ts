@@ -27,7 +27,7 @@ import { readCharterFile } from "../../signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
 import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
-import { chooseChain, finalityFrom } from "./chain-choice.ts";
+import { chooseChain, finalityFrom, hasUsualFactory } from "./chain-choice.ts";
 import {
   COMPOSE_ADDRESSES,
   COMPOSE_TRUSTEES,
@@ -43,7 +43,7 @@ const SERVER_DEFAULTS = {
   rpc: ["http://127.0.0.1:8545"],
 };
 /** The highest leaves room for 100 trustees and their APIs. */
-const basePortFrom = wholeNumber(1_024, 65_335);
+export const basePortFrom = wholeNumber(1_024, 65_335);
 
 const INPUTS = {
   files: argument<readonly string[]>(
@@ -131,6 +131,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
   const isLocal = given.rpc === undefined && DEVELOPMENT_CHAINS.includes(chainId);
   const asked = isLocal ? { chainId, rpc: [] } : {};
   const { why, feeCapGwei, ...chain } = await chooseChain({ ...options, ...asked });
+  const isAddressFinal = await hasUsualFactory(isLocal ? [] : rpc);
   const request: ClusterRequest = {
     clusterId,
     trustees: keysToMake ?? cards.map(({ trustee }) => trustee),
@@ -167,7 +168,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
       ...charterSummary(charter),
       directory: options.out,
       submitterAddress,
-      chain: { ...chain, contractAddress, feeCapGwei, why },
+      chain: { ...chain, contractAddress, isAddressFinal, feeCapGwei, why },
       files: [...planned.value.files.map((file) => file.path), ...composeFiles],
     },
     [
@@ -175,7 +176,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
       `first charter: ${charter.fingerprint}`,
       `tolerates ${boundsText(charter)}`,
       `values: ${options.valueBits} bits, which can't be changed later`,
-      `contract, once it is deployed: ${contractAddress}`,
+      contractLine(contractAddress, isAddressFinal),
       request.servers
         ? `submitter account: ${submitterAddress}`
         : "the trustees order the votes, and pay for deliveries",
@@ -183,6 +184,14 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     ].join("\n"),
   );
   if (!terminal.json) terminal.note(isCompose ? composeSteps(options) : nextSteps(options));
+}
+
+function contractLine(address: string, isFinal: boolean | null): string {
+  if (isFinal === false)
+    return "contract: deploy-contract will print its address and write it into the configurations, because this chain lacks the usual CREATE2 factory";
+  const line = `contract, once it is deployed: ${address}`;
+  if (isFinal) return line;
+  return `${line}\n  if the chain lacks the usual CREATE2 factory, deploy-contract changes this address`;
 }
 
 /** Each where its card says; all on this machine when none says anything. */
@@ -275,5 +284,3 @@ function nextSteps({ out, order }: CreateOptions): string {
     "\n",
   );
 }
-
-/** For commander: when a block counts as final, as `chain.finality` has it. */

@@ -1,0 +1,74 @@
+import { type EvmAddress, isRecord } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import { createRpcEndpoint, isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { addressHex } from "../rpc/hex.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
+import { codeAt } from "./chain-reads.ts";
+import { passing } from "./endpoint-pool.ts";
+
+const TIMEOUT_MS = 5_000;
+/** A development chain with a block time makes blocks far more often. */
+const STILL_MS = 60_000;
+/** Anvil answers to Hardhat's name too. The second is Ganache's. */
+const SET_BALANCE = ["hardhat_setBalance", "evm_setAccountBalance"];
+
+/** An endpoint that may be a development node, such as Hardhat, Ganache or Anvil. It signs nothing. */
+export class DevNode {
+  readonly #call: RpcCall;
+  readonly #label: string;
+  readonly #clock: Clock;
+
+  constructor(url: string, { clock }: { readonly clock: Clock }) {
+    const { call, label } = createRpcEndpoint({ url, timeoutMs: TIMEOUT_MS }, { clock });
+    this.#call = call;
+    this.#label = label;
+    this.#clock = clock;
+  }
+
+  /** Whether it makes blocks only for transactions. False if it does not tell. */
+  async minesOnDemand(): Promise<boolean> {
+    const automine = await this.#try("hardhat_getAutomine");
+    if (automine === true) return true;
+    // Ganache does not tell. With a block time it takes no block back either.
+    const client = await this.#try("web3_clientVersion");
+    if (typeof client === "string" && client.startsWith("Ganache")) return true;
+    const head = await this.#try("eth_getBlockByNumber", ["latest", false]);
+    return isRecord(head) && this.#clock.nowMs() - 1_000 * Number(head["timestamp"]) > STILL_MS;
+  }
+
+  /** Null if it does not answer. */
+  async hasCode(address: EvmAddress): Promise<boolean | null> {
+    return await codeAt(this.#call, addressHex(address), "latest").then(
+      (code) => code !== "0x",
+      nullOnFailure,
+    );
+  }
+
+  /**
+   * Creates ether for an account, which no real network allows.
+   * @returns false if the endpoint knows no method for that
+   * @throws ChainError RPC_UNREACHABLE
+   */
+  async setBalance(address: EvmAddress, wei: bigint): Promise<boolean> {
+    for (const method of SET_BALANCE)
+      try {
+        await this.#call(method, [addressHex(address), quantity(wei)]);
+        return true;
+      } catch (error) {
+        if (!(error instanceof RpcFailure)) throw error;
+        // Providers also refuse an unknown method by an HTTP status.
+        if (!isRefusal(error) && error.httpStatus === null)
+          throw passing("RPC_UNREACHABLE", `${this.#label}: ${error.message}`, error);
+      }
+    return false;
+  }
+
+  #try(method: string, params: readonly unknown[] = []): Promise<unknown> {
+    return this.#call(method, params).catch(nullOnFailure);
+  }
+}
+
+function nullOnFailure(error: unknown): null {
+  if (error instanceof RpcFailure) return null;
+  throw error;
+}
