@@ -8,15 +8,22 @@ import {
 } from "@quorate/api";
 import { roleOfToken } from "@quorate/http/api-tokens";
 import { readSecret } from "@quorate/settings/setting-file";
-import { CliError } from "./failure.ts";
-import { clusterTokens, namedTokenFile, ownTokens } from "./find-tokens.ts";
+import { CliError, usageError } from "./failure.ts";
+import {
+  clusterTokens,
+  kindIn,
+  namedConfig,
+  namedTokenFile,
+  ownTokens,
+  urlIn,
+} from "./find-tokens.ts";
 import { type ApiKind, apiUrlFrom, type Env } from "./options.ts";
 
 const ROLES = { node: "vote", submitter: "operate" } as const;
 
 /** The node that is meant, with its token. @throws CliError when the token's file can't be used */
 export function nodeClientFrom(flag: string | undefined): NodeClient {
-  return createNodeClient(accessTo("node", flag, process.env));
+  return createNodeClient(accessTo("node", flag ?? configuredUrl("node"), environment()));
 }
 
 /** The nodes of the first cluster whose directory is found. Two clusters never get the same vote. */
@@ -26,12 +33,42 @@ export function localNodeUrls(): readonly string[] {
   return found.filter((_, i) => homes[i] === homes[0]).map(({ url }) => url);
 }
 
-/** The submitter that is meant, likewise. @throws CliError */
-export function submitterClientFrom(flag: string | undefined): SubmitterClient {
+/**
+ * The submitter that is meant, likewise.
+ * @param options `isOptional`: take the usual address if `--config` names none
+ * @throws CliError
+ */
+export function submitterClientFrom(
+  flag: string | undefined,
+  { isOptional = false } = {},
+): SubmitterClient {
   return createSubmitterClient(
-    accessTo("submitter", flag, process.env),
+    accessTo("submitter", flag ?? configuredUrl("submitter", isOptional), environment()),
     "--submitter URL or QUORATE_SUBMITTER names another",
   );
+}
+
+/** Whose configuration `--config` is. Null without that flag. @throws CliError */
+export function configuredKind(): ApiKind | null {
+  const config = namedConfig();
+  return config && kindIn(config, process.env);
+}
+
+/** The address in the file of `--config`. A file without one must not lead to another cluster's process. */
+function configuredUrl(kind: ApiKind, isOptional = false): string | undefined {
+  const config = namedConfig();
+  if (config === null) return undefined;
+  const url = urlIn(kind, config, process.env);
+  if (url !== undefined || isOptional) return url;
+  throw usageError(
+    `${config.file} names no address of a ${kind}: give the configuration of one with a fixed api.port, or --${kind} URL`,
+  );
+}
+
+/** `--config` takes the place of QUORATE_CONFIG. */
+function environment(): Env {
+  const file = namedConfig()?.file;
+  return file === undefined ? process.env : { ...process.env, QUORATE_CONFIG: file };
 }
 
 /** Only the token of `--token-file` goes to any URL. Each other token goes to the URL that it was found with. */

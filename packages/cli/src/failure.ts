@@ -19,7 +19,25 @@ export class CliError extends Error {
 
 /** A wrong argument: exit code 2, as for a wrong flag. */
 export function usageError(message: string): CliError {
-  return new CliError(message, { exitCode: EXIT.usage });
+  return new CliError(message.replaceAll(/.+/g, withLetters), { exitCode: EXIT.usage });
+}
+
+const ESCAPE = /\\(?:\\|u\{([0-9a-f]{2,5})\})/g;
+const VISIBLE_LETTER = /^(?!\p{Default_Ignorable_Code_Point})\p{L}$/u;
+
+/**
+ * Core's parsers quote bad input in ASCII. A person wants to read the letters, and to learn which
+ * one is foreign, because it may look like a Latin one.
+ */
+function withLetters(line: string): string {
+  let first = "";
+  const readable = line.replaceAll(ESCAPE, (escape, hex: string | undefined) => {
+    const letter = hex === undefined ? "" : String.fromCodePoint(Number.parseInt(hex, 16));
+    if (!VISIBLE_LETTER.test(letter)) return escape;
+    first ||= `${letter} is U+${hex?.toUpperCase().padStart(4, "0")}`;
+    return letter;
+  });
+  return first === "" ? line : `${readable} (${first}, which is not ASCII)`;
 }
 
 /** Several wrong arguments at once. */
@@ -71,7 +89,7 @@ function tokenAdvice(error: unknown): string {
     return tokenAdvice(error.cause);
   return (
     ". Use --token-file: read.token is enough for reading, else take that node's vote.token or the submitter's operate.token. " +
-    "Or run this in the trustee's or cluster's directory, or set QUORATE_CONFIG or QUORATE_CLUSTER_DIR: " +
+    "Or run this in the trustee's or cluster's directory, or give --config, or set QUORATE_CONFIG or QUORATE_CLUSTER_DIR: " +
     "a token found there goes only to the address in its configuration"
   );
 }

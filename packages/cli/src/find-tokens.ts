@@ -3,6 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { isRecord } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import { localOrigin } from "@quorate/ports";
+import { usageError } from "./failure.ts";
 import { type ApiKind, DEV_DIRECTORY_DEFAULT, type Env } from "./options.ts";
 
 /** A token's file, and the only URL that may get the token. */
@@ -44,6 +45,7 @@ export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
 /** The few settings that matter here. To load the whole schema would slow every command. */
 interface Config {
   readonly nodeId?: string;
+  readonly order?: string;
   readonly api?: { readonly host?: string; readonly port?: number };
   readonly submitter?: { readonly url?: string; readonly tokenFile?: string };
 }
@@ -65,17 +67,23 @@ function tokensOf(kind: ApiKind, configFile: string, env: Env): readonly FoundTo
     // A configuration that another user has put there must not say where our token goes.
     return owner !== null && (author === owner || author === 0) ? [{ url, file, role }] : [];
   };
-  const isNode = (env["QUORATE_NODE_ID"] ?? config.nodeId) !== undefined;
-  if (isNode && kind === "submitter")
-    return found(
-      env["QUORATE_SUBMITTER_URL"] ?? config.submitter?.url,
-      env["QUORATE_SUBMITTER_TOKEN_FILE"] ?? config.submitter?.tokenFile,
-    );
-  if (!isNode && kind === "node") return [];
+  const url = urlIn(kind, config, env);
+  if (kind !== kindIn(config, env))
+    return found(url, env["QUORATE_SUBMITTER_TOKEN_FILE"] ?? config.submitter?.tokenFile);
+  const roles = [kind === "node" ? "vote" : "operate", "read"];
+  return roles.flatMap((role) => found(url, `${role}.token`, role));
+}
+
+export const kindIn = (config: Config, env: Env): ApiKind =>
+  (env["QUORATE_NODE_ID"] ?? config.nodeId) === undefined ? "submitter" : "node";
+
+/** Where a configuration says that this API is. A node's may name the submitter too. */
+export function urlIn(kind: ApiKind, config: Config, env: Env): string | undefined {
+  if (kind !== kindIn(config, env))
+    return kind === "node" ? undefined : (env["QUORATE_SUBMITTER_URL"] ?? config.submitter?.url);
   const listens = env["QUORATE_API_HOST"] ?? config.api?.host ?? "127.0.0.1";
   const port = env["QUORATE_API_PORT"] ?? config.api?.port;
-  const url = localOrigin(String(listens), String(port));
-  return [isNode ? "vote" : "operate", "read"].flatMap((role) => found(url, `${role}.token`, role));
+  return Number(port) > 0 ? localOrigin(String(listens), String(port)) : undefined;
 }
 
 /** A place that is missing or closed holds no token for this user. */
@@ -95,3 +103,19 @@ export function nameTokenFile(path: string | undefined): void {
 }
 
 export const namedTokenFile = (): string | undefined => namedFile;
+
+let configFile: string | undefined;
+
+/** Takes the value of `--config`, before each command that asks a node or the submitter. */
+export function nameConfig(path: string | undefined): void {
+  configFile = path;
+}
+
+/** The file of `--config`, if one was given. @throws CliError if it can't be read */
+export function namedConfig(): (Config & { readonly file: string }) | null {
+  if (configFile === undefined) return null;
+  const json = readJson(configFile);
+  if (!json.ok) throw usageError(`${configFile} ${json.error.why}`);
+  if (!isRecord(json.value)) throw usageError(`${configFile} must hold one JSON object`);
+  return { ...json.value, file: configFile };
+}

@@ -68,6 +68,8 @@ describe("the command line", () => {
     ["vote tx", "missing required argument 'value'"],
     ["vote tx 1 2", "too many arguments"],
     // A vote is refused before any node is asked: a request would end with another message and code.
+    ["vote счёт-1 1", '"счёт-1" (с is U+0441, which is not ASCII)'],
+    ["vote a\u202eb 1", String.raw`"a\u{202e}b"`],
     ["vote a/b 1", "transaction id must be"],
     ["vote tx -1", 'but got "-1"'],
     [`vote tx ${2n ** 256n}`, "from 0 to 2^256 - 1"],

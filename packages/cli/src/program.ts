@@ -4,7 +4,7 @@ import { Command, CommanderError } from "commander";
 import type { CommandContext, Commands } from "./command.ts";
 import { appInvocation } from "./commands/app.ts";
 import { CliError, describeError, EXIT } from "./failure.ts";
-import { nameTokenFile } from "./find-tokens.ts";
+import { nameConfig, nameTokenFile } from "./find-tokens.ts";
 import { addPrecharterFlags } from "./precharter.ts";
 import type { Terminal } from "./terminal.ts";
 
@@ -41,6 +41,9 @@ const MODULES = [
   }),
   words(() => import("./commands/result.ts"), {
     result: "read the value of an id from the chain alone",
+  }),
+  words(() => import("./export/export.ts"), {
+    export: "print all final results as CSV or JSON Lines",
   }),
   words(() => import("./commands/doctor.ts"), {
     doctor: "check all that a node, submitter or observer needs, from its configuration",
@@ -83,6 +86,7 @@ const MODULES = [
   words(() => import("./commands/token.ts"), {
     token: "tokens for the HTTP API of nodes and submitters",
   }),
+  words(() => import("./commands/docs.ts"), { docs: "print a page of the manual" }),
   words(() => import("./completion/completion.ts"), {
     completion: "print a script that completes this command in a shell",
   }),
@@ -102,7 +106,10 @@ export async function buildProgram(
       "--token-file <file>",
       "file with the API token, where none is found [QUORATE_TOKEN_FILE]",
     )
-    .hook("preAction", (command) => nameTokenFile(command.opts<{ tokenFile?: string }>().tokenFile))
+    .hook("preAction", (root, command) => {
+      nameTokenFile(root.opts<{ tokenFile?: string }>().tokenFile);
+      nameConfig(command.opts<{ config?: string }>().config);
+    })
     .configureOutput({
       writeOut: (text) => terminal.data(text.trimEnd()),
       writeErr: (text) => terminal.note(text.trimEnd()),
@@ -141,8 +148,22 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
     if (name === "submitter" && isWanted("doctor"))
       (await import("./commands/doctor.ts")).submitterDoctor(app.command("doctor"), context);
   }
+  addConfigFlags(program);
   addPrecharterFlags(program, terminal);
   return program;
+}
+
+/** Each command that takes the URL of a node or submitter also takes a configuration in its place. */
+function addConfigFlags(parent: Command): void {
+  for (const command of parent.commands) {
+    const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
+    if ((has("--node") || has("--submitter")) && !has("--config"))
+      command.option(
+        "-c, --config <file>",
+        "take address and token from this configuration [QUORATE_CONFIG]",
+      );
+    addConfigFlags(command);
+  }
 }
 
 /** Runs one command line; resolves to the exit code and prints what went wrong. */

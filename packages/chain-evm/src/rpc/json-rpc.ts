@@ -213,8 +213,10 @@ function readAnswer(
     const reason = [how, ...(error === null ? [] : said.slice(0, 1))].join(": ");
     throw new RpcFailure(refused ? "error" : "unreachable", shorten(reason), details);
   }
-  if (!isRecord(body) || String(body["id"]) !== String(id) || !("result" in body))
-    throw malformed("is not JSON-RPC");
+  if (!isRecord(body) || !("result" in body)) throw malformed("is not JSON-RPC");
+  // It may be another call's answer. The ids are left out, because the log repeats a text that changes.
+  if (String(body["id"]) !== String(id))
+    throw malformed("has another id than the request: the endpoint or its proxy must echo the id");
   return body["result"];
 }
 

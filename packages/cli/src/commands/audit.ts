@@ -29,6 +29,7 @@ const crypto = { verify: verifyOnce(verifyEd25519), recover: recoverSigner };
 const auditCommand = command({
   inputs: {
     source: argument<string | undefined>("[url or dir]", "a node, a submitter, or a copy"),
+    config: flag("-c, --config <file>", "in place of a URL: ask the process of this configuration"),
     policy: flag("--policy <file>", "whose signatures you trust, as c2sp.org/tlog-policy"),
     charter: flag("--charter <hash or file>", "the cluster's first charter, which you trust"),
     rpc: flag("--rpc <url>", "an EVM endpoint: compare with the contract's events, both ways"),
@@ -54,7 +55,10 @@ ledger it is. --resume trusts the index in its folder, so never give it another 
 begins a copy if the folder is new. --self-test without a ledger uses a sample.
 Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
   run: async (values, out) => {
-    const { source, ...rest } = values;
+    const { source: named, config, ...rest } = values;
+    if (named !== undefined && config !== undefined)
+      throw usageError("name the ledger or give --config, not both");
+    const source = config === undefined ? named : await configuredLedger();
     // Exit code 1 accuses the ledger, so no other failure may end with it.
     const unfinished = (cause: unknown): never => {
       throw new CliError(messageOf(cause), { exitCode: EXIT_CODES.UNFINISHED, cause });
@@ -89,9 +93,25 @@ export const COMMANDS = { audit: auditCommand };
 const isUrl = (source: string): boolean => /^https?:\/\//.test(source);
 
 async function open(source: string): Promise<LedgerFiles> {
-  if (isUrl(source)) return ledgerAt(source);
+  if (isUrl(source)) return await findLedger(source);
   if ((await stat(source).catch(() => null))?.isDirectory()) return createLedgerDirectory(source);
   throw new Error(`${source} is neither a folder nor a URL of http or https`);
+}
+
+/** A URL with a path is the ledger's own folder, or a node that a proxy serves below that path. */
+async function findLedger(url: string): Promise<LedgerFiles> {
+  const named = ledgerAt(url);
+  const isThere = async (files: LedgerFiles): Promise<boolean> =>
+    (await files.read("checkpoint").catch(() => null)) !== null;
+  if (named.name.endsWith("/ledger") || (await isThere(named))) return named;
+  const below = ledgerAt(`${named.name}/ledger`);
+  return (await isThere(below)) ? below : named;
+}
+
+async function configuredLedger(): Promise<string> {
+  const { configuredKind, nodeClientFrom, submitterClientFrom } = await import("../clients.ts");
+  const clientFrom = configuredKind() === "node" ? nodeClientFrom : submitterClientFrom;
+  return `${clientFrom(undefined).url}/ledger`;
 }
 
 async function optionsOf(

@@ -49,3 +49,12 @@ it("no wide value is sent to a node of release 0.1.0, which tells no valueBits",
   expect(await vote("--file", file)).toEqual(failure(2, "line 3"));
   expect([...paths]).toEqual(["/v1/status"]);
 });
+
+it("a vote on an aborted id is called recorded, because it can still get its trustee banned", async () => {
+  const url = await serve((_request, response) =>
+    response.writeHead(409).end('{"error":{"code":"TX_ABORTED"}}'),
+  );
+  const said = await quorate("vote", "tx", "7", "--node", url);
+  expect(said).toEqual(failure(1, "the vote is recorded"));
+  expect(said.stderr).not.toContain("refused");
+});

@@ -9,7 +9,7 @@ import {
   valueBitsOf,
 } from "@quorate/core";
 import { streamInput, HASH_ALGORITHMS, hashFile, InputError } from "@quorate/files/votes";
-import { localNodeUrls, nodeClientFrom } from "../clients.ts";
+import { configuredKind, localNodeUrls, nodeClientFrom } from "../clients.ts";
 import { argument, choice, command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
 import { timeoutSeconds } from "../duration-flags.ts";
@@ -23,6 +23,8 @@ import { firstAnswering } from "../voting/look-up.ts";
 import { nameOfInput, voteFile } from "../voting/vote-file.ts";
 
 const LONG_POLL_MS = 10_000;
+const WAITS_FOR_CHAIN =
+  "it is decided, and waits for its delivery and a final block. If the chain mines only for transactions, as Hardhat and Ganache do, set chain.finality to 0. `quorate status` names other causes";
 
 /** Where a transaction has arrived when it ends. */
 const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
@@ -80,6 +82,7 @@ export const COMMANDS = { vote };
 function checkFlags(given: Given): void {
   const has = (name: keyof Given): boolean => given[name] !== undefined;
   if (has("all") && has("node")) throw usageError("give --all or --node, not both");
+  if (has("all") && configuredKind() !== null) throw usageError("give --all or --config, not both");
   if (has("file") && (has("tx") || has("hash")))
     throw usageError("--file takes ids and values from the file: give no id, value or --hash");
   if (has("hash") && has("number")) throw usageError("give a value or --hash, not both");
@@ -165,6 +168,7 @@ async function castAndFollow(
   const end = await follow(client, txId, {
     timeoutMs: timeout * 1_000,
     onStatus: (now) => out.note(`${txId} is ${paintStatus(now.status, out.style)}`),
+    onSlow: (why) => out.note(`${txId}: ${why}`),
   });
   out.answer({ ...answer, transaction: end }, renderTransaction(end, out.dataStyle));
   return exitCodeIf(end.status === "CONFIRMED");
@@ -185,8 +189,11 @@ async function cast(
   const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
-    const refused = `the vote was refused (${cause.code}) by ${client.url}`;
-    throw new CliError(`${refused}: ${cause.message}`, { cause });
+    const what =
+      cause.code === "TX_ABORTED"
+        ? `the vote is recorded by ${client.url} and counts as evidence, but gives no result (TX_ABORTED)`
+        : `the vote was refused (${cause.code}) by ${client.url}`;
+    throw new CliError(`${what}: ${cause.message}`, { cause });
   });
   const state = `, status ${receipt.status ?? "unknown"}`;
   const line = `${receipt.nodeId} voted ${formatValue(value)} on ${txId}: ${receipt.outcome}${state}`;
@@ -221,12 +228,15 @@ export async function follow(
   options: {
     readonly timeoutMs: number;
     readonly onStatus: (tx: TransactionView) => void;
+    /** Told once, if a result stays on its way to the chain. */
+    readonly onSlow?: (why: string) => void;
     readonly signal?: AbortSignal | undefined;
   },
 ): Promise<TransactionView> {
   const deadlineMs = performance.now() + options.timeoutMs;
   let seen: TxStatus | null = null;
   let note = "";
+  let isSlow = false;
   for (;;) {
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0)
@@ -240,6 +250,10 @@ export async function follow(
       signal: options.signal,
     });
     note = tx === null ? "" : loneNote(tx);
+    if (!isSlow && seen === "SUBMITTED" && tx?.status === seen) {
+      isSlow = true;
+      options.onSlow?.(WAITS_FOR_CHAIN);
+    }
     if (tx === null || tx.status === seen) continue;
     seen = tx.status;
     options.onStatus(tx);

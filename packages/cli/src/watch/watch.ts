@@ -53,7 +53,7 @@ async function follow(
   signal: AbortSignal,
 ): Promise<boolean> {
   const node = nodeClientFrom(given.node);
-  const submitter = submitterClientFrom(given.submitter);
+  const submitter = submitterClientFrom(given.submitter, { isOptional: true });
   let hasAnswered = true;
   let lastLine = "";
   for (let updates = 1; !signal.aborted; updates++) {

@@ -7,6 +7,7 @@ import { nodeClientFrom, submitterClientFrom } from "../../clients.ts";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
 import { argument, command, flag } from "../../command.ts";
 import { CliError, must, usageError } from "../../failure.ts";
+import { namedConfig } from "../../find-tokens.ts";
 import { httpUrl, SUBMITTER, TX } from "../../options.ts";
 import { jsonDocument } from "../../terminal.ts";
 
@@ -29,7 +30,9 @@ const certificate = command({
     "quorate certificate tx-1 --node http://127.0.0.1:7701",
   ],
   run: async ({ txId, submitter, node, file }, out) => {
-    const client = node === undefined ? submitterClientFrom(submitter) : nodeClientFrom(node);
+    const hasNoSubmitter = submitter === undefined && namedConfig()?.order === "trustees";
+    const asksNode = node !== undefined || hasNoSubmitter;
+    const client = asksNode ? nodeClientFrom(node) : submitterClientFrom(submitter);
     const found = await client.certificate(txId);
     if (file === undefined) return out.data(jsonDocument(found));
     await writeFile(file, `${jsonDocument(found)}\n`);

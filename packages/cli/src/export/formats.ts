@@ -1,0 +1,32 @@
+import { formatValueHex } from "@quorate/core";
+import type { FinalResult } from "./sources.ts";
+
+const COLUMNS = ["id", "value", "valueHex", "chainTx"] as const;
+
+/** A result as it is exported. All are strings, because a JSON number would lose digits. */
+export type ResultRow = Readonly<Record<(typeof COLUMNS)[number], string | null>>;
+
+export function rowOf({ txId, value, chainTx }: FinalResult): ResultRow {
+  return { id: txId, value: value.toString(), valueHex: formatValueHex(value), chainTx };
+}
+
+interface Format {
+  readonly header: string | null;
+  readonly lineOf: (row: ResultRow) => string;
+}
+
+export const FORMATS: Readonly<Record<"csv" | "jsonl", Format>> = {
+  csv: {
+    header: COLUMNS.join(","),
+    lineOf: (row) => COLUMNS.map((column) => textCell(row[column])).join(","),
+  },
+  jsonl: { header: null, lineOf: (row) => JSON.stringify(row) },
+};
+
+/**
+ * Quotes alone do not keep a spreadsheet from rounding a long number or running a formula. An
+ * apostrophe does. Every cell gets one, because what looks like a date depends on the language.
+ */
+function textCell(text: string | null): string {
+  return text === null ? "" : `"'${text.replaceAll('"', '""')}"`;
+}
