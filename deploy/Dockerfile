@@ -10,8 +10,9 @@ ARG NODE_IMAGE=node:24-trixie-slim
 FROM ${NODE_IMAGE} AS built
 ENV CI=true
 WORKDIR /app
-COPY LICENSE package.json pnpm-lock.yaml pnpm-workspace.yaml ./
+COPY LICENSE package.json pnpm-lock.yaml pnpm-workspace.yaml tsconfig.base.json ./
 COPY contracts contracts
+COPY docs docs
 COPY packages packages
 COPY sql sql
 COPY scripts scripts

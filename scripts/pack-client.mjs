@@ -7,18 +7,15 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 
-import { ROOT } from "./lib/paths.mjs";
+import { CLIENT_SOURCE as source, compileClient } from "./lib/client.mjs";
 
-const source = join(ROOT, "packages", "api");
 const destination = resolve(process.argv[2] ?? ".");
 const draft = fs.mkdtempSync(join(tmpdir(), "quorate-client-"));
 const run = (file, args) =>
   execFileSync(file, args, { cwd: draft, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
 
 try {
-  const into = ["--outDir", draft, "--tsBuildInfoFile", join(draft, ".tsbuildinfo")];
-  const noMaps = ["--sourceMap", "false", "--declarationMap", "false"];
-  run(join(ROOT, "node_modules", ".bin", "tsc"), ["--project", source, ...into, ...noMaps]);
+  compileClient(draft);
   const { name, version, description, license, type, dependencies } = JSON.parse(
     fs.readFileSync(join(source, "package.json"), "utf8"),
   );

@@ -3,13 +3,13 @@ import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 
+import { bundleClient } from "./client.mjs";
 import { bundleConsumerKit } from "./consumer-kit.mjs";
 import { compileServices } from "./grpc-services.mjs";
+import { shippedFiles } from "./package-files.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
 const RELEASE = { node: "node", submitter: "submitter", quorate: "cli" };
-/** Files and folders of the checkout that a release carries as they are. */
-const SHIPPED = ["LICENSE", "contracts", "sql/grants.sql"];
 /** A release has libsodium's addon for each, so that it can be packed on one and installed on another. */
 const PLATFORMS = ["linux-x64", "linux-arm64", "darwin-x64", "darwin-arm64"];
 const BUNDLES = join(CACHE, "bundles");
@@ -28,6 +28,8 @@ const SOURCES = [
 /** How a module reads a file that the bundle embeds, wherever the formatter has broken the line. */
 const ASSET =
   /readFileSync\(\s*new URL\(\s*"([^"]+)",\s*import\.meta\.url,?\s*\),\s*"utf8",?\s*\)/g;
+/** How a message names a page of the manual. */
+const PAGE = /(?<![\w/])docs\/(\w+\/[\w-]+)\.md/g;
 /** Libraries try these and do without them. */
 const OPTIONAL = ["pg-native", "bufferutil", "utf-8-validate"];
 /** Fastify loads these only for JSON schemas and for `inject`. The programs use neither. */
@@ -50,19 +52,20 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
   }
   await bundleRelaunch(directory);
   await bundleConsumerKit(join(directory, "consumer"));
-  for (const file of SHIPPED)
-    fs.cpSync(join(ROOT, file), join(directory, file), { recursive: true });
-  const { name, version, description, license, engines } = JSON.parse(
-    read(join(ROOT, "package.json")),
-  );
+  await bundleClient(join(directory, "client"));
+  for (const file of shippedFiles()) fs.cpSync(join(ROOT, file), join(directory, file));
+  const { name, version, description, license, engines, peerDependencies, peerDependenciesMeta } =
+    JSON.parse(read(join(ROOT, "package.json")));
   const manifest = {
     name,
     version,
     description,
     license,
     engines,
+    peerDependencies,
+    peerDependenciesMeta,
     bin: { quorate: "quorate.cjs" },
-    exports: { "./consumer": "./consumer/kit.mjs", "./*": "./*" },
+    exports: { "./client": "./client/index.js", "./consumer": "./consumer/kit.mjs", "./*": "./*" },
   };
   fs.writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
   fs.rmSync(release, { recursive: true, force: true });
@@ -145,7 +148,9 @@ async function bundle({ entry, directory, name, installed, sources }) {
     }
     // An installation must not look for programs beside its folder: other users may write there.
     const place = installed ? join("source", relative(ROOT, file)) : relative(directory, file);
-    return adaptSource(file, readSource, place);
+    const text = adaptSource(file, readSource, place);
+    // An installation's user has no folder docs/ at hand, but a command that prints its pages.
+    return installed ? text.replaceAll(PAGE, "quorate docs $1") : text;
   };
   fs.mkdirSync(directory, { recursive: true });
   await build({

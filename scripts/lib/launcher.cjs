@@ -27,6 +27,9 @@ const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename) ? COMMAND_HEAP : HEAPS.ser
 const GROWTH_PERCENT = { least: 25, most: 100 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
 const BUILTINS = "assert child_process cluster dns fs/promises http2 https perf_hooks worker_threads";
+/** The releases of Node whose V8 is known to have the flags below. V8 prints an error for one that it lacks. */
+const TUNED_UP_TO = { all: 26, memoryReducer: 24 };
+const major = Number.parseInt(process.versions.node, 10);
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
 const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
 
@@ -82,6 +85,8 @@ function saveLater(script, seed) {
 
 function start() {
   const { run, isCached, finishCache } = load();
+  explainAddonFailures();
+  if (major > TUNED_UP_TO.all) return void run(exports, require, module, __filename, __dirname);
   // A cache, Node's own too, is valid only for the flags that it was made under. So they stay until Node's modules are loaded,
   // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
   if (isCached) {
@@ -92,6 +97,30 @@ function start() {
   limitHeap(finishCache);
   run(exports, require, module, __filename, __dirname);
   setTimeout(() => tuneV8(isCached, finishCache), isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
+}
+
+// The system's loader is the judge, so a command that needs no addon runs on any system, and no start pays for a check.
+function explainAddonFailures() {
+  const { dlopen } = process;
+  process.dlopen = (...args) => {
+    try {
+      return dlopen.apply(process, args);
+    } catch (error) {
+      const problem = process.platform === "linux" ? libcProblem(String(error)) : null;
+      if (problem === null) throw error;
+      fs.writeSync(2, `quorate: ${problem}. Use a newer system, such as Debian 12 or Ubuntu 22.04, or the container image: see quorate docs start/install#systems\n`);
+      process.exit(1);
+    }
+  };
+}
+
+/** Null if the loader has failed for another reason. */
+function libcProblem(failure) {
+  process.report.excludeNetwork = true;
+  const present = process.report.getReport().header.glibcVersionRuntime;
+  if (present === undefined) return "libsodium needs glibc, and this system has another C library, as Alpine has";
+  const needed = /GLIBC_([\d.]+)\S* not found/.exec(failure)?.[1];
+  return needed === undefined ? null : `libsodium needs glibc ${needed} or later, and this system has ${present}`;
 }
 
 // V8 sizes its heap by the machine. On a large one a busy process takes 128 MiB for young objects,
@@ -125,6 +154,7 @@ function tuneV8(isCached, finishCache) {
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
   // This is three times the default. Thirty times kept the hot path waiting too.
   setFlagsFromString("--invocation-count-for-turbofan=10000");
+  if (major > TUNED_UP_TO.memoryReducer) return;
   // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
   // That stalls the process, and processes that share a load do it at the same moment.
   // Not by `--memory-reducer-gc-count`: V8 aborts when that is lowered between two of its collections.
@@ -136,7 +166,6 @@ function tuneV8(isCached, finishCache) {
   }, BUSY.everyMs).unref();
 }
 
-const major = Number.parseInt(process.versions.node, 10);
 if (major >= 24) start();
 else if (major >= 20) require("./relaunch.cjs");
 else {

@@ -1,5 +1,13 @@
-import { execFileSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import {
+  copyFileSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -14,7 +22,7 @@ function install() {
     writeFileSync(join(directory, "app.bundle.js"), `(() => process.stdout.write("${word}"))`);
     return execFileSync(process.execPath, [program], { encoding: "utf8" });
   };
-  return { run, cache: join(directory, "app.v8cache") };
+  return { run, directory, program, cache: join(directory, "app.v8cache") };
 }
 
 test("a bundle's compiled code is saved once, and used again", () => {
@@ -35,4 +43,43 @@ test("damaged code is not run", () => {
   run("intact");
   writeFileSync(cache, readFileSync(cache, "latin1").replace("intact", "broken"), "latin1");
   expect(run("intact")).toBe("intact");
+});
+
+/** The names of the V8 flags that a process sets in its first minute, if it takes itself for this release of Node. */
+function flagsSetOn(major: number): string[] {
+  const { run, directory, program } = install();
+  run("");
+  const preload = join(directory, "preload.cjs");
+  writeFileSync(
+    preload,
+    `Object.defineProperty(process.versions, "node", { value: "${major}.0.0" });
+    require("node:v8").setFlagsFromString = console.log;
+    globalThis.setTimeout = globalThis.setInterval = (act) => ({ unref: act });`,
+  );
+  const printed = execFileSync(process.execPath, ["-r", preload, program], { encoding: "utf8" });
+  return Array.from(printed.matchAll(/--(?:no-)?([a-z-]+)/g), ([, name]) => name);
+}
+
+test("a V8 flag is set only on the releases of Node that are known to have it", () => {
+  const known = execFileSync(process.execPath, ["--v8-options"], { encoding: "utf8" });
+  const here = flagsSetOn(Number.parseInt(process.versions.node, 10));
+  expect(here.filter((name) => !known.includes(`  --${name} `))).toEqual([]);
+  expect(flagsSetOn(24)).toContain("memory-reducer-favors-memory");
+  expect(flagsSetOn(26)).toContain("invocation-count-for-turbofan");
+  expect(flagsSetOn(26)).not.toContain("memory-reducer-favors-memory");
+  expect(flagsSetOn(27)).toEqual([]);
+});
+
+test.runIf(process.platform === "linux")("a glibc that is too old for libsodium is named", () => {
+  const { directory, program } = install();
+  const pattern = `node_modules/.pnpm/sodium-native@*/*/sodium-native/prebuilds/linux-${process.arch}/*.node`;
+  const addon = readFileSync(join(REPOSITORY, globSync(pattern, { cwd: REPOSITORY })[0]), "latin1");
+  // The manual names this version.
+  expect(addon).toContain("GLIBC_2.33");
+  writeFileSync(join(directory, "a.node"), addon.replaceAll("GLIBC_2.33", "GLIBC_9.33"), "latin1");
+  writeFileSync(join(directory, "app.bundle.js"), '((_, require) => require("./a.node"))');
+  expect(spawnSync(process.execPath, [program], { encoding: "utf8" })).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^quorate: libsodium needs glibc 9\.33 .* has 2\.\d+\. .*\n$/),
+  });
 });

@@ -12,16 +12,19 @@ const page = await readFile(join(ROOT, "docs/build/clients.md"), "utf8");
 const directory = await newDirectory();
 const project = join(directory, "project");
 const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: project });
-const dev = (...argv: string[]) =>
-  run(process.execPath, ...appCommand("@quorate/cli"), "dev", ...argv);
+const quorate = (...argv: string[]) =>
+  run(process.execPath, ...appCommand("@quorate/cli"), ...argv);
+const dev = (...argv: string[]) => quorate("dev", ...argv);
 let urls: string[] = [];
 
-/** The second trustee votes with the packed command line. */
-const vote = (txId: string, value: string) =>
-  run(process.execPath, "node_modules/.bin/quorate", "vote", txId, value, "--node", urls[1]!);
+/** The second trustee votes. */
+const vote = (txId: string, value: string) => quorate("vote", txId, value, "--node", urls[1]!);
 
+/** It runs on the client's own package here. package.test.ts has the one of "quorate/client". */
 const exampleIn = (language: string): string =>
-  new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, "m").exec(page)?.[1] ?? expect.fail(language);
+  new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, "m")
+    .exec(page)?.[1]
+    .replace("quorate/client", "@quorate/api") ?? expect.fail(language);
 
 beforeAll(async () => {
   await mkdir(project);
@@ -29,13 +32,8 @@ beforeAll(async () => {
   const packed = await run(process.execPath, join(ROOT, "scripts/pack-client.mjs"));
   const offline = ["--offline", "--no-audit", "--cache", join(directory, "npm")];
   await run("npm", "install", ...offline, packed.stdout.trim());
-  // Not into dist/, from which a service may run.
-  const release = join(ROOT, ".cache/test-release");
-  const build = `import { bundleRelease } from "${ROOT}/scripts/lib/bundler.mjs"; await bundleRelease("${release}")`;
-  await run(process.execPath, "--input-type=module", "--eval", build);
-  const file = (await run("npm", "pack", ...offline, release)).stdout.trim();
-  await run("npm", "install", ...offline, `./${file}`);
-  const { stdout } = await dev("up", "--detach", "--json", "--trustees=2", "--threshold=2");
+  const shape = ["--trustees=2", "--threshold=2", "--base-port=0"];
+  const { stdout } = await dev("up", "--detach", "--json", ...shape);
   urls = JSON.parse(stdout).nodes.map(({ url }: { url: string }) => url);
 }, 240_000);
 afterAll(() => dev("down"), 60_000);
@@ -64,7 +62,6 @@ test.for([
     const file = join(project, `example.${language}`);
     await writeFile(file, exampleIn(language).replaceAll("tx-1", `tx-${language}`));
     await dev("stop", "trustee-1");
-    // The usual port may belong to another test.
     const exports = exampleIn("sh").replace("http://127.0.0.1:7701", urls[0]!);
     const words = ["-c", `${exports}exec "$@"`, "sh", program, file];
     const env = { PATH: process.env["PATH"] };

@@ -2,23 +2,25 @@
 // the machine's own Node. INSTALL_BY=root or INSTALL_BY=dist tries a packed file instead of git.
 
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { VERSION } from "@quorate/settings/version";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { deadLinks } from "../lib/dead-links.ts";
 import { readTutorial, STEP_END } from "./tutorial.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const NOBODY = 65_534;
 const SLOW = { timeout: 400_000 };
+const INSTALL_BY = process.env["INSTALL_BY"] ?? "git";
 const INSTALL = {
-  git: 'npm install "git+file://$SOURCE"',
+  git: 'npm install "git+file://$SOURCE" --allow-git=all',
   root: '(cd "$SOURCE" && npm pack) && npm install "$SOURCE"/*.tgz',
   dist: '(cd "$SOURCE" && npm run build && npm pack ./dist) && npm install "$SOURCE"/*.tgz',
-}[process.env["INSTALL_BY"] ?? "git"];
+}[INSTALL_BY];
 
 const run = promisify(execFile);
 const scratch = await mkdtemp(join(tmpdir(), "quorate-package-"));
@@ -78,6 +80,23 @@ test("the command runs, and neither it nor the installation brings a server", SL
   expect((await type(servers)).stdout).toBe("");
   expect((await type("ls node_modules")).stdout).toBe("quorate\n");
   await type("cd node_modules/quorate && ls LICENSE sql/grants.sql");
+});
+
+function expectWholeManual(root: string): void {
+  const files = globSync("**", { cwd: root });
+  expect(files).toEqual(expect.arrayContaining(["README.md", "docs/start/install.md"]));
+  expect(deadLinks(root, files)).toEqual([]);
+}
+
+test("the manual is whole, and a message leads to its page", SLOW, async () => {
+  expectWholeManual(join(project, "node_modules/quorate"));
+  const { stdout } = await type("npx quorate observe --help");
+  const [line] = /quorate docs \S+/.exec(stdout) ?? expect.fail(stdout);
+  expect((await type(`npx ${line}`)).stdout).toMatch(/^# Observer/);
+  const bundles = globSync(join(project, "node_modules/quorate/**/*.bundle.js"));
+  expect(bundles).toHaveLength(3);
+  for (const file of bundles)
+    expect(readFileSync(file, "latin1").match(/\bdocs\/\w+\/[\w-]+\.md/g)).toBeNull();
 });
 
 test("the demo fetches the missing servers into the user's cache, and passes", SLOW, async () => {
@@ -148,4 +167,42 @@ test("dev up puts a value on the chain, by the lines that it prints", SLOW, asyn
   env.QUORATE_NODE = /export QUORATE_NODE=(.*)/.exec(stdout)?.[1];
   expect((await type(printed("vote tx-1 42 --all --wait"))).stdout).toContain("CONFIRMED");
   expect((await type(printed("trustee list"))).stdout).toContain("trustee-5");
+});
+
+// These two use the cluster of the test above.
+
+test("a strict TypeScript program votes by the client, and reads by the kit", SLOW, async () => {
+  const program = `import { readFileSync } from "node:fs";
+    import { createNodeClient, type TransactionView } from "quorate/client";
+    import { resultOf } from "quorate/consumer";
+    const { directory, nodes, chain, clusterId } = JSON.parse(readFileSync(".quorate/dev/state.json", "utf8")).summary;
+    const clients = (nodes as { nodeId: string; url: string }[]).map(({ nodeId, url }) =>
+      createNodeClient({ url, token: readFileSync(directory + "/cluster/" + nodeId + "/vote.token", "utf8").trim() }));
+    await Promise.all(clients.map((client) => client.vote("typed", "77")));
+    let tx: TransactionView | null = null;
+    while (!tx?.final) tx = await clients[0].transaction("typed", { until: ["CONFIRMED"] });
+    // @ts-expect-error A status is one of a few words.
+    if (tx.status === "DONE") throw new Error();
+    const cluster = { rpc: chain.rpcUrl, recorder: chain.contractAddress, clusterId };
+    console.log(tx.status, await resultOf(cluster, "typed", "latest"));`;
+  await writeFile(join(project, "voter.mts"), program);
+  const types = ["--types", "node", "--typeRoots", join(ROOT, "node_modules/@types")];
+  const flags = ["--strict", "--module", "nodenext", ...types, "voter.mts"];
+  await run(join(ROOT, "node_modules/.bin/tsc"), flags, { cwd: project }).catch((error) =>
+    expect.fail(`${error.message}\n${error.stdout}`),
+  );
+  expect((await type("node voter.mjs")).stdout).toBe("CONFIRMED 77n\n");
+});
+
+test.runIf(INSTALL_BY !== "dist")("dist/ alone is a whole package too", SLOW, async () => {
+  const pack = "npm pack --silent ../node_modules/quorate/dist";
+  await type(
+    `mkdir other && cd other && echo {} > package.json && npm install --offline "./$(${pack})"`,
+  );
+  expectWholeManual(join(project, "other/node_modules/quorate"));
+  await type(
+    `cd other && node --input-type=module -e 'import "quorate/client"; import "quorate/consumer"'`,
+  );
+  const { stdout } = await type("other/node_modules/.bin/quorate vote packed 1");
+  expect(stdout).toContain("trustee-1 voted 1 on packed: RECORDED");
 });

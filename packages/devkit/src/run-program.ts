@@ -1,4 +1,5 @@
 import { execFile } from "node:child_process";
+import { basename } from "node:path";
 import { promisify } from "node:util";
 import { DevkitError } from "./errors.ts";
 import type { SpawnLoggedParameters } from "./spawn-logged.ts";
@@ -16,8 +17,18 @@ export async function runProgram(
   } catch (cause) {
     options.signal?.throwIfAborted();
     // Node's message has the command line and the program's own error output.
-    throw new DevkitError("COMMAND_FAILED", String(cause), { cause });
+    throw new DevkitError("COMMAND_FAILED", glibcProblem(command, cause) ?? String(cause), {
+      cause,
+    });
   }
+}
+
+/** The loader names each version of glibc that a program lacks, and the highest counts. */
+function glibcProblem(command: string, failure: unknown): string | null {
+  const lacking = [...String(failure).matchAll(/GLIBC_2\.(\d+)\S* not found/g)];
+  if (lacking.length === 0) return null;
+  const minor = Math.max(...lacking.map((match) => Number(match[1])));
+  return `${basename(command)} needs glibc 2.${minor} or later, and this system's is older (see ldd --version). Debian 12 and Ubuntu 22.04 are new enough.`;
 }
 
 /** The environment without the variables a server would read as settings. */
