@@ -28,7 +28,7 @@ import { type DeliveryMetrics, deliveryMetrics } from "./delivery-metrics.ts";
 import { LeastCost } from "../shared/util/least-cost.ts";
 import { submitterMetrics } from "../shared/monitoring/metrics.ts";
 import { recoverOnce } from "../shared/util/verify-once.ts";
-import { queueDueResults } from "./queue-due.ts";
+import { DueResults } from "./due-results.ts";
 import { RequestedBatches } from "./requested-batches.ts";
 
 export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
@@ -199,12 +199,13 @@ export class NodeCourier implements Courier {
       sender.noteQueued(txIds);
       wakeCertifier();
     };
+    const dueResults = new DueResults(lease, { ...shared, onQueued });
     const takeDue = async (call: Options): Promise<void> => {
       if (outcomes.dueAborts(1).length > 0) wakeCertifier();
       if (!delivers || outcomes.dueResults(1).length === 0) return;
       // A command of the trustee may just have paid with this key. `account` reports a failure.
       await refreshNonce(call).catch(() => {});
-      await queueDueResults(lease, { ...shared, onQueued }, call);
+      await dueResults.queue(call);
       // Each round asks the chain, so results that follow closely gather for the next.
       await this.#deps.clock.sleep(TURN_POLL_MS, call);
     };

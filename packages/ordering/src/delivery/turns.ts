@@ -60,7 +60,9 @@ export class Turns implements OpenOutcomes {
     const { tally } = this.#deps.store;
     return this.#due("results", limit).flatMap((txId) => {
       const { claim: value, record } = tally.peek(txId).snapshot;
-      return value === null ? [] : { txId, value, epoch: record?.epoch ?? tally.charter.epoch };
+      const epoch = record?.epoch ?? tally.charter.epoch;
+      const wasPostponed = this.#open.results.get(txId)?.notBeforeMs !== 0;
+      return value === null ? [] : { txId, value, epoch, wasPostponed };
     });
   }
 
@@ -87,6 +89,10 @@ export class Turns implements OpenOutcomes {
     this.#restartedAtMs = this.#deps.clock.monotonicMs();
   }
 
+  isSteppingIn(): boolean {
+    return this.#waitMs() > 0;
+  }
+
   noteAbility(canDeliver: boolean): void {
     this.#deps.store.roster.noteAbility(canDeliver);
   }
@@ -108,6 +114,8 @@ export class Turns implements OpenOutcomes {
   #due(kind: Batch["kind"], limit: number): TxId[] {
     const nowMs = this.#deps.clock.monotonicMs();
     const waitMs = this.#waitMs();
+    // No trustee can deliver now. Their turns must not all have come when enough of them return.
+    if (waitMs === Number.POSITIVE_INFINITY) this.restartTurns();
     const due: TxId[] = [];
     for (const [txId, { sinceMs, notBeforeMs }] of this.#open[kind]) {
       const turnAtMs = Math.max(sinceMs, this.#restartedAtMs) + waitMs;

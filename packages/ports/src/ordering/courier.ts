@@ -3,6 +3,8 @@ import type { Batch, Epoch, EvmAddress, ResultItem, Signature, TxId } from "@quo
 export interface OpenResult extends ResultItem {
   /** Of the charter under which it was decided. */
   readonly epoch: Epoch;
+  /** It was due before. */
+  readonly wasPostponed?: boolean;
 }
 
 /**
@@ -22,6 +24,8 @@ export interface OpenOutcomes {
   markHandled(txIds: readonly TxId[]): void;
   /** Counts all turns from now on, so that the trustees don't all step in at once after an outage. */
   restartTurns(): void;
+  /** Whether another trustee's turn comes before this one's. */
+  isSteppingIn?(): boolean;
   /** Whether this trustee can pay for results. One that can't takes the last turn. */
   noteAbility(canDeliver: boolean): void;
   /** The next page of open results, whoever delivers them. After the last page it begins again. */
