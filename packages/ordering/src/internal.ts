@@ -1,3 +1,4 @@
 export { LogFiles } from "./log-files.ts";
 export { LogOrdering } from "./log-ordering.ts";
 export { withReleasedMethods } from "./released/released-store.ts";
+export { roomInRestartBlock } from "./replicated/charter-change.ts";

@@ -2,7 +2,8 @@ import { PAYLOAD_CHARS_MAX } from "@quorate/consensus";
 import { charterToJson } from "@quorate/core";
 import { expect, test } from "vitest";
 import { clusterOf } from "../testing/bench.ts";
-import { fittingOneBlock } from "./charter-change.ts";
+import { fittingOneBlock, roomInRestartBlock } from "./charter-change.ts";
+import { formatPayload, NO_MARKS, parsePayload } from "./payload.ts";
 
 const pendingOf = (trustees) =>
   Array(40).fill({ charter: clusterOf({ trustees, threshold: trustees }).set, signatures: [] });
@@ -13,3 +14,19 @@ test("a long row of pending charters is cut to what a block holds", () => {
   expect(large.length).toBeGreaterThan(0);
   expect(JSON.stringify(large.map(charterToJson)).length).toBeLessThan(PAYLOAD_CHARS_MAX / 2);
 });
+
+test.each([4, 100])(
+  "a restart's block holds as many charters of %i trustees as it has room for",
+  (trustees) => {
+    const [{ charter }] = pendingOf(trustees);
+    const signed = { charter, signatures: Array(trustees).fill(`0x${"11".repeat(64)}1b`) };
+    const room = roomInRestartBlock([], charter);
+    const via = Array(room - 1).fill(signed);
+    const empty = { timeMs: 0, parts: [], evidence: [], marks: NO_MARKS, confirmed: [] };
+    const payload = formatPayload({ ...empty, via, charter: signed });
+    expect(room).toBeGreaterThan(4);
+    expect(payload.length).toBeLessThanOrEqual(PAYLOAD_CHARS_MAX);
+    expect(parsePayload(payload, 2)).toMatchObject({ ok: true });
+    expect(roomInRestartBlock([...via, signed], charter)).toBe(0);
+  },
+);

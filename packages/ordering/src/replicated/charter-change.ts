@@ -11,6 +11,11 @@ import { type Payload, PAYLOAD_MAX } from "./payload.ts";
 
 // The rules by which the log takes another charter.
 
+/** 65 bytes in hex, with quotes and a comma. */
+const SIGNATURE_CHARS = 135;
+/** More than a block without votes has beside its charters, and than a signature of each of 100 former trustees. */
+const OTHER_FIELDS_CHARS = 16_000;
+
 /**
  * Whether the log may pass through charters on its way to a later one. Their trustees then never
  * sign a block, so a charter whose newcomers don't come can be corrected.
@@ -23,10 +28,24 @@ export function maySkipCharters(current: Charter): boolean {
 export function fittingOneBlock(pending: readonly SignedCharter[]): readonly SignedCharter[] {
   let chars = 0;
   return pending.slice(0, PAYLOAD_MAX.via + 1).filter((signed, i) => {
-    chars += JSON.stringify(charterToJson(signed)).length;
+    chars += charsOf(signed);
     return i === 0 || chars <= PAYLOAD_CHARS_MAX / 4;
   });
 }
+
+/**
+ * How many more charters like `next` a block that restarts the log could hold. That block must name
+ * every charter that the log has yet to adopt, so a longer row would halt the log for ever.
+ */
+export function roomInRestartBlock(pending: readonly SignedCharter[], next: Charter): number {
+  const signaturesChars = next.trustees.length * SIGNATURE_CHARS;
+  const nextChars = charsOf({ charter: next, signatures: [] }) + signaturesChars;
+  const usedChars = pending.reduce((sum, one) => sum + charsOf(one), OTHER_FIELDS_CHARS);
+  const byChars = Math.floor((PAYLOAD_CHARS_MAX - usedChars) / nextChars);
+  return Math.min(byChars, PAYLOAD_MAX.via + 1 - pending.length);
+}
+
+const charsOf = (signed: SignedCharter): number => JSON.stringify(charterToJson(signed)).length;
 
 /** Whether a block's charters are signed, and follow the log's. Only attestations show that the contract holds them. */
 export function areChartersValid(

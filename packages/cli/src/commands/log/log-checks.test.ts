@@ -7,7 +7,7 @@ import { scratchFile, testCluster } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 import { restartAction } from "./log-actions.ts";
-import { checkRestart, whyHeldBack } from "./log-checks.ts";
+import { checkPendingCharters, checkRestart, whyHeldBack } from "./log-checks.ts";
 
 const TERMS = { validUntilSeconds: 1 };
 const FINAL = { segment: 1, height: 9, hash: `${"A".repeat(43)}=` };
@@ -92,3 +92,16 @@ test.each([64, 256])(
     expect(unwrap(renewCharter(charter, TERMS)).restart).toBe(undefined);
   },
 );
+
+test("the contract gets no charter that would leave a block no room to restart the log", () => {
+  const { log } = clusterWith("hhhhh");
+  const behind = (count: number) => {
+    const signed = Array(1 + count).fill({ charter: set, signatures: [] });
+    return { log, config: { set, signed } };
+  };
+  const renewed = unwrap(renewCharter(set, TERMS));
+  expect(() => checkPendingCharters(renewed, behind(29))).not.toThrow();
+  expect(() => checkPendingCharters(renewed, behind(30))).toThrow("30 charters behind");
+  expect(() => checkPendingCharters(RESTART, behind(32))).not.toThrow();
+  expect(() => checkPendingCharters(RESTART, behind(33))).toThrow("33 charters behind");
+});

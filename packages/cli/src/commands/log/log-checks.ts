@@ -8,7 +8,7 @@ import {
   type RestartPlan,
   whyUnready,
 } from "@quorate/ordering";
-import type { LogFiles } from "@quorate/ordering/internal";
+import { type LogFiles, roomInRestartBlock } from "@quorate/ordering/internal";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
 import { CliError } from "../../failure.ts";
@@ -19,6 +19,9 @@ const STATUS_AGE_MS_MAX = 15_000;
 
 /** The fewest trustees that tolerate one liar. */
 const TRUSTEES_MIN = 4;
+
+/** Any other charter leaves room for a restart, and for two that correct it. */
+const RESTARTS_RESERVED = 3;
 
 export const LOSS =
   "too many journals of blocks are lost or missing, so the newest final blocks may be lost too";
@@ -67,6 +70,17 @@ export function checkLogSize({ trustees }: Charter, { log, config }: ClusterAcce
     throw new CliError(
       `the trustees' order needs four trustees: among ${trustees.length}, one liar can split the log. Add a trustee first, or swap one with ${COMMAND} trustee replace NAME CARD`,
     );
+}
+
+/** The contract may be only so far ahead of the log that one block can still restart it. @throws CliError */
+export function checkPendingCharters(next: Charter, { log, config }: ClusterAccess): void {
+  if (log === undefined) return;
+  const pending = config.signed.slice(log.state.head()?.charters.length ?? 1);
+  const needed = next.restart === undefined ? 1 + RESTARTS_RESERVED : 1;
+  if (roomInRestartBlock(pending, next) >= needed) return;
+  throw new CliError(
+    `this node's log is ${pending.length} charters behind the contract, and one block must hold them all if the log restarts. Let the log catch up first: ${COMMAND} log status shows what it waits for`,
+  );
 }
 
 /** A trustee signs a restart only if its own node finds the same last block. @throws CliError */

@@ -28,7 +28,12 @@ import { CliError, must, usageError } from "../../failure.ts";
 import { charterSummary, warningsOf } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
 import { jsonDocument, type Output } from "../../terminal.ts";
-import { checkLogSize, checkRestart, whyHeldBack } from "../log/log-checks.ts";
+import {
+  checkLogSize,
+  checkPendingCharters,
+  checkRestart,
+  whyHeldBack,
+} from "../log/log-checks.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
 
 export interface ApproveOptions {
@@ -90,6 +95,7 @@ function checkOpen(charter: Charter, { config, nowSeconds }: ClusterAccess): voi
 export function showProposal(charter: Charter, terminal: Output, cluster: ClusterAccess): void {
   const { config, bans } = cluster;
   checkLogSize(charter, cluster);
+  checkPendingCharters(charter, cluster);
   (terminal.json ? terminal.note : terminal.data)(describeProposal(config.set, charter, bans));
   warn(charter, terminal, config.set);
   checkRestart(charter, terminal, cluster);
