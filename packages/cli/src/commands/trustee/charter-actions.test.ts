@@ -315,6 +315,19 @@ describe("trustee replace", () => {
     expect(terminal.stdout()).toContain("nothing needs the former keys of ben any more");
   });
 
+  it("keeps the node when only its EVM key is swapped, and says when to give it the new one", async () => {
+    await replace("ben", { ...MEMBERS[1].trustee, evmAddress: NEW_BEN.evmAddress });
+    const [{ charter }] = await store.readProposals();
+    const cluster = await as("anna");
+    const signed = [...cluster.config.signed, { charter, signatures: [] }];
+    const config = { ...cluster.config, set: charter, signed };
+    await drainAction(idOf("ben"), terminal, { ...cluster, config });
+    expect(terminal.stdout()).toContain(
+      "former EVM key of ben any more: give its node the new key",
+    );
+    expect(terminal.stdout()).not.toContain("may be stopped");
+  });
+
   it("warns of a key that the card keeps, before anything is signed", async () => {
     const card = { ...MEMBERS[1].trustee, evmAddress: NEW_BEN.evmAddress };
     const cluster = await as("anna", { openOwnKey: () => expect.fail("no key") });

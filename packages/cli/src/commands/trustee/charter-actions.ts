@@ -194,19 +194,26 @@ export async function drainAction(
   if (trustee === undefined && successor !== undefined)
     throw new CliError(`${nodeId} is a trustee: propose first to go on without it`);
   if (trustee === undefined) throw new CliError(`${nodeId} never was a trustee`);
-  const leaver = successor === undefined ? nodeId : `the former keys of ${nodeId}`;
+  // The same node goes on, and must sign with the former EVM key until the earlier results are paid.
+  const keepsNode = trustee.peerId === successor?.peerId;
+  const formerKeys = `the former ${keepsNode ? "EVM key" : "keys"} of ${nodeId}`;
+  const leaver = successor === undefined ? nodeId : formerKeys;
+  const ownSets = [...sets].filter(
+    ([, { byPeerId }]) =>
+      !keepsNode || byPeerId.get(trustee.peerId)?.evmAddress !== successor?.evmAddress,
+  );
   await drainTrustee(trustee, {
     store,
-    sets,
+    sets: new Map(ownSets),
     isIndexFilled: isIndexFilled(config),
-    awaitsDelivery: log !== undefined,
+    awaitsDelivery: keepsNode || log !== undefined,
     clock: systemClock(),
     onProgress: (open) => {
       if (open > 0) out.note(`open transactions that need ${leaver}: ${open}`);
     },
   });
-  out.answer(
-    { nodeId, drained: true },
-    `nothing needs ${leaver} any more: ${successor ? "their" : "its"} node may be stopped`,
-  );
+  const advice = keepsNode
+    ? "give its node the new key in evmKeyFile or evmSigner, and restart it"
+    : `${successor ? "their" : "its"} node may be stopped`;
+  out.answer({ nodeId, drained: true }, `nothing needs ${leaver} any more: ${advice}`);
 }

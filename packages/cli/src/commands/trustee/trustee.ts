@@ -123,7 +123,7 @@ const replace = command({
     "quorate trustee replace trustee-2 card.json",
   ],
   notes:
-    "The contract takes the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped.",
+    "The contract takes the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped. If only the EVM key changes, the node keeps the old one until then.",
   run: onCluster(async (given, ...rest) => {
     const { trustee } = await readCard(given.card);
     await replaceAction(given.name, trustee, given, ...rest);
