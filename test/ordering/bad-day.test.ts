@@ -3,7 +3,6 @@ import { planRestart, writeHalt } from "@quorate/ordering";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { overriding } from "../../packages/engine/src/shared/util/port-overrides.ts";
-import { BACKLOG } from "../../packages/ordering/src/delivery/deliverer.ts";
 import { encodeRow } from "../../packages/ordering/src/replicated/state-codec.ts";
 import { SNAPSHOT_LIMITS } from "../../packages/ordering/src/storage/snapshot-format.ts";
 import { openCharterWorld, TERMS } from "./charter-world.ts";
@@ -206,21 +205,6 @@ describe("undelivered results", () => {
     expect(seats[3].ordering.status().undelivered).toBe(2_501);
     expect(Math.max(...listeners.values().map(([, most]) => most))).toBeLessThan(200);
   });
-
-  test("beyond the backlog make a node refuse new ids and say why, while open ids finish", async () => {
-    setLimits(BACKLOG, { resultsMax: 2 });
-    const { cast, seats, agreed } = await begin();
-    await cast("open", 7, [0, 1]);
-    for (const id of ["a", "b"]) await cast(id, 7);
-    expect(await cast("new", 7, [0])).toEqual(["OVERLOADED"]);
-    expect(seats[0].node.checks().map(({ detail }) => detail)).toContainEqual(
-      expect.stringContaining("2 results wait for the chain"),
-    );
-    expect(await cast("open", 7, [2, 3])).toEqual(["RECORDED", "RECORDED"]);
-    expect((await agreed("open")).claim).toBe(7n);
-    BACKLOG.resultsMax = 4;
-    expect(await cast("new", 7, [0])).toEqual(["RECORDED"]);
-  });
 });
 
 describe("a change of charter", () => {
@@ -244,6 +228,20 @@ describe("a change of charter", () => {
     chain.mine(2);
     await finish(dissent);
     expect((await agreed("a")).decision).toEqual({ kind: "ABORT", reason: "MINORITY_VOTE" });
+  });
+
+  test("lets the released courier pay an earlier result without the newcomers", async () => {
+    const sent = [];
+    const send = async ({ batch }, { epoch }) => sent.push([batch.items[0].txId, epoch]);
+    const { cluster, successor, enact, cast, start, stop, working, until } = await begin({ send });
+    await cast("a", 7);
+    await enact(successor(cluster.set, [0, 1, 2, 4], 4));
+    await start(4);
+    await working(2, [0, 1, 2, 4]);
+    await stop(3);
+    sent.length = 0;
+    await until("a delivery", () => sent.length > 0);
+    expect(sent[0]).toEqual(["a", 1]);
   });
 
   test("lets three newcomers of four join a pruned log after the day of grace", async () => {

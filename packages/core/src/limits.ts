@@ -64,6 +64,8 @@ export const LIMITS = {
     /** At most so long after its last batch. */
     awayMs: 10_000,
   },
+  /** Results that wait for the chain. With so many a node refuses new ids: half an hour at 50 ids a second. */
+  undeliveredResultsMax: 100_000,
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
   viewTransactionsMax: 20_000,
   /** Transactions that a node keeps in view though the contract holds them: more than its API lists. */

@@ -155,6 +155,37 @@ test("a new leader pays what the index of open ids lacks, and leaves the index e
   expect([...tally.shared.openIndex]).toEqual([]);
 });
 
+test("a start waits for one page of a backlog, and each result is paid once after the outage", async () => {
+  const tally = new Tally();
+  for (let i = 0; i < 6; i++) {
+    await tally.decide(`claimed-${i}`);
+    await tally.vote(`decided-${i}`, "77777");
+  }
+  let pages = 0;
+  const withSmallPages = (port) => {
+    if (!("listOpen" in port)) return port;
+    const listOpen = ({ after }, options) => {
+      // Only the sweep reads on, and it does so without holding up the lead.
+      if (after !== null && pages++ === 0)
+        return tally.clock.sleep(MINUTE_MS).then(() => listOpen({ after }, options));
+      return port.listOpen({ after, limit: 3 }, options);
+    };
+    return overriding(port, { listOpen });
+  };
+  const { service, real, broken, fatal, pass } = await start(tally, withSmallPages);
+  expect(pages).toBe(0);
+  broken.send = () => failureOf("send");
+  await pass(BLOCK_MS);
+  expect(service.leading).toBe(true);
+  await pass(3 * MINUTE_MS);
+  delete broken.send;
+  await pass(3 * MINUTE_MS);
+  expect(await real.recordedEvents(0n, real.tip.number)).toHaveLength(12);
+  expect([real.duplicates(), fatal]).toEqual([[], []]);
+  const { transactions } = await tally.store.listStored({ after: null, limit: 100 });
+  expect(transactions.map(({ status }) => status)).toEqual(Array(12).fill("CONFIRMED"));
+});
+
 test("a submitter delivers on ports that a program of release 0.1.0 implements", async () => {
   const tally = new Tally();
   await tally.vote("before", "77777");

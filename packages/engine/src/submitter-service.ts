@@ -21,7 +21,7 @@ import { BatchSize } from "./delivery/certifying/batch-size.ts";
 import { type SubmitterMetrics, submitterMetrics } from "./shared/monitoring/metrics.ts";
 import { readChangedConfig } from "./shared/contract/changed-config.ts";
 import { unfinishedSweep } from "./submitter/claims/unfinished-sweep.ts";
-import { pagesOf } from "./shared/tally/open-index.ts";
+import { pagesAtStart } from "./shared/tally/open-index.ts";
 import { withLists } from "./shared/tally/with-lists.ts";
 import { Finality } from "./delivery/sending/finality.ts";
 import { leadAccount, refreshAccount } from "./delivery/sending/account.ts";
@@ -221,7 +221,7 @@ export class SubmitterService {
   async #loadOpen(options: AbortOptions): Promise<void> {
     const { bans } = await this.#deps.store.readBans(options);
     const unpaid: TxId[] = [];
-    for await (const page of pagesOf(this.#deps.store, "listOpen", options))
+    for await (const page of pagesAtStart(this.#deps.store, options))
       for (const { txId, status, record } of page) {
         if (status === "CONFIRMED") continue;
         unpaid.push(txId);
@@ -316,8 +316,9 @@ export class SubmitterService {
     const { claims, aborts, certifier, sender, expired } = this.#parts;
     const onListed = this.#takeOver(this.#parts);
     // Listed anew, after the changes go to the claims too: the view holds the newest ones only.
+    // The sweep lists the rest of a backlog.
     const list = async (o: Options): Promise<void> => {
-      for await (const page of pagesOf(store, "listOpen", o)) onListed(page);
+      for await (const page of pagesAtStart(store, o)) onListed(page);
     };
     await untilDone("listing what is open", list, shared, { signal });
     const sweep = unfinishedSweep(onListed, { ...shared, store, config });

@@ -24,6 +24,7 @@ import { ByzantineResponse } from "./trustee/byzantine/byzantine-response.ts";
 import { type NodeMetrics, nodeMetrics } from "./shared/monitoring/metrics.ts";
 import { readChangedConfig } from "./shared/contract/changed-config.ts";
 import { NO_OLD_IDS, type OpenOldIds, oldIdsOf } from "./trustee/voting/old-ids.ts";
+import { ClaimedIds } from "./trustee/tally/claimed-ids.ts";
 import { CommittedFeed } from "./trustee/tally/committed-feed.ts";
 import { type Standing, unverifiedStanding } from "./trustee/outcomes/confirmations.ts";
 import { MissedAborts, type RequestAborts } from "./trustee/outcomes/missed-aborts.ts";
@@ -111,6 +112,8 @@ export class TrusteeNode {
   readonly #announcer: Announcer;
   readonly #authors: Authors;
   readonly #finished = new FinishedIds();
+  /** Absent if the ordering counts its undelivered results. */
+  readonly #claimed: ClaimedIds | undefined;
   readonly #missedAborts: MissedAborts | undefined;
   readonly witness: Witness | undefined;
   readonly #muted: Muted;
@@ -169,6 +172,7 @@ export class TrusteeNode {
     const { chain, outcomes } = dependencies;
     const common = { ...own, store, chain, clock, logger, metrics: this.#metrics };
     this.absences = new Absences({ ...common, sets: () => this.config.sets });
+    this.#claimed = wired.ordering.undeliveredResults ? undefined : new ClaimedIds(this.view);
     this.#earlier = new EarlierIds(nodeId, {
       ...this.#deps,
       ...own,
@@ -176,6 +180,7 @@ export class TrusteeNode {
       isOwnTally: wired.isOwnTally,
       absences: this.absences,
       onAborted: (txId) => this.#missedAborts?.note(txId, "listing"),
+      onListed: (page) => this.#claimed?.onListed(page),
       muted: this.#muted,
     });
     const { requestAborts: request } = dependencies;
@@ -381,6 +386,8 @@ export class TrusteeNode {
       absences: this.absences,
       spans: this.#spans,
       isJournalComplete: () => this.#earlier.isJournalComplete,
+      undeliveredResults: () =>
+        this.#claimed?.size ?? this.#wired.ordering.undeliveredResults?.() ?? 0,
       isOld: (txId) => this.#oldIds.has(txId),
       isAuthor: (peer) => this.#authors.has(peer),
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
@@ -396,6 +403,7 @@ export class TrusteeNode {
     const set = this.#response.sift(all);
     this.#board.note(set, this.view);
     const touched = this.view.apply(set);
+    this.#claimed?.onChanges(set);
     this.retired?.onChanges(set);
     this.#muted.onChanges(all);
     for (const change of set.changes)

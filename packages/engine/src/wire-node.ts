@@ -48,6 +48,7 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
     readonly trusteeSigner: TrusteeSigner;
     readonly outcomes: OutcomeJournal;
     readonly journal: VoteJournal;
+    readonly undeliveredResults: () => number;
     readonly isOld: (txId: TxId) => boolean;
     /** This node has seen these ids in the contract, at a final block. */
     readonly onConfirmed: (txIds: ReadonlySet<TxId>) => void;
@@ -128,8 +129,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
   const lone = new LoneTransactions({ ...deps, pipeline });
   const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
   const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
-  const backlogProblem = (): string | null => ordering.backlogProblem?.() ?? null;
-  const intake = new Intake(nodeId, { ...deps, lone, publisher, backlogProblem });
+  const intake = new Intake(nodeId, { ...deps, lone, publisher });
   const admission = new Admission({
     ...deps,
     lone,

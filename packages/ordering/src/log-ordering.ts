@@ -137,8 +137,8 @@ export class LogOrdering implements Ordering {
     return driver.replica.standing === "signing" && gate.isOpen;
   }
 
-  backlogProblem(): string | null {
-    return this.deliverer.backlogProblem;
+  undeliveredResults(): number {
+    return this.deliverer.undelivered;
   }
 
   expiredVoteOn(txId: TxId): Value | undefined {

@@ -13,12 +13,8 @@ export interface DelivererDependencies extends TurnsDependencies {
   readonly store: LocalLog;
 }
 
-export const BACKLOG = {
-  /** With so many undelivered results a node refuses new ids. That is half an hour at 50 ids a second. */
-  resultsMax: 100_000,
-  /** Open ids that a start reads in one turn. */
-  page: 1_000,
-};
+/** Open ids that a start reads in one turn. */
+const PAGE = 1_000;
 
 /** Keeps the log's outcomes until they are delivered, and offers each when this trustee's turn comes. */
 export class Deliverer {
@@ -57,23 +53,17 @@ export class Deliverer {
     let last: Tx | undefined;
     while (!signal.aborted) {
       const day = last?.clocks.day ?? 0;
-      const page = store.state.pageAfter("open", day, last?.snapshot.txId ?? "", BACKLOG.page);
+      const page = store.state.pageAfter("open", day, last?.snapshot.txId ?? "", PAGE);
       for (const { snapshot } of page) {
         if (snapshot.status !== "SUBMITTED") continue;
         this.#turns.add("results", snapshot.txId);
         onFound?.(snapshot.txId);
       }
-      last = page[BACKLOG.page - 1];
+      last = page[PAGE - 1];
       if (last === undefined) break;
       await clock.sleep(0);
     }
     this.#onDecided();
-  }
-
-  /** Why the node should open no more ids; null while the backlog is within its bound. */
-  get backlogProblem(): string | null {
-    if (this.undelivered < BACKLOG.resultsMax) return null;
-    return `${this.undelivered} results wait for the chain, and ${BACKLOG.resultsMax} is the limit: see the checks "delivery", "chain endpoint" and "account"`;
   }
 
   get undelivered(): number {

@@ -1,5 +1,5 @@
-import { type Batch, type Charter, LIMITS, type ResultCertificate, txIdsOf } from "@quorate/core";
-import type { Chain, Clock, Courier, CourierCheck, OpenOutcomes } from "@quorate/ports";
+import { type Batch, type Charter, LIMITS, type ResultCertificate, type TxId } from "@quorate/core";
+import type { Chain, Clock, Courier, CourierCheck, OpenOutcomes, OpenResult } from "@quorate/ports";
 import { Job, type Problems, runTogether, type Options } from "@quorate/runtime";
 import type { Exchange } from "../delivery/exchange.ts";
 import type { LocalLog } from "../peers/local-log.ts";
@@ -13,6 +13,11 @@ export interface CallbackCourierDependencies {
   readonly chain: Pick<Chain, "recordsOf">;
   /** Pays for a delivery, and resolves when it is in a block. Null leaves that to other trustees, or to an attached courier. */
   readonly send: Send | null;
+}
+
+interface Attempt {
+  readonly txIds: readonly TxId[];
+  readonly isSigned: boolean;
 }
 
 const POLL_MS = 250;
@@ -51,37 +56,64 @@ export class CallbackCourier implements Courier {
 
   /** A batch that is not signed is halved, until the refused id is alone. */
   async #deliverDue(kind: Batch["kind"], options: Options): Promise<void> {
-    const { store, exchange, send } = this.#deps;
     let limit: number = LIMITS.chainBatchMax;
     while (!options.signal.aborted) {
-      const { charter } = store.tally;
-      const batch = await this.#nextBatch(kind, charter, limit, options);
-      const txIds = txIdsOf(batch);
+      const { txIds, isSigned } = await (kind === "aborts"
+        ? this.#certifyAborts(limit, options)
+        : this.#deliverResults(limit, options));
       if (txIds.length === 0) return;
-      const signed = await exchange.certify(batch, options);
-      if (signed === null && txIds.length > 1) {
+      if (!isSigned && txIds.length > 1) {
         limit = Math.ceil(txIds.length / 2);
         continue;
       }
       limit = Math.min(2 * limit, LIMITS.chainBatchMax);
-      if (signed && batch.kind === "results") await send?.({ ...signed, batch }, charter, options);
       // A result comes back until it is final, because a reorg may remove it.
-      if (signed && kind === "aborts") this.#outcomes.markHandled(txIds);
+      if (isSigned && kind === "aborts") this.#outcomes.markHandled(txIds);
       else this.#outcomes.postpone(txIds);
     }
   }
 
-  async #nextBatch(
-    kind: Batch["kind"],
-    { fingerprint: charter }: Charter,
-    limit: number,
-    options: Options,
-  ): Promise<Batch> {
-    if (kind === "aborts") return { kind, charter, txIds: this.#outcomes.dueAborts(limit) };
-    const due = this.#outcomes.dueResults(limit).map(({ txId, value }) => ({ txId, value }));
+  async #certifyAborts(limit: number, options: Options): Promise<Attempt> {
+    const { store, exchange } = this.#deps;
+    const txIds = this.#outcomes.dueAborts(limit);
+    if (txIds.length === 0) return { txIds, isSigned: false };
+    const charter = store.tally.charter.fingerprint;
+    const signed = await exchange.certify({ kind: "aborts", charter, txIds }, options);
+    return { txIds, isSigned: signed !== null };
+  }
+
+  /**
+   * Newcomers don't sign what was voted before their time, so results of the previous charter are
+   * asked for under that one first. Its trustees refuse once the contract no longer takes it.
+   */
+  async #deliverResults(limit: number, options: Options): Promise<Attempt> {
+    const { store, exchange, send } = this.#deps;
+    const due = await this.#unrecorded(limit, options);
+    const epoch = due[0]?.epoch;
+    const items = due
+      .filter((one) => one.epoch === epoch)
+      .map(({ txId, value }) => ({ txId, value }));
+    const txIds = items.map(({ txId }) => txId);
+    if (txIds.length === 0) return { txIds, isSigned: false };
+    const { charter: current, head } = store.tally;
+    const previous = head.charters.at(-2)?.charter;
+    const isOfPrevious = previous !== undefined && previous.epoch === epoch;
+    for (const charter of isOfPrevious ? [previous, current] : [current]) {
+      const batch = { kind: "results", charter: charter.fingerprint, items } as const;
+      const signed = await exchange.certify(batch, options);
+      if (signed === null) continue;
+      await send?.({ ...signed, batch }, charter, options);
+      return { txIds, isSigned: true };
+    }
+    return { txIds, isSigned: false };
+  }
+
+  /** The due results that the contract lacks. */
+  async #unrecorded(limit: number, options: Options): Promise<readonly OpenResult[]> {
+    const due = this.#outcomes.dueResults(limit);
     const txIds = due.map(({ txId }) => txId);
     const records = await this.#deps.chain.recordsOf(txIds, "latest", options);
     this.#outcomes.postpone(txIds.filter((_, i) => records[i]));
-    return { kind, charter, items: due.filter((_, i) => !records[i]) };
+    return due.filter((_, i) => !records[i]);
   }
 }

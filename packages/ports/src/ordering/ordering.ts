@@ -40,8 +40,8 @@ export interface Ordering {
   readonly mayVote: boolean;
   /** This trustee's vote on a lone id that has left the tally (I6). Absent if the order keeps none. */
   expiredVoteOn?(txId: TxId): Value | undefined;
-  /** Why the node must refuse new ids until earlier results are delivered, or null. Absent if the order has no such bound. */
-  backlogProblem?(): string | null;
+  /** How many results wait for the chain. Without it, the node counts the claims in the tally. */
+  undeliveredResults?(): number;
   /** Its part of the node's readiness, from `load` on. */
   checks(): readonly Check[];
 }

@@ -12,6 +12,8 @@ import type {
 
 /** Transactions in one read of the store. Parsing them holds the event loop for some milliseconds. */
 export const PAGE = 500;
+/** Smaller, because a start waits for one page of a backlog, and its code is still cold. */
+const PAGE_AT_START = 100;
 
 /** Before `cluster upgrade` the index lacks the ids that release 0.1.0 has opened. */
 export function isIndexFilled(config: ClusterConfig): boolean {
@@ -31,6 +33,21 @@ export async function* pagesOf(
     if (transactions.length > 0) yield transactions;
     after = next;
   } while (after !== null);
+}
+
+/**
+ * The pages of the index that a start waits for. They end with the first one in which most ids are
+ * decided: that is a backlog, which an outage of chain or submitter makes long. The sweep reads the rest.
+ */
+export async function* pagesAtStart(
+  store: TransactionLists,
+  options: AbortOptions,
+): AsyncGenerator<readonly ListedTransaction[], void, void> {
+  for await (const page of pagesOf(store, "listOpen", options, PAGE_AT_START)) {
+    yield page;
+    const collecting = page.filter(({ status }) => status === "COLLECTING");
+    if (collecting.length < page.length / 2) return;
+  }
 }
 
 /** Whether it is confirmed, and no vote on it is expected any more. */

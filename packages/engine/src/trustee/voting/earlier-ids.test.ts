@@ -25,6 +25,7 @@ test.each([
     isOwnTally,
     ...quietly(),
     config: () => ({}),
+    onListed: () => {},
     muted: { inherit: () => {} },
   });
   void earlier.sweep(0n, () => {}, { signal: stopping.signal });

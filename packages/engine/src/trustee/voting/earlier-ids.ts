@@ -6,7 +6,7 @@ import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../../shared/evidence/muted.ts";
 import type { Options } from "../../shared/uses.ts";
 import type { NodeUses } from "../uses.ts";
-import { isIndexFilled, pagesOf } from "../../shared/tally/open-index.ts";
+import { isIndexFilled, pagesAtStart } from "../../shared/tally/open-index.ts";
 import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
 import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
@@ -20,6 +20,8 @@ interface Dependencies
   readonly muted: Muted;
   /** Told of each aborted id that the sweep finds. */
   readonly onAborted: (txId: TxId) => void;
+  /** Told of each page of the sweep, as soon as it is read. */
+  readonly onListed: (page: readonly ListedTransaction[]) => void;
 }
 
 /** Nodes prune the index too, because a submitter of release 0.1.0 removes nothing from it. */
@@ -50,11 +52,9 @@ export class EarlierIds {
 
   /** Puts the ids that are being voted on into the view. */
   async load(options: AbortOptions): Promise<void> {
-    for await (const page of pagesOf(this.#deps.store, "listOpen", options)) {
+    for await (const page of pagesAtStart(this.#deps.store, options)) {
       await completeJournal(this.#nodeId, page, this.#deps, options);
       const voting = page.filter(({ status }) => !isSettled(status));
-      // This is the submitter's backlog, which a chain outage makes long. The sweep reads the rest.
-      if (voting.length === 0) return;
       await this.#putInView(voting, options);
     }
   }
@@ -72,6 +72,7 @@ export class EarlierIds {
     const { absences, muted, config, isOwnTally } = this.#deps;
     const plan: SweepPlan = {
       onPage: async (page) => {
+        this.#deps.onListed(page);
         await completeJournal(this.#nodeId, page, this.#deps, options);
         for (const tx of page) absences.noteStored(tx);
         for (const { txId, status } of page)

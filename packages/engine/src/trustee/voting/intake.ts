@@ -9,8 +9,8 @@ export interface IntakeDependencies extends NodeUses<"clock" | "metrics" | "view
   readonly journal: Pick<VoteJournal, "get">;
   readonly lone: Pick<LoneTransactions, "isOpen">;
   readonly publisher: Pick<VotePublisher, "cast">;
-  /** The ordering's bound on undelivered results. */
-  readonly backlogProblem?: (() => string | null) | undefined;
+  /** How many results wait for the chain. */
+  readonly undeliveredResults: () => number;
 }
 
 /** A node counts as overloaded for so long after a refusal, in ms. Refused clients return sooner. */
@@ -48,8 +48,9 @@ export class Intake {
 
   /** Why this node is overloaded, for a person; null while it takes every vote. */
   get problem(): string | null {
-    const backlog = this.#deps.backlogProblem?.();
-    if (backlog) return `it refuses votes on new ids: ${backlog}`;
+    const undelivered = this.#deps.undeliveredResults();
+    if (undelivered >= LIMITS.undeliveredResultsMax)
+      return `it refuses votes on new ids: ${undelivered} results wait for the chain, and ${LIMITS.undeliveredResultsMax} is the limit. "quorate status" shows what holds them up`;
     if (!this.#isOverloaded()) return null;
     const own = `${this.#waiting.size} own votes wait to be recorded`;
     return `it refuses votes on new ids: ${own}${this.#isSubmitterBehind() ? ", and the submitter is behind" : ""}`;
@@ -60,8 +61,8 @@ export class Intake {
    * each client would wait for its answer, and that answer for the other clients' retries.
    */
   hasRoom(votes: number): boolean {
-    const { clock, backlogProblem } = this.#deps;
-    if (backlogProblem?.()) return false;
+    const { clock, undeliveredResults } = this.#deps;
+    if (undeliveredResults() >= LIMITS.undeliveredResultsMax) return false;
     const isSlow = clock.monotonicMs() - this.#slowAtMs < OVERLOADED_MS;
     const least =
       LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];

@@ -1,0 +1,34 @@
+import type { TxId } from "@quorate/core";
+import type { ChangeSet, ListedTransaction } from "@quorate/ports";
+import type { TallyView } from "../../shared/tally/tally-view.ts";
+
+/** Counts the results that etcd has as claimed and not yet confirmed. The view holds too few of them. */
+export class ClaimedIds {
+  readonly #view: Pick<TallyView, "status">;
+  readonly #txIds = new Set<TxId>();
+
+  constructor(view: Pick<TallyView, "status">) {
+    this.#view = view;
+  }
+
+  get size(): number {
+    return this.#txIds.size;
+  }
+
+  onChanges({ changes }: ChangeSet): void {
+    for (const change of changes) {
+      if (change.kind !== "status") continue;
+      if (change.status === "SUBMITTED") this.#txIds.add(change.txId);
+      else this.#txIds.delete(change.txId);
+    }
+  }
+
+  /** The change stream may have overtaken the page. What it has just brought is still in the view. */
+  onListed(page: readonly ListedTransaction[]): void {
+    for (const { txId, status } of page) {
+      const statusInView = this.#view.status(txId);
+      const hasEnded = statusInView === "CONFIRMED" || statusInView === "ABORTED_BYZANTINE";
+      if (status === "SUBMITTED" && !hasEnded) this.#txIds.add(txId);
+    }
+  }
+}
