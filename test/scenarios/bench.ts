@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { Argument, Command, Option } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
 import { age } from "./lib/age/age.ts";
+import { backlog } from "./lib/backlog/backlog.ts";
 import { catchUp } from "./lib/bench/catch-up.ts";
 import { commit } from "./lib/bench/commit.ts";
 import { growth } from "./lib/bench/growth.ts";
@@ -34,6 +35,7 @@ const PARTS: readonly Part[] = [
   catchUp,
   newcomer,
   age,
+  backlog,
 ];
 /** More than a part takes with its defaults. */
 const MINUTES_MAX = 10;
@@ -56,6 +58,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     catchUp: null,
     newcomer: null,
     age: null,
+    backlog: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
   const scenarioOf = (part: Part): Scenario => ({
@@ -94,7 +97,7 @@ const program = new Command("bench")
   .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40; order: 4 and 7; age: 3)",
+    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
     wholeNumberFrom(3),
   )
   .option(
@@ -126,13 +129,15 @@ const program = new Command("bench")
   )
   .option(
     "--ids <n,n>",
-    "age: numbers of finished ids beside 0 (default: 100000,1000000)",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000); backlog: undelivered results (default: 100000)",
     (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
   )
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
   .option("--before-upgrade", "age: with the data version of release 0.1.0")
-  .addOption(new Option("--order <order>", "whole: only this order").choices(["etcd", "trustees"]))
-  .option("--rounds <n>", "whole: runs of each cluster (default: 3)", wholeNumberFrom(1))
+  .addOption(
+    new Option("--order <order>", "whole, backlog: only this order").choices(["etcd", "trustees"]),
+  )
+  .option("--rounds <n>", "whole: runs of each cluster; backlog: starts (default: 3)", wholeNumberFrom(1))
   .option("--alone", "whole: only this checkout, without delay, baseline and bare sender")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
@@ -143,7 +148,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole and age run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, age and backlog run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

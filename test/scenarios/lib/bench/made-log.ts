@@ -36,7 +36,7 @@ export const madeId = (index: number): TxId => txIdOf(`old-${index}`);
 
 /**
  * Writes `log.db` and `state.db` of a cluster whose nodes do not run. Every trustee votes on every id,
- * and each result is confirmed. The product's code executes each block once and takes the snapshots.
+ * and each result is confirmed unless `isDelivered` is false. The product's code executes each block once and takes the snapshots.
  * The trustees' keys sign votes, blocks and snapshots. No block is pruned.
  * @returns the last block's height
  */
@@ -44,7 +44,7 @@ export async function makeLog(
   cluster: Cluster,
   directory: string,
   ids: number,
-  signal: AbortSignal,
+  { signal, isDelivered = true }: { readonly signal: AbortSignal; readonly isDelivered?: boolean },
 ): Promise<number> {
   const { set: first } = cluster;
   const nodes = membersOf(cluster);
@@ -82,12 +82,13 @@ export async function makeLog(
     BLOCK_IDS,
   );
   const witnesses = faultsOf(nodes.length) + 1;
-  for (let at = 0; at < batches.length + FINALITY_BLOCKS + witnesses - 1; at++) {
+  const height = batches.length + (isDelivered ? FINALITY_BLOCKS + witnesses - 1 : 0);
+  for (let at = 0; at < height; at++) {
     const opened = (batches[at] ?? []).map((txId) => ({ txId, value: MADE_VALUE }));
     const votes = [...votesOn({ set: first, nodes, verify }, opened).values()].flat();
     // So f + 1 proposers in a row confirm each batch.
     const final = Array.from({ length: witnesses }, (_, i) => at - FINALITY_BLOCKS - i).filter(
-      (index) => index in batches,
+      (index) => isDelivered && index in batches,
     );
     const deliveries = final.map((index) => ({
       txHash: keccak256(toHex(index)),

@@ -4,8 +4,8 @@ import { DatabaseSync } from "node:sqlite";
 import { createNodeClient } from "@quorate/api";
 import type { LocalNode } from "@quorate/localcluster";
 import { forksIn, readFile } from "../check/log-files.ts";
-import { withChain } from "../cluster/cluster.ts";
-import { watchPeakMemory } from "../cluster/peak-memory.ts";
+import { type Cluster, withChain } from "../cluster/cluster.ts";
+import { LIMITED_HEAP, watchPeakMemory } from "../cluster/peak-memory.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { startPrunedChain } from "../soak/pruned-chain.ts";
 import { within } from "../within.ts";
@@ -48,7 +48,7 @@ export const newcomer: Part = {
     const [own, peerLogs] = [logs[nodes - 1], logs.slice(0, -1)];
 
     context.say(`making a log of ${ids * nodes} votes`);
-    const blocks = await makeLog(cluster, logs[0], ids, context.signal);
+    const blocks = await makeLog(cluster, logs[0], ids, context);
     const madeMB = storedMB(logs[0]);
     await recordMadeResults(cluster, ids);
     execute(logs[0], KEEP_BLOCKS);
@@ -64,7 +64,7 @@ export const newcomer: Part = {
       context.say(`${node.name} joins by ${way}`);
       rmSync(dirname(own), { recursive: true });
       cpSync(empty, dirname(own), { recursive: true });
-      const figures = await takePart(context, node, way, options);
+      const figures = await takePart(context, cluster, node, way, options);
       if (!(await knowsResults(node, [madeId(0), madeId(ids - 1)], context.signal)))
         problems.push(`after the ${way}, ${node.name} does not report the old results`);
       await node.stop({ signal: context.signal });
@@ -101,6 +101,7 @@ export const newcomer: Part = {
         `${nodes} trustees, ${size.votes} votes, ${blocks} blocks. A peer stores ${keptMB} of their ${madeMB} MB.`,
         `The snapshot takes ${ratio} of the replay's time, and ${cpuRatio} of its CPU. The goal is ${GOAL_RATIO} at most.`,
         "The time runs from the start of the process until a new vote of its own is recorded.",
+        "The newcomer has the heap of a process under the shipped memory limit, and is killed beyond that limit.",
       ],
       problems,
     };
@@ -110,12 +111,13 @@ export const newcomer: Part = {
 /** Starts the node, and measures until the log has recorded its vote on a new id. */
 async function takePart(
   { signal }: ScenarioContext,
+  { deaths }: Cluster,
   node: LocalNode,
   way: string,
   { profile }: BenchOptions,
 ) {
   const profiling = (directory: string) => ({
-    NODE_OPTIONS: `--cpu-prof --cpu-prof-name=${way}.cpuprofile --cpu-prof-dir=${JSON.stringify(resolve(directory))}`,
+    NODE_OPTIONS: `${LIMITED_HEAP.NODE_OPTIONS} --cpu-prof --cpu-prof-name=${way}.cpuprofile --cpu-prof-dir=${JSON.stringify(resolve(directory))}`,
   });
   const client = createNodeClient(node);
   const hasVoted = (): Promise<boolean> =>
@@ -123,11 +125,13 @@ async function takePart(
       ({ outcome }) => outcome === "RECORDED",
       () => false,
     );
-  const endWatch = watchPeakMemory({ nodes: [node], submitters: [] });
+  const endWatch = watchPeakMemory({ nodes: [node], submitters: [] }, { enforce: true });
   const startedMs = performance.now();
   // It gives up after a minute without readiness. The node goes on, and slowness is no failure.
-  node.start({ env: profile === undefined ? {} : profiling(profile), signal }).catch(() => {});
-  if (!(await within(JOIN_MS_MAX, hasVoted, { pollMs: 200, signal })))
+  const env = profile === undefined ? LIMITED_HEAP : profiling(profile);
+  node.start({ env, signal }).catch(() => {});
+  const isOver = async (): Promise<boolean> => deaths.includes(node) || (await hasVoted());
+  if (!(await within(JOIN_MS_MAX, isOver, { pollMs: 200, signal })) || deaths.includes(node))
     throw new Error(`${node.name} does not take part: ${await node.logTail()}`);
   return {
     seconds: rounded((performance.now() - startedMs) / 1_000),

@@ -29,6 +29,7 @@ export type Figures = Record<
   | "catchUp"
   | "newcomer"
   | "age"
+  | "backlog"
   | "whole",
   object | null
 >;

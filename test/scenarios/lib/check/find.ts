@@ -117,11 +117,12 @@ const readUsed = ({ rpcUrl, senderAddress }: Places): Promise<bigint> =>
   readQuantity(rpcUrl, "eth_getTransactionCount", [senderAddress, "latest"]);
 
 /** The contract's events so far, without those of blocks that a reorg took away. */
-export async function readLogs({
-  rpcUrl,
-  contract: { address, blockNumber },
-}: Pick<Places, "rpcUrl" | "contract">): Promise<readonly LogFound[]> {
-  const filter = { address, fromBlock: quantity(blockNumber), toBlock: "latest" };
+export async function readLogs(
+  { rpcUrl, contract: { address, blockNumber } }: Pick<Places, "rpcUrl" | "contract">,
+  lastBlock?: bigint,
+): Promise<readonly LogFound[]> {
+  const toBlock = lastBlock === undefined ? "latest" : quantity(lastBlock);
+  const filter = { address, fromBlock: quantity(blockNumber), toBlock };
   const logs = await jsonRpc(rpcUrl, "eth_getLogs", [filter]);
   if (!Array.isArray(logs)) throw new Error("the chain tells no events");
   return logs.flatMap((log: RpcLog): LogFound[] => {

@@ -14,9 +14,17 @@ export interface PeakMemory {
   readonly limitMiB: number;
 }
 
-/** Watches a cluster's processes, over their restarts. @returns ends the watch; it finds nothing without `/proc` */
+/** The environment that gives a process the heap that V8 chooses in a control group of 512 MiB. */
+export const LIMITED_HEAP = { NODE_OPTIONS: "--max-old-space-size=256 --max-semi-space-size=1" };
+
+/**
+ * Watches a cluster's processes, over their restarts.
+ * @param enforce kills a process that has exceeded its limit. With `LIMITED_HEAP` that stands in for a control group, and needs no privilege
+ * @returns ends the watch; it finds nothing without `/proc`
+ */
 export function watchPeakMemory(
   cluster: Pick<LocalCluster, "nodes" | "submitters">,
+  { enforce = false } = {},
 ): () => readonly PeakMemory[] {
   const kinds = [
     { apps: cluster.nodes, limitMiB: limitOf("quorate-node@", "trustee-1") },
@@ -28,6 +36,7 @@ export function watchPeakMemory(
       for (const { name, pid } of apps.filter(({ running }) => running)) {
         const peakMiB = peakOf(pid);
         if (peakMiB > (peaks.get(name)?.peakMiB ?? 0)) peaks.set(name, { name, peakMiB, limitMiB });
+        if (enforce && pid !== null && peakMiB > limitMiB) process.kill(pid, "SIGKILL");
       }
   };
   const timer = setInterval(sample, SAMPLE_MS).unref();
