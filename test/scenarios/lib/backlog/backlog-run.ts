@@ -110,7 +110,7 @@ export class BacklogRun {
       const last = await readQuantity(places.rpcUrl, "eth_blockNumber", []);
       for (; next <= last; next++) {
         const contract = { ...places.contract, blockNumber: next };
-        events.push(...(await readLogs({ ...places, contract }, next)));
+        events.push(...(await readLogs({ rpcUrl: places.rpcUrl, contract }, next)));
       }
       return events.filter(({ topic }) => topic === RECORDED).length;
     };
