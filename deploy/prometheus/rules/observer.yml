@@ -37,3 +37,39 @@ groups:
           summary: "The observer {{ $labels.instance }} has met two hashes for one event"
           description: "Its endpoints are wrong, or the cluster has decided a false value. Compare the event's log at other endpoints now."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ObserverConflict"
+      - alert: PaymentRefuted
+        expr: observer_watch_refuted > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source refutes a payment or hold of the guard, says {{ $labels.instance }}"
+          description: "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PaymentRefuted"
+      - alert: GuardPaused
+        expr: observer_watch_guard_paused == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The guard that {{ $labels.instance }} watches is paused"
+          description: "No deposit is paid until its owner resumes. Find out who paused it, and why, with quorate guard status."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardPaused"
+      - alert: WatchLagging
+        expr: |
+          label_replace(observer_watch_lag_seconds > 120, "cause", "behind", "", "")
+            or label_replace(observer_watch_oldest_unverified_seconds > 900, "cause", "unverified", "", "")
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The watch of {{ $labels.instance }} lags: {{ $labels.cause }}"
+          description: "It would notice a theft late, and it pauses the guard for a hold that is unverified at half of its delay. Read the failing checks at the observer's /ready."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchLagging"
+      - alert: WatchCannotPause
+        expr: observer_watch_can_pause == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The watch of {{ $labels.instance }} could not pause the guard"
+          description: "Its guardian is not armed, lacks money or can't sign. Read the checks watch guardian and watch pause at the observer's /ready."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchCannotPause"

@@ -36,3 +36,24 @@ tests:
       - { expr: 'ALERTS{alertname="ObserverLagging"}', eval_time: 12m, exp_samples: [] }
       - { expr: 'ALERTS{alertname="ObserverEndpointFaulty"}', eval_time: 12m, exp_samples: [] }
       - { expr: 'ALERTS{alertname="ObserverConflict"}', eval_time: 12m, exp_samples: [] }
+  - name: 'a watch fires for each cause, and is quiet while another trustee sees finality first'
+    interval: 15s
+    input_series:
+      - { series: 'observer_watch_refuted{instance="a"}', values: '2x60' }
+      - { series: 'observer_watch_guard_paused{instance="a"}', values: '1x60' }
+      - { series: 'observer_watch_lag_seconds{instance="a"}', values: '0+15x60' }
+      - { series: 'observer_watch_oldest_unverified_seconds{instance="a"}', values: '600+15x60' }
+      - { series: 'observer_watch_can_pause{instance="a"}', values: '0x60' }
+      - { series: 'observer_watch_refuted{instance="b"}', values: '0x60' }
+      - { series: 'observer_watch_guard_paused{instance="b"}', values: '0x60' }
+      - { series: 'observer_watch_lag_seconds{instance="b"}', values: '2x60' }
+      - { series: 'observer_watch_oldest_unverified_seconds{instance="b"}', values: '400x60' }
+      - { series: 'observer_watch_can_pause{instance="b"}', values: '1x40 0x8 1x12' }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="PaymentRefuted", instance="a"}', value: 1 }
+          - { labels: '{alertname="GuardPaused", instance="a"}', value: 1 }
+          - { labels: '{alertname="WatchLagging", instance="a"}', value: 2 }
+          - { labels: '{alertname="WatchCannotPause", instance="a"}', value: 1 }

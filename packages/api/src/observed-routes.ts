@@ -48,4 +48,10 @@ export const consumerLook = z.object({
     .object({ recorder: address, clusterId: text, sourceChainId: text, source: address })
     .nullable()
     .describe("Null unless the contract has all four views of QuorateLogConsumer."),
+  guard: z
+    .object({ firstSourceBlock: text.regex(/^\d+$/), sourceEvent: text })
+    .optional()
+    .describe(
+      "Only for a QuorateGuard. No earlier log than its first source block may get a vote.",
+    ),
 });

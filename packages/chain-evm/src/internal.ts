@@ -30,7 +30,13 @@ export {
   guardErrorOf,
   NATIVE_ASSET,
 } from "./guard/guard-calls.ts";
-export { type GuardEvent, type PaymentEvent, readGuardEvents } from "./guard/guard-events.ts";
+export {
+  type GuardEvent,
+  PAYMENT_TOPICS,
+  type PaymentEvent,
+  readGuardEvents,
+  readPayment,
+} from "./guard/guard-events.ts";
 export {
   type GuardBlock,
   type GuardOrigin,

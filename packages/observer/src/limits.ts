@@ -43,3 +43,25 @@ export const OBSERVER_LIMITS = {
   /** Longest pause after failures, in ms: half of the default deadline. */
   retryMsMax: 15_000,
 } as const;
+
+/** The same for the watch. */
+export const WATCH_LIMITS = {
+  /** Claims of each queue in one round. An endpoint gets at most three requests at a time for each. */
+  claimsAtOnce: 16,
+  /** Longest pause between two looks at a claim, in ms. A theft may last that much longer. */
+  lookMsMax: 30_000,
+  /** A claim that has been void for so many ms is forgotten. Ethereum is final within a quarter of that. */
+  voidKeptMs: 3_600_000,
+  /** How often the guard's views and the guardian's means are read while no claim needs them, in ms. */
+  idleLookMs: 30_000,
+  /** The destination's blocks are read again after so many ms: an index may lag behind the newest block. */
+  recheckMs: 30_000,
+  /** Places that a reorg can lead back to. After a deeper one the chain is read from its start. */
+  marksMax: 1_024,
+  /** An unmined pause is replaced by a dearer one after so many ms, which is a block of Ethereum. */
+  bumpAfterMs: 12_000,
+  /** After so many ms of waiting for a pause's block, the watch makes sure that it is still needed. */
+  pauseWaitMs: 15_000,
+  /** Twice the gas of a pause. */
+  pauseGas: 100_000,
+} as const;

@@ -35,7 +35,10 @@ export class Observer {
     this.#pollMs = source.pollMs;
     this.#agenda = agenda;
     const sink = new Intake({ ...connections, state, agenda });
-    this.#scanner = new Scanner(source, { ...connections, state: state.scan, sink });
+    this.#scanner = new Scanner(
+      { ...source, startBlock: state.startBlock },
+      { ...connections, state: state.scan, sink },
+    );
     this.#voter = new Voter({ ...connections, state, agenda });
     const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;
     observerGauges(metrics, {

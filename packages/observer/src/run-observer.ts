@@ -8,6 +8,8 @@ import { createMetrics, systemClock } from "@quorate/telemetry";
 import { messageOf, ObserverError } from "./errors.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
 import { RouteRunner } from "./routes/route-runner.ts";
+import type { Runner } from "./routes/runner.ts";
+import { WatchRunner } from "./watch/watch-runner.ts";
 
 export interface RunOptions {
   /** The first block to read, whatever the cursor says. Not below `source.startBlock`. */
@@ -32,19 +34,23 @@ export async function runObserver(settings: ObserverSettings, options: RunOption
 }
 
 /**
- * Observes several routes in one process. A route that fails is named in `/ready`, and starts again
- * later. Only when all have failed does it reject.
+ * Observes several routes in one process. A route or a watch that fails is named in `/ready`, and
+ * starts again later. Only when all have failed does it reject.
  */
 export async function runRoutes(routes: Routes, options: RoutesOptions): Promise<void> {
   const { logger, clock = systemClock() } = options;
   refuseTwins(routes);
   const metrics = new RouteMetrics(createMetrics());
-  const runners = routes.map((route) => {
-    const { name } = route;
+  const runners = routes.flatMap((route): Runner[] => {
+    const { name, settings } = route;
     const own = name === null ? logger : logger.child({ route: name });
     const fromBlock = (options.route ?? name) === name ? options.fromBlock : undefined;
     if (fromBlock !== undefined) refuseExcludedBlock(route, fromBlock);
-    return new RouteRunner(route, { clock, logger: own, metrics: metrics.of(name) }, fromBlock);
+    const environment = { clock, logger: own, metrics: metrics.of(name) };
+    const voting = new RouteRunner(route, environment, fromBlock);
+    const { watch } = settings;
+    if (watch === undefined) return [voting];
+    return [voting, new WatchRunner(name, { ...settings, watch }, environment)];
   });
   const server = createOpsServer({
     ...routes[0].settings.api,
@@ -55,7 +61,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     problems: () => [],
     tokens: () => [],
   });
-  const keepRunning = async (runner: RouteRunner, signal: AbortSignal): Promise<void> => {
+  const keepRunning = async (runner: Runner, signal: AbortSignal): Promise<void> => {
     for (; ; runner.open()) {
       await runner.run(signal);
       signal.throwIfAborted();
@@ -91,10 +97,12 @@ function refuseExcludedBlock({ name, settings }: RouteSettings, fromBlock: numbe
   );
 }
 
-function throwIfAllFailed(runners: readonly RouteRunner[]): void {
+function throwIfAllFailed(runners: readonly Runner[]): void {
   if (runners.some(({ fault }) => fault === null)) return;
   if (runners.length === 1) throw runners[0]?.fault;
-  const faults = runners.map(({ name, fault }) => `\n  ${name}: ${messageOf(fault)}`);
+  const faults = runners.map(
+    ({ name, fault }) => `\n  ${name ?? "the route"}: ${messageOf(fault)}`,
+  );
   throw new ObserverError(`all routes have stopped:${faults.join("")}`);
 }
 

@@ -52,6 +52,7 @@ const EVENT_COLUMNS =
 const IS_VERIFIED =
   "EXISTS (SELECT 1 FROM verified WHERE transaction_hash = event.transaction_hash)";
 const START_BLOCK = "source.startBlock";
+const firstBlockNameOf = (consumer: string): string => `firstSourceBlock of ${consumer}`;
 
 /** Gives an error of SQLite the file's name and the remedy. A damaged page shows only when it is read. */
 export function explainStateError(path: string, error: unknown): unknown {
@@ -91,7 +92,7 @@ export class ObserverState {
   readonly scan: ScanState;
   readonly #path: string;
   readonly #database: DatabaseSync;
-  readonly #startBlock: number;
+  #startBlock: number;
 
   /** @param startBlock the first block to read, if the file is new. See `followStartBlock` */
   constructor(path: string, startBlock: number) {
@@ -108,7 +109,7 @@ export class ObserverState {
     const select = this.#database.prepare("SELECT value FROM binding WHERE name = ?");
     const insert = this.#database.prepare("INSERT OR REPLACE INTO binding VALUES (?, ?)");
     // A mistake in the configuration may be corrected until the first block has been read.
-    const isUsed = this.#isUsed();
+    const isUsed = this.isUsed();
     for (const [name, value] of Object.entries(facts)) {
       const stored = select.get(name)?.["value"];
       if (stored === String(value)) continue;
@@ -121,22 +122,55 @@ export class ObserverState {
     }
   }
 
+  /** The first block whose logs may get votes. */
+  get startBlock(): number {
+    return this.#startBlock;
+  }
+
+  /** What `noteFirstSourceBlock` has stored. Null if nothing is known of this consumer. */
+  firstSourceBlockOf(consumer: string): number | null {
+    const stored = this.#bound(firstBlockNameOf(consumer));
+    return stored === null ? null : Number(stored);
+  }
+
+  /** Stores a guard's first block, or 0 for another consumer, for a start at which the node can't tell. */
+  noteFirstSourceBlock(consumer: string, block: number): void {
+    this.#rebind(firstBlockNameOf(consumer), block);
+  }
+
+  /**
+   * Follows a guard to the cluster that it reads now. That has recorded none of the events, so all
+   * are read again. A KEY that is paid stays spent. @returns whether the guard has moved
+   */
+  followMove({ id, recorder }: { readonly id: string; readonly recorder: string }): boolean {
+    const hasMoved =
+      (this.#bound("cluster") ?? id) !== id || (this.#bound("recorder") ?? recorder) !== recorder;
+    atomically(this.#database, () => {
+      this.#rebind("cluster", id);
+      this.#rebind("recorder", recorder);
+      if (!hasMoved) return;
+      this.#database.exec("DELETE FROM event; DELETE FROM superseded");
+      this.scan.moveTo(this.#startBlock);
+    });
+    return hasMoved;
+  }
+
   /**
    * Applies a changed `source.startBlock`. A lower one is read from. Before a higher one nothing gets
    * another vote, because an older consumer may have paid it. Call it after `bind`.
+   * @param firstSourceBlock a guard's. It takes the place of a lower setting
    */
-  followStartBlock(logger: Logger): void {
+  followStartBlock(logger: Logger, firstSourceBlock = 0): void {
     const database = this.#database;
-    const startBlock = this.#startBlock;
-    const row = database.prepare("SELECT value FROM binding WHERE name = ?").get(START_BLOCK);
-    const before = row === undefined ? null : Number(row["value"]);
+    const startBlock = Math.max(this.#startBlock, firstSourceBlock);
+    this.#startBlock = startBlock;
+    const stored = this.#bound(START_BLOCK);
+    const before = stored === null ? null : Number(stored);
     if (before === startBlock) return;
     // Release 0.2.0 did not store the setting. Until it has read a block, its cursor tells.
-    const isLowered = before === null ? !this.#isUsed() : startBlock < before;
+    const isLowered = before === null ? !this.isUsed() : startBlock < before;
     const dropped = atomically(database, () => {
-      database
-        .prepare("INSERT OR REPLACE INTO binding VALUES (?, ?)")
-        .run(START_BLOCK, String(startBlock));
+      this.#rebind(START_BLOCK, startBlock);
       if (isLowered && startBlock <= this.cursor().block) this.scan.moveTo(startBlock);
       this.scan.dropBefore(startBlock);
       return database.prepare("DELETE FROM event WHERE open = 1 AND block < ?").run(startBlock)
@@ -244,13 +278,23 @@ export class ObserverState {
       .run(transactionHash);
   }
 
+  /** Whether a block has been read with this file. */
+  isUsed(): boolean {
+    const hasEvents = this.#database.prepare("SELECT 1 FROM event LIMIT 1").get() !== undefined;
+    return hasEvents || this.cursor().hash !== null;
+  }
+
   close(): void {
     this.#database.close();
   }
 
-  #isUsed(): boolean {
-    const hasEvents = this.#database.prepare("SELECT 1 FROM event LIMIT 1").get() !== undefined;
-    return hasEvents || this.cursor().hash !== null;
+  #bound(name: string): string | null {
+    const row = this.#database.prepare("SELECT value FROM binding WHERE name = ?").get(name);
+    return row === undefined ? null : String(row["value"]);
+  }
+
+  #rebind(name: string, value: string | number): void {
+    this.#database.prepare("INSERT OR REPLACE INTO binding VALUES (?, ?)").run(name, String(value));
   }
 
   /** Release 0.2.0 took its events from `eth_getLogs`, so they are only leads. */

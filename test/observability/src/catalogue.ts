@@ -11,6 +11,7 @@ import {
 } from "@quorate/engine";
 import { createGossipMetrics } from "@quorate/network-libp2p";
 import { observerCounters, observerGauges } from "@quorate/observer";
+import { watchCounters, watchGauges } from "@quorate/observer/internal";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { etcdMetrics } from "@quorate/store-etcd";
 import { postgresMetrics } from "@quorate/store-postgres";
@@ -78,6 +79,8 @@ const SOURCES: readonly Source[] = [
   },
   { subject: "Source events", apps: ["observer"], declare: observerCounters },
   { subject: "Source events", apps: ["observer"], declare: observerGauges },
+  { subject: "The watch of a guard", apps: ["observer"], declare: watchCounters },
+  { subject: "The watch of a guard", apps: ["observer"], declare: watchGauges },
 ];
 
 /** Every metric that Quorate's own code declares, in the order of its code. */

@@ -6,11 +6,14 @@ import { readConsumer } from "./read-consumer.ts";
 
 const ADDRESS = `0x${"ab".repeat(20)}`;
 const VIEWS = { recorder: ADDRESS, clusterId: "test", sourceChainId: "1", source: ADDRESS };
+const GUARD = { firstSourceBlock: "7", sourceEvent: `0x${"cd".repeat(32)}` };
 const TYPES = {
   recorder: "address",
   clusterId: "string",
   sourceChainId: "uint256",
   source: "address",
+  firstSourceBlock: "uint64",
+  sourceEvent: "bytes32",
 };
 const error = (code, message) => ({ error: { code, message } });
 
@@ -24,6 +27,7 @@ const answering = (changed, answer) => (method, call) =>
   method === changed ? answer : consumer(VIEWS)(method, call);
 const ENDPOINTS = {
   right: consumer(VIEWS),
+  guard: consumer({ ...VIEWS, ...GUARD }),
   wrong: consumer({ ...VIEWS, clusterId: "other" }),
   partial: consumer({ recorder: ADDRESS }),
   fallback: answering("eth_call", { result: "0x" }),
@@ -35,6 +39,7 @@ const ENDPOINTS = {
 test.each([
   ["right", "views"],
   ["wrong right right", "views"],
+  ["guard", "views"],
   ["partial", "no views"],
   ["fallback", "no views"],
   ["empty", "no contract"],
@@ -53,5 +58,6 @@ test.each([
   expect(await readConsumer({ rpcUrls, chainId: 2 }, ADDRESS, { clock: realClock })).toEqual({
     found,
     views: found === "views" ? VIEWS : null,
+    guard: names === "guard" ? GUARD : undefined,
   });
 });

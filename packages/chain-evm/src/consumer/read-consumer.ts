@@ -15,6 +15,8 @@ export interface ConsumerViews {
 export interface ConsumerLook {
   readonly found: "views" | "no views" | "no contract" | "unknown";
   readonly views: ConsumerViews | null;
+  /** What a `QuorateGuard` has beyond those views. */
+  readonly guard?: { readonly firstSourceBlock: string; readonly sourceEvent: string };
 }
 
 export interface ConsumerChain {
@@ -27,6 +29,8 @@ const abi = parseAbi([
   "function clusterId() view returns (string)",
   "function sourceChainId() view returns (uint256)",
   "function source() view returns (address)",
+  "function firstSourceBlock() view returns (uint64)",
+  "function sourceEvent() view returns (bytes32)",
 ]);
 
 /** Three requests in turn end before a client of the node gives up, after 15 s. */
@@ -65,9 +69,8 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
     throw new Error("the endpoint serves another chain");
   if (readData(await call("eth_getCode", [address, "latest"]), "code") === "0x")
     return { found: "no contract", views: null };
-  const [recorder, clusterId, sourceChainId, source] = await Promise.all(
-    abi.map(({ name }) => readView(call, address, name)),
-  );
+  const [recorder, clusterId, sourceChainId, source, firstSourceBlock, sourceEvent] =
+    await Promise.all(abi.map(({ name }) => readView(call, address, name)));
   if (!recorder || !clusterId || !sourceChainId || !source)
     return { found: "no views", views: null };
   return {
@@ -78,6 +81,7 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
       sourceChainId,
       source: source.toLowerCase(),
     },
+    ...(firstSourceBlock && sourceEvent ? { guard: { firstSourceBlock, sourceEvent } } : {}),
   };
 }
 

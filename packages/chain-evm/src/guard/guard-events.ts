@@ -54,6 +54,25 @@ export function topicOf(kind: GuardEvent["kind"]): Hex {
   return encodeEventTopics({ abi: guardAbi, eventName: EVENT_NAMES[kind] })[0];
 }
 
+/** The first topics of the two events that name a source log. */
+export const PAYMENT_TOPICS: readonly Hex[] = [topicOf("paid"), topicOf("held")];
+
+/** What a log of the guard says of a source log. Null unless it is a well-formed payment or hold. */
+export function readPayment(log: {
+  readonly topics: readonly Hex[];
+  readonly data: Hex;
+}): Pick<PaymentEvent, "kind" | "key" | "transactionHash" | "ordinal" | "logHash"> | null {
+  try {
+    const topics = log.topics as [Hex, ...Hex[]];
+    const { eventName, args } = decodeEventLog({ abi: guardAbi, topics, data: log.data });
+    if (eventName !== "Paid" && eventName !== "Held") return null;
+    const { key, transactionHash, ordinal, logHash } = args;
+    return { kind: eventName === "Paid" ? "paid" : "held", key, transactionHash, ordinal, logHash };
+  } catch {
+    return null;
+  }
+}
+
 const hex = z
   .string()
   .regex(/^0x([0-9a-fA-F]{2})*$/)

@@ -24,8 +24,8 @@ export interface LogEndpointOptions {
   readonly chainId: number;
   /** The contract, in lower case. */
   readonly address: string;
-  /** The event's first topic. */
-  readonly topic: Hex;
+  /** The event's first topic, or those of several events. */
+  readonly topic: Hex | readonly Hex[];
   readonly finality: FinalityMode;
   /** The most blocks in one `eth_getLogs`. */
   readonly rangeBlocksMax: number;
@@ -81,7 +81,7 @@ export class LogEndpoint {
 
   /** The number of its newest final block. Negative on a chain that is too short to have one. */
   async finalBlock(options: AbortOptions): Promise<number> {
-    if (!this.#isVerified) await this.#verify(options);
+    await this.verify(options);
     const { finality } = this.#options;
     if (finality.kind === "confirmations")
       return Number((await this.block("latest", options)).number) - finality.blocks;
@@ -107,7 +107,7 @@ export class LogEndpoint {
 
   /** A block with its transactions, and what its bloom says of the event. */
   async header(block: number, options: AbortOptions): Promise<SourceHeader> {
-    if (!this.#isVerified) await this.#verify(options);
+    await this.verify(options);
     const tag = quantity(BigInt(block));
     const answer = await this.#call("eth_getBlockByNumber", [tag, false], options);
     if (answer === null) throw new RpcFailure("error", `it has no block ${block}`);
@@ -181,6 +181,28 @@ export class LogEndpoint {
     return receipt.logs;
   }
 
+  /** Passes if it serves the right chain, with the contract. After that it asks no more. */
+  async verify(options: AbortOptions): Promise<void> {
+    if (this.#isVerified) return;
+    const { chainId, address } = this.#options;
+    const found = readQuantity(await this.#call("eth_chainId", [], options), "chain id");
+    if (found !== BigInt(chainId))
+      throw new RpcFailure("error", `it serves chain ${found}, not ${chainId}`);
+    const code = readData(await this.#call("eth_getCode", [address, "latest"], options), "code");
+    if (code === "0x") throw new RpcFailure("error", `it has no contract at ${address}`);
+    this.#isVerified = true;
+  }
+
+  /** Any other request, such as for a view of the contract. */
+  async request(
+    method: string,
+    params: readonly unknown[],
+    options: AbortOptions,
+  ): Promise<unknown> {
+    await this.verify(options);
+    return await this.#call(method, params, options);
+  }
+
   /** One bad receipt must not spoil the others of its block. */
   #usableReceipt(answer: unknown): SourceReceipt | null {
     try {
@@ -189,16 +211,6 @@ export class LogEndpoint {
       if (error instanceof RpcFailure) return null;
       throw error;
     }
-  }
-
-  async #verify(options: AbortOptions): Promise<void> {
-    const { chainId, address } = this.#options;
-    const found = readQuantity(await this.#call("eth_chainId", [], options), "chain id");
-    if (found !== BigInt(chainId))
-      throw new RpcFailure("error", `it serves chain ${found}, not ${chainId}`);
-    const code = readData(await this.#call("eth_getCode", [address, "latest"], options), "code");
-    if (code === "0x") throw new RpcFailure("error", `it has no contract at ${address}`);
-    this.#isVerified = true;
   }
 
   /** One request. Null if the range was too wide, and has been narrowed. */

@@ -11,8 +11,8 @@ import { quantityOrNull, readBytes, readEvent, readQuantity } from "../rpc/rpc-s
 export interface EventFilter {
   /** The contract, in lower case. */
   readonly address: string;
-  /** The event's first topic. */
-  readonly topic: Hex;
+  /** The event's first topic, or those of several events. */
+  readonly topic: Hex | readonly Hex[];
 }
 
 /** What all clients report alike of a log. They differ in its `logIndex`. */
@@ -87,11 +87,12 @@ function bloomHas(value: unknown, { address, topic }: EventFilter): boolean | nu
   const hex = parseHex(value);
   if (hex?.length !== 2 + 2 * BLOOM_BYTES || /^0x0*$/.test(hex)) return null;
   const bloom = BigInt(hex);
-  return [readBytes(address, 20, "address"), topic].every((item) => {
+  const has = (item: Hex): boolean => {
     const hash = Buffer.from(keccakOfHex(item).slice(2), "hex");
     const bits = [0, 2, 4].map((at) => hash.readUInt16BE(at) % (8 * BLOOM_BYTES));
     return bits.every((bit) => ((bloom >> BigInt(bit)) & 1n) === 1n);
-  });
+  };
+  return has(readBytes(address, 20, "address")) && [topic].flat().some(has);
 }
 
 /**
@@ -161,10 +162,11 @@ export function listOf(value: unknown): readonly unknown[] {
 
 /** The event's entries in a list of logs. The others may have any shape. */
 function entriesOf(list: unknown, { address, topic }: EventFilter): readonly Fields[] {
+  const wanted: readonly (Hex | null)[] = [topic].flat();
   return listOf(list)
     .filter(isRecord)
     .filter((entry) => parseHex(entry["address"]) === address)
-    .filter(({ topics }) => Array.isArray(topics) && parseHex(topics[0]) === topic);
+    .filter(({ topics }) => Array.isArray(topics) && wanted.includes(parseHex(topics[0])));
 }
 
 function readLog(entry: Fields, block: number, transactionHash: Hex): IndexedLog {

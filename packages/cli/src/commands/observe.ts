@@ -51,6 +51,8 @@ For several events, add a list. Each route takes what it lacks from the settings
     { "name": "deposits", "stateFile": "observer.db" },
     { "name": "refunds", "source": { "event": "Refund(address indexed to, uint256 amount)" } }
   ]
+If the consumer is a guard, add the watch. It pauses the guard with the key in guardian.key:
+  "watch": { "rpcUrls": ["https://x.example", "https://y.example", "https://z.example"], "startBlock": 38000000 }
 docs/build/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash,
 or if a route does not fit the cluster or its consumer.`,
   run: async ({ config, set, isDry, fromBlock, route }, out) => {
@@ -122,7 +124,7 @@ async function printDryRuns(
 /** @returns false if the route is suspect, or the cluster has decided another hash */
 async function printDryRun(
   route: RouteSettings,
-  { fromBlock = route.settings.source.startBlock, logger, signal }: RunOptions,
+  { fromBlock: given, logger, signal }: RunOptions,
   out: Output,
 ): Promise<boolean> {
   const connections = composeConnections(route.settings, {
@@ -132,6 +134,8 @@ async function printDryRun(
   });
   const verdict = await verifyRoute(route, connections.node, signal);
   if (verdict.kind === "wrong") throw new CliError(verdict.detail);
+  const fromBlock =
+    given ?? Math.max(route.settings.source.startBlock, verdict.firstSourceBlock ?? 0);
   const named = route.name === null ? {} : { route: route.name };
   const counts = new Map<Finding["standing"], number>();
   let notedMs = performance.now();

@@ -8,7 +8,7 @@ import { type ObservedRoute, RouteBoard } from "./route-board.ts";
 const { routes } = NODE_API;
 
 const TELL_MS = 10_000;
-/** Reading a consumer costs six requests to each endpoint. So at most `max` are read, and cached, in each `freshMs`. */
+/** Reading a consumer costs eight requests to each endpoint. So at most `max` are read, and cached, in each `freshMs`. */
 const LOOKS = { freshMs: 5_000, max: 32 } as const;
 
 export interface ObserverDeskDependencies {

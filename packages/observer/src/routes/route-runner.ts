@@ -1,19 +1,25 @@
 import { ApiError, type Check, type NodeClient } from "@quorate/api";
 import { roleOfToken } from "@quorate/http";
-import { runTasks, type Task } from "@quorate/runtime/internal";
+import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
 import { type Connections, composeConnections, type Environment } from "../compose.ts";
 import { messageOf, ObserverError } from "../errors.ts";
 import { observerGauges } from "../metrics.ts";
 import { Observer } from "../observer.ts";
 import { explainStateError, ObserverState } from "../state.ts";
+import { readStatus } from "../voting/standing.ts";
 import { deadlineProblem, knownSpreadMs } from "./finality-spread.ts";
-import { type RouteVerdict, verifyRoute } from "./verify-route.ts";
+import type { Runner } from "./runner.ts";
+import { type RouteVerdict, skippedBlocksProblem, verifyRoute } from "./verify-route.ts";
 
 type RouteReport = Parameters<NodeClient["reportRoutes"]>[0][number];
 
 /** How often the node hears of the cursor, and an open verification is repeated, in ms. */
 const TEND_MS = 10_000;
+/** A guard may move, so its verification is repeated, after so many of those turns. */
+const GUARD_TURNS = 6;
+/** How often the node is asked again while the first block is not known, in ms. */
+const ASK_MS = 1_000;
 
 /**
  * Runs one route, with a state file, endpoints and checks of its own.
@@ -21,7 +27,7 @@ const TEND_MS = 10_000;
  *     closed ─ open ─► open ─ run ─► verified as far as possible ─► observing
  *        ▲              any fault that is no outage, or the signal ─────┘
  */
-export class RouteRunner {
+export class RouteRunner implements Runner {
   readonly name: string | null;
   readonly #route: RouteSettings;
   readonly #environment: Environment;
@@ -66,7 +72,7 @@ export class RouteRunner {
         "destination.chainId": route.destinationChainId,
         "destination.consumer": route.consumer,
       });
-      state.followStartBlock(connections.logger);
+      state.followStartBlock(connections.logger, state.firstSourceBlockOf(route.consumer) ?? 0);
     } catch (error) {
       this.#fail(error);
     }
@@ -77,13 +83,8 @@ export class RouteRunner {
     if (this.#open === null) return;
     const { connections, state } = this.#open;
     try {
-      const verdict = await this.#verify(connections, null, signal);
-      this.#applyFromBlock(state);
-      const { logger, route, topic } = connections;
-      logger.info("observing", { ...route, topic, fromBlock: state.cursor().block + 1 });
-      const observer = new Observer(this.#route.settings, state, connections);
-      const tending: Task = (until) => this.#tend(connections, state, verdict, until.signal);
-      await runTasks({ ...observer.tasks(), tending }, logger, { signal });
+      let verdict = await this.#awaitFirstBlock(connections, state, signal);
+      while (!signal.aborted) verdict = await this.#observe(connections, state, verdict, signal);
     } catch (error) {
       if (!signal.aborted) this.#fail(error);
     }
@@ -117,11 +118,80 @@ export class RouteRunner {
   #applyFromBlock(state: ObserverState): void {
     const fromBlock = this.#fromBlock;
     if (fromBlock === undefined) return;
+    if (fromBlock < state.startBlock)
+      throw new ObserverError(
+        `--from-block ${fromBlock} is below the guard's firstSourceBlock ${state.startBlock}, and an earlier consumer may have paid those deposits`,
+      );
     const next = state.cursor().block + 1;
     if (fromBlock > next)
       this.#environment.logger.warn("--from-block skips blocks", { from: next, to: fromBlock - 1 });
     state.restartAt(fromBlock);
     this.#fromBlock = undefined;
+  }
+
+  /**
+   * A vote can't be taken back, so a new route waits while an outage hides whether its consumer is a
+   * guard. A route with a watch is known to have one, and waits until that is read.
+   * @throws ObserverError if the route is wrong
+   */
+  async #awaitFirstBlock(
+    connections: Connections,
+    state: ObserverState,
+    signal: AbortSignal,
+  ): Promise<RouteVerdict> {
+    const { route, node, health, clock } = connections;
+    for (let before: RouteVerdict | null = null; ; await clock.sleep(ASK_MS, { signal })) {
+      const verdict = await this.#verify(connections, before, signal);
+      const isKnown =
+        verdict.firstSourceBlock !== undefined || state.firstSourceBlockOf(route.consumer) !== null;
+      const hasWatch = this.#route.settings.watch !== undefined;
+      const mustWait = hasWatch || (verdict.isOutage === true && !state.isUsed());
+      if (isKnown || !mustWait) return verdict;
+      // A token or a cluster that can never work ends the route here too.
+      await unlessRefused(readStatus(node, signal));
+      health.report(
+        "node",
+        `no log gets a vote until the consumer is read once: ${verdict.detail}`,
+      );
+      before = verdict;
+    }
+  }
+
+  /** Observes until the signal aborts, or the consumer turns out to be a guard. @returns the last verdict */
+  async #observe(
+    connections: Connections,
+    state: ObserverState,
+    first: RouteVerdict,
+    signal: AbortSignal,
+  ): Promise<RouteVerdict> {
+    const { logger, route, topic } = connections;
+    this.#followConsumer(connections, state, first);
+    this.#applyFromBlock(state);
+    logger.info("observing", { ...route, topic, fromBlock: state.cursor().block + 1 });
+    const observer = new Observer(this.#route.settings, state, connections);
+    const outdated = new AbortController();
+    let last = first;
+    const tending: Task = async (until) => {
+      last = await this.#tend(connections, state, first, until.signal);
+      outdated.abort();
+      await untilAborted(until);
+    };
+    const either = AbortSignal.any([signal, outdated.signal]);
+    await runTasks({ ...observer.tasks(), tending }, logger, { signal: either });
+    return last;
+  }
+
+  #followConsumer(
+    { route, logger }: Connections,
+    state: ObserverState,
+    { firstSourceBlock, cluster }: RouteVerdict,
+  ): void {
+    if (firstSourceBlock === undefined) return;
+    state.noteFirstSourceBlock(route.consumer, firstSourceBlock ?? 0);
+    if (firstSourceBlock === null || cluster === undefined) return;
+    state.followStartBlock(logger, firstSourceBlock);
+    if (state.followMove(cluster))
+      logger.warn("the guard has moved, so every log gets a new vote", cluster);
   }
 
   /** @throws ObserverError if the route is wrong */
@@ -130,26 +200,31 @@ export class RouteRunner {
     before: RouteVerdict | null,
     signal: AbortSignal,
   ): Promise<RouteVerdict> {
-    if (before?.kind === "verified" || before?.kind === "unverifiable") return before;
     const verdict = await verifyRoute(this.#route, node, signal);
     const { kind, detail } = verdict;
     if (kind === "wrong") throw new ObserverError(detail);
-    health.report("route", kind === "suspect" ? detail : null);
+    if (before?.kind === "verified") return before;
+    const { startBlock } = this.#route.settings.source;
+    health.report("route", kind === "suspect" ? detail : skippedBlocksProblem(startBlock, verdict));
     if (kind !== "suspect" && kind !== before?.kind)
       logger.info("the route is compared with its consumer", { verdict: kind, detail });
     return verdict;
   }
 
-  /** What goes on beside the observing. A node that is away, or of 0.2.0, holds none of that up. */
+  /**
+   * What goes on beside the observing. A node that is away, or of 0.2.0, holds none of that up.
+   * @returns a verdict that first shows the consumer to be a guard
+   */
   async #tend(
     connections: Connections,
     state: ObserverState,
     first: RouteVerdict,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<RouteVerdict> {
     const { clock, node, health, source } = connections;
     const knownMs = await knownSpreadMs(this.#route.settings.source, clock, signal);
-    for (let verdict = first; ; verdict = await this.#verify(connections, verdict, signal)) {
+    let verdict = first;
+    for (let turn = 1; ; turn++) {
       const spreadMs = Math.max(knownMs, source.spread.spreadMs);
       await unlessRefused(node.reportRoutes([this.#reportOf(connections, state)], { signal }));
       const status = await unlessRefused(node.status({ signal }));
@@ -157,6 +232,12 @@ export class RouteRunner {
         health.report("deadline", deadlineProblem(status.rules.deadlineMs, spreadMs));
       await clock.sleep(TEND_MS, { signal });
       this.#fault = null;
+      if (verdict.firstSourceBlock === undefined) {
+        verdict = await this.#verify(connections, verdict, signal);
+        if (typeof verdict.firstSourceBlock === "number") return verdict;
+        this.#followConsumer(connections, state, verdict);
+      } else if (verdict.firstSourceBlock !== null && turn % GUARD_TURNS === 0)
+        await this.#verify(connections, verdict, signal);
     }
   }
 

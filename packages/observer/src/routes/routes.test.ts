@@ -1,6 +1,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
+import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { observerSchema } from "@quorate/settings";
 import { loopbackServer, memoryLogger, realClock, SimClock, scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -9,6 +10,7 @@ import { runRoutes } from "../run-observer.ts";
 import { Scanner } from "../source/scanner.ts";
 import { ScriptedNode } from "../testing/scripted-node.ts";
 import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "../testing/scripted-source.ts";
+import { ROUTE } from "../testing/stage.ts";
 import { Voter } from "../voting/voter.ts";
 import { deadlineProblem, FinalitySpread } from "./finality-spread.ts";
 import { verifyRoute } from "./verify-route.ts";
@@ -19,14 +21,19 @@ const CONSUMER = "0x5FbDB2315678afecb367f032d93F642f64180aa3";
 const MISTYPED = CONSUMER.replace(/3$/, "4");
 const VIEWS = { recorder: RECORDER, clusterId: "test", sourceChainId: "1", source: VAULT };
 const RIGHT = { chainId: 2, found: "views", views: VIEWS };
+const guardFrom = (block, views = {}) => ({
+  ...RIGHT,
+  views: { ...VIEWS, ...views },
+  guard: { firstSourceBlock: String(block), sourceEvent: TOPIC },
+});
 const without = (found) => ({ chainId: 2, found, views: null });
 const WAIT = { timeout: 20_000 };
 
 /** A source with one deposit, and a node that shows `look` for each consumer. With null it is of 0.2.0. */
-async function setUp(look) {
-  const source = await new ScriptedEndpoint({ final: 100, fork: 0, logs: [rawLog(5, 1)] }).start();
+async function setUp(look, logs = [rawLog(5, 1)]) {
+  const source = await new ScriptedEndpoint({ final: 100, fork: 0, logs }).start();
   const node = await new ScriptedNode().start();
-  const world = { look, reports: [], votes: node.votes, logger: memoryLogger() };
+  const world = { look, node, status: {}, reports: [], votes: node.votes, logger: memoryLogger() };
   const answer = async ({ url, method }, body) => {
     if (world.look !== null && url.startsWith("/v1/consumers/")) return [200, world.look];
     if (world.look !== null && url === "/v1/routes") {
@@ -34,7 +41,7 @@ async function setUp(look) {
       return [200, {}];
     }
     const passed = await fetch(node.url + url, { method, ...(body === "" ? {} : { body }) });
-    const more = url === "/v1/status" ? { contractAddress: RECORDER } : {};
+    const more = url === "/v1/status" ? { contractAddress: RECORDER, ...world.status } : {};
     return [passed.status, { ...(await passed.json()), ...more }];
   };
   const { url } = await loopbackServer((request, response) => {
@@ -91,6 +98,13 @@ describe("a route's verification", () => {
     [CONSUMER, differing({ clusterId: "old" }), /^wrong .*its clusterId is old/],
     [CONSUMER, differing({ sourceChainId: "5" }), /^wrong .*source.chainId is 1/],
     [CONSUMER, differing({ source: OTHER }), /^wrong .*source.address is 0xaa/],
+    [CONSUMER, guardFrom(7), /^verified .*from block 7 on/],
+    [CONSUMER, guardFrom(7, { clusterId: "new" }), /^wrong .*If the guard has moved/],
+    [
+      CONSUMER,
+      { ...RIGHT, guard: { firstSourceBlock: "0", sourceEvent: "0x1" } },
+      /^wrong .*topic/,
+    ],
     [CONSUMER, without("no contract"), /^suspect .*no contract/],
     [CONSUMER, without("no views"), /^unverifiable/],
     [CONSUMER, without("unknown"), /^unknown/],
@@ -113,7 +127,7 @@ describe("a route's verification", () => {
     expect(votes).toEqual([]);
   });
 
-  test.each([null, without("no views"), without("no contract"), without("unknown")])(
+  test.each([null, without("no views"), without("no contract")])(
     "stops no observer with %j",
     async (look) => {
       const { route, run, votes } = await setUp(look);
@@ -123,11 +137,105 @@ describe("a route's verification", () => {
   );
 
   test("is repeated until the node can tell", async () => {
-    const world = await setUp(without("unknown"));
+    const world = await setUp(null);
     const ended = world.run([world.route(null)]);
     await expect.poll(() => world.votes.length, WAIT).toBe(1);
     world.look = differing({ clusterId: "old" });
     await expect(ended).rejects.toThrow("its clusterId is old");
+  });
+});
+
+describe("a guard's route", () => {
+  const [EARLY, LATE] = [rawLog(5, 1), rawLog(9, 2)];
+  const idOf = (log) =>
+    attemptIdOf(logKeyOf({ ...ROUTE, consumer: CONSUMER }, { ...log, ordinal: 0 }), 1);
+  const votedIds = ({ votes }) => votes.map(({ txId }) => txId);
+  /** Runs the route until the condition holds. */
+  async function runUntil(world, route, condition) {
+    const stop = new AbortController();
+    const ended = world.run([route], { signal: stop.signal });
+    await expect
+      .poll(condition, WAIT)
+      .toBe(true)
+      .finally(() => stop.abort());
+    await ended;
+  }
+
+  test("gets no vote before firstSourceBlock, nor any until that is known", async () => {
+    const world = await setUp(without("unknown"), [EARLY, LATE]);
+    void world.run([world.route(null)]);
+    await expect.poll(world.failing, WAIT).toContainEqual(expect.stringMatching(/^node: no log/));
+    world.look = guardFrom(6);
+    await expect.poll(() => votedIds(world), WAIT).toEqual([idOf(LATE)]);
+  });
+
+  test("remembers firstSourceBlock for a start in an outage", async () => {
+    const world = await setUp(guardFrom(6), [EARLY, LATE]);
+    const route = world.route(null);
+    await runUntil(world, route, () => world.votes.length > 0);
+    world.votes.length = 0;
+    world.look = without("unknown");
+    await runUntil(world, route, () => world.votes.length > 0);
+    expect(votedIds(world)).toEqual([idOf(LATE)]);
+  });
+
+  test("is not awaited by a file that was used with a node of 0.2.0", async () => {
+    const world = await setUp(null);
+    const route = world.route(null);
+    await runUntil(world, route, () => world.votes.length > 0);
+    world.votes.length = 0;
+    world.look = without("unknown");
+    await runUntil(world, route, () => world.votes.length > 0);
+  });
+
+  test("drops earlier events when the consumer turns out to be a guard", async () => {
+    const world = await setUp(without("no contract"), [EARLY, LATE]);
+    void world.run([world.route(null)]);
+    await expect.poll(() => world.votes.length, WAIT).toBe(2);
+    world.look = guardFrom(6);
+    await expect.poll(() => world.get("/metrics"), WAIT).toMatch(/^observer_open_events 1$/m);
+  });
+
+  test("refuses an earlier --from-block", async () => {
+    const { route, run } = await setUp(guardFrom(6));
+    await expect(run([route(null)], { fromBlock: 5 })).rejects.toThrow("firstSourceBlock 6");
+  });
+
+  test.each([
+    [{ clusterId: "new" }, { clusterId: "new" }],
+    [{ recorder: OTHER }, { contractAddress: OTHER }],
+  ])("votes on finished events again after a move to %j", async (views, status) => {
+    const world = await setUp(guardFrom(6), [EARLY, LATE]);
+    const route = world.route(null);
+    const value = logHashOf({ ...ROUTE, consumer: CONSUMER }, { ...LATE, ordinal: 0 });
+    const confirmed = { status: "CONFIRMED", final: true, value: String(BigInt(value)) };
+    world.node.views.set(idOf(LATE), confirmed);
+    await runUntil(world, route, () =>
+      world.logger.records.some(({ message }) => message === "an event is confirmed"),
+    );
+    world.node.views.clear();
+    Object.assign(world, { look: guardFrom(6, views), status });
+    await runUntil(world, route, () => world.votes.length > 0);
+    expect(votedIds(world)).toEqual([idOf(LATE)]);
+  });
+
+  test("stops when the guard moves away, and its watch keeps the process", async () => {
+    const world = await setUp(guardFrom(0));
+    const route = world.route(null);
+    const keyFile = scratchFile("guardian.key");
+    writeFileSync(keyFile, "11".repeat(32), { mode: 0o600 });
+    const { rpcUrls } = route.settings.source;
+    route.settings.watch = observerSchema.shape.watch.parse({ rpcUrls, startBlock: 0, keyFile });
+    void world.run([route]);
+    await expect.poll(() => world.votes.length, WAIT).toBe(1);
+    world.look = guardFrom(0, { clusterId: "new" });
+    await expect
+      .poll(world.failing, WAIT)
+      .toEqual([
+        expect.stringMatching(/^route: stopped: .*has moved/),
+        expect.stringMatching(/^watch guard: .*serves chain 1, not 2/),
+        expect.stringMatching(/^watch destination endpoint 1/),
+      ]);
   });
 });
 

@@ -1,5 +1,6 @@
 import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
 import { passesChecksum } from "@quorate/chain-evm/internal";
+import { eventTopicOf } from "@quorate/chain-evm/source";
 import type { RouteSettings } from "@quorate/settings/internal";
 
 /**
@@ -12,6 +13,12 @@ import type { RouteSettings } from "@quorate/settings/internal";
 export interface RouteVerdict {
   readonly kind: "verified" | "unverifiable" | "unknown" | "suspect" | "wrong";
   readonly detail: string;
+  /** Null for a consumer that is known to be no guard. Missing while that is not known. */
+  readonly firstSourceBlock?: number | null;
+  /** The cluster that the consumer reads, if the route is verified. */
+  readonly cluster?: { readonly id: string; readonly recorder: string };
+  /** The node could not ask the chain, or did not answer. */
+  readonly isOutage?: boolean;
 }
 
 type ConsumerLook = Awaited<ReturnType<NodeClient["consumer"]>>;
@@ -28,8 +35,9 @@ export async function verifyRoute(
     return judge(route, status, await node.consumer(consumer, { signal }));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    const why = error.httpStatus === 404 ? "that needs a node of 0.3.0 or later" : error.message;
-    return unlessMistyped(route, "unknown", why);
+    if (error.httpStatus === 404)
+      return unlessMistyped(route, "unknown", "that needs a node of 0.3.0 or later");
+    return { ...unlessMistyped(route, "unknown", error.message), isOutage: true };
   }
 }
 
@@ -47,22 +55,47 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
       ? { kind: "suspect", detail: `${detail}. Correct the address, or deploy the consumer` }
       : { kind: "wrong", detail: `${detail}, and its checksum is wrong. Copy the address again` };
   }
-  if (look.found === "no views")
-    return unlessMistyped(route, "unverifiable", "it lacks the views of QuorateLogConsumer");
-  if (look.views === null)
-    return unlessMistyped(route, "unknown", "the node's chain endpoints give no agreed answer");
+  if (look.found === "no views") {
+    const why = "it lacks the views of QuorateLogConsumer";
+    return { ...unlessMistyped(route, "unverifiable", why), firstSourceBlock: null };
+  }
+  if (look.views === null) {
+    const why = "the node's chain endpoints give no agreed answer";
+    return { ...unlessMistyped(route, "unknown", why), isOutage: true };
+  }
+  const topic = eventTopicOf(source.event);
+  const event = topic.ok ? topic.value : source.event;
   const differences = [
     ["recorder", look.views.recorder, "the cluster's", status.contractAddress?.toLowerCase()],
     ["clusterId", look.views.clusterId, "the cluster's", status.clusterId],
     ["sourceChainId", look.views.sourceChainId, "source.chainId", String(source.chainId)],
     ["source", look.views.source, "source.address", source.address],
+    ["sourceEvent", look.guard?.sourceEvent ?? event, "the topic of source.event", event],
   ]
     .filter(([, found, , expected]) => found !== expected)
     .map(([view, found, what, expected]) => `its ${view} is ${found}, but ${what} is ${expected}`);
-  if (differences.length === 0)
-    return { kind: "verified", detail: `${consumer} reads this cluster and this source` };
-  const detail = `destination.consumer ${consumer} would refuse these results: ${differences.join("; ")}`;
+  if (differences.length === 0) {
+    const firstSourceBlock = look.guard ? Number(look.guard.firstSourceBlock) : null;
+    const from = firstSourceBlock === null ? "" : `, from block ${firstSourceBlock} on`;
+    const detail = `${consumer} reads this cluster and this source${from}`;
+    const cluster = { id: status.clusterId, recorder: look.views.recorder };
+    return { kind: "verified", detail, firstSourceBlock, cluster };
+  }
+  const hasMoved = look.guard !== undefined && look.views.clusterId !== status.clusterId;
+  const advice = hasMoved
+    ? ". If the guard has moved, point node at a node of its new cluster"
+    : "";
+  const detail = `destination.consumer ${consumer} would refuse these results: ${differences.join("; ")}${advice}`;
   return { kind: "wrong", detail };
+}
+
+/** Null unless `source.startBlock` skips blocks whose logs a guard would pay. */
+export function skippedBlocksProblem(
+  startBlock: number,
+  { firstSourceBlock }: RouteVerdict,
+): string | null {
+  if (startBlock <= (firstSourceBlock ?? Infinity)) return null;
+  return `source.startBlock is ${startBlock}, and the guard pays from block ${firstSourceBlock} on. Lower it, unless this cluster has recorded all earlier deposits or they are paid`;
 }
 
 /** When the consumer can't confirm the addresses, only their checksums can be checked. */

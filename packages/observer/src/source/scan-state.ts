@@ -151,6 +151,12 @@ export class ScanState {
     this.#run("DELETE FROM lead WHERE block = ? AND transaction_hash = ?", block, transactionHash);
   }
 
+  /** The blocks of a transaction's open leads. */
+  blocksOfLeads(transactionHash: Hex): readonly number[] {
+    const select = this.#database.prepare("SELECT block FROM lead WHERE transaction_hash = ?");
+    return select.all(transactionHash).map(({ block }) => Number(block));
+  }
+
   /** How many leads are in doubt, and the first of them. */
   doubts(): { readonly count: number; readonly first: OpenLead | undefined } {
     const [first] = this.#leads("WHERE failures > 0 ORDER BY block LIMIT 1");
@@ -176,6 +182,11 @@ export class ScanState {
       "SELECT first, last, problem FROM unaudited WHERE problem IS NOT NULL ORDER BY last DESC LIMIT 1",
     );
     return { blocks: this.#figure("SELECT sum(last - first + 1) FROM unaudited") ?? 0, failed };
+  }
+
+  /** How many blocks await their first audit. */
+  untriedBlocks(): number {
+    return this.#figure("SELECT sum(last - first + 1) FROM unaudited WHERE problem IS NULL") ?? 0;
   }
 
   /** Takes a block out of its span. After a failure it waits in a span of failed blocks. */

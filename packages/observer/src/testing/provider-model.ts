@@ -26,7 +26,7 @@ const BLOCKS = 16;
 const STEPS = { growing: 8, settling: 16, healing: 60 };
 const STEP_MS = 20_000;
 
-class Provider extends ScriptedEndpoint {
+export class Provider extends ScriptedEndpoint {
   /** How long a method takes, in ms. */
   delayMs: (method: string) => number = () => 0;
 }
@@ -104,7 +104,7 @@ function forgeReceipts(provider: Provider): void {
     receipt && { ...receipt, logs: receipt.logs.map((log) => ({ ...log, data: word(667) })) };
 }
 
-function drawLogs(random: SeededRandom): RawLog[] {
+export function drawLogs(random: SeededRandom): RawLog[] {
   const logs: RawLog[] = [];
   const transactions = 1 + random.below(6);
   for (let transaction = 1; transaction <= transactions; transaction++) {
@@ -116,7 +116,7 @@ function drawLogs(random: SeededRandom): RawLog[] {
 }
 
 /** @returns the faults' names */
-function inflictFaults(
+export function inflictFaults(
   random: SeededRandom,
   logs: readonly RawLog[],
   providers: readonly Provider[],
@@ -135,6 +135,20 @@ function inflictFaults(
   return [...names, "forged receipts at 1"];
 }
 
+/** Takes each request in the process. A URL's port is its provider's place, from 1 on. */
+export const postTo =
+  (providers: () => readonly Provider[], clock: SimClock) =>
+  async (url: string, request: { body: string; signal: AbortSignal }) => {
+    const provider = providers()[Number(new URL(url).port) - 1];
+    const delayMs = provider?.delayMs(JSON.parse(request.body).method) ?? 0;
+    if (delayMs > 0) await clock.sleep(delayMs, request);
+    return {
+      status: 200,
+      location: null,
+      body: [Buffer.from(provider?.reply(request.body) ?? "")],
+    };
+  };
+
 /** Plays one seed. @param directory for the observer's files @returns the laws that it breaks */
 export async function playProviders(seed: number, directory: string): Promise<readonly string[]> {
   const random = prng(seed);
@@ -152,16 +166,7 @@ export async function playProviders(seed: number, directory: string): Promise<re
   let providers = [newProvider(), newProvider(), newProvider()];
   const faults = inflictFaults(random, logs, providers);
   const node = new ScriptedNode();
-  const post = async (url: string, request: { body: string; signal: AbortSignal }) => {
-    const provider = providers[Number(new URL(url).port) - 1];
-    const delayMs = provider?.delayMs(JSON.parse(request.body).method) ?? 0;
-    if (delayMs > 0) await clock.sleep(delayMs, request);
-    return {
-      status: 200,
-      location: null,
-      body: [Buffer.from(provider?.reply(request.body) ?? "")],
-    };
-  };
+  const post = postTo(() => providers, clock);
   const settings = settingsIn(directory, seed);
   const start = () => {
     const environment = { clock, logger: memoryLogger(), metrics: quietMetrics, post };
@@ -234,7 +239,7 @@ function settingsIn(directory: string, seed: number) {
 }
 
 /** Moves the clock to its next timer whenever the work waits for one. */
-async function inSimulatedTime(clock: SimClock, work: () => Promise<void>): Promise<void> {
+export async function inSimulatedTime(clock: SimClock, work: () => Promise<void>): Promise<void> {
   const done = work().then(() => true);
   while (!(await Promise.race([done, setImmediate(false)])))
     await clock.advance(clock.untilNextMs ?? 0);

@@ -37,6 +37,10 @@ export interface ScriptedChain {
   final: number;
   /** Another number gives every block another hash. */
   fork: number;
+  /** The same for single blocks. */
+  forkOf?: (block: number) => number;
+  /** In seconds since the Unix epoch. */
+  timeOf?: (block: number) => number;
   logs: RawLog[];
   /** How many transactions without the event each block has. */
   others: number;
@@ -64,6 +68,8 @@ export class ScriptedEndpoint {
   /** Changes a receipt, in either method. */
   serveReceipt: (receipt: RawReceipt | null, hash: string) => object | null = (receipt) => receipt;
   serveBlock: (block: object) => object = (block) => block;
+  /** Answers `eth_call`. */
+  serveCall: (data: string, block: number) => string = () => "0x";
   /** The width of each `eth_getLogs`. */
   readonly ranges: number[] = [];
   /** The method of each call. */
@@ -87,19 +93,21 @@ export class ScriptedEndpoint {
     const { id, method, params } = JSON.parse(body);
     this.calls.push(method);
     try {
-      return JSON.stringify({ id, result: this.#answer(method, params[0]) });
+      return JSON.stringify({ id, result: this.#answer(method, params) });
     } catch (error) {
       return JSON.stringify({ id, error: { code: -32005, message: String(error) } });
     }
   }
 
-  #answer(method: string, first: unknown): unknown {
+  #answer(method: string, [first, second]: readonly unknown[]): unknown {
     if (method === "eth_chainId") return this.chainId;
     if (method === "eth_getCode") return this.code;
-    if (method === "eth_getBlockByNumber")
-      return this.#block(
-        first === "finalized" ? this.#chain.final + this.finalAhead : Number(first),
-      );
+    if (method === "eth_call") return this.serveCall(Object(first).data, Number(second));
+    if (method === "eth_getBalance") return word(1e18);
+    if (method === "eth_getBlockByNumber") {
+      const isTag = first === "finalized" || first === "latest";
+      return this.#block(isTag ? this.#chain.final + this.finalAhead : Number(first));
+    }
     if (method === "eth_getTransactionReceipt") return this.#receipt(String(first));
     if (method === "eth_getBlockReceipts") {
       if (!this.hasBlockReceipts) throw new Error("the method does not exist");
@@ -121,7 +129,7 @@ export class ScriptedEndpoint {
     return this.serveBlock({
       number,
       hash: this.#hashOf(number),
-      timestamp: 1_700_000_000,
+      timestamp: this.#chain.timeOf?.(number) ?? 1_700_000_000,
       logsBloom: admits ? FULL_BLOOM : OTHER_BLOOM,
       transactions: this.#transactions(number),
     });
@@ -146,6 +154,6 @@ export class ScriptedEndpoint {
   }
 
   #hashOf(block: number): string {
-    return word(1e9 * this.#chain.fork + block);
+    return word(1e9 * (this.#chain.forkOf?.(block) ?? this.#chain.fork) + block);
   }
 }

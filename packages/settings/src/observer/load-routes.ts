@@ -25,7 +25,7 @@ type Loaded<T> = Result<T, readonly Problem[]>;
 /** Each route takes one of the node's 50 places for listeners, and a share of its 2,000 requests a second. */
 const ROUTES_MAX = 16;
 const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
-const GROUPS = ["source", "destination"] as const;
+const GROUPS = ["source", "destination", "watch"] as const;
 const ROUTE_KEYS = ["name", ...GROUPS, "stateFile"];
 
 /**

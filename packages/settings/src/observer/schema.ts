@@ -1,9 +1,9 @@
 import { parseEvmAddress } from "@quorate/core";
 import { withoutBrackets } from "@quorate/ports";
 import { z } from "zod";
-import { FIELDS } from "../schemas.ts";
+import { FIELDS, type SubmitterSettings } from "../schemas.ts";
 
-const { finality, httpUrl, log, parsed, path, urlWithoutPassword, whole } = FIELDS;
+const { finality, httpUrl, log, parsed, path, signer, urlWithoutPassword, whole } = FIELDS;
 
 const chainId = whole(1, Number.MAX_SAFE_INTEGER);
 
@@ -13,18 +13,31 @@ function endpointOf(text: string): string {
   return url === null ? text : `${url.origin}${url.pathname.replace(/\/$/, "")}${url.search}`;
 }
 
+const endpoints = z
+  .array(httpUrl)
+  .min(1, { message: "is missing" })
+  .refine((urls) => new Set(urls.map(endpointOf)).size === urls.length, {
+    message: "names an endpoint twice, which would count twice",
+  });
+const quorum = whole(1, 100)
+  .optional()
+  .meta({ help: "how many endpoints must give the same answer. If unset, more than half" });
+const timeoutMs = whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" });
+const rangeBlocksMax = whole(1, 1_000_000).default(10_000).meta({
+  help: "the most blocks in one eth_getLogs; a provider's lower limit is found by trying",
+});
+
+function isMajority(group: { quorum?: number | undefined; rpcUrls: readonly string[] }): boolean {
+  const { length } = group.rpcUrls;
+  return group.quorum === undefined || (2 * group.quorum > length && group.quorum <= length);
+}
+
 const source = z
   .strictObject({
-    rpcUrls: z
-      .array(httpUrl)
-      .min(1, { message: "is missing" })
-      .refine((urls) => new Set(urls.map(endpointOf)).size === urls.length, {
-        message: "names an endpoint twice, which would count twice",
-      })
-      .meta({ help: "endpoints of the source chain, best three of different providers" }),
-    quorum: whole(1, 100)
-      .optional()
-      .meta({ help: "how many endpoints must give the same answer. If unset, more than half" }),
+    rpcUrls: endpoints.meta({
+      help: "endpoints of the source chain, best three of different providers",
+    }),
+    quorum,
     chainId: chainId.meta({ help: "the source chain's id; another chain is refused" }),
     address: parsed(parseEvmAddress).meta({ help: "the contract that emits the event" }),
     event: z
@@ -39,22 +52,49 @@ const source = z
     pollMs: whole(50, 60_000)
       .default(2_000)
       .meta({ help: "how often a new final block is looked for" }),
-    timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" }),
-    rangeBlocksMax: whole(1, 1_000_000).default(10_000).meta({
-      help: "the most blocks in one eth_getLogs; a provider's lower limit is found by trying",
-    }),
+    timeoutMs,
+    rangeBlocksMax,
     recheckMs: whole(0, 86_400_000).default(600_000).meta({
       help: "the least time until a block is read a second time, for omitted logs; 0 turns that off",
     }),
   })
-  .refine(
-    ({ quorum, rpcUrls }) =>
-      quorum === undefined || (2 * quorum > rpcUrls.length && quorum <= rpcUrls.length),
-    {
-      path: ["quorum"],
-      message: "must be more than half of source.rpcUrls, and at most all",
-    },
-  );
+  .refine(isMajority, {
+    path: ["quorum"],
+    message: "must be more than half of source.rpcUrls, and at most all",
+  });
+
+const watch = z
+  .strictObject({
+    rpcUrls: endpoints.meta({
+      help: "endpoints of the guard's chain, best three of different providers. With them the watch is on",
+    }),
+    quorum,
+    startBlock: whole(0, Number.MAX_SAFE_INTEGER).meta({
+      help: "the block in which the guard was deployed; the watch needs it",
+    }),
+    signer: signer.prefault({ kind: "keyFile" }),
+    keyFile: path.default("guardian.key").meta({
+      help: "file with the guardian's private key in hex, with watch.signer.kind keyFile",
+    }),
+    feeCapGwei: z
+      .number()
+      .positive()
+      .max(1_000_000)
+      .default(2_000)
+      .meta({ help: "most ever offered for a pause, in gwei per gas" }),
+    marginMs: whole(0, 7 * 86_400_000)
+      .default(600_000)
+      .meta({
+        help: "a missing transaction refutes a payment once the source's final block is so much later; it covers the two chains' clocks",
+      }),
+    pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often a new block is looked for" }),
+    timeoutMs,
+    rangeBlocksMax,
+  })
+  .refine(isMajority, {
+    path: ["quorum"],
+    message: "must be more than half of watch.rpcUrls, and at most all",
+  });
 
 /** The settings of `quorate observe`. */
 export const observerSchema = z.strictObject({
@@ -73,6 +113,7 @@ export const observerSchema = z.strictObject({
     chainId: chainId.meta({ help: "the id of the cluster's chain" }),
     consumer: parsed(parseEvmAddress).meta({ help: "the contract there that acts on the results" }),
   }),
+  watch: watch.optional(),
   stateFile: path
     .default("observer.db")
     .meta({ help: "the cursor and the events; it needs no backup" }),
@@ -90,3 +131,11 @@ export const observerSchema = z.strictObject({
 });
 
 export type ObserverSettings = z.output<typeof observerSchema>;
+export type WatchSettings = z.output<typeof watch>;
+
+/** Where the guardian's key is. */
+export function guardianKeySourceOf(settings: WatchSettings): SubmitterSettings["signer"] {
+  return settings.signer.kind === "keyFile"
+    ? { kind: "keyFile", file: settings.keyFile }
+    : settings.signer;
+}

@@ -6,6 +6,7 @@ import {
   deadlineProblem,
   knownSpreadMs,
   refuseTwins,
+  skippedBlocksProblem,
   verifyRoute,
 } from "@quorate/observer/internal";
 import { type Clock, localOrigin, SILENT } from "@quorate/ports";
@@ -15,6 +16,7 @@ import { createMetrics } from "@quorate/telemetry";
 import { askHealth } from "../../commands/healthcheck.ts";
 import { peekConfig } from "../../find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { lookAtWatch } from "./watch-look.ts";
 
 /** By the keys that only an observer has, so that a faulty file is recognised too. */
 export function isObserverConfig(file: string | null): boolean {
@@ -48,6 +50,7 @@ async function lookAtRoute(route: RouteSettings, clock: Clock): Promise<readonly
     ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value)),
     checkNode(source, composed.value),
     checkRoute(route, composed.value),
+    lookAtWatch(route.settings, environment),
   ]);
   return checks.flat();
 }
@@ -113,6 +116,15 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
   const verdict = await probe((signal) => verifyRoute(route, node, signal));
   if (!verdict.ok) return skip(verdict.problem);
   const { kind, detail } = verdict.value;
+  const skipped = skippedBlocksProblem(route.settings.source.startBlock, verdict.value);
+  if (skipped !== null) return warn(skipped);
+  const isUnwatched =
+    typeof verdict.value.firstSourceBlock === "number" && route.settings.watch === undefined;
+  if (isUnwatched)
+    return warn(
+      `${detail}. It is a guard, and this trustee does not watch it`,
+      "set watch.rpcUrls and watch.startBlock",
+    );
   if (kind === "verified") return ok(detail);
   if (kind === "wrong" || kind === "suspect") return fail(detail);
   return warn(detail, "compare source and destination with the consumer's deployment");

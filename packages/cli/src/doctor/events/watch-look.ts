@@ -1,0 +1,84 @@
+import { LogProbe } from "@quorate/chain-evm/internal";
+import { hostOf } from "@quorate/core";
+import {
+  composeWatch,
+  type Environment,
+  obstacleToPause,
+  openGuardian,
+  readOwnGuard,
+  type WatchConnections,
+} from "@quorate/observer/internal";
+import type { ObserverSettings } from "@quorate/settings";
+import type { WatchSettings } from "@quorate/settings/internal";
+import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+
+/** Whether a route's watch would see a theft, and could pause. It sends no transaction. */
+export async function lookAtWatch(
+  settings: ObserverSettings,
+  environment: Environment,
+): Promise<readonly DoctorCheck[]> {
+  const { watch, destination } = settings;
+  if (watch === undefined) return [];
+  const composed = await probe(async () =>
+    composeWatch(
+      { ...settings, watch },
+      openGuardian(watch, destination, environment),
+      environment,
+    ),
+  );
+  if (!composed.ok)
+    return [check("watch", "fail", composed.problem, "see watch.keyFile and watch.signer")];
+  const connections = composed.value;
+  const endpoints = await Promise.all(
+    watch.rpcUrls.map((url, place) => checkEndpoint(url, place, watch, connections)),
+  );
+  const { ok, warn, fail } = verdicts("watch guard");
+  const guard = await probe(async (signal) => ({
+    ...(await readOwnGuard(connections, signal)),
+    look: await connections.guard.look(signal),
+  }));
+  if (!guard.ok) return [...endpoints, fail(guard.problem)];
+  const { firstSourceBlock, look } = guard.value;
+  const detail = `it pays from source block ${firstSourceBlock} on`;
+  return [
+    ...endpoints,
+    look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
+    await checkGuardian(watch, connections),
+  ];
+}
+
+async function checkEndpoint(
+  url: string,
+  place: number,
+  { startBlock, timeoutMs, rpcUrls }: WatchSettings,
+  { destination, route, clock }: WatchConnections,
+): Promise<DoctorCheck> {
+  const { ok, warn, fail } = verdicts(`watch ${hostOf(url)}`);
+  const newest = await probe(async (signal) => {
+    const logs = new LogProbe({ url, timeoutMs }, { clock }, { signal });
+    await destination.source.panel.endpoints[place]?.verify({ signal });
+    const block = await logs.newestBlock();
+    if (block < startBlock) throw new Error(`its newest block ${block} is before watch.startBlock`);
+    await logs.readBlock(route.consumer, BigInt(startBlock));
+    return block;
+  });
+  if (!newest.ok) return fail(newest.problem, "see watch.rpcUrls and watch.startBlock");
+  const detail = `its newest block is ${newest.value}, and it serves block ${startBlock}`;
+  if (rpcUrls.length > 1) return ok(detail);
+  return warn(detail, "add endpoints: the only one can hide a theft, or cause a pause");
+}
+
+async function checkGuardian(
+  { feeCapGwei }: WatchSettings,
+  { guard, guardian }: WatchConnections,
+): Promise<DoctorCheck> {
+  const { ok, fail, skip } = verdicts("watch guardian");
+  const obstacle = await probe(async (signal) => {
+    const look = await guard.look(signal);
+    const funds = await guard.funds(look, signal);
+    return obstacleToPause(guardian.address, look, funds, feeCapGwei) ?? guardian.probe(signal);
+  });
+  if (!obstacle.ok) return skip(obstacle.problem);
+  if (obstacle.value !== null) return fail(obstacle.value);
+  return ok(`${guardian.address} is armed, and can pay for a pause`);
+}

@@ -1,0 +1,121 @@
+import { PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import { keccak256 } from "@quorate/core";
+import type { Claim } from "../watch/judge.ts";
+import { type RawLog, type ScriptedChain, TOPIC, VAULT, word } from "./scripted-source.ts";
+import { ROUTE } from "./stage.ts";
+
+export type GuardAction =
+  | { readonly kind: "paid" | "held" | "cancelled"; readonly claim: Claim }
+  | { readonly kind: "paused" | "resumed" | "rearmed" };
+
+const selectorOf = (signature: string): string =>
+  `0x${Buffer.from(keccak256(Buffer.from(signature))).toString("hex", 0, 4)}`;
+
+/** A guard's events and views on a scripted chain whose `final` is its newest block. */
+export class ScriptedGuard {
+  readonly chain: ScriptedChain;
+  firstSourceBlock = 0;
+  delaySeconds = 86_400;
+  #actions: (GuardAction & { readonly block: number })[] = [];
+  readonly #blocks: { readonly fork: number; readonly seconds: number }[];
+  readonly #nowSeconds: () => number;
+  #forks = 0;
+  #transactions = 0;
+
+  constructor(nowMs: () => number) {
+    this.#nowSeconds = () => Math.floor(nowMs() / 1_000);
+    this.#blocks = [{ fork: 0, seconds: this.#nowSeconds() }];
+    this.chain = {
+      final: 0,
+      fork: 0,
+      logs: [],
+      others: 0,
+      isSaturated: false,
+      forkOf: (block) => this.#blocks[block]?.fork ?? 0,
+      timeOf: (block) => this.#timeOf(block),
+    };
+  }
+
+  get isPaused(): boolean {
+    return this.#last(this.chain.final, "paused", "resumed")?.kind === "paused";
+  }
+
+  /** Makes one block with these actions. @returns its number */
+  mine(...actions: readonly GuardAction[]): number {
+    const block = ++this.chain.final;
+    const seconds = Math.max(this.#nowSeconds(), this.#timeOf(block - 1) + 1);
+    this.#blocks[block] = { fork: this.#forks, seconds };
+    for (const action of actions) {
+      this.#actions.push({ ...action, block });
+      if (action.kind === "paid" || action.kind === "held")
+        this.chain.logs.push(this.eventOf(action.kind, action.claim, block));
+    }
+    return block;
+  }
+
+  /** Replaces the blocks from this one on by empty ones. @returns their actions */
+  reorg(from: number): readonly GuardAction[] {
+    const { chain } = this;
+    const newest = chain.final;
+    const undone = this.#actions.filter(({ block }) => block >= from);
+    this.#actions = this.#actions.filter(({ block }) => block < from);
+    chain.logs = chain.logs.filter(({ blockNumber }) => blockNumber < from);
+    chain.final = from - 1;
+    this.#forks++;
+    while (chain.final < newest) this.mine();
+    return undone;
+  }
+
+  eventOf(kind: "paid" | "held", claim: Claim, blockNumber: number): RawLog {
+    const words = [word(claim.ordinal), claim.logHash, word(0), word(7), word(25)];
+    return {
+      address: ROUTE.consumer,
+      topics: [PAYMENT_TOPICS[kind === "paid" ? 0 : 1] ?? "0x", claim.key, claim.transactionHash],
+      data: `0x${words.map((one) => one.slice(2)).join("")}`,
+      blockNumber,
+      transactionHash: word(++this.#transactions),
+      logIndex: 0,
+    };
+  }
+
+  /** Answers `eth_call` at a block. */
+  readonly view = (data: string, block: number): string => {
+    const argument = `0x${data.slice(10)}`;
+    const resumed = this.#last(block, "resumed");
+    const resumedAt = resumed ? this.#timeOf(resumed.block) : 0;
+    const newest = (matches: (kind: string, claim: Claim) => boolean) =>
+      this.#actions.findLast(
+        (one) => one.block <= block && "claim" in one && matches(one.kind, one.claim),
+      );
+    const views: Record<string, () => string> = {
+      "firstSourceBlock()": () => word(this.firstSourceBlock),
+      "deployedAtBlock()": () => word(0),
+      "sourceChainId()": () => word(ROUTE.sourceChainId),
+      "source()": () => `0x${VAULT.slice(2).padStart(64, "0")}`,
+      "sourceEvent()": () => TOPIC,
+      "paused()": () => word(Number(this.#last(block, "paused", "resumed")?.kind === "paused")),
+      "resumedAt()": () => word(resumedAt),
+      "isArmed(address)": () =>
+        word(Number(this.#last(block, "paused", "rearmed")?.kind !== "paused")),
+      "paidHashOf(bytes32)": () => {
+        const paid = newest((kind, { key }) => kind === "paid" && key === argument);
+        return paid && "claim" in paid ? paid.claim.logHash : word(0);
+      },
+      "holdOf(bytes32)": () => {
+        const hold = newest((_, { logHash }) => logHash === argument);
+        const since = hold?.kind === "held" ? Math.max(this.#timeOf(hold.block), resumedAt) : 0;
+        return word(since) + word(since && since + this.delaySeconds).slice(2);
+      },
+    };
+    const name = Object.keys(views).find((signature) => data.startsWith(selectorOf(signature)));
+    return views[name ?? ""]?.() ?? "0x";
+  };
+
+  #last(upTo: number, ...kinds: readonly GuardAction["kind"][]) {
+    return this.#actions.findLast(({ block, kind }) => block <= upTo && kinds.includes(kind));
+  }
+
+  #timeOf(block: number): number {
+    return this.#blocks[block]?.seconds ?? 0;
+  }
+}

@@ -1,0 +1,129 @@
+// A watch between two scripted chains with three providers each, in simulated time.
+
+import { rmSync } from "node:fs";
+import { logHashOf, logKeyOf } from "@quorate/chain-evm";
+import { observerSchema } from "@quorate/settings";
+import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
+import { composeWatch, type WatchedSettings } from "../watch/compose-watch.ts";
+import type { Guardian, PauseOutcome } from "../watch/guardian.ts";
+import type { Claim } from "../watch/judge.ts";
+import { openWatchFile, watchFileOf } from "../watch/watch-file.ts";
+import { Watch } from "../watch/watch.ts";
+import { inSimulatedTime, postTo, Provider } from "./provider-model.ts";
+import { ScriptedGuard } from "./scripted-guard.ts";
+import { EVENT, type RawLog, type ScriptedChain, VAULT } from "./scripted-source.ts";
+import { ROUTE, signal } from "./stage.ts";
+
+export const STEP_MS = 20_000;
+export const MARGIN_MS = 3 * STEP_MS;
+/** The source's final block is so many steps old. */
+export const FINALITY_STEPS = 2;
+const FIRST_FINAL = 3;
+
+export function claimOn(log: RawLog, ordinal = 0): Claim {
+  const observed = { ...log, ordinal };
+  const { transactionHash } = log;
+  return {
+    key: logKeyOf(ROUTE, observed),
+    logHash: logHashOf(ROUTE, observed),
+    transactionHash,
+    ordinal,
+  };
+}
+
+export class WatchStage {
+  readonly clock = new SimClock();
+  readonly guard = new ScriptedGuard(() => this.clock.nowMs());
+  readonly source: ScriptedChain;
+  sourceProviders: Provider[];
+  guardProviders: Provider[];
+  /** How often the watch has paused. */
+  pauses = 0;
+  /** Why a pause fails. Null while it works. */
+  pauseProblem: string | null = null;
+  readonly #settings: WatchedSettings;
+  #run: ReturnType<WatchStage["open"]> | null = null;
+
+  constructor(logs: RawLog[], stateFile: string) {
+    const startMs = this.clock.nowMs();
+    const timeOf = (block: number): number =>
+      Math.floor((startMs + (block - FIRST_FINAL - FINALITY_STEPS) * STEP_MS) / 1_000);
+    this.source = { final: FIRST_FINAL, fork: 0, logs, others: 0, isSaturated: false, timeOf };
+    this.sourceProviders = this.newSourceProviders();
+    this.guardProviders = this.newGuardProviders();
+    // Nothing connects to these: the stage takes each request in the process.
+    const urls = [1, 2, 3, 4, 5, 6].map((port) => `http://127.0.0.1:${port}`);
+    const source = { chainId: 1, address: VAULT, event: EVENT, startBlock: 0, recheckMs: 0 };
+    this.#settings = observerSchema.parse({
+      source: { ...source, rpcUrls: urls.slice(0, 3) },
+      destination: { chainId: ROUTE.destinationChainId, consumer: ROUTE.consumer },
+      watch: { rpcUrls: urls.slice(3), startBlock: 0, marginMs: MARGIN_MS },
+      stateFile,
+    }) as WatchedSettings;
+  }
+
+  get running(): ReturnType<WatchStage["open"]> {
+    this.#run ??= this.open();
+    return this.#run;
+  }
+
+  newSourceProviders(): Provider[] {
+    return [1, 2, 3].map(() => new Provider(this.source));
+  }
+
+  newGuardProviders(): Provider[] {
+    const own = { chainId: ROUTE.destinationChainId, serveCall: this.guard.view };
+    return [1, 2, 3].map(() => Object.assign(new Provider(this.guard.chain), own));
+  }
+
+  /** The detail of one of the watch's own checks. */
+  check(name: string): string | undefined {
+    return this.running.health.checks().find((one) => one.name === name)?.detail;
+  }
+
+  /** In each step time passes, each chain gets a block, and the watch polls twice. */
+  async step(times = 1): Promise<void> {
+    for (let left = times; left > 0; left--) {
+      await this.clock.advance(STEP_MS);
+      this.source.final++;
+      this.guard.mine();
+      const steps = Object.values(this.running.watch.steps());
+      await inSimulatedTime(this.clock, async () => {
+        for (const step of [...steps, ...steps]) await step(signal);
+      });
+    }
+  }
+
+  /** The next step starts the watch again. */
+  stop(lost: readonly ("source" | "guard")[] = []): void {
+    for (const file of Object.values(this.#run?.files ?? {})) file.close();
+    this.#run = null;
+    for (const chain of lost) rmSync(watchFileOf(this.#settings.stateFile, chain), { force: true });
+  }
+
+  open() {
+    const { clock, guard } = this;
+    const post = postTo(() => [...this.sourceProviders, ...this.guardProviders], clock);
+    const environment = { clock, logger: memoryLogger(), metrics: quietMetrics, post };
+    const guardian: Guardian = {
+      address: `0x${"99".repeat(20)}`,
+      pause: async () => this.#pause(),
+      probe: async () => null,
+    };
+    const connections = composeWatch(this.#settings, guardian, environment);
+    const fileOf = (chain: "source" | "guard") =>
+      openWatchFile(watchFileOf(this.#settings.stateFile, chain), {});
+    const files = { source: fileOf("source"), guard: fileOf("guard") };
+    const { firstSourceBlock } = guard;
+    const watch = new Watch(this.#settings, { ...connections, firstSourceBlock, files });
+    return { ...connections, files, watch };
+  }
+
+  #pause(): PauseOutcome {
+    if (this.pauseProblem !== null) return { kind: "failed", problem: this.pauseProblem };
+    if (this.guard.isPaused) return { kind: "refused", problem: "it is paused" };
+    this.pauses++;
+    this.guard.mine({ kind: "paused" });
+    return { kind: "paused", transactionHash: "0x" };
+  }
+}

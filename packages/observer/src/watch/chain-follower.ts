@@ -1,0 +1,193 @@
+import type { DatabaseSync } from "node:sqlite";
+import { backoffMs } from "@quorate/core";
+import type { Clock, Hex, Logger } from "@quorate/ports";
+import { atomically } from "@quorate/sqlite";
+import { Doubt } from "../errors.ts";
+import type { Health } from "../health.ts";
+import { OBSERVER_LIMITS, WATCH_LIMITS } from "../limits.ts";
+import type { AgreedSource } from "../source/agreed-source.ts";
+import { type Cursor, ScanState } from "../source/scan-state.ts";
+import { Scanner, type VerifiedTransaction } from "../source/scanner.ts";
+import type { FinalTransaction } from "./judge.ts";
+
+export interface FollowerOptions {
+  readonly startBlock: number;
+  readonly recheckMs: number;
+  readonly pollMs: number;
+}
+
+/** One chain's endpoints, and where their problems go. */
+export interface WatchedChain {
+  readonly source: AgreedSource;
+  readonly health: Health;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export interface FollowerDependencies extends WatchedChain {
+  /** One of `openWatchFile`. */
+  readonly database: DatabaseSync;
+  /** Gets each transaction with logs, inside the commit that stores it. @returns their hashes */
+  readonly take: (transaction: VerifiedTransaction) => readonly Hex[];
+}
+
+type Mark = Pick<Cursor, "block" | "hash" | "timeMs">;
+
+/**
+ * Runs a scanner of the watch's own, which no voter can hold up and no `--from-block` can move.
+ * The voter's scanner stops at a reorg. This one goes back, mark by mark, until the chain fits again.
+ * A mark is a place at which the cursor has stood.
+ */
+export class ChainFollower {
+  readonly #options: FollowerOptions;
+  readonly #deps: FollowerDependencies;
+  readonly #state: ScanState;
+  readonly #scanner: Scanner;
+  #failedReads = 0;
+  #readUntilMs = 0;
+  /** When the audit last had no untried block. */
+  #auditedMs: number;
+
+  constructor(options: FollowerOptions, dependencies: FollowerDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#state = new ScanState(dependencies.database, options.startBlock);
+    this.#auditedMs = dependencies.clock.monotonicMs();
+    const sink = {
+      has: (hash: Hex): boolean => this.found(hash) !== null,
+      accept: (transaction: VerifiedTransaction): void => this.#accept(transaction),
+    };
+    this.#scanner = new Scanner(options, { ...dependencies, state: this.#state, sink });
+  }
+
+  get lagSeconds(): number {
+    return this.#scanner.lagSeconds;
+  }
+
+  /** When the oldest transaction that awaits its receipts was listed, by the wall clock. */
+  get oldestLeadMs(): number | null {
+    return this.#state.oldestLeadMs();
+  }
+
+  /** Each transaction with the event up to a block of this time is found, or has a lead. At first 0. */
+  get readUntilMs(): number {
+    return this.#readUntilMs;
+  }
+
+  found(transactionHash: Hex): FinalTransaction | null {
+    const row = this.#deps.database
+      .prepare("SELECT block, log_hashes FROM found WHERE transaction_hash = ?")
+      .get(transactionHash);
+    if (row === undefined) return null;
+    const logHashes = JSON.parse(String(row["log_hashes"])) as Hex[];
+    return { block: Number(row["block"]), logHashes };
+  }
+
+  /** The blocks in which an endpoint has listed a transaction that still awaits its receipts. */
+  leadsOf(transactionHash: Hex): readonly number[] {
+    return this.#state.blocksOfLeads(transactionHash);
+  }
+
+  /** One step of the scanner. @returns the pause before the next, in ms */
+  async read(signal: AbortSignal): Promise<number> {
+    const { pollMs } = this.#options;
+    const isBehind = await this.#check("reading", () => this.#scan(signal));
+    const hasRecheck =
+      isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
+    const leads = await this.#scanner.verify(signal);
+    if (isBehind === null)
+      return backoffMs(this.#failedReads++, pollMs, OBSERVER_LIMITS.retryMsMax);
+    this.#failedReads = 0;
+    if (leads === "refused") return pollMs;
+    return isBehind || hasRecheck || leads === "more" ? 0 : pollMs;
+  }
+
+  /**
+   * One step of the audit. While that keeps up, blocks count as read only after it: the endpoints
+   * may have omitted a log, or pruned it without an error. @returns the pause before the next, in ms
+   */
+  async audit(signal: AbortSignal): Promise<number> {
+    await this.#scanner.audit(signal);
+    const nowMs = this.#deps.clock.monotonicMs();
+    const untried = this.#state.untriedBlocks();
+    if (untried === 0) this.#auditedMs = nowMs;
+    const { blocks, ms } = OBSERVER_LIMITS.auditBehind;
+    const isAuditBehind = untried > blocks || nowMs - this.#auditedMs >= ms;
+    if (isAuditBehind || this.#state.unaudited().blocks === 0)
+      this.#readUntilMs = this.#state.cursor().timeMs ?? 0;
+    return this.#options.pollMs;
+  }
+
+  async #scan(signal: AbortSignal): Promise<boolean> {
+    try {
+      const isBehind = await this.#scanner.scan(signal);
+      this.#setMark();
+      return isBehind;
+    } catch (error) {
+      if (!(error instanceof Doubt && this.#state.cursor().isReorged)) throw error;
+      this.#goBack();
+      return true;
+    }
+  }
+
+  #setMark(): void {
+    const { database } = this.#deps;
+    const { block, hash, timeMs } = this.#state.cursor();
+    if (hash === null) return;
+    const insert = database.prepare("INSERT OR IGNORE INTO mark VALUES (?, ?, ?)");
+    if (insert.run(block, hash, timeMs).changes === 0) return;
+    database
+      .prepare(
+        "DELETE FROM mark WHERE block <= (SELECT block FROM mark ORDER BY block DESC LIMIT 1 OFFSET ?)",
+      )
+      .run(WATCH_LIMITS.marksMax);
+  }
+
+  /** Returns to the mark before the cursor, or else to the start. */
+  #goBack(): void {
+    const { database, logger } = this.#deps;
+    const replaced = this.#state.cursor().block;
+    const row: unknown = database
+      .prepare(
+        "SELECT block, hash, time_ms AS timeMs FROM mark WHERE block < ? ORDER BY block DESC LIMIT 1",
+      )
+      .get(replaced);
+    const start = { block: this.#options.startBlock - 1, hash: null, timeMs: null };
+    const mark = (row as Mark | undefined) ?? start;
+    atomically(database, () => {
+      database.prepare("DELETE FROM mark WHERE block > ?").run(mark.block);
+      database.prepare("DELETE FROM found WHERE block > ?").run(mark.block);
+      this.#state.moveTo(mark.block + 1);
+      this.#state.setCursor({ ...this.#state.cursor(), ...mark, isReorged: false });
+    });
+    this.#readUntilMs = 0;
+    logger.info("a block is replaced, and the watch reads again", {
+      replaced,
+      fromBlock: mark.block + 1,
+    });
+  }
+
+  #accept(transaction: VerifiedTransaction): void {
+    const { database, take } = this.#deps;
+    const { transactionHash, block, logs } = transaction;
+    if (logs.length === 0) return;
+    atomically(database, () => {
+      database
+        .prepare("INSERT OR REPLACE INTO found VALUES (?, ?, ?)")
+        .run(transactionHash, block, JSON.stringify(take(transaction)));
+    });
+  }
+
+  /** Does the work, and reports how it went under this name. Null if the endpoints failed. */
+  async #check<T>(name: string, work: () => Promise<T>): Promise<T | null> {
+    try {
+      const result = await work();
+      this.#deps.health.report(name, null);
+      return result;
+    } catch (error) {
+      if (!(error instanceof Doubt)) throw error;
+      this.#deps.health.report(name, error.message);
+      return null;
+    }
+  }
+}

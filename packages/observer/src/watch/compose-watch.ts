@@ -1,0 +1,88 @@
+import type { Route } from "@quorate/chain-evm";
+import { type GuardOrigin, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import { LogEndpoint } from "@quorate/chain-evm/source";
+import type { Hex } from "@quorate/ports";
+import type { ObserverSettings } from "@quorate/settings";
+import type { WatchSettings } from "@quorate/settings/internal";
+import { composeSource, type Environment, routeOf } from "../compose.ts";
+import { ObserverError } from "../errors.ts";
+import { Health } from "../health.ts";
+import { AgreedSource } from "../source/agreed-source.ts";
+import type { WatchedChain } from "./chain-follower.ts";
+import { GuardWitness } from "./guard-witness.ts";
+import type { Guardian } from "./guardian.ts";
+import { type WatchCounters, watchCounters } from "./metrics.ts";
+
+export type WatchedSettings = ObserverSettings & { readonly watch: WatchSettings };
+
+/** What the watch and `doctor` share. It has nothing in common with the voter, not even clients. */
+export interface WatchConnections extends Environment {
+  readonly route: Route;
+  readonly topic: Hex;
+  readonly source: WatchedChain;
+  readonly destination: WatchedChain;
+  readonly guard: GuardWitness;
+  readonly guardian: Guardian;
+  readonly health: Health;
+  readonly counters: WatchCounters;
+}
+
+/** Makes the clients of both chains. It sends no request. @throws ObserverError */
+export function composeWatch(
+  settings: WatchedSettings,
+  guardian: Guardian,
+  environment: Environment,
+): WatchConnections {
+  const counters = watchCounters(environment.metrics);
+  const partOf = (watch: string) => {
+    const own = { ...environment, logger: environment.logger.child({ watch }), counters };
+    return { ...own, health: new Health(own, []) };
+  };
+  const ofSource = partOf("source");
+  const { topic, source } = composeSource(settings.source, ofSource);
+
+  const ofDestination = partOf("destination");
+  const { chainId, consumer } = settings.destination;
+  const newest = { kind: "confirmations", blocks: 0 } as const;
+  const events = { chainId, address: consumer, topic: PAYMENT_TOPICS, finality: newest };
+  const endpoints = settings.watch.rpcUrls.map(
+    (url) => new LogEndpoint({ ...settings.watch, ...events, url }, environment),
+  );
+  const quorum = settings.watch.quorum ?? Math.floor(endpoints.length / 2) + 1;
+  const destination = new AgreedSource(endpoints, quorum, ofDestination);
+  return {
+    ...partOf("guard"),
+    route: routeOf(settings),
+    topic,
+    source: { ...ofSource, source },
+    destination: { ...ofDestination, source: destination },
+    guard: new GuardWitness(destination, { guard: consumer, guardian: guardian.address }),
+    guardian,
+  };
+}
+
+/**
+ * Reads what the guard was deployed with. On another route every true payment would look forged.
+ * @throws ObserverError if it is no guard of this route, Doubt
+ */
+export async function readOwnGuard(
+  { guard, route, topic }: WatchConnections,
+  signal: AbortSignal,
+): Promise<GuardOrigin> {
+  const origin = await guard.origin(signal);
+  if (origin === null)
+    throw new ObserverError(
+      `destination.consumer ${route.consumer} is no QuorateGuard. Correct it, or remove the settings of watch from this route`,
+    );
+  const differences = [
+    ["sourceChainId", origin.sourceChainId, "source.chainId", route.sourceChainId],
+    ["source", origin.source, "source.address", route.source],
+    ["sourceEvent", origin.sourceEvent, "the topic of source.event", topic],
+  ]
+    .filter(([, found, , expected]) => found !== expected)
+    .map(([view, found, what, expected]) => `its ${view} is ${found}, but ${what} is ${expected}`);
+  if (differences.length === 0) return origin;
+  throw new ObserverError(
+    `the guard ${route.consumer} is of another route: ${differences.join("; ")}`,
+  );
+}

@@ -1,0 +1,111 @@
+import { type GuardOrigin, GuardReader } from "@quorate/chain-evm/internal";
+import type { LogEndpoint } from "@quorate/chain-evm/source";
+import type { AbortOptions } from "@quorate/ports";
+import { Doubt } from "../errors.ts";
+import type { AgreedSource } from "../source/agreed-source.ts";
+import type { Claim, Standing } from "./judge.ts";
+
+/** The guard at the newest block that a quorum has. */
+export interface GuardLook {
+  readonly block: number;
+  readonly timeMs: number;
+  readonly isPaused: boolean;
+  readonly resumedAtMs: number;
+  /** Whether this watch's guardian may pause. */
+  readonly isArmed: boolean;
+}
+
+/** What the guardian has, and what gas costs. They only raise warnings, so they need not be exact. */
+export interface Funds {
+  readonly balanceGwei: number;
+  readonly baseFeeGwei: number;
+}
+
+type Read<T> = (guard: GuardReader, endpoint: LogEndpoint, options: AbortOptions) => Promise<T>;
+
+/**
+ * Reads the guard's views, as a quorum of the destination's endpoints has them. An event only says
+ * what to compare: these views say whether it still counts. Each method may reject with Doubt.
+ */
+export class GuardWitness {
+  readonly #destination: AgreedSource;
+  readonly #address: string;
+  readonly #guardian: string;
+
+  /** @param destination its "final" block is the newest one */
+  constructor(destination: AgreedSource, accounts: { guard: string; guardian: string }) {
+    this.#destination = destination;
+    this.#address = accounts.guard;
+    this.#guardian = accounts.guardian;
+  }
+
+  /** Null if the contract is no guard. */
+  async origin(signal: AbortSignal): Promise<GuardOrigin | null> {
+    const block = await this.#destination.finalBlock(signal);
+    return await this.#readAgreed(block, (guard) => guard.origin(block), signal);
+  }
+
+  async look(signal: AbortSignal): Promise<GuardLook> {
+    const block = await this.#destination.finalBlock(signal);
+    const read: Read<GuardLook> = async (guard, endpoint, options) => {
+      const [{ timeMs }, isPaused, resumedAt, isArmed] = await Promise.all([
+        endpoint.header(block, options),
+        guard.isPaused(block),
+        guard.resumedAt(block),
+        guard.isArmed(this.#guardian, block),
+      ]);
+      return { block, timeMs, isPaused, resumedAtMs: 1_000 * resumedAt, isArmed };
+    };
+    return await this.#readAgreed(block, read, signal);
+  }
+
+  funds({ block }: GuardLook, signal: AbortSignal): Promise<Funds> {
+    const read: Read<Funds> = async (_, endpoint, options) => {
+      const at = `0x${block.toString(16)}`;
+      const [balance, { baseFeePerGasWei }] = await Promise.all([
+        endpoint.request("eth_getBalance", [this.#guardian, at], options),
+        endpoint.block(block, options),
+      ]);
+      return { balanceGwei: Number(balance) / 1e9, baseFeeGwei: Number(baseFeePerGasWei) / 1e9 };
+    };
+    return this.#readAgreed(block, read, signal);
+  }
+
+  /** @param claim with the destination's block of its newest event */
+  standingOf(
+    claim: Claim & { readonly block: number },
+    { block }: GuardLook,
+    signal: AbortSignal,
+  ): Promise<Standing> {
+    const read: Read<Standing> = async (guard, endpoint, options) => {
+      const isPaid = (await guard.paidHashOf(claim.key, block)) === claim.logHash;
+      const hold = isPaid ? null : await guard.holdOf(claim.logHash, block);
+      if (!isPaid && hold === null) return { kind: "void" };
+      // A reorg may have left the chain shorter than the claim's block.
+      const { timeMs: atMs } = await endpoint.header(Math.min(claim.block, block), options);
+      if (hold === null) return { kind: "paid", atMs };
+      return { kind: "held", atMs, sinceMs: 1_000 * hold.since, untilMs: 1_000 * hold.until };
+    };
+    return this.#readAgreed(block, read, signal);
+  }
+
+  async #readAgreed<T>(block: number, read: Read<T>, signal: AbortSignal): Promise<T> {
+    const { panel } = this.#destination;
+    const answers = await panel.ask<T>(
+      this.#destination.endpointsAt(block, "all"),
+      {
+        put: (endpoint, options) => {
+          const request = (method: string, params: readonly unknown[]): Promise<unknown> =>
+            endpoint.request(method, params, options);
+          return read(new GuardReader(this.#address, request), endpoint, options);
+        },
+        isEnough: (sofar) => panel.agreeing(sofar).length > 0,
+      },
+      signal,
+    );
+    const [agreed] = panel.agreeing(answers);
+    if (agreed === undefined)
+      throw new Doubt(`the endpoints disagree on the guard's state at block ${block}`);
+    return agreed.value;
+  }
+}

@@ -1,0 +1,67 @@
+import { type Counter, type MetricsFactory, oneLabel } from "@quorate/ports";
+
+/** What the gauges read at each scrape. */
+export interface WatchFigures {
+  readonly lagSeconds: number;
+  readonly unverified: number;
+  readonly oldestUnverifiedSeconds: number;
+  readonly refuted: number;
+  readonly isPaused: number;
+  readonly canPause: number;
+}
+
+export interface WatchCounters {
+  readonly verified: Counter;
+  readonly pauses: Counter;
+  readonly endpointFaults: Counter<"kind">;
+}
+
+export function watchCounters(factory: MetricsFactory): WatchCounters {
+  return {
+    verified: factory.counter({
+      name: "observer_watch_verified_total",
+      help: "Payments and holds of the guard that the source's final receipts have verified.",
+    }),
+    pauses: factory.counter({
+      name: "observer_watch_pauses_total",
+      help: "Times that this watch has paused the guard.",
+    }),
+    endpointFaults: factory.counter({
+      name: "observer_watch_endpoint_faults_total",
+      help: "Reads of the watch in which an endpoint of either chain failed, or contradicted the others.",
+      ...oneLabel("kind", ["failed", "contradicted"]),
+    }),
+  };
+}
+
+export function watchGauges(factory: MetricsFactory, read?: () => WatchFigures): void {
+  const gauge = (figure: keyof WatchFigures, name: string, help: string): void => {
+    factory.gauge({ name, help, ...(read && { collect: () => read()[figure] }) });
+  };
+  gauge(
+    "lagSeconds",
+    "observer_watch_lag_seconds",
+    "Time since the watch was last up to date with both chains and the guard's views, or since the start.",
+  );
+  gauge(
+    "unverified",
+    "observer_watch_unverified",
+    "Payments and holds that the source has neither verified nor refuted.",
+  );
+  gauge(
+    "oldestUnverifiedSeconds",
+    "observer_watch_oldest_unverified_seconds",
+    "Time for which the oldest of them has waited.",
+  );
+  gauge(
+    "refuted",
+    "observer_watch_refuted",
+    "Open holds, and payments since the last resumption, that the source refutes.",
+  );
+  gauge("isPaused", "observer_watch_guard_paused", "1 while the guard is paused, by anyone.");
+  gauge(
+    "canPause",
+    "observer_watch_can_pause",
+    "1 if the guardian is armed, has money and a signer that answers, and its last pause did not fail.",
+  );
+}

@@ -1,0 +1,134 @@
+import type { Route } from "@quorate/chain-evm";
+import type { Hex } from "@quorate/ports";
+import { Doubt } from "../errors.ts";
+import { type AgreedSource, describeDoubt } from "../source/agreed-source.ts";
+import { eventsOf } from "../source/events-of.ts";
+import type { ChainFollower } from "./chain-follower.ts";
+import { type Claim, compare, type Evidence, type FinalTransaction } from "./judge.ts";
+
+export interface WitnessDependencies {
+  readonly route: Route;
+  readonly firstSourceBlock: number;
+  readonly source: AgreedSource;
+  /** It reads from `firstSourceBlock` on. */
+  readonly follower: ChainFollower;
+}
+
+/**
+ * Finds what the source says of claims. For a transaction that the follower has not found, it asks
+ * for the receipts itself. So only an absence waits for the follower.
+ */
+export class SourceWitness {
+  readonly #deps: WitnessDependencies;
+
+  constructor(dependencies: WitnessDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Each claim with its evidence. An outage is evidence of the kind `unknown`. */
+  examine<C extends Claim>(
+    claims: readonly C[],
+    signal: AbortSignal,
+  ): Promise<{ claim: C; evidence: Evidence }[]> {
+    let final: Promise<number> | undefined;
+    const finalBlock = (): Promise<number> => (final ??= this.#deps.source.finalBlock(signal));
+    const examineOne = async (claim: C): Promise<{ claim: C; evidence: Evidence }> => {
+      try {
+        return { claim, evidence: await this.#evidenceOn(claim, finalBlock, signal) };
+      } catch (error) {
+        if (!(error instanceof Doubt)) throw error;
+        return { claim, evidence: { kind: "unknown", why: error.message } };
+      }
+    };
+    return Promise.all(claims.map(examineOne));
+  }
+
+  async #evidenceOn(
+    claim: Claim,
+    finalBlock: () => Promise<number>,
+    signal: AbortSignal,
+  ): Promise<Evidence> {
+    const { follower, firstSourceBlock } = this.#deps;
+    const { transactionHash } = claim;
+    // These three are read before the first wait, in which a lead may turn into a found transaction.
+    const { readUntilMs } = follower;
+    const leads = follower.leadsOf(transactionHash);
+    const found = follower.found(transactionHash);
+    if (found !== null) return compare(claim, found, firstSourceBlock);
+
+    const final = await finalBlock();
+    const receipts = await this.#blocksOfReceipts(transactionHash, signal);
+    const named = new Set([...leads, ...receipts.filter((block) => block !== null)]);
+    let doubt: string | null = null;
+    for (const block of named) {
+      if (block > final) continue;
+      const inBlock = await this.#lookIn(block, transactionHash, signal);
+      if (inBlock === null) continue;
+      if ("logHashes" in inBlock) return compare(claim, inBlock, firstSourceBlock);
+      // The endpoints need not keep earlier blocks, so one of them could name such a block for ever.
+      if (block >= firstSourceBlock) doubt = inBlock.doubt;
+    }
+    if (doubt !== null) return { kind: "unknown", why: doubt };
+    const without = receipts.filter((block) => block === null).length;
+    if (without >= this.#deps.source.panel.quorum) return { kind: "absent", readUntilMs };
+    return { kind: "unknown", why: "no quorum has its receipt in a final block" };
+  }
+
+  /** For each endpoint that answers, the block of its receipt, or null. @throws Doubt */
+  async #blocksOfReceipts(hash: Hex, signal: AbortSignal): Promise<readonly (number | null)[]> {
+    const { panel } = this.#deps.source;
+    const answers = await panel.ask<number | null>(
+      panel.endpoints,
+      {
+        put: async (endpoint, options) => {
+          await endpoint.verify(options);
+          return (await endpoint.receipt(hash, options))?.block ?? null;
+        },
+        isEnough: (sofar) => panel.agreeing(sofar).length > 0,
+      },
+      signal,
+    );
+    return answers.map(({ value }) => value);
+  }
+
+  /** Null if this final block lacks the transaction. */
+  async #lookIn(
+    block: number,
+    transactionHash: Hex,
+    signal: AbortSignal,
+  ): Promise<FinalTransaction | { readonly doubt: string } | null> {
+    const { source, route } = this.#deps;
+    const lead = { block, transactionHash, listings: {} };
+    const rulings = await source.verify([lead], "all", signal);
+    const verdict = rulings.find((ruling) => ruling.lead === lead)?.verdict;
+    if (verdict?.kind === "included")
+      return { block, logHashes: eventsOf(route, verdict.logs).map(({ hash }) => hash) };
+    if (verdict?.kind !== "doubt" || (await this.#isLacking(block, transactionHash, signal)))
+      return null;
+    return { doubt: describeDoubt(lead, verdict.problem) };
+  }
+
+  /**
+   * Whether the headers of a quorum lack the transaction. One endpoint's receipt holds up a vote,
+   * but must not hold up a pause: thieves may own that endpoint.
+   */
+  async #isLacking(block: number, hash: Hex, signal: AbortSignal): Promise<boolean> {
+    const { source } = this.#deps;
+    const { panel } = source;
+    try {
+      const answers = await panel.ask<boolean>(
+        source.endpointsAt(block, "all"),
+        {
+          put: async (endpoint, options) =>
+            (await endpoint.header(block, options)).transactions?.includes(hash) === false,
+          isEnough: (sofar) => panel.agreeing(sofar).length > 0,
+        },
+        signal,
+      );
+      return panel.agreeing(answers)[0]?.value === true;
+    } catch (error) {
+      if (error instanceof Doubt) return false;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,62 @@
+import type { DatabaseSync } from "node:sqlite";
+import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+
+/** `ScanState` adds its own tables. Only the guard's file has claims. */
+const FORMAT: SqliteFormat = {
+  name: "the watch's state",
+  migrations: [
+    `CREATE TABLE subject (description TEXT NOT NULL) STRICT;
+     CREATE TABLE mark (block INTEGER PRIMARY KEY, hash TEXT NOT NULL, time_ms INTEGER NOT NULL) STRICT;
+     CREATE TABLE found (
+       transaction_hash TEXT PRIMARY KEY, block INTEGER NOT NULL, log_hashes TEXT NOT NULL
+     ) STRICT, WITHOUT ROWID;
+     CREATE INDEX found_in_block ON found (block);
+     CREATE TABLE claim (
+       log_hash TEXT PRIMARY KEY, key TEXT NOT NULL, transaction_hash TEXT NOT NULL,
+       ordinal INTEGER NOT NULL, block INTEGER NOT NULL, queue TEXT NOT NULL,
+       judgement TEXT NOT NULL, why TEXT, since_ms INTEGER NOT NULL,
+       looks INTEGER NOT NULL, due_ms REAL NOT NULL
+     ) STRICT;
+     CREATE INDEX due_claim ON claim (queue, due_ms);
+     CREATE INDEX judged_claim ON claim (judgement, since_ms);`,
+  ],
+  remedies: {
+    locked: "another observer uses it. Stop that one first",
+    damaged: "move it and its -wal file aside. The watch then reads that chain again",
+  },
+};
+
+/** `observer.db` gives `observer.watch-source.db` and `observer.watch-guard.db`. */
+export const watchFileOf = (stateFile: string, chain: "source" | "guard"): string =>
+  `${stateFile.replace(/\.db$/, "")}.watch-${chain}.db`;
+
+/**
+ * Opens one of the watch's files. It holds only what a chain can tell again, so it is emptied if it
+ * was made for another subject. Commits are atomic and not synced: an older state only repeats work.
+ */
+export function openWatchFile(path: string, subject: object): DatabaseSync {
+  const database = openSqlite(path, FORMAT, "exclusive");
+  const description = JSON.stringify(subject);
+  try {
+    if (database.prepare("SELECT 1 FROM subject WHERE description = ?").get(description))
+      return database;
+    atomically(database, () => {
+      const tables = database
+        .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name <> 'schema_version'")
+        .all();
+      for (const { name } of tables) database.exec(`DELETE FROM ${String(name)}`);
+      database.prepare("INSERT INTO subject VALUES (?)").run(description);
+    });
+    return database;
+  } catch (error) {
+    database.close();
+    throw explainWatchError(path, error);
+  }
+}
+
+/** Gives an error of SQLite the file's name and the remedy. */
+export function explainWatchError(path: string, error: unknown): unknown {
+  return error instanceof Error && "errcode" in error
+    ? new SqliteFileError(path, FORMAT, error)
+    : error;
+}

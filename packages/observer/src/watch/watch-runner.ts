@@ -1,0 +1,130 @@
+import type { DatabaseSync } from "node:sqlite";
+import type { Check } from "@quorate/api";
+import type { GuardOrigin } from "@quorate/chain-evm/internal";
+import { backoffMs } from "@quorate/core";
+import { runTasks } from "@quorate/runtime/internal";
+import type { Environment } from "../compose.ts";
+import { Doubt, messageOf } from "../errors.ts";
+import type { Health } from "../health.ts";
+import { OBSERVER_LIMITS } from "../limits.ts";
+import type { Runner } from "../routes/runner.ts";
+import {
+  composeWatch,
+  readOwnGuard,
+  type WatchConnections,
+  type WatchedSettings,
+} from "./compose-watch.ts";
+import { openGuardian } from "./guardian.ts";
+import { type WatchFigures, watchGauges } from "./metrics.ts";
+import { explainWatchError, openWatchFile, watchFileOf } from "./watch-file.ts";
+import { Watch } from "./watch.ts";
+
+/** Runs a route's watch. It goes on while the route is stopped, as it is when the guard has moved. */
+export class WatchRunner implements Runner {
+  readonly name: string;
+  readonly #settings: WatchedSettings;
+  readonly #environment: Environment;
+  #connections: WatchConnections | null = null;
+  #files: DatabaseSync[] = [];
+  #watch: Watch | null = null;
+  #fault: unknown = null;
+  /** Since when it has not watched, by the monotonic clock. */
+  #idleSinceMs: number;
+
+  /** @param route null for the only one */
+  constructor(route: string | null, settings: WatchedSettings, environment: Environment) {
+    this.name = route === null ? "watch" : `${route} watch`;
+    this.#settings = settings;
+    this.#environment = environment;
+    this.#idleSinceMs = environment.clock.monotonicMs();
+    watchGauges(environment.metrics, () => this.#watch?.figures() ?? this.#idleFigures());
+  }
+
+  get fault(): unknown {
+    return this.#connections === null ? this.#fault : null;
+  }
+
+  /** Only a stopped watch makes the observer unready. */
+  checks(): readonly Check[] {
+    if (this.#connections === null)
+      return [{ name: this.name, ok: false, detail: `stopped: ${messageOf(this.#fault)}` }];
+    const { health, source, destination } = this.#connections;
+    const named = (prefix: string, part: Health): Check[] =>
+      part.checks().map((check) => ({ ...check, name: `${prefix} ${check.name}` }));
+    return [
+      ...named(this.name, health),
+      ...named(`${this.name} source`, source.health),
+      ...named(`${this.name} destination`, destination.health),
+    ];
+  }
+
+  open(): void {
+    const settings = this.#settings;
+    try {
+      const guardian = openGuardian(settings.watch, settings.destination, this.#environment);
+      this.#connections = composeWatch(settings, guardian, this.#environment);
+    } catch (error) {
+      this.#fault = error;
+    }
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const connections = this.#connections;
+    if (connections === null) return;
+    const { route, topic, guardian, logger } = connections;
+    const { stateFile, watch } = this.#settings;
+    try {
+      const { firstSourceBlock } = await this.#awaitGuard(connections, signal);
+      const files = {
+        source: this.#openFile("source", { route, topic, firstSourceBlock }),
+        guard: this.#openFile("guard", { route, startBlock: watch.startBlock }),
+      };
+      this.#watch = new Watch(this.#settings, { ...connections, firstSourceBlock, files });
+      logger.info("watching", { ...route, firstSourceBlock, guardian: guardian.address });
+      await runTasks(this.#watch.tasks(), logger, { signal });
+    } catch (error) {
+      const both = `${watchFileOf(stateFile, "source")} or ${watchFileOf(stateFile, "guard")}`;
+      if (!signal.aborted) this.#fault = explainWatchError(both, error);
+    }
+    this.close();
+  }
+
+  close(): void {
+    if (this.#watch !== null) this.#idleSinceMs = this.#environment.clock.monotonicMs();
+    this.#watch = null;
+    this.#connections = null;
+    for (const file of this.#files.splice(0)) file.close();
+  }
+
+  #openFile(chain: "source" | "guard", subject: object): DatabaseSync {
+    const file = openWatchFile(watchFileOf(this.#settings.stateFile, chain), subject);
+    this.#files.push(file);
+    return file;
+  }
+
+  /** @throws ObserverError if it is no guard of this route */
+  async #awaitGuard(connections: WatchConnections, signal: AbortSignal): Promise<GuardOrigin> {
+    const { clock, health } = connections;
+    for (let failures = 0; ; failures++) {
+      try {
+        return await readOwnGuard(connections, signal);
+      } catch (error) {
+        if (!(error instanceof Doubt)) throw error;
+        health.report("guard", error.message);
+      }
+      const { pollMs } = this.#settings.watch;
+      await clock.sleep(backoffMs(failures, pollMs, OBSERVER_LIMITS.retryMsMax), { signal });
+    }
+  }
+
+  #idleFigures(): WatchFigures {
+    return {
+      lagSeconds: (this.#environment.clock.monotonicMs() - this.#idleSinceMs) / 1_000,
+      unverified: Number.NaN,
+      oldestUnverifiedSeconds: Number.NaN,
+      refuted: Number.NaN,
+      isPaused: Number.NaN,
+      canPause: 0,
+    };
+  }
+}

@@ -1,0 +1,235 @@
+import { scratchFile } from "@quorate/testkit";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { inSimulatedTime } from "../testing/provider-model.ts";
+import { rawLog, word } from "../testing/scripted-source.ts";
+import { signal } from "../testing/stage.ts";
+import { claimOn, FINALITY_STEPS, MARGIN_MS, STEP_MS, WatchStage } from "../testing/watch-stage.ts";
+import { readOwnGuard } from "./compose-watch.ts";
+import { obstacleToPause } from "./guardian.ts";
+import { openWatchFile } from "./watch-file.ts";
+
+const TRUE = rawLog(2, 1);
+const SWAPPED = claimOn({ ...TRUE, data: word(1e9) });
+const INVENTED = claimOn(rawLog(2, 777));
+/** After so many steps the source's final block is later than a payment by more than the margin. */
+const MARGIN_STEPS = FINALITY_STEPS + MARGIN_MS / STEP_MS + 1;
+
+function setUp(logs = [TRUE]) {
+  const stage = new WatchStage(logs, scratchFile("observer.db"));
+  onTestFinished(() => stage.stop());
+  return stage;
+}
+const refuse = () => {
+  throw new Error("it is down");
+};
+const takeDown = (providers) => providers.map((one) => Object.assign(one, { serveBlock: refuse }));
+
+describe("a final receipt", () => {
+  test.each(["paid", "held"])("verifies a true log that is %s", async (kind) => {
+    const stage = setUp();
+    stage.guard.mine({ kind, claim: claimOn(TRUE) });
+    await stage.step(MARGIN_STEPS + 1);
+    expect(stage.pauses).toBe(0);
+    expect(stage.running.watch.figures()).toMatchObject({ unverified: 0, refuted: 0, canPause: 1 });
+  });
+
+  test.each([
+    ["paid", SWAPPED, "has the log 0x"],
+    ["held", SWAPPED, "has the log 0x"],
+    ["paid", claimOn(TRUE, 1), "has no log at that ordinal"],
+  ])("with another log or none refutes at once: %s, %#", async (kind, claim, why) => {
+    const stage = setUp();
+    stage.guard.mine({ kind, claim });
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+    expect(stage.check("refuted")).toContain(why);
+    expect(stage.running.watch.figures()).toMatchObject({ refuted: 1, isPaused: 1 });
+  });
+
+  test("refutes without the scanner", async () => {
+    const stage = setUp();
+    for (const provider of stage.sourceProviders) provider.serve = refuse;
+    stage.guard.mine({ kind: "paid", claim: SWAPPED });
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("refutes a true log from before firstSourceBlock", async () => {
+    const stage = setUp();
+    stage.guard.firstSourceBlock = 3;
+    stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+    await stage.step();
+    expect(stage.check("refuted")).toContain("before the guard's firstSourceBlock");
+  });
+
+  test("is awaited: one that is not final refutes nothing", async () => {
+    const late = rawLog(12, 1);
+    const stage = setUp([late]);
+    stage.guard.mine({ kind: "paid", claim: claimOn({ ...late, data: word(1e9) }) });
+    await stage.step(8);
+    expect(stage.pauses).toBe(0);
+    await stage.step(3);
+    expect(stage.pauses).toBe(1);
+  });
+});
+
+describe("a missing receipt", () => {
+  test("refutes only once the source is read past the margin", async () => {
+    const stage = setUp();
+    stage.guard.mine({ kind: "paid", claim: INVENTED });
+    await stage.step(MARGIN_STEPS - 1);
+    expect(stage.pauses).toBe(0);
+    await stage.step(3);
+    expect(stage.pauses).toBe(1);
+  });
+
+  test.each([
+    ["can't list logs", (one) => (one.serve = refuse)],
+    ["have pruned the block without an error", (one) => (one.prunedBefore = 3)],
+    ["list the log, and have lost its receipt", (one) => (one.serveReceipt = () => null)],
+  ])("refutes nothing while the endpoints %s", async (_, fault) => {
+    const stage = setUp();
+    for (const provider of stage.sourceProviders) {
+      fault(provider);
+      if (provider.serve === refuse) provider.serveReceipt = () => null;
+    }
+    stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+    await stage.step(MARGIN_STEPS + 4);
+    expect(stage.pauses).toBe(0);
+    expect(stage.check("unverified")).toContain(TRUE.transactionHash);
+  });
+
+  test("refutes although one endpoint forges that receipt", async () => {
+    const stage = setUp();
+    const log = rawLog(2, 777);
+    const { transactionHash } = log;
+    const forged = { transactionHash, blockNumber: 2, blockHash: word(2), logs: [log] };
+    stage.sourceProviders[0].serve = (logs) => [...logs, log];
+    stage.sourceProviders[0].serveReceipt = (own, hash) =>
+      hash === transactionHash ? forged : own;
+    stage.guard.mine({ kind: "paid", claim: INVENTED });
+    await stage.step(MARGIN_STEPS + 2);
+    expect(stage.pauses).toBe(1);
+  });
+});
+
+describe("while the source is down", () => {
+  test("a hold is paused at half of its delay, and a resumption restarts that", async () => {
+    const stage = setUp();
+    takeDown(stage.sourceProviders);
+    stage.guard.delaySeconds = (9 * STEP_MS) / 1_000;
+    stage.guard.mine({ kind: "held", claim: claimOn(TRUE) });
+    for (const pauses of [1, 2]) {
+      await stage.step(4);
+      expect(stage.pauses).toBe(pauses - 1);
+      await stage.step();
+      expect(stage.pauses).toBe(pauses);
+      stage.guard.mine({ kind: "resumed" }, { kind: "rearmed" });
+    }
+  });
+
+  test("a payment pauses nothing, and shows as lag", async () => {
+    const stage = setUp();
+    takeDown(stage.sourceProviders);
+    stage.guard.delaySeconds = 1;
+    stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+    await stage.step(10);
+    expect(stage.pauses).toBe(0);
+    const { lagSeconds, oldestUnverifiedSeconds } = stage.running.watch.figures();
+    expect(Math.min(lagSeconds, oldestUnverifiedSeconds)).toBeGreaterThan(120);
+  });
+});
+
+describe("the destination", () => {
+  test("may replace a block that was read by one with a forgery", async () => {
+    const stage = setUp();
+    await stage.step(6);
+    stage.guard.reorg(3);
+    stage.guard.chain.final = 2;
+    stage.guard.mine({ kind: "paid", claim: SWAPPED });
+    while (stage.guard.chain.final < 6) stage.guard.mine();
+    await stage.step(5);
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("may undo a payment, which then pauses nothing", async () => {
+    const stage = setUp();
+    const block = stage.guard.mine({ kind: "paid", claim: INVENTED });
+    await stage.step();
+    stage.guard.reorg(block);
+    await stage.step(MARGIN_STEPS + 2);
+    expect(stage.pauses).toBe(0);
+  });
+
+  test.each([
+    ["paid", 0],
+    ["held", 1],
+  ])("resumes, which excuses a payment and no hold: %s", async (kind, pauses) => {
+    const stage = setUp();
+    stage.guard.mine({ kind, claim: SWAPPED });
+    stage.guard.mine({ kind: "paused" }, { kind: "resumed" }, { kind: "rearmed" });
+    await stage.step(2);
+    expect(stage.pauses).toBe(pauses);
+  });
+
+  test("may undo a resumption, and the pause before it", async () => {
+    const stage = setUp();
+    stage.guard.mine({ kind: "paid", claim: SWAPPED });
+    const block = stage.guard.mine({ kind: "paused" }, { kind: "resumed" }, { kind: "rearmed" });
+    await stage.step(2);
+    stage.guard.reorg(block);
+    await stage.step(2);
+    expect(stage.pauses).toBe(1);
+  });
+});
+
+test("a pause that fails is named, and is made after a restart with the source down", async () => {
+  const stage = setUp();
+  stage.pauseProblem = "no money";
+  for (const provider of stage.sourceProviders) provider.serve = refuse;
+  stage.guard.mine({ kind: "paid", claim: SWAPPED });
+  await stage.step();
+  expect(stage.check("pause")).toBe("the guard must be paused, and is not: no money");
+  expect(stage.running.watch.figures().canPause).toBe(0);
+  stage.stop();
+  takeDown(stage.sourceProviders);
+  stage.pauseProblem = null;
+  await stage.step();
+  expect(stage.pauses).toBe(1);
+});
+
+test.each([
+  [
+    (view) => (data, block) => view(data, block).replace(/^0x0{63}1$/, word(5)),
+    "sourceChainId is 5",
+  ],
+  [() => () => "0x", "is no QuorateGuard"],
+])("a watch refuses a contract that is not its route's guard: %#", async (change, message) => {
+  const stage = setUp();
+  for (const provider of stage.guardProviders) provider.serveCall = change(stage.guard.view);
+  await inSimulatedTime(stage.clock, () =>
+    expect(readOwnGuard(stage.running, signal)).rejects.toThrow(message),
+  );
+});
+
+test.each([
+  [false, 1e9, 1, /not re-armed/],
+  [true, 1e9, 3_000, /above watch.feeCapGwei/],
+  [true, 1e5, 1, /Fund it/],
+  [true, 1e6, 1, /null/],
+])("armed %s, with %d gwei, at %d a gas", (isArmed, balanceGwei, baseFeeGwei, obstacle) => {
+  const funds = { balanceGwei, baseFeeGwei };
+  expect(String(obstacleToPause("0x99", { isArmed }, funds, 2_000))).toMatch(obstacle);
+});
+
+test("a file that was made for another guard is emptied", () => {
+  const path = scratchFile("observer.watch-guard.db");
+  const marksAfterOpening = (subject) => {
+    const database = openWatchFile(path, subject);
+    database.exec("INSERT INTO mark SELECT count(*), '', 0 FROM mark");
+    const { marks } = database.prepare("SELECT count(*) AS marks FROM mark").get();
+    database.close();
+    return marks;
+  };
+  expect([{ guard: 1 }, { guard: 1 }, { guard: 2 }].map(marksAfterOpening)).toEqual([1, 2, 1]);
+});
