@@ -50,10 +50,19 @@ tests:
       - { series: 'observer_watch_oldest_unverified_seconds{instance="b"}', values: '400x60' }
       - { series: 'observer_watch_can_pause{instance="b"}', values: '1x40 0x8 1x12' }
     promql_expr_test:
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+      - expr: count(ALERTS{alertname="PaymentRefuted", alertstate="firing", instance="a"})
         eval_time: 12m
-        exp_samples:
-          - { labels: '{alertname="PaymentRefuted", instance="a"}', value: 1 }
-          - { labels: '{alertname="GuardPaused", instance="a"}', value: 1 }
-          - { labels: '{alertname="WatchLagging", instance="a"}', value: 2 }
-          - { labels: '{alertname="WatchCannotPause", instance="a"}', value: 1 }
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="PaymentRefuted", alertstate="firing", instance="b"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="GuardPaused", alertstate="firing", instance="a"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="GuardPaused", alertstate="firing", instance="b"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="WatchLagging", alertstate="firing", instance="a"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 2 }]
+      - { expr: 'ALERTS{alertname="WatchLagging", alertstate="firing", instance="b"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="WatchCannotPause", alertstate="firing", instance="a"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="WatchCannotPause", alertstate="firing", instance="b"}', eval_time: 12m, exp_samples: [] }

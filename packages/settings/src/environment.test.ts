@@ -4,10 +4,11 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
+import { relaySchema } from "./relay/schema.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import { settingsOf } from "./settings-of.ts";
 
-const PATHS = [nodeSchema, submitterSchema, observerSchema].flatMap((schema) =>
+const PATHS = [nodeSchema, submitterSchema, observerSchema, relaySchema].flatMap((schema) =>
   settingsOf(schema).map(({ path }) => path),
 );
 const messages = (env: Readonly<Record<string, string>>): readonly string[] =>
