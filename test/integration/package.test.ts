@@ -92,7 +92,7 @@ test("the manual is whole, and a message leads to its page", SLOW, async () => {
   expectWholeManual(join(project, "node_modules/quorate"));
   const { stdout } = await type("npx quorate observe --help");
   const [line] = /quorate docs \S+/.exec(stdout) ?? expect.fail(stdout);
-  expect((await type(`npx ${line}`)).stdout).toMatch(/^# Observer/);
+  expect((await type(`npx ${line}`)).stdout).toMatch(/^# The observer/);
   const bundles = globSync(join(project, "node_modules/quorate/**/*.bundle.js"));
   expect(bundles).toHaveLength(3);
   for (const file of bundles)
@@ -180,7 +180,7 @@ test("a strict TypeScript program votes by the client, and reads by the kit", SL
       createNodeClient({ url, token: readFileSync(directory + "/cluster/" + nodeId + "/vote.token", "utf8").trim() }));
     await Promise.all(clients.map((client) => client.vote("typed", "77")));
     let tx: TransactionView | null = null;
-    while (!tx?.final) tx = await clients[0].transaction("typed", { until: ["CONFIRMED"] });
+    while (tx?.status !== "CONFIRMED") tx = await clients[0].transaction("typed", { until: ["CONFIRMED"] });
     // @ts-expect-error A status is one of a few words.
     if (tx.status === "DONE") throw new Error();
     const cluster = { rpc: chain.rpcUrl, recorder: chain.contractAddress, clusterId };

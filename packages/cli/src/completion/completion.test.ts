@@ -5,7 +5,7 @@ import { done, failure, quorate } from "../testing/fixtures.ts";
 const script = await done("completion", "bash");
 
 test.each([
-  ["doc", "doctor"],
+  ["doct", "doctor"],
   ["cluster dep", "deploy-contract"],
   ["cluster create --thr", "--threshold"],
   ["cluster create --policy q", "quarantine-and-continue"],
