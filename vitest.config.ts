@@ -34,7 +34,7 @@ const SERVERS = [
   "packages/*/src/**/*.contract.integration.test.ts",
   "packages/localcluster/src/local-cluster.integration.test.ts",
 ];
-/** Each starts `dev up` on the usual ports, so they run one at a time. */
+/** Each starts `dev up`, and the package on the usual ports, which other tests expect to be free. */
 const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
 /** It mostly builds images and waits for health checks, so it runs beside the long tests. */
 const COMPOSE = ["test/compose/**/*.integration.test.ts"];
@@ -98,7 +98,7 @@ export default defineConfig({
       {
         resolve,
         ssr,
-        test: { name: "dev", include: DEV, maxWorkers: 1, sequence: { groupOrder: 2 } },
+        test: { name: "dev", include: DEV, maxWorkers: 2, sequence: { groupOrder: 2 } },
       },
       {
         resolve,
