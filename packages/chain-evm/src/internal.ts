@@ -22,9 +22,12 @@ export {
   readConsumer,
 } from "./consumer/read-consumer.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
+export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
 export {
   type Allowance,
+  callHashOf,
+  describeGuardCall,
   type ForgedPayment,
   guardCalls,
   guardErrorOf,

@@ -30,6 +30,12 @@ const MODULES = [
   words(() => import("./commands/relay.ts"), {
     relay: "pay recorded deposits: present their logs to the consumer contract",
   }),
+  words(() => import("./commands/payments/deposit.ts"), {
+    deposit: "follow a source transaction's logs to their payment",
+  }),
+  words(() => import("./commands/payments/guard.ts"), {
+    guard: "show or pause a guarded consumer, and print its owner's calls",
+  }),
   words(() => import("./commands/query.ts"), {
     tx: "show a transaction: status, votes, violations, place on the chain",
     status: "show a node and its cluster: trustees, bans, and what is wrong",

@@ -1,5 +1,11 @@
 import { expect, it } from "vitest";
-import { checkInWords, valueInFull, violationsOf } from "./meaning.ts";
+import { checkInWords, valueInFull, violationsOf, whyNoTransactions } from "./meaning.ts";
+
+it("leads from a source transaction's hash to quorate deposit", () => {
+  const hash = `0x${"5e".repeat(32)}`;
+  expect(whyNoTransactions(` ${hash}`)).toContain(`quorate deposit ${hash}`);
+  expect(whyNoTransactions(`${hash}:1`)).toBe("No recent transaction matches.");
+});
 
 it("tells a late vote from a missing one", () => {
   const violations = ["a", "b", "c"].map(

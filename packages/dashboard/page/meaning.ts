@@ -64,3 +64,11 @@ export function valueInFull(decimal: string): string {
   if (!/^\d+$/.test(decimal) || BigInt(decimal) < 2n ** 128n) return decimal;
   return `0x${BigInt(decimal).toString(16).padStart(64, "0")}`;
 }
+
+/** The feed has no row for this filter. An observed log's id is not the hash of its source transaction. */
+export function whyNoTransactions(filter: string): string {
+  if (filter === "") return "No trustee has voted yet.";
+  const text = filter.trim();
+  if (!/^0x[0-9a-fA-F]{64}$/.test(text)) return "No recent transaction matches.";
+  return `No recent transaction matches. If that is the hash of a source transaction, its logs have other ids. Follow them with: quorate deposit ${text}`;
+}

@@ -1,6 +1,6 @@
 import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
 import { ago, clockTime, short, words } from "./format.ts";
-import { outcomeOf, reasonInWords, violationsOf } from "./meaning.ts";
+import { outcomeOf, reasonInWords, violationsOf, whyNoTransactions } from "./meaning.ts";
 import { Badge, Bar, Checks, Facts, Outcome, Section, ShortValue, Status, Table } from "./parts.tsx";
 import type { Ban, State, SubmitterView } from "./state.ts";
 
@@ -85,7 +85,7 @@ export function Transactions(props: {
       <Table
         kind="feed"
         rows={transactions}
-        empty={filter === "" ? "No trustee has voted yet." : "No recent transaction matches."}
+        empty={whyNoTransactions(filter)}
         attributesOf={({ txId }, index) => ({
           key: txId,
           class: index === selected ? "selected" : "",

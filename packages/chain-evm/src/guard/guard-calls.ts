@@ -1,6 +1,6 @@
 // The data of each call that changes a QuorateGuard, and the meaning of its reverts.
 
-import { decodeErrorResult, encodeFunctionData } from "viem";
+import { decodeErrorResult, decodeFunctionData, encodeFunctionData, keccak256 } from "viem";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { guardAbi as abi, guardedPayoutAbi } from "./guard.generated.ts";
 
@@ -50,6 +50,31 @@ export const guardCalls = {
   takeOwnership: (owner: string): Hex =>
     encodeFunctionData({ abi, functionName: "takeOwnership", args: [address(owner)] }),
 };
+
+/** What names an announced call. */
+export const callHashOf = (data: Hex): Hex => keccak256(data);
+
+/** A call in words, such as `setDelay(3600)`. Of a move's pairs it gives only the number. */
+export function describeGuardCall(data: Hex): string {
+  const plain = (_key: string, value: unknown): unknown =>
+    typeof value === "bigint" ? String(value) : value;
+  try {
+    const call: { functionName: string; args?: readonly unknown[] } = decodeFunctionData({
+      abi,
+      data,
+    });
+    const { functionName, args = [] } = call;
+    const words = args.map((arg) =>
+      functionName === "move" && Array.isArray(arg)
+        ? `${arg.length} forged`
+        : JSON.stringify(arg, plain).replaceAll('"', ""),
+    );
+    const text = `${functionName}(${words.join(", ")})`;
+    return text.replaceAll(/0x\w{40}/g, (address) => address.toLowerCase());
+  } catch {
+    return `unknown function ${data.slice(0, 10)}`;
+  }
+}
 
 /** The name of the error in a revert's data, such as StillHeld. Null if the kit has no such error. */
 export function guardErrorOf(data: Hex): string | null {

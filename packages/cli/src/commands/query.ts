@@ -4,6 +4,7 @@ import { nodeClientFrom } from "../clients.ts";
 import { choice, command, flag, flagOr, toggle } from "../command.ts";
 import { CliError } from "../failure.ts";
 import { NODE, parsedBy, TX, wholeNumber } from "../options.ts";
+import { depositHint } from "../render/deposit-hint.ts";
 import { renderReceipts } from "../render/receipts.ts";
 import { isBlind, renderStatus } from "../render/status.ts";
 import { table } from "../render/table.ts";
@@ -30,7 +31,11 @@ const tx = command({
   run: async ({ txId, node }, out) => {
     const client = nodeClientFrom(node);
     const found = await client.transaction(txId);
-    if (found === null) throw new CliError(`${await whyUnknown(client, txId)} (${client.url})`);
+    if (found === null) {
+      const why = `${await whyUnknown(client, txId)} (${client.url})`;
+      const hint = depositHint(txId);
+      throw new CliError(hint === null ? why : `${why}. ${hint}`);
+    }
     // What is final needs no submitter any more.
     const health = found.final || out.json ? null : await submitterOf(client);
     out.answer(found, renderTransaction(found, out.dataStyle, health));

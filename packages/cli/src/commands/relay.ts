@@ -8,6 +8,7 @@ import { argument, command, flag, flagOr, repeated, toggle } from "../command.ts
 import { CliError, EXIT, exitCodeIf, usageError } from "../failure.ts";
 import { interruptible } from "../signals.ts";
 import type { Output } from "../terminal.ts";
+import { hashOf } from "./payments/words.ts";
 
 /** Observers try again at most an hour after an abort, so these cover an outage of weeks. */
 const ATTEMPTS_DEFAULT = 1_000;
@@ -62,7 +63,8 @@ docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid
   run: async ({ transactionHash, follows, config, set, attemptsMax }, out) => {
     if ((transactionHash === undefined) === (follows === undefined))
       throw usageError("give either a source transaction's hash or --follow");
-    const hash = transactionHash === undefined ? null : parseTransactionHash(transactionHash);
+    const hash =
+      transactionHash === undefined ? null : hashOf("transaction's hash")(transactionHash);
     const file = config || (process.env["QUORATE_CONFIG"] ?? null);
     const loaded = loadSettings({ schema: relaySchema, file, env: process.env, set });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
@@ -85,13 +87,6 @@ docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid
 });
 
 export const COMMANDS = { relay };
-
-/** The text is not repeated in the error: it may be a private key. */
-function parseTransactionHash(text: string): Hex {
-  const digits = /^0x([0-9a-f]{64})$/.exec(text.trim().toLowerCase())?.[1];
-  if (digits !== undefined) return `0x${digits}`;
-  throw usageError("that is no transaction's hash, which is 0x and 64 hexadecimal digits");
-}
 
 function attemptCount(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);

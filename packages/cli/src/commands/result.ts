@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { createEvmChain, lookAtChain } from "@quorate/chain-evm";
+import { createEvmChain } from "@quorate/chain-evm";
 import {
   type ClusterId,
   type EvmAddress,
@@ -20,11 +20,13 @@ import { command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
 import { runningState } from "../dev/state.ts";
 import { DEVELOPMENT_CHAINS } from "../doctor/chain-look.ts";
 import { timeoutSeconds } from "../duration-flags.ts";
-import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
+import { exitCodeIf, usageError } from "../failure.ts";
 import { DEV_DIRECTORY_DEFAULT, httpUrls, parsedBy, TX } from "../options.ts";
+import { depositHint } from "../render/deposit-hint.ts";
 import { fields } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
 import { type Finality, finalityFrom, forDevelopment } from "./cluster/chain-choice.ts";
+import { chainIdAt } from "./cluster/chain-id.ts";
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1_000;
@@ -88,6 +90,8 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
     const { clusterId, chainId, contractAddress } = place;
     const chain = createEvmChain(place, toolDependencies());
     const read = (): Promise<Reading> => readResult(chain, place, txId);
+    const hint = depositHint(txId);
+    if (hint !== null && wait) out.note(hint);
     const reading = wait ? untilFinal(read, explainerOf(chain), timeout * 1_000, out) : read();
     const { record, final } = await reading.finally(() => chain.stop());
     const key = recordKeyOf(clusterId, txId);
@@ -111,6 +115,7 @@ Exit code 0: the result is final, 1: there is none, it is not final, or the chai
         ["contract", `${contractAddress} on chain ${chainId}`],
       ]),
     );
+    if (hint !== null && !wait && record === null) out.note(hint);
     return exitCodeIf(final === true);
   },
 });
@@ -231,15 +236,6 @@ async function findConfig(): Promise<string> {
 async function devClusterDirectory(): Promise<string | undefined> {
   const summary = (await runningState(resolve(DEV_DIRECTORY_DEFAULT)))?.summary;
   return summary && join(summary.directory, "cluster");
-}
-
-/** The first answer counts. The chain client then refuses endpoints of any other chain. */
-async function chainIdAt(urls: readonly string[]): Promise<number> {
-  const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, toolDependencies()));
-  const { chainId } = await Promise.any(looks).catch(({ errors }: AggregateError) => {
-    throw new CliError(`no endpoint of --rpc answers: ${errors.map(messageOf).join("; ")}`);
-  });
-  return chainId;
 }
 
 function modeOf(depth: Finality): FinalityMode {

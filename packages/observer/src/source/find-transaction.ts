@@ -6,7 +6,13 @@ import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 export type FoundTransaction =
   /** No endpoint has its receipt: it is pending, pruned, or of another chain. */
   | { readonly kind: "unknown" }
-  | { readonly kind: "not final"; readonly block: number; readonly final: number }
+  | {
+      readonly kind: "not final";
+      readonly block: number;
+      readonly final: number;
+      /** One endpoint's word: to be shown, and never acted on. */
+      readonly logs: readonly ObservedLog[];
+    }
   /** `logs` are those of the event, as the receipts of a quorum have them. There may be none. */
   | { readonly kind: "final"; readonly block: number; readonly logs: readonly ObservedLog[] };
 
@@ -37,8 +43,8 @@ export async function findTransaction(
   for (const { lead, verdict } of rulings)
     if (verdict.kind === "included")
       return { kind: "final", block: lead.block, logs: numberLogs(verdict.logs) };
-  const block = blocks.find((one) => one > final);
-  if (block !== undefined) return { kind: "not final", block, final };
+  const early = answers.find(({ value }) => value !== null && value.block > final)?.value;
+  if (early) return { kind: "not final", block: early.block, final, logs: numberLogs(early.logs) };
   for (const { lead, verdict } of rulings)
     if (verdict.kind === "doubt") throw new Doubt(describeDoubt(lead, verdict.problem));
   return { kind: "unknown" };

@@ -1,0 +1,14 @@
+import { lookAtChain } from "@quorate/chain-evm";
+import { toolDependencies } from "@quorate/localcluster";
+import { CliError, messageOf } from "../../failure.ts";
+
+const TIMEOUT_MS = 10_000;
+
+/** The first answer counts. The chain client then refuses endpoints of any other chain. */
+export async function chainIdAt(urls: readonly string[]): Promise<number> {
+  const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, toolDependencies()));
+  const { chainId } = await Promise.any(looks).catch(({ errors }: AggregateError) => {
+    throw new CliError(`no endpoint of --rpc answers: ${errors.map(messageOf).join("; ")}`);
+  });
+  return chainId;
+}

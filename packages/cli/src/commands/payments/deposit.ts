@@ -1,0 +1,131 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { Doubt } from "@quorate/observer/internal";
+import { isRetryable } from "@quorate/ports";
+import { argument, command, flagOr, toggle } from "../../command.ts";
+import { timeoutSeconds } from "../../duration-flags.ts";
+import { CliError, exitCodeIf, messageOf } from "../../failure.ts";
+import { wholeNumber } from "../../options.ts";
+import { fields } from "../../render/table.ts";
+import { interruptible } from "../../signals.ts";
+import type { Output } from "../../terminal.ts";
+import {
+  type Deposit,
+  DepositLookUp,
+  type LogStanding,
+  type Stage,
+  UnknownTransaction,
+} from "./look-up-deposit.ts";
+import { loadRoute, ROUTE } from "./route-access.ts";
+import { hashOf } from "./words.ts";
+
+const POLL_MS = 2_000;
+
+const NEXT: Readonly<Record<Stage, string | null>> = {
+  "not final": "the observers vote once its block is final",
+  excluded: "it is older than the guard's first source block, so this consumer never pays it",
+  "awaiting votes": "`quorate tx` with this id shows the votes. Without any, check the observers",
+  recorded: "a relay presents it, or you do: `quorate relay` with the same hash",
+  held: "it exceeds the guard's allowance. A relay presents it again after that time",
+  matured: "a relay presents it again, or you do: `quorate relay` with the same hash",
+  paused: "it waits until the guard's owner resumes: see `quorate guard status`",
+  displaced: "tell the guard's owner. A move makes it payable again: see docs/operate/theft.md",
+  paid: null,
+};
+
+const deposit = command({
+  inputs: {
+    hash: argument(
+      "<txhash>",
+      "the hash of a transaction on the source chain",
+      hashOf("transaction's hash"),
+    ),
+    ...ROUTE,
+    attemptsMax: flagOr(
+      1_000,
+      "--attempts-max <count>",
+      "how many attempts of each log are searched",
+      wholeNumber(1, 999_999),
+    ),
+    wait: toggle("-w, --wait", "wait until each log is paid"),
+    timeout: flagOr(
+      1_800,
+      "-t, --timeout <duration>",
+      "how long --wait waits: in seconds, or such as 2h",
+      timeoutSeconds,
+    ),
+  },
+  examples: [
+    "quorate deposit 0x5e1f… --config relay.json",
+    "quorate deposit 0x5e1f… --config observer.json --rpc https://… --wait",
+    "quorate deposit 0x5e1f… --json | jq -r '.logs[].stage'",
+  ],
+  notes: `It reads only the two chains, and needs no node, token or key.
+A log's stage is: not final, awaiting votes, recorded, held, matured, paused, paid, displaced or excluded.
+Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
+  run: async ({ hash, attemptsMax, wait, timeout, ...given }, out) => {
+    const lookUp = new DepositLookUp(loadRoute(given), attemptsMax);
+    const found = await interruptible(
+      (name) => new CliError(`stopped by ${name}`),
+      (signal) => {
+        const read = (): Promise<Deposit> => lookUp.find(hash, signal);
+        return wait ? untilPaid(read, timeout * 1_000, out) : read();
+      },
+    );
+    out.answer(found, render(found));
+    return exitCodeIf(found.logs.every(({ stage }) => stage === "paid"));
+  },
+});
+
+export const COMMANDS = { deposit };
+
+/** Resolves to the last reading if the time runs out. Endpoints may fail or differ meanwhile. */
+async function untilPaid(
+  read: () => Promise<Deposit>,
+  timeoutMs: number,
+  out: Output,
+): Promise<Deposit> {
+  const deadlineMs = performance.now() + timeoutMs;
+  let told = "";
+  while (performance.now() < deadlineMs) {
+    let progress: string;
+    try {
+      const found = await read();
+      const open = found.logs.find(({ stage }) => stage !== "paid" && stage !== "excluded");
+      if (open === undefined) return found;
+      progress = `log ${open.ordinal}: ${describeStage(open)}…`;
+    } catch (error) {
+      const mayPass = error instanceof UnknownTransaction || error instanceof Doubt;
+      if (!mayPass && !isRetryable(error)) throw error;
+      progress = `retrying: ${messageOf(error)}`;
+    }
+    if (progress !== told) out.note(progress);
+    told = progress;
+    await sleep(POLL_MS);
+  }
+  return await read();
+}
+
+function render(found: Deposit): string {
+  return fields([
+    ["deposit", `${found.transactionHash} in block ${found.block} of chain ${found.sourceChainId}`],
+    ["consumer", `${found.consumer} on chain ${found.destinationChainId}`],
+    ...found.logs.flatMap((log) => [
+      [`log ${log.ordinal}`, describeStage(log)] as const,
+      ["  id", log.id] as const,
+      ["  next", NEXT[log.stage]] as const,
+    ]),
+  ]);
+}
+
+function describeStage({ stage, heldUntil, attempt, payment }: LogStanding): string {
+  const where =
+    payment === null
+      ? "in a transaction that these endpoints can't find: ask an archive node"
+      : `in ${payment.transactionHash}, block ${payment.block}${payment.final ? "" : " (not final yet)"}`;
+  if (stage === "paid") return `paid ${where}`;
+  if (stage === "displaced") return `displaced: a forged log with its KEY was paid ${where}`;
+  if (stage === "held") return `held until ${heldUntil}`;
+  if (stage === "matured") return `matured: its hold ended at ${heldUntil}`;
+  if (stage === "paused") return `paused, and ${attempt === null ? "not " : ""}recorded`;
+  return stage;
+}

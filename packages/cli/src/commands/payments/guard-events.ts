@@ -1,0 +1,75 @@
+import type { GuardEvent, HoldTimes, PaymentEvent } from "@quorate/chain-evm/internal";
+import { flag } from "../../command.ts";
+import { wholeNumber } from "../../options.ts";
+import type { Output } from "../../terminal.ts";
+import type { GuardAccess } from "./route-access.ts";
+
+export const FROM_BLOCK = flag(
+  "--from-block <number>",
+  "search the guard's events from this block on; else from its deployment",
+  wholeNumber(0, Number.MAX_SAFE_INTEGER),
+);
+
+export interface Search {
+  readonly kinds: readonly GuardEvent["kind"][];
+  readonly fromBlock: number | undefined;
+  /** An endpoint that serves few blocks a request can make a whole search take hours. */
+  readonly pagesMax?: number;
+}
+
+const PROGRESS_MS = 5_000;
+
+/** The events in the chain's order. It warns if `pagesMax` has ended the search. */
+export async function searchEvents(
+  { history, origin }: GuardAccess,
+  { kinds, fromBlock: given, pagesMax }: Search,
+  out: Output,
+): Promise<{ readonly fromBlock: number; readonly events: readonly GuardEvent[] }> {
+  const first = given ?? (await history.firstBlockOf(origin));
+  const pages: (readonly GuardEvent[])[] = [];
+  let fromBlock = first;
+  let notedMs = performance.now();
+  for await (const page of history.events({ fromBlock: first, kinds })) {
+    pages.push(page.found);
+    fromBlock = page.fromBlock;
+    if (pages.length === pagesMax) break;
+    if (performance.now() - notedMs < PROGRESS_MS) continue;
+    notedMs = performance.now();
+    out.note(`searching events: ${fromBlock - first} blocks are left`);
+  }
+  if (fromBlock > first)
+    out.warn(
+      `events before block ${fromBlock} are not searched. --from-block ${first} searches all`,
+    );
+  return { fromBlock, events: pages.reverse().flat() };
+}
+
+/** @param events must have the kinds `held` and `moved` */
+export async function openHoldsAmong(
+  events: readonly GuardEvent[],
+  { history, block }: GuardAccess,
+): Promise<(PaymentEvent & HoldTimes)[]> {
+  const latest = new Map<string, PaymentEvent>();
+  for (const event of events) {
+    if (event.kind === "held") latest.set(event.logHash, event);
+    if (event.kind === "moved") latest.clear();
+  }
+  const holds = await inTurns([...latest.values()], async (event) => {
+    const times = await history.guard.holdOf(event.logHash, block);
+    return times === null ? [] : [{ ...event, ...times }];
+  });
+  return holds.flat();
+}
+
+/** Requests at once: enough to hide their latency, and within a free provider's rate. */
+const REQUESTS_AT_ONCE = 8;
+
+export async function inTurns<T, R>(
+  items: readonly T[],
+  ask: (item: T) => Promise<R>,
+): Promise<R[]> {
+  const answers: R[] = [];
+  for (let from = 0; from < items.length; from += REQUESTS_AT_ONCE)
+    answers.push(...(await Promise.all(items.slice(from, from + REQUESTS_AT_ONCE).map(ask))));
+  return answers;
+}

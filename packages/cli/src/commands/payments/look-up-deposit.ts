@@ -1,0 +1,167 @@
+import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
+import {
+  AgreedChain,
+  ConsumerAt,
+  ConsumerHistory,
+  firstAttempts,
+  type Inclusion,
+  readConsumerFacts,
+} from "@quorate/chain-evm/internal";
+import { toolDependencies } from "@quorate/localcluster";
+import { findTransaction, routeOf, type SourceConnection } from "@quorate/observer/internal";
+import type { Hex } from "@quorate/ports";
+import { CliError } from "../../failure.ts";
+import { openSource, type RoutePlace } from "./route-access.ts";
+import { timeOf } from "./words.ts";
+
+export type Stage =
+  | "not final"
+  | "excluded"
+  | "awaiting votes"
+  | "recorded"
+  | "held"
+  | "matured"
+  | "paused"
+  | "displaced"
+  | "paid";
+
+export interface LogStanding {
+  readonly ordinal: number;
+  readonly stage: Stage;
+  readonly key: Hex;
+  readonly logHash: Hex;
+  /** The attempt whose result is the log's hash. */
+  readonly attempt: number | null;
+  /** That attempt's id, or else the first one's. */
+  readonly id: string;
+  /** Null under a pause too, because resuming restarts the delay. */
+  readonly heldUntil: string | null;
+  /** The transaction that has spent its KEY. Null also if the endpoints can't tell. */
+  readonly payment: (Inclusion & { readonly final: boolean }) | null;
+}
+
+export interface Deposit {
+  readonly transactionHash: Hex;
+  readonly sourceChainId: number;
+  readonly block: number;
+  readonly final: boolean;
+  readonly destinationChainId: number;
+  readonly consumer: string;
+  /** Until the transaction is final, these are one endpoint's word. */
+  readonly logs: readonly LogStanding[];
+}
+
+/** The source may yet mine it. */
+export class UnknownTransaction extends CliError {}
+
+/** Follows a source transaction's logs to the consumer. */
+export class DepositLookUp {
+  readonly #place: RoutePlace;
+  readonly #attempts: readonly number[];
+  readonly #source: SourceConnection;
+  readonly #chain: AgreedChain;
+
+  constructor(place: RoutePlace, attemptsMax: number) {
+    this.#place = place;
+    this.#attempts = firstAttempts(attemptsMax);
+    this.#source = openSource(place);
+    this.#chain = new AgreedChain(place.destination, toolDependencies());
+  }
+
+  /** @throws CliError, ConsumerError, and ChainError or Doubt in an outage */
+  async find(transactionHash: Hex, signal: AbortSignal): Promise<Deposit> {
+    const { source, destination } = this.#place;
+    const found = await findTransaction(this.#source.source, transactionHash, signal);
+    const { number } = await this.#chain.head({ signal });
+    const history = new ConsumerHistory(this.#chain, destination.consumer, Number(number), {
+      signal,
+    });
+    if (found.kind === "unknown" || found.logs.length === 0)
+      throw await this.#whyNoDeposit(transactionHash, found.kind === "unknown", history);
+    const read = this.#chain.contractReader({ signal });
+    const facts = await readConsumerFacts(read, routeOf(this.#place), this.#source.topic, number);
+    const consumer = new ConsumerAt(read, facts, number);
+    const logs: LogStanding[] = [];
+    for (const log of found.logs)
+      logs.push(
+        found.kind === "final"
+          ? await this.#standingOf(log, found.block, { consumer, history, signal })
+          : this.#unseen(log, "not final"),
+      );
+    return {
+      transactionHash,
+      sourceChainId: source.chainId,
+      block: found.block,
+      final: found.kind === "final",
+      destinationChainId: destination.chainId,
+      consumer: destination.consumer,
+      logs,
+    };
+  }
+
+  #unseen(log: ObservedLog, stage: Stage): LogStanding {
+    const route = routeOf(this.#place);
+    const key = logKeyOf(route, log);
+    const names = { key, logHash: logHashOf(route, log), id: attemptIdOf(key, 1) };
+    return { ordinal: log.ordinal, stage, ...names, attempt: null, heldUntil: null, payment: null };
+  }
+
+  async #standingOf(log: ObservedLog, block: number, reads: Reads): Promise<LogStanding> {
+    const { consumer } = reads;
+    const spending = await consumer.spendingOf(log);
+    const attempt = await consumer.findAttempt(log, this.#attempts);
+    const unseen = this.#unseen(log, "awaiting votes");
+    const known = { ...unseen, attempt, id: attemptIdOf(unseen.key, attempt ?? 1) };
+    if (spending.kind === "paid" || spending.kind === "displaced") {
+      const payment = await this.#paymentOf(known.key, log, reads);
+      return { ...known, stage: spending.kind, payment };
+    }
+    if (block < consumer.facts.firstSourceBlock) return { ...known, stage: "excluded" };
+    if ((await consumer.terms()).isPaused) return { ...known, stage: "paused" };
+    if (spending.kind === "held") {
+      const stage = spending.isMatured ? "matured" : "held";
+      return { ...known, stage, heldUntil: timeOf(spending.untilMs / 1_000) };
+    }
+    return attempt === null ? known : { ...known, stage: "recorded" };
+  }
+
+  async #paymentOf(key: Hex, log: ObservedLog, reads: Reads): Promise<LogStanding["payment"]> {
+    const { history, signal } = reads;
+    const payment = reads.consumer.facts.isGuard
+      ? await history.paymentOf(key, 0)
+      : await history.spendingOf(key, log);
+    if (payment === null) return null;
+    const final = await this.#chain.finalBlock(this.#place.destination.finality, { signal });
+    return { ...payment, final: final !== null && payment.block <= final.number };
+  }
+
+  async #whyNoDeposit(hash: Hex, isUnknown: boolean, history: ConsumerHistory): Promise<CliError> {
+    const { source, destination } = this.#place;
+    const events = await history.eventsIn(hash);
+    const deposits = (events ?? []).flatMap((event) =>
+      event.kind === "paid" || event.kind === "held" ? [event.transactionHash] : [],
+    );
+    if (deposits.length > 0)
+      return new CliError(
+        `that transaction is no deposit: it has presented one on chain ${destination.chainId}. Ask for ${[...new Set(deposits)].join(" or ")}`,
+      );
+    if (!isUnknown)
+      return new CliError(
+        `the transaction has no log of ${source.event} from ${source.address}: it has reverted, or belongs to another route`,
+      );
+    if (events !== null && destination.chainId !== source.chainId)
+      return new CliError(
+        `that transaction is of chain ${destination.chainId}, the destination. Give the deposit's transaction on chain ${source.chainId}`,
+      );
+    return new UnknownTransaction(
+      `the source chain ${source.chainId} has no such transaction. It is of another chain, or not mined yet, or the endpoints have pruned it`,
+    );
+  }
+}
+
+/** The destination at one block. */
+interface Reads {
+  readonly consumer: ConsumerAt;
+  readonly history: ConsumerHistory;
+  readonly signal: AbortSignal;
+}

@@ -1,0 +1,5 @@
+/** For an unknown id that looks like a transaction's hash. An observed log has another id. Else null. */
+export function depositHint(txId: string): string | null {
+  if (!/^0x[0-9a-fA-F]{64}$/.test(txId)) return null;
+  return `If that is the hash of a source transaction, its logs have other ids. Follow them with: quorate deposit ${txId}`;
+}
