@@ -154,7 +154,7 @@ test("the tutorial's commands print what it shows", SLOW, async () => {
   const { installation, script, outputs } = readTutorial();
   expect(installation).toContain("npm install git+file://");
   const printed = (await type(script)).stdout.split(STEP_END);
-  expect(outputs).toHaveLength(7);
+  expect(outputs).toHaveLength(9);
   for (const { step, pattern } of outputs) expect(printed[step]).toMatch(pattern);
 });
 

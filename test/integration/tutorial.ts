@@ -5,9 +5,9 @@ const BLOCK = /(?:^Save as `(.+)`:\n\n)?^```(\w+)\n([^]*?)^```/gm;
 /** The script prints it after each block of commands. */
 export const STEP_END = "--- end of step ---\n";
 
-// After a failure the observers would run on, and hold the test's folder.
+// After a failure the observers and the relay would run on, and hold the test's folder.
 const PRELUDE = `set -e
-trap 'if [ -f observers.pid ]; then tail observer-*.log; kill $(cat observers.pid); fi; wait' EXIT
+trap 'if [ -f running.pid ]; then tail *.log; kill $(cat running.pid); fi; wait' EXIT
 `;
 
 /** The tutorial as one shell script without its installation, and what each step must print. */
@@ -23,7 +23,7 @@ export function readTutorial() {
       step++;
     } else if (language === "text") {
       const parts = text.split("…").map((part) => RegExp.escape(part));
-      outputs.push({ step, pattern: new RegExp(`^${parts.join("\\w+")}`) });
+      outputs.push({ step, pattern: new RegExp(`^${parts.join("\\S+")}`) });
     } else throw new Error(`the tutorial has a block that no test runs:\n${text}`);
   }
   return { installation: installation[3], script, outputs };
