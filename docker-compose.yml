@@ -1,5 +1,5 @@
 # A whole deployment on one machine: etcd ×3, PostgreSQL with WAL archive, five trustees' nodes,
-# submitter, Prometheus, Alertmanager, Grafana, Jaeger, and Anvil under its profile.
+# submitter, Prometheus, Alertmanager, Grafana, Jaeger, and under their profiles Anvil and a relay.
 #
 #   npm run quorate -- cluster create --compose --threshold 4 --out cluster
 #   docker build -f deploy/Dockerfile -t quorate:0.3.0 .
@@ -284,6 +284,22 @@ services:
       cluster-init: { condition: service_completed_successfully }
       postgres: { condition: service_healthy }
 
+  # Pays recorded deposits: --profile relay. Its folder holds relay.json and its key. See docs/build/relay.md.
+  relay:
+    <<: *quorate
+    profiles: [relay]
+    command: ["relay", "--follow"]
+    environment:
+      UV_THREADPOOL_SIZE: "16"
+      QUORATE_CONFIG: /run/secrets/own/relay.json
+      QUORATE_STATE_FILE: /data/relay.db
+      QUORATE_API_HOST: 0.0.0.0
+      QUORATE_API_PORT: "7901"
+    networks: [default, inner]
+    ports: ["127.0.0.1:${RELAY_PORT:-7901}:7901"]
+    volumes: ["relay:/data", "${RELAY_DIR:-./cluster/relay}:/run/secrets/own:ro"]
+    healthcheck: *healthcheck
+
   # A chain for rehearsals: --profile anvil.
   anvil:
     image: ${ANVIL_IMAGE:-quorate-anvil:0.3.0}
@@ -443,6 +459,7 @@ volumes:
   trustee-4: {}
   trustee-5: {}
   submitter: {}
+  relay: {}
   anvil: {}
   prometheus: {}
   alertmanager: {}

@@ -850,6 +850,9 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+      viem:
+        specifier: 2.57.1
+        version: 2.57.1(typescript@7.0.2)(zod@4.6.7)
 
   packages/runtime:
     dependencies:

@@ -27,6 +27,9 @@ scrape_configs:
   - job_name: quorate-observer
     file_sd_configs:
       - files: [targets/observers.yml]
+  - job_name: quorate-relay
+    file_sd_configs:
+      - files: [targets/relays.yml]
   - job_name: etcd
     file_sd_configs:
       - files: [targets/etcd.yml]

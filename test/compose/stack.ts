@@ -94,7 +94,10 @@ export function openStack(request: StackRequest) {
       await must(engine.dockerProgram, await inside(service, words), { ...options, input }),
     async up(): Promise<void> {
       const whole = parse(await readFile(file, "utf8"), { merge: true });
-      const services = Object.keys(whole.services).filter((name) => !leftOut.includes(name));
+      // Naming a service would start it, whatever its profile.
+      const services = Object.keys(whole.services).filter(
+        (name) => !leftOut.includes(name) && (whole.services[name].profiles?.includes("anvil") ?? true),
+      );
       // No container asks anybody beyond this machine: a name that nobody here has is answered at once.
       const alone = services
         .filter((service) => whole.services[service].network_mode !== "none")

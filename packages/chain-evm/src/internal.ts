@@ -7,7 +7,7 @@ export {
   type Ending,
 } from "./calls/call-sender.ts";
 export { LogProbe } from "./client/log-probe.ts";
-export { attemptsToSearch, firstAttempts } from "./consumer/attempts.ts";
+export { attemptsToSearch, firstAttempts, lookPauseMs } from "./consumer/attempts.ts";
 export {
   ConsumerAt,
   ConsumerError,

@@ -106,6 +106,9 @@ describe("the command line", () => {
     ["evidence export a/b/c", "TX/PEER/TYPE"],
     ["evidence list --tx a/b", "transaction id must be"],
     ["evidence list --limit 0", "from 1 to"],
+    ["relay", "a source transaction's hash or --follow"],
+    ["relay 0x1234", "no transaction's hash"],
+    ["relay --follow", "source.rpcUrls", "destination.consumer"],
   ])("%s is wrong usage: exit code 2, all reasons on stderr only", async (line, ...reasons) => {
     const answer = await quorate(...line.split(" "));
     for (const reason of reasons) expect(answer).toEqual(failure(2, reason));

@@ -52,10 +52,10 @@ const MODULES = [
     export: "print all final results as CSV or JSON Lines",
   }),
   words(() => import("./commands/doctor.ts"), {
-    doctor: "check all that a node, submitter or observer needs, from its configuration",
+    doctor: "check all that a node, submitter, observer or relay needs, by its configuration",
   }),
   words(() => import("./commands/healthcheck.ts"), {
-    healthcheck: "check that a node, submitter or observer is live; exit code 0 or 1",
+    healthcheck: "check that a node, submitter, observer or relay is live; exit code 0 or 1",
   }),
   words(() => import("./commands/evidence/evidence.ts"), {
     evidence: "list violations, export their evidence, and verify it offline",

@@ -58,7 +58,7 @@ export interface Finding {
   readonly untilMs?: number;
   /** This relay's transaction that has led to the stage. */
   readonly presentedIn?: Hex;
-  /** For a payable log. */
+  /** For a payable log, unless another transaction in the pool is about to pay it. */
   readonly payment?: Payment;
 }
 

@@ -102,6 +102,7 @@ export class Examiner {
     const simulation = await sender.simulate({ to: destination.consumer, data }, this.#options);
     if (simulation.kind === "refused")
       return { stage: "refused", changes, detail: simulation.reason };
+    if (simulation.kind === "preempted") return { stage: "payable", changes };
     const payment = { data, gasLimit: simulation.gasLimit, isRelease };
     return { stage: "payable", changes, payment };
   }

@@ -2,10 +2,6 @@
 export const RELAY_LIMITS = {
   /** Logs of one stage that a round looks at. Each stage has its own share, so a backlog in one delays no other. */
   pageEntriesMax: 16,
-  /** A log is looked at again after this share of the time that it has spent in its stage. */
-  patienceShare: 0.25,
-  /** Longest pause between two looks at a log, in ms. */
-  lookMsMax: 300_000,
   /** While nothing can be sent, payable logs are still looked at this often, since another relay may pay them, in ms. */
   blockedLookMs: 60_000,
   /** With no open log the destination is read only this often, in ms. So is the payer's balance. */

@@ -3,11 +3,12 @@ import {
   type Call,
   type ConsumerFacts,
   type Ending,
+  lookPauseMs,
 } from "@quorate/chain-evm/internal";
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
 import { type Connections, verifyConsumer } from "./compose.ts";
-import { type Entry, type Finding, type Payment, STAGES } from "./entry.ts";
+import { type Entry, type Finding, type Payment, type Stage, STAGES } from "./entry.ts";
 import { Examiner, type Outcome } from "./examiner.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 import type { RelayState } from "./state.ts";
@@ -32,6 +33,9 @@ interface Look {
   readonly finding: Finding;
 }
 
+/** A backlog in these may last for ever, or ends no sooner for being looked at. It gets one page a poll. */
+const UNHURRIED: readonly Stage[] = ["payable", "refused", "parked", "displaced"];
+
 /** Looks at the open logs that are due, and presents those that the consumer would pay or hold. */
 export class Presenter {
   readonly #settings: RelaySettings;
@@ -55,8 +59,7 @@ export class Presenter {
 
   /** Why payable logs wait. Null if they don't. */
   get problem(): string | null {
-    if (this.#withheldGas === null || this.#hasGasFor(this.#withheldGas))
-      return this.#deps.sender.problem;
+    if (!this.#isOutOfGas()) return this.#deps.sender.problem;
     return `the last day's payments have used up sender.dailyGasMax, ${this.#settings.sender.dailyGasMax} gas: wait, or raise it`;
   }
 
@@ -104,8 +107,11 @@ export class Presenter {
     for (const [entry, payment] of entries)
       if (entry !== null && payment !== undefined) await this.#present(entry, payment, options);
     this.#deps.health.report("logs", failures[0]?.message ?? null);
-    const isPageFull = pages.some((page) => page.length === RELAY_LIMITS.pageEntriesMax);
-    return isPageFull && failures.length === 0;
+    const hasBacklog = pages.some((page) => {
+      const last = page[RELAY_LIMITS.pageEntriesMax - 1];
+      return last !== undefined && !UNHURRIED.includes(last.stage);
+    });
+    return hasBacklog && failures.length === 0;
   }
 
   /** Payable logs come first, since they have waited for room in the window. */
@@ -124,7 +130,12 @@ export class Presenter {
 
   #room(): number {
     const { sender } = this.#deps;
-    return sender.isWaitingForStranger ? 0 : this.#settings.sender.windowMax - sender.unmined;
+    if (sender.isWaitingForStranger || this.#isOutOfGas()) return 0;
+    return this.#settings.sender.windowMax - sender.unmined;
+  }
+
+  #isOutOfGas(): boolean {
+    return this.#withheldGas !== null && !this.#hasGasFor(this.#withheldGas);
   }
 
   /** @returns the entry as it is now, or null if it has left the list */
@@ -139,8 +150,7 @@ export class Presenter {
     }
     const nowMs = clock.nowMs();
     const stageSinceMs = stage === entry.stage ? entry.stageSinceMs : nowMs;
-    const { patienceShare, lookMsMax } = RELAY_LIMITS;
-    const patienceMs = Math.min((nowMs - stageSinceMs) * patienceShare, lookMsMax);
+    const patienceMs = lookPauseMs(nowMs - stageSinceMs);
     const isAhead = untilMs !== undefined && untilMs > nowMs;
     const pauseMs = Math.min(patienceMs, isAhead ? untilMs - nowMs : Number.POSITIVE_INFINITY);
     const dueMs =
@@ -165,11 +175,8 @@ export class Presenter {
     const { sender, state, clock } = this.#deps;
     const atMs = clock.nowMs();
     if (entry.dueMs > atMs || this.#room() <= 0) return;
-    if (!this.#hasGasFor(payment.gasLimit)) {
-      this.#withheldGas = payment.gasLimit;
-      state.update({ ...entry, dueMs: atMs + RELAY_LIMITS.blockedLookMs });
-      return;
-    }
+    this.#withheldGas = this.#hasGasFor(payment.gasLimit) ? null : payment.gasLimit;
+    if (this.#withheldGas !== null) return;
     const call = { to: this.#settings.destination.consumer, data: payment.data };
     // Charged first, so that a process that keeps crashing can't exceed the cap.
     state.chargeGas(atMs, payment.gasLimit);

@@ -13,12 +13,13 @@ import { createGossipMetrics } from "@quorate/network-libp2p";
 import { observerCounters, observerGauges } from "@quorate/observer";
 import { watchCounters, watchGauges } from "@quorate/observer/internal";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
+import { relayCounters, relayGauges } from "@quorate/relay/internal";
 import { etcdMetrics } from "@quorate/store-etcd";
 import { postgresMetrics } from "@quorate/store-postgres";
 import { createMetrics, diskMetrics, storageMetrics } from "@quorate/telemetry";
 
 export type MetricKind = "counter" | "gauge" | "histogram";
-export type MetricApp = "node" | "submitter" | "observer";
+export type MetricApp = "node" | "submitter" | "observer" | "relay";
 
 /** One metric as its code declares it. */
 export interface MetricEntry {
@@ -81,6 +82,8 @@ const SOURCES: readonly Source[] = [
   { subject: "Source events", apps: ["observer"], declare: observerGauges },
   { subject: "The watch of a guard", apps: ["observer"], declare: watchCounters },
   { subject: "The watch of a guard", apps: ["observer"], declare: watchGauges },
+  { subject: "Payments", apps: ["relay"], declare: relayCounters },
+  { subject: "Payments", apps: ["relay"], declare: relayGauges },
 ];
 
 /** Every metric that Quorate's own code declares, in the order of its code. */

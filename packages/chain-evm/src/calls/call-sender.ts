@@ -17,6 +17,7 @@ import { createMarketReader, feesFor } from "../client/fees.ts";
 import { chooseEstimate, gatherEstimates, transferGas } from "../client/gas.ts";
 import { min } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
+import { isRefusal } from "../rpc/json-rpc.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
 import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
 
@@ -43,7 +44,11 @@ export interface Refusal {
   readonly reason: string;
 }
 
-export type Simulation = { readonly kind: "passes"; readonly gasLimit: bigint } | Refusal;
+export type Simulation =
+  | { readonly kind: "passes"; readonly gasLimit: bigint }
+  /** It passes on the newest block, but not after the transactions that wait in the pool. */
+  | { readonly kind: "preempted" }
+  | Refusal;
 
 /** What has used a call's nonce, in a block that need not be final. */
 export type Ending =
@@ -138,7 +143,7 @@ export class CallSender {
     return `no endpoint takes the transaction of nonce ${head.nonce}: ${head.outcome.detail}${advice}`;
   }
 
-  /** Runs a call on the newest block, which costs nothing. */
+  /** Runs a call at the endpoints, which costs nothing. */
   async simulate({ to, data }: Call, options: AbortOptions): Promise<Simulation> {
     const { gasMax = null } = this.#options;
     const limit = gasMax === null ? {} : { gas: quantity(gasMax) };
@@ -161,8 +166,10 @@ export class CallSender {
     } catch (error) {
       if (!(error instanceof ChainError)) throw error;
       if (error.code === "BATCH_TOO_LARGE") return tooCostly;
-      if (error.code === "REVERTED") return { kind: "refused", reason: error.message };
-      throw error;
+      if (error.code !== "REVERTED") throw error;
+      // Some clients estimate on their pending block, which may hold this very call.
+      const isPreempted = await this.#passesOnNewestBlock(transaction, options);
+      return isPreempted ? { kind: "preempted" } : { kind: "refused", reason: error.message };
     }
   }
 
@@ -210,10 +217,21 @@ export class CallSender {
       if (!this.#slots.values().some((slot) => isOwn(slot.call))) {
         const simulation = await this.simulate(call, options);
         if (simulation.kind === "refused") return simulation;
-        await this.send(call, simulation.gasLimit, options);
+        if (simulation.kind === "passes") await this.send(call, simulation.gasLimit, options);
       }
       await this.#deps.clock.sleep(POLL_MS, options);
     }
+  }
+
+  #passesOnNewestBlock(transaction: object, options: AbortOptions): Promise<boolean> {
+    return this.#chain.pool.read(
+      (call) =>
+        call("eth_call", [transaction, "latest"]).then(
+          () => true,
+          (error: unknown) => (isRefusal(error) ? false : Promise.reject(error)),
+        ),
+      options,
+    );
   }
 
   /** The slots of unused nonces, lowest first. */

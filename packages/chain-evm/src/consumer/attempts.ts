@@ -1,4 +1,5 @@
-// The chain does not say how many attempts of a log were aborted, and their number has no bound.
+// How an open log is searched for. The chain does not say how many of its attempts were aborted,
+// and their number has no bound.
 
 import { FIRST_ATTEMPT } from "./ids.ts";
 
@@ -8,6 +9,14 @@ const USUAL_ATTEMPTS = 4;
 const ATTEMPT_MS = 5_000;
 /** As many as one call of the recorder reads. */
 const PAGE = 200;
+
+/** The longest pause between two looks at a log, in ms. */
+const LOOK_MS_MAX = 300_000;
+
+/** The pause before the next look at a log that has not changed for so long, in ms. */
+export function lookPauseMs(unchangedMs: number): number {
+  return Math.min(unchangedMs / 4, LOOK_MS_MAX);
+}
 
 export function firstAttempts(count: number): number[] {
   return Array.from({ length: count }, (_, index) => FIRST_ATTEMPT + index);

@@ -54,6 +54,7 @@ const VIEWS = parseAbi([
   "function sourceEvent() view returns (bytes32)",
   "function firstSourceBlock() view returns (uint64)",
   "function paused() view returns (bool)",
+  "function moves() view returns (uint32)",
 ]);
 const IS_SPENT = [parseAbiItem("function isSpent(bytes32 key) view returns (bool)")] as const;
 const STATE_OF = [
@@ -153,14 +154,15 @@ export class ConsumerAt {
 
   async #readTerms(): Promise<Terms> {
     const { route, isGuard } = this.facts;
-    const [recorder, clusterId, paused] = await Promise.all([
+    const [recorder, clusterId, paused, moves] = await Promise.all([
       readView(this.#read, route, "recorder", this.#block),
       readView(this.#read, route, "clusterId", this.#block),
       isGuard ? readView(this.#read, route, "paused", this.#block) : null,
+      isGuard ? readView(this.#read, route, "moves", this.#block) : null,
     ]);
     if (recorder === null || clusterId === null)
       throw new ConsumerError(`the consumer ${route.consumer} names no recorder and cluster id`);
-    return { recorder, clusterId, isPaused: paused === "true" };
+    return { recorder, clusterId, isPaused: paused === "true", moves: Number(moves) };
   }
 }
 
@@ -168,6 +170,7 @@ export interface Terms {
   readonly recorder: string;
   readonly clusterId: string;
   readonly isPaused: boolean;
+  readonly moves: number;
 }
 
 /** As text. Null if the consumer has no such view. */

@@ -13,4 +13,5 @@ export {
   type Route,
   type SourceLog,
 } from "./ids.ts";
+export { type PayableLog, payableLogs, type PayableLogsOptions } from "./payable-logs.ts";
 export { type Block, type Cluster, recordedAttemptOf, resultOf, resultsOf } from "./results.ts";

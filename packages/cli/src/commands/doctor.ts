@@ -10,7 +10,7 @@ import type { Output } from "../terminal.ts";
 const INPUTS = {
   config: flag(
     "-c, --config <file>",
-    "the configuration of a node, submitter or observer [QUORATE_CONFIG]",
+    "the configuration of a node, submitter, observer or relay [QUORATE_CONFIG]",
   ),
   set: repeated("--set <path=value>", "any setting by its path; repeatable"),
 };

@@ -15,12 +15,14 @@ import {
   type LoggedProcess,
   startAnvil,
   startTogether,
+  waitReady,
 } from "@quorate/devkit";
 import type { LocalCluster } from "@quorate/localcluster";
 import { CliError } from "../failure.ts";
 import { SOURCE_CONFIRMATIONS, startObserver } from "./observers.ts";
 import type { ScenarioResult, Theatre } from "./play.ts";
 import { playAll } from "./play-all.ts";
+import { startRelay } from "./relay.ts";
 import { type ClusterNeeds, type Scenario, type Stage, TRUSTEES } from "./scenarios.ts";
 
 const ETHER = 10n ** 18n;
@@ -30,6 +32,7 @@ const FUNDS_WEI = 100n * ETHER;
 /** It begins with no ether and pays no gas, so its balance is exactly what the bridge paid. */
 const RECIPIENT = `0x${"a11ce".repeat(8)}`;
 const SOURCE_CHAIN_ID = 1_337;
+const RELAY_TIMEOUT_MS = 120_000;
 
 const NEEDS: ClusterNeeds = {
   name: "bridge",
@@ -84,7 +87,21 @@ export async function playBridge(
   const observers = await startTogether<LoggedProcess[]>(starts, { signal });
 
   const log = await bridge.deposit(RECIPIENT, AMOUNT_WEI);
-  const scenario = scenarioOf(bridge, log, cluster, () => finalize(source, signal));
+  const relayUntilPaid = async (): Promise<void> => {
+    const relay = await startRelay({
+      directory: cluster.directory,
+      route: bridge.route,
+      sourceUrl: source.rpcUrl,
+      destinationUrl: servers.anvil.rpcUrl,
+      privateKey: accountOn(servers.anvil, 3).privateKey,
+      function: "pay",
+    });
+    const isPaid = async (): Promise<boolean> => (await bridge.balanceWei(RECIPIENT)) > 0n;
+    await waitReady(relay, isPaid, { name: "relay", timeoutMs: RELAY_TIMEOUT_MS, signal });
+    await relay.stop();
+  };
+  const finalizeSource = (): Promise<void> => finalize(source, signal);
+  const scenario = scenarioOf(bridge, log, cluster, { finalizeSource, relayUntilPaid });
   const [result] = await playAll([scenario], async () => cluster, theatre);
   assert(result !== undefined, "each scenario has a result");
   await Promise.all(observers.map((observer) => observer.stop()));
@@ -107,7 +124,7 @@ function scenarioOf(
   bridge: Bridge,
   log: ObservedLog,
   cluster: LocalCluster,
-  finalizeSource: () => Promise<void>,
+  steps: Readonly<Record<"finalizeSource" | "relayUntilPaid", () => Promise<void>>>,
 ): Scenario {
   const txId = attemptIdOf(logKeyOf(bridge.route, log), FIRST_ATTEMPT);
   const hash = logHashOf(bridge.route, log);
@@ -128,13 +145,15 @@ function scenarioOf(
     stage.say(`its id is   ${txId}`);
     stage.say(`its hash is ${hash}`);
     await claim("a claim before the vote", log, "refused, NotRecorded");
-    await finalizeSource();
+    await steps.finalizeSource();
     stage.say(`${SOURCE_CONFIRMATIONS} more blocks make the deposit final, and the observers vote`);
     for (const { nodeId } of cluster.nodes) await stage.recorded(nodeId);
     await stage.reached("CONFIRMED");
     await claim("a claim of 50 ether", doubled, "refused, WrongValue");
-    await claim("a claim of 25 ether", log, "paid");
-    await claim("the same claim again", log, "refused, AlreadySpent");
+    stage.say("`quorate relay --follow` starts, with a key of its own and no token");
+    await steps.relayUntilPaid();
+    stage.say("the relay has found the deposit and its record, and has presented it: paid");
+    await claim("a second claim of 25 ether", log, "refused, AlreadySpent");
     const balanceWei = await bridge.balanceWei(RECIPIENT);
     if (balanceWei !== AMOUNT_WEI)
       throw new CliError(`the recipient must have ${AMOUNT_WEI} wei, but has ${balanceWei}`);

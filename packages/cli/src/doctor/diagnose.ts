@@ -16,7 +16,7 @@ import {
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
-import { loadRoutes } from "@quorate/settings/internal";
+import { loadRoutes, relaySchema } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
@@ -27,6 +27,7 @@ import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts
 import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
 import { lookAtNode } from "./node-look.ts";
 import { isObserverConfig, lookAtObserver } from "./events/observer-look.ts";
+import { isRelayConfig, lookAtRelay } from "./events/relay-look.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
 /** Where settings come from. */
@@ -46,6 +47,8 @@ const UNREADABLE = "its settings are missing or wrong";
 
 /** Looks at all that a process needs, from its configuration alone. Changes nothing. */
 export async function diagnose(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  if (given.kind === undefined && isRelayConfig(given.file, given.env))
+    return await diagnoseRelay(given, clock);
   if (given.kind === undefined && isObserverConfig(given.file))
     return await diagnoseObserver(given, clock);
   const schema = (given.kind ?? kindOf(given.file)) === "node" ? nodeSchema : submitterSchema;
@@ -94,6 +97,16 @@ async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly Do
     ok(`observer (${originOf(observerSchema, given)})`),
     ...(await lookAtObserver(loaded.value, clock)),
   ];
+}
+
+async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  const { ok, fail } = verdicts("config");
+  const loaded = loadSettings({ schema: relaySchema, ...given });
+  if (!loaded.ok)
+    return loaded.error.map(({ path, message, source }) =>
+      fail(`${path}: ${message}`, `see ${source}`),
+    );
+  return [ok(`relay (${originOf(relaySchema, given)})`), ...(await lookAtRelay(loaded.value, clock))];
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {

@@ -6,6 +6,9 @@ import { FINALITY } from "./observer-process.ts";
 
 const DEPOSITS_A_BLOCK = 10;
 
+/** The recipient of the n-th deposit that is sent. */
+export const recipientOf = (serial: number): Hex => `0xd0${serial.toString(16).padStart(38, "0")}`;
+
 /** The vault's chain. It mines only when told to, so a reorg stays above finality on any machine. */
 export class SourceChain {
   /** The amount that each recipient must be paid, in wei. Each deposit has its own recipient. */
@@ -41,7 +44,7 @@ export class SourceChain {
     const made = new Map<string, bigint>();
     while (made.size < count) {
       const serial = ++this.#sent;
-      const to: Hex = `0xd0${serial.toString(16).padStart(38, "0")}`;
+      const to = recipientOf(serial);
       const wei = 10n ** 15n + BigInt(serial);
       await this.#call("eth_sendTransaction", {
         from: this.#anvil.accounts[1]?.address,

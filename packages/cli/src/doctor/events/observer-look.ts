@@ -9,7 +9,7 @@ import {
   skippedBlocksProblem,
   verifyRoute,
 } from "@quorate/observer/internal";
-import { type Clock, localOrigin, SILENT } from "@quorate/ports";
+import { type Clock, type Hex, localOrigin, SILENT } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics } from "@quorate/telemetry";
@@ -55,10 +55,12 @@ async function lookAtRoute(route: RouteSettings, clock: Clock): Promise<readonly
   return checks.flat();
 }
 
-async function checkEndpoint(
+/** @param aloneAdvice for the only endpoint of a source */
+export async function checkEndpoint(
   url: string,
   source: ObserverSettings["source"],
-  connections: Connections,
+  connections: { readonly topic: Hex; readonly clock: Clock },
+  aloneAdvice = "add endpoints: a wrong log from the only one can get this trustee banned",
 ): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts(`source ${hostOf(url)}`);
   const { address, startBlock, finality, timeoutMs } = source;
@@ -95,7 +97,7 @@ async function checkEndpoint(
       "a new state file needs that block from a quorum: put endpoints with full history into source.rpcUrls",
     );
   if (source.rpcUrls.length > 1) return ok(`${detail}, and it serves old and new logs`);
-  return warn(detail, "add endpoints: a wrong log from the only one can get this trustee banned");
+  return warn(detail, aloneAdvice);
 }
 
 async function checkNode(
@@ -130,11 +132,11 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
   return warn(detail, "compare source and destination with the consumer's deployment");
 }
 
-async function checkProcess({ host, port }: ObserverSettings["api"]): Promise<DoctorCheck> {
+export async function checkProcess({ host, port }: ObserverSettings["api"], command = "observe"): Promise<DoctorCheck> {
   const { ok, warn, fail, skip } = verdicts("process");
   if (port === 0) return skip("api.port is not fixed");
   const url = localOrigin(host, port);
   const health = await askHealth(url, "/ready");
-  if (!health.ok) return fail(health.detail, "start `quorate observe`, or read its log");
+  if (!health.ok) return fail(health.detail, `start \`quorate ${command}\`, or read its log`);
   return health.hasWarnings ? warn(health.detail, `see ${url}/ready`) : ok(health.detail);
 }

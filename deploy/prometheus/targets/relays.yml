@@ -1,0 +1,3 @@
+# The relays, if any: host and port of each one's `api`. Replace the empty list, as in
+# - targets: [relay:7901]
+[]

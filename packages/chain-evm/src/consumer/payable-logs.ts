@@ -1,0 +1,256 @@
+import { createClient, custom, http, numberToHex, type Client } from "viem";
+import { getBlock, getTransactionReceipt } from "viem/actions";
+import { isRevert } from "../rpc/rpc-errors.ts";
+import { eventTopicOf } from "../source/event-topic.ts";
+import { attemptsToSearch, lookPauseMs } from "./attempts.ts";
+import {
+  ConsumerAt,
+  ConsumerError,
+  type ConsumerFacts,
+  type ReadContract,
+  readConsumerFacts,
+} from "./consumer-state.ts";
+import {
+  checkedHex,
+  checkedInteger,
+  type Hex,
+  logKeyOf,
+  numberLogs,
+  type ObservedLog,
+  type Route,
+} from "./ids.ts";
+import type { Cluster } from "./results.ts";
+
+/** A chain's trusted endpoint. */
+interface Endpoint {
+  /** A JSON-RPC URL, or an EIP-1193 provider such as a viem client. */
+  readonly rpc: Cluster["rpc"];
+  /** A tag, or a number of confirmations. By default "finalized". */
+  readonly finality?: "finalized" | "safe" | number;
+}
+
+export interface PayableLogsOptions {
+  readonly route: Route;
+  /** The event's signature, such as "Deposit(address indexed to, uint256 amount)". */
+  readonly event: string;
+  /** The first block of the source to read. */
+  readonly fromBlock: number;
+  readonly source: Endpoint;
+  readonly destination: Endpoint;
+  /** Between two readings of the chains, in ms. By default 2,000. */
+  readonly pollMs?: number;
+  /** A log that is still payable after so many ms comes again. The pause then doubles. By default 60,000. */
+  readonly repeatMs?: number;
+  /** Ends the iteration. */
+  readonly signal?: AbortSignal;
+  /** With it, an endpoint's failure is reported here and retried. Without it, the iteration rejects. */
+  readonly onError?: (error: unknown) => void;
+}
+
+export interface PayableLog {
+  readonly log: ObservedLog;
+  readonly attempt: number;
+  readonly key: Hex;
+  /** Each log of an earlier block is paid for good. Store it, and start from it the next time. */
+  readonly resumeBlock: number;
+}
+
+interface OpenLog {
+  readonly log: ObservedLog;
+  readonly block: number;
+  readonly seenMs: number;
+  dueMs: number;
+  looks: number;
+  /** How often it was yielded since it last became payable. */
+  offers: number;
+}
+
+const RANGE_BLOCKS_MAX = 10_000;
+/** A provider may cut a longer list without an error. */
+const LOGS_TRUSTED_MAX = 1_000;
+const REPEAT_MS_MAX = 86_400_000;
+
+/**
+ * Yields each log that the consumer would accept now: recorded, not spent, and neither held nor
+ * paused by a guard. A log comes again until its payment is final, so also after a failed
+ * transaction, a reorg, a guard's delay or its move. It sends nothing, and keeps open logs in memory.
+ * @throws TypeError for malformed options, and Error if the consumer is for another route
+ */
+export async function* payableLogs(options: PayableLogsOptions): AsyncGenerator<PayableLog, void> {
+  const { signal, onError, pollMs = 2_000 } = options;
+  const follower = new Follower(options);
+  const attempt = async <T>(work: Promise<T>): Promise<T | null> => {
+    try {
+      return await work;
+    } catch (error) {
+      if (onError === undefined || error instanceof ConsumerError) throw error;
+      onError(error);
+      return null;
+    }
+  };
+  const isStopped = (): boolean => signal?.aborted === true;
+  while (!isStopped()) {
+    const isBehind = await attempt(follower.scan());
+    for (const key of follower.dueKeys()) {
+      if (isStopped()) return;
+      const payable = await attempt(follower.look(key));
+      if (payable !== null) yield payable;
+    }
+    if (isBehind !== true) await sleep(pollMs, signal);
+  }
+}
+
+/** The cursor and the open logs of one iteration. */
+class Follower {
+  readonly #options: PayableLogsOptions;
+  readonly #topic: Hex;
+  readonly #source: Client;
+  readonly #destination: Client;
+  /** In the order of the source's blocks. */
+  readonly #open = new Map<Hex, OpenLog>();
+  #facts: ConsumerFacts | undefined;
+  #nextBlock: number;
+  #rangeBlocks = RANGE_BLOCKS_MAX;
+
+  constructor(options: PayableLogsOptions) {
+    const topic = eventTopicOf(options.event);
+    if (!topic.ok) throw new TypeError(`event ${topic.error}`);
+    checkedHex("source", options.route.source, 20);
+    checkedHex("consumer", options.route.consumer, 20);
+    this.#options = options;
+    this.#topic = topic.value;
+    this.#source = clientOf(options.source);
+    this.#destination = clientOf(options.destination);
+    this.#nextBlock = Number(checkedInteger("fromBlock", options.fromBlock, 0));
+  }
+
+  /** Reads one range of final blocks. @returns whether more blocks wait */
+  async scan(): Promise<boolean> {
+    const { route, source } = this.#options;
+    this.#facts ??= await this.#verifyRoute();
+    const from = Math.max(this.#nextBlock, this.#facts.firstSourceBlock);
+    const final = Number(await finalBlockOf(this.#source, source));
+    if (final < from) return false;
+    const to = Math.min(final, from + this.#rangeBlocks - 1);
+    const transactions = await this.#list(from, to);
+    if (transactions === null) return true;
+    for (const hash of transactions) {
+      // As for an observer, ordinals come from the receipt: a list may lack some of its logs.
+      const receipt = await getTransactionReceipt(this.#source, { hash });
+      const own = receipt.logs.filter(
+        ({ address, topics }) =>
+          address.toLowerCase() === route.source.toLowerCase() && topics[0] === this.#topic,
+      );
+      for (const { transactionHash, ordinal, topics, data } of numberLogs(own)) {
+        const log = { transactionHash, ordinal, topics, data };
+        const key = logKeyOf(route, log);
+        const wait = { seenMs: Date.now(), dueMs: 0, looks: 0, offers: 0 };
+        if (!this.#open.has(key))
+          this.#open.set(key, { log, block: Number(receipt.blockNumber), ...wait });
+      }
+    }
+    this.#nextBlock = to + 1;
+    return to < final;
+  }
+
+  dueKeys(): readonly Hex[] {
+    const nowMs = Date.now();
+    return [...this.#open].filter(([, { dueMs }]) => dueMs <= nowMs).map(([key]) => key);
+  }
+
+  /** @returns null unless the log is payable now */
+  async look(key: Hex): Promise<PayableLog | null> {
+    const { destination, repeatMs = 60_000 } = this.#options;
+    const open = this.#open.get(key);
+    if (open === undefined || this.#facts === undefined) return null;
+    const { log, seenMs, looks, offers } = open;
+    const waitedMs = Date.now() - seenMs;
+    open.dueMs = Date.now() + lookPauseMs(waitedMs);
+    open.looks += 1;
+    const consumer = new ConsumerAt(this.#read, this.#facts, "latest");
+    const spending = await consumer.spendingOf(log);
+    if (spending.kind === "paid") {
+      const final = await finalBlockOf(this.#destination, destination);
+      const then = new ConsumerAt(this.#read, this.#facts, final);
+      if (final >= 0n && (await then.spendingOf(log)).kind === "paid") this.#open.delete(key);
+    }
+    const isReady = spending.kind === "open" || (spending.kind === "held" && spending.isMatured);
+    if (!isReady || (await consumer.terms()).isPaused) {
+      open.offers = 0;
+      return null;
+    }
+    const attempt = await consumer.findAttempt(log, attemptsToSearch(waitedMs, looks));
+    if (attempt === null) return null;
+    open.dueMs = Date.now() + Math.min(repeatMs * 2 ** offers, REPEAT_MS_MAX);
+    open.offers += 1;
+    const [oldest = open] = this.#open.values();
+    return { log, attempt, key, resumeBlock: Math.min(oldest.block, this.#nextBlock) };
+  }
+
+  readonly #read: ReadContract = async (call, block) => {
+    try {
+      return await this.#destination.request({ method: "eth_call", params: [call, block as Hex] });
+    } catch (error) {
+      if (isRevert(null, String(error).toLowerCase())) return "0x";
+      throw error;
+    }
+  };
+
+  async #verifyRoute(): Promise<ConsumerFacts> {
+    const { route } = this.#options;
+    const chains = [
+      ["source", this.#source, route.sourceChainId],
+      ["destination", this.#destination, route.destinationChainId],
+    ] as const;
+    for (const [name, client, chainId] of chains) {
+      const found = Number(await client.request({ method: "eth_chainId" }));
+      if (found !== chainId)
+        throw new ConsumerError(`the ${name}'s endpoint serves chain ${found}, not ${chainId}`);
+    }
+    return await readConsumerFacts(this.#read, route, this.#topic, "latest");
+  }
+
+  /** The transactions with the event. Null if the range was too wide, and has been narrowed. */
+  async #list(from: number, to: number): Promise<ReadonlySet<Hex> | null> {
+    const filter = {
+      address: checkedHex("source", this.#options.route.source),
+      topics: [this.#topic],
+      fromBlock: numberToHex(from),
+      toBlock: numberToHex(to),
+    };
+    const logs = await this.#source
+      .request({ method: "eth_getLogs", params: [filter] })
+      // Each provider words its limits differently.
+      .catch((error: unknown) => (from === to ? Promise.reject(error) : null));
+    if (logs === null || (logs.length >= LOGS_TRUSTED_MAX && from < to)) {
+      this.#rangeBlocks = Math.ceil((to - from + 1) / 2);
+      return null;
+    }
+    this.#rangeBlocks = Math.min(Math.ceil(this.#rangeBlocks * 1.1), RANGE_BLOCKS_MAX);
+    return new Set(logs.flatMap(({ transactionHash }) => transactionHash ?? []));
+  }
+}
+
+function clientOf({ rpc }: Endpoint): Client {
+  // Each library types its provider's methods in its own way.
+  const transport = typeof rpc === "string" ? http(rpc) : custom(rpc as never, { retryCount: 0 });
+  return createClient({ transport });
+}
+
+/** Negative on a chain that is too short to have a final block. */
+async function finalBlockOf(client: Client, { finality = "finalized" }: Endpoint): Promise<bigint> {
+  if (typeof finality !== "number") return (await getBlock(client, { blockTag: finality })).number;
+  return (await getBlock(client, { blockTag: "latest" })).number - BigInt(finality);
+}
+
+function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const wake = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", wake);
+      resolve();
+    };
+    const timer = setTimeout(wake, signal?.aborted === true ? 0 : ms);
+    signal?.addEventListener("abort", wake);
+  });
+}

@@ -1,0 +1,55 @@
+import { mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
+import type { LoggedProcess } from "@quorate/devkit";
+import { appCommand, startApp } from "@quorate/localcluster";
+import { SOURCE_CONFIRMATIONS } from "./observers.ts";
+
+export interface DemoRelay {
+  /** Its files go into the folder `relay` below this one. */
+  readonly directory: string;
+  readonly route: Route;
+  readonly sourceUrl: string;
+  readonly destinationUrl: string;
+  /** Of a funded account that nothing else uses. */
+  readonly privateKey: string;
+  /** For a consumer that is no guard. */
+  readonly function?: string;
+}
+
+const POLL_MS = 250;
+
+/** Starts `quorate relay --follow`, and does not wait for it. */
+export async function startRelay(relay: DemoRelay): Promise<LoggedProcess> {
+  const { route } = relay;
+  const fileOf = (name: string): string => join(relay.directory, "relay", name);
+  const config = {
+    source: {
+      rpcUrls: [relay.sourceUrl],
+      chainId: route.sourceChainId,
+      address: route.source,
+      event: DEPOSIT_EVENT,
+      startBlock: 0,
+      finality: SOURCE_CONFIRMATIONS,
+      pollMs: POLL_MS,
+    },
+    destination: {
+      rpcUrls: [relay.destinationUrl],
+      chainId: route.destinationChainId,
+      consumer: route.consumer,
+      function: relay.function,
+      finality: 1,
+      pollMs: POLL_MS,
+    },
+    payerKeyFile: "relay.key",
+  };
+  await mkdir(fileOf(""), { recursive: true });
+  await writeFile(fileOf("relay.key"), `${relay.privateKey}\n`, { mode: 0o600 });
+  await writeFile(fileOf("relay.json"), `${JSON.stringify(config, null, 2)}\n`);
+  return await startApp({
+    program: [...appCommand("@quorate/cli"), "relay", "--follow"],
+    name: "relay",
+    configFile: fileOf("relay.json"),
+    logFile: fileOf("relay.log"),
+  });
+}

@@ -1,0 +1,99 @@
+import { AgreedChain, ConsumerAt, type ConsumerFacts } from "@quorate/chain-evm/internal";
+import { hostOf } from "@quorate/core";
+import { type Clock, SILENT } from "@quorate/ports";
+import { composeRelay, type Connections, verifyConsumer } from "@quorate/relay/internal";
+import type { RelaySettings } from "@quorate/settings/internal";
+import { createMetrics } from "@quorate/telemetry";
+import { peekConfig } from "../../find-tokens.ts";
+import type { Env } from "../../options.ts";
+import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkEndpoint, checkProcess } from "./observer-look.ts";
+
+/** An account that covers fewer of the costliest payments gets a warning. */
+const PAYMENTS_FUNDED_MIN = 20n;
+
+/** Unlike an observer's, its destination has endpoints. */
+export function isRelayConfig(file: string | null, env: Env): boolean {
+  const config: Readonly<Record<string, unknown>> = { ...peekConfig(file ?? "") };
+  if ("clusterId" in config || !("source" in config || "destination" in config)) return false;
+  if ("payerKeyFile" in config || "payerSigner" in config) return true;
+  const hasEndpoints = "rpcUrls" in Object(config["destination"]);
+  return !("node" in config) && (hasEndpoints || "QUORATE_DESTINATION_RPC_URLS" in env);
+}
+
+/** Asks a relay's endpoints, its consumer, its signer and its own process. It sends and stores nothing. */
+export async function lookAtRelay(
+  settings: RelaySettings,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const environment = { clock, logger: SILENT, metrics: createMetrics() };
+  const composed = await probe(async () => composeRelay(settings, environment));
+  if (!composed.ok) return [check("config", "fail", composed.problem)];
+  const { source, destination } = settings;
+  const aloneAdvice = "add endpoints: a log that the only one omits is not paid";
+  return await Promise.all([
+    ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value, aloneAdvice)),
+    ...destination.rpcUrls.map((url) => checkDestination(url, destination, composed.value)),
+    checkConsumer(settings, composed.value),
+    checkPayer(settings, composed.value),
+    checkProcess(settings.api, "relay --follow"),
+  ]);
+}
+
+async function checkDestination(
+  url: string,
+  destination: RelaySettings["destination"],
+  connections: Connections,
+): Promise<DoctorCheck> {
+  const { ok, warn, fail } = verdicts(`destination ${hostOf(url)}`);
+  const chain = new AgreedChain({ ...destination, rpcUrls: [url] }, connections);
+  const final = await probe((signal) => chain.finalBlock(destination.finality, { signal }));
+  if (!final.ok) return fail(final.problem, "see destination.rpcUrls and destination.chainId");
+  if (final.value !== null) return ok(`its final block is ${final.value.number}`);
+  return warn(
+    "it names no final block, so paid logs stay open",
+    "if the chain has no such tag, set destination.finality to a number of confirmations",
+  );
+}
+
+async function checkConsumer(
+  settings: RelaySettings,
+  connections: Connections,
+): Promise<DoctorCheck> {
+  const { ok, warn, fail } = verdicts("consumer");
+  const found = await probe(async (signal) => {
+    const facts = await verifyConsumer(settings, connections, { signal });
+    const read = connections.chain.contractReader({ signal });
+    return { facts, terms: await new ConsumerAt(read, facts, "latest").terms() };
+  });
+  if (!found.ok) return fail(found.problem);
+  const { facts, terms } = found.value;
+  const detail = `${facts.isGuard ? "a guard" : "no guard"}, which reads cluster ${terms.clusterId} at ${terms.recorder}`;
+  if (terms.isPaused) return warn(`${detail}. It is paused`, "payments wait for its owner");
+  const advice = startBlockAdvice(settings.source.startBlock, facts);
+  return advice === null ? ok(detail) : warn(detail, advice);
+}
+
+function startBlockAdvice(startBlock: number, facts: ConsumerFacts): string | null {
+  if (!facts.isGuard || startBlock <= facts.firstSourceBlock) return null;
+  return `it pays from source block ${facts.firstSourceBlock} on: lower source.startBlock, unless all deposits before ${startBlock} are paid`;
+}
+
+async function checkPayer(
+  settings: RelaySettings,
+  { chain, payer, probeSigner }: Connections,
+): Promise<DoctorCheck> {
+  const { ok, warn, fail, skip } = verdicts("payer");
+  const signing = await probe((signal) => probeSigner({ signal }));
+  if (!signing.ok) return fail(signing.problem, "see payerSigner");
+  const funds = await probe((signal) =>
+    Promise.all([chain.balanceWei(payer, { signal }), chain.head({ signal })]),
+  );
+  if (!funds.ok) return skip(funds.problem);
+  const [balanceWei, { baseFeePerGasWei }] = funds.value;
+  const paymentWei = BigInt(settings.sender.paymentGasMax) * 2n * baseFeePerGasWei;
+  const detail = `${payer} has ${balanceWei} wei`;
+  if (balanceWei < paymentWei) return fail(detail, "fund it: one payment may cost more");
+  if (balanceWei >= PAYMENTS_FUNDED_MIN * paymentWei) return ok(detail);
+  return warn(detail, `fund it: that may pay for only ${balanceWei / paymentWei} payments`);
+}

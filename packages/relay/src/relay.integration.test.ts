@@ -1,0 +1,325 @@
+import { logHashOf, logKeyOf } from "@quorate/chain-evm";
+import { guardCalls } from "@quorate/chain-evm/internal";
+import { SILENT } from "@quorate/ports";
+import { createMetrics, systemClock } from "@quorate/telemetry";
+import { scratchFile } from "@quorate/testkit";
+import { toHex } from "viem";
+import { describe, expect, test } from "vitest";
+import { composeRelay } from "./compose.ts";
+import { relayTransaction } from "./relay-transaction.ts";
+import { BURNS, BURNS_ON_CHAIN, GWEI, openRelay, REVERTS, useChains } from "./testing/stage.ts";
+
+const { source, destination, deployRecorder, setStage } = await useChains();
+const { rpc } = destination;
+const HOUR_MS = 3_600_000;
+const signal = new AbortController().signal;
+
+const mine = (blocks = 1) => rpc("anvil_mine", blocks);
+const mineAt = async (gwei) => {
+  await rpc("anvil_setNextBlockBaseFeePerGas", toHex(gwei * GWEI));
+  await mine();
+};
+const pooled = async () =>
+  Object.values((await rpc("txpool_content")).pending).flatMap(Object.values);
+const isPaid = async (...deposits) =>
+  (await Promise.all(deposits.map(({ balance }) => balance()))).every((wei) => wei > 0n);
+const passDelay = async () => {
+  await rpc("evm_increaseTime", 3_601);
+  await mine();
+};
+
+describe("a relay", () => {
+  test("pays what is recorded, at any attempt, and closes it", async () => {
+    const { deposit, record, startRelay } = await setStage();
+    const first = await deposit(5n);
+    const late = await deposit(6n, { attempt: null });
+    const relay = await startRelay();
+    await relay.until(async () => (await isPaid(first)) && relay.inStage("unrecorded") === 1);
+    expect(await relay.metrics()).toContain('relay_open_logs{stage="unrecorded"} 1');
+    await record(late.log, { attempt: 450 });
+    await relay.until(() => {
+      relay.skip(HOUR_MS);
+      return relay.state.isEmpty;
+    });
+    expect([await first.balance(), await late.balance()]).toEqual([5n, 6n]);
+    expect(await relay.count("latest")).toBe(2);
+  });
+
+  test("pays past recipients that revert or burn gas, and loses one capped transaction", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n, { code: REVERTS });
+    await deposit(1n, { code: BURNS });
+    const sly = await deposit(1n, { code: BURNS_ON_CHAIN });
+    const honest = await deposit(7n);
+    const relay = await startRelay({ sender: { paymentGasMax: 200_000 } });
+    await relay.until(async () => relay.inStage("parked") === 1 && (await isPaid(honest)));
+    relay.kill();
+
+    const again = openRelay(relay);
+    again.skip(HOUR_MS / 2);
+    for (let steps = 0; steps < 3; steps++) await again.step();
+    expect([again.inStage("refused"), again.inStage("parked")]).toEqual([2, 1]);
+    expect(await again.count("pending")).toBe(2);
+    expect(again.state.gasOfDay(Date.now())).toBeLessThan(2n * 200_000n);
+
+    await rpc("anvil_setCode", sly.to, "0x");
+    again.skip(HOUR_MS);
+    await again.until(() => isPaid(sly));
+  });
+
+  test("stops at the day's gas, also after a restart, and goes on the next day", async () => {
+    const { deposit, startRelay } = await setStage();
+    const deposits = [await deposit(1n), await deposit(2n)];
+    const relay = await startRelay({ sender: { paymentGasMax: 200_000, dailyGasMax: 250_000 } });
+    await relay.until(() => relay.inStage("payable") === 1 && relay.inStage("sent") === 0);
+    relay.kill();
+    const again = openRelay(relay);
+    await again.until(() => again.problem("sending").includes("sender.dailyGasMax"));
+    expect(await again.count("pending")).toBe(1);
+    again.skip(25 * HOUR_MS);
+    await again.until(() => isPaid(...deposits));
+    expect(again.problem("sending")).toBe("works");
+  });
+
+  test("replaces its transaction in a fee spike, but never above the cap", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    const relay = await startRelay({ sender: { bumpAfterMs: 2_000, feeCapGwei: 100 } });
+    await relay.until(() => relay.inStage("sent") === 1);
+    await relay.until(() => mineAt(200n).then(() => relay.problem("sending").includes("fee cap")));
+    expect(await one.balance()).toBe(0n);
+    await relay.until(() => mineAt(50n).then(() => relay.state.isEmpty));
+    expect(await one.balance()).toBe(1n);
+    expect(await relay.count("latest")).toBe(1);
+  });
+
+  test("keeps a log until its payment is final, and pays again what a reorg removes", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(3n);
+    const relay = await startRelay({ destination: { finality: 5 } });
+    const snapshot = await rpc("evm_snapshot");
+    await relay.until(() => relay.inStage("paid") === 1);
+    await rpc("evm_revert", snapshot);
+    await mine(10);
+    expect(await one.balance()).toBe(0n);
+    await relay.until(async () => (await isPaid(one)) && relay.inStage("paid") === 1);
+    await mine(5);
+    await relay.until(() => relay.state.isEmpty);
+    expect(await one.balance()).toBe(3n);
+  });
+
+  test("fills a nonce that a reorg has left unused", async () => {
+    const { bridge, deposit, record, startRelay } = await setStage();
+    const first = await deposit(1n);
+    const second = await deposit(2n, { attempt: null });
+    const relay = await startRelay({ sender: { bumpAfterMs: 2_000 } });
+    const snapshot = await rpc("evm_snapshot");
+    await relay.until(() => isPaid(first));
+    await record(second.log);
+    await rpc("evm_setAutomine", false);
+    await relay.until(async () => (await relay.count("pending")) === 2);
+    await rpc("anvil_dropAllTransactions");
+    await rpc("evm_revert", snapshot);
+    await rpc("evm_setAutomine", true);
+    await bridge.pay(first.log, 1);
+    await record(second.log);
+    await relay.until(() => isPaid(second));
+    expect(await relay.count("latest")).toBe(2);
+  });
+
+  test("sends nothing twice after a kill with a lost file", async () => {
+    const { deposit, startRelay } = await setStage();
+    const deposits = [await deposit(1n), await deposit(2n)];
+    await rpc("evm_setAutomine", false);
+    const relay = await startRelay();
+    await relay.until(() => relay.inStage("sent") === 2);
+    relay.kill();
+    const settings = { ...relay.settings, stateFile: scratchFile("new.db") };
+    const again = openRelay({ ...relay, settings });
+    await again.until(() => again.inStage("payable") === 2);
+    await mine();
+    await again.until(() => again.state.isEmpty);
+    expect(await isPaid(...deposits)).toBe(true);
+    expect(await again.count("pending")).toBe(2);
+  });
+
+  test("outbids what an earlier process has left stuck in the pool", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    const relay = await startRelay({ sender: { bumpAfterMs: 2_000 } });
+    await relay.until(() => relay.inStage("sent") === 1);
+    relay.kill();
+    await mineAt(50n);
+    const again = openRelay(relay);
+    await again.until(() => mineAt(50n).then(() => again.state.isEmpty));
+    expect([await one.balance(), await again.count("pending")]).toEqual([1n, 1]);
+  });
+
+  test("raises its offer, and cancels nothing, while the pending block has its own payment", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    const relay = await startRelay({ sender: { bumpAfterMs: 2_000 } });
+    await relay.until(() => relay.inStage("sent") === 1);
+    const [first] = await pooled();
+    await relay.until(async () => (await pooled())[0].hash !== first.hash);
+    await mine();
+    expect(await one.balance()).toBe(1n);
+  });
+
+  test("parks nothing when another relay is faster, and a standby relay sends nothing", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(4n);
+    await rpc("evm_setAutomine", false);
+    const racing = [await startRelay(), await startRelay()];
+    const standby = await startRelay({ sender: { standbyMs: 600_000 } });
+    await standby.until(() => standby.inStage("payable") === 1);
+    // Neither sees the other's transaction, until both send theirs again.
+    for (const relay of racing) {
+      await relay.until(() => relay.inStage("sent") === 1);
+      await rpc("anvil_dropAllTransactions");
+    }
+    for (const relay of racing) await relay.until(async () => (await relay.count("pending")) === 1);
+    await mine();
+    standby.skip(600_000);
+    for (const relay of [...racing, standby]) await relay.until(() => relay.state.isEmpty);
+    expect(await one.balance()).toBe(4n);
+    expect(await standby.count("pending")).toBe(0);
+    const metrics = (await Promise.all(racing.map((relay) => relay.metrics()))).join();
+    expect(metrics).toContain('relay_transactions_total{outcome="reverted"} 1');
+    expect(metrics).not.toContain('relay_steps_total{stage="parked"} 1');
+  });
+
+  test("reads the source again when a final block of it is replaced", async () => {
+    const { deposit, startRelay } = await setStage();
+    const snapshot = await source.rpc("evm_snapshot");
+    await deposit(1n, { attempt: null });
+    const relay = await startRelay();
+    await relay.until(() => relay.inStage("unrecorded") === 1);
+    await source.rpc("evm_revert", snapshot);
+    const other = await deposit(2n);
+    await source.rpc("anvil_mine", 1);
+    await relay.until(async () => (await isPaid(other)) && relay.state.isEmpty);
+  });
+
+  test("ends with advice if the consumer does not fit", async () => {
+    const { route, startRelay } = await setStage();
+    const stepWith = async (changes) => (await startRelay(changes)).step();
+    await expect(stepWith({ destination: { function: undefined } })).rejects.toThrow(
+      "is no guard: set destination.function",
+    );
+    await expect(stepWith({ destination: { consumer: `0x${"12".repeat(20)}` } })).rejects.toThrow(
+      "has no QuorateGuard or QuorateLogConsumer",
+    );
+    await expect(stepWith({ source: { address: `0x${"12".repeat(20)}` } })).rejects.toThrow(
+      `its source contract is ${route.source}`,
+    );
+  });
+});
+
+describe("with a guard, a relay", () => {
+  test("presents a hold again when it has matured, and waits out a pause", async () => {
+    const { bridge, deposit, startRelay } = await setStage({});
+    const large = await deposit(500n);
+    const relay = await startRelay();
+    await relay.until(() => relay.inStage("held") === 1);
+    await bridge.send(guardCalls.pause());
+    const small = await deposit(5n);
+    await relay.until(() => relay.inStage("paused") === 2);
+    await bridge.send(guardCalls.resume());
+    await relay.until(async () => (await isPaid(small)) && relay.inStage("held") === 1);
+    expect(await large.balance()).toBe(0n);
+    await passDelay();
+    await relay.until(() => relay.state.isEmpty);
+    expect(await large.balance()).toBe(500n);
+    expect(await relay.count("latest")).toBe(3);
+  });
+
+  test("follows a move, and pays a deposit whose KEY a thief had spent", async () => {
+    const { bridge, route, deposit, record, startRelay } = await setStage({});
+    const robbed = await deposit(9n, { attempt: null });
+    const thief = toHex(0xbadn << 64n, { size: 32 });
+    const topics = [robbed.log.topics[0], thief];
+    const dust = { ...robbed.log, topics, data: toHex(1n, { size: 32 }) };
+    await record(dust);
+    expect(await bridge.present(dust, 1)).toMatchObject({ kind: "done" });
+    const relay = await startRelay();
+    await relay.until(() => relay.inStage("displaced") === 1);
+
+    const recorder = await deployRecorder();
+    await record(robbed.log, { to: recorder });
+    const forged = [{ key: logKeyOf(route, dust), logHash: logHashOf(route, dust) }];
+    const move = guardCalls.move(recorder, "dev", forged);
+    await bridge.send(guardCalls.announce(move));
+    await passDelay();
+    expect(await bridge.send(move)).toMatchObject({ kind: "done" });
+    await relay.until(() => relay.state.isEmpty);
+    expect(await robbed.balance()).toBe(9n);
+  });
+
+  test("leaves out a log before the guard's first source block", async () => {
+    const { deposit, startRelay } = await setStage({ firstSourceBlock: 1_000_000 });
+    await deposit(1n);
+    const relay = await startRelay();
+    await relay.until(async () => (await relay.metrics()).includes('{stage="excluded"} 1'));
+    expect(await relay.count("pending")).toBe(0);
+  });
+});
+
+describe("relaying one transaction", () => {
+  const relayOne = ({ settings }, transactionHash) => {
+    const environment = { clock: systemClock(), logger: SILENT, metrics: createMetrics() };
+    const request = { transactionHash, attemptsMax: 300, onProgress: () => {}, signal };
+    return relayTransaction(settings, composeRelay(settings, environment), request);
+  };
+
+  test("says what became of its log", async () => {
+    const { deposit, configure } = await setStage({});
+    const relay = await configure();
+    const outcomeOf = async ({ log }) => (await relayOne(relay, log.transactionHash))[0];
+    const one = await deposit(8n, { attempt: 250 });
+    const sent = expect.stringMatching(/^0x[0-9a-f]{64}$/);
+    expect(await outcomeOf(one)).toMatchObject({ stage: "paid", presentedIn: sent });
+    expect(await outcomeOf(one)).toMatchObject({ stage: "paid", presentedIn: null });
+    expect(await one.balance()).toBe(8n);
+    expect(await outcomeOf(await deposit(500n))).toMatchObject({ stage: "held" });
+    expect(await outcomeOf(await deposit(1n, { attempt: null }))).toMatchObject({
+      stage: "unrecorded",
+    });
+    expect(await outcomeOf(await deposit(1n, { code: REVERTS }))).toMatchObject({
+      stage: "refused",
+    });
+  });
+
+  test("names a hash of another chain, an early one, one without the event, and an empty account", async () => {
+    const { deposit, configure } = await setStage();
+    const relay = await configure();
+    const { log } = await deposit(1n);
+    const firstOf = async (chain, block) =>
+      (await chain.rpc("eth_getBlockByNumber", block, false)).transactions[0];
+    await expect(relayOne(relay, await firstOf(destination, "latest"))).rejects.toThrow(
+      "It is of another chain",
+    );
+    await expect(relayOne(relay, await firstOf(source, "0x1"))).rejects.toThrow("has no log of");
+    await expect(
+      relayOne(await configure({ source: { finality: 1 } }), log.transactionHash),
+    ).rejects.toThrow("try again later");
+    await rpc("anvil_setBalance", relay.payer, "0x0");
+    await expect(relayOne(relay, log.transactionHash)).rejects.toThrow(`Fund ${relay.payer}`);
+  });
+});
+
+test("a single call is sent until it is mined, and refused the second time", async () => {
+  const { route, deposit, configure } = await setStage({});
+  const { settings } = await configure();
+  const environment = { clock: systemClock(), logger: SILENT, metrics: createMetrics() };
+  const { sender } = composeRelay(settings, environment);
+  const call = { to: route.consumer, data: guardCalls.present((await deposit(1n)).log, 1) };
+  expect(await sender.sendUntilMined(call, { signal })).toMatchObject({
+    kind: "mined",
+    receipt: { status: "success" },
+  });
+  expect(await sender.sendUntilMined(call, { signal })).toMatchObject({ kind: "refused" });
+});

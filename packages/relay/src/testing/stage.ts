@@ -1,0 +1,170 @@
+import { writeFileSync } from "node:fs";
+import { attemptIdOf, DEPOSIT_EVENT, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
+import {
+  deployGuardedBridge,
+  mockRecorderAbi,
+  mockRecorderBytecode,
+} from "@quorate/chain-evm/internal";
+import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
+import { SILENT } from "@quorate/ports";
+import { relaySchema } from "@quorate/settings/internal";
+import { createMetrics, systemClock } from "@quorate/telemetry";
+import { scratchFile } from "@quorate/testkit";
+import { encodeFunctionData, toHex } from "viem";
+import { generatePrivateKey, privateKeyToAddress } from "viem/accounts";
+import { afterAll, expect, onTestFinished } from "vitest";
+import { composeRelay } from "../compose.ts";
+import { Relay } from "../relay.ts";
+import { RelayState } from "../state.ts";
+
+export const GWEI = 10n ** 9n;
+/** The code of recipients. The last burns its gas only where a tip is paid, so its simulation passes. */
+export const REVERTS = "0x60006000fd";
+export const BURNS = "0x5b600056";
+export const BURNS_ON_CHAIN = "0x3a4810600757005b600756";
+
+const signal = new AbortController().signal;
+const fresh = () => privateKeyToAddress(generatePrivateKey()).toLowerCase();
+
+/** Two Anvils for all tests of a file. Each test deploys its own contracts, and has its own keys. */
+export async function useChains() {
+  const [source, destination] = await Promise.all(
+    [31_338, 31_337].map(async (chainId) => {
+      const anvil = await startAnvil({ chainId });
+      const rpc = async (method, ...params) => {
+        const answer = await askRpc(anvil.rpcUrl, method, params);
+        if (answer === null || "error" in answer)
+          expect.fail(`${method}: ${JSON.stringify(answer)}`);
+        return answer.result;
+      };
+      const account = (index) => ({ rpcUrl: anvil.rpcUrl, ...anvil.accounts[index] });
+      return { anvil, rpc, account };
+    }),
+  );
+  afterAll(() => Promise.all([source.anvil.stop(), destination.anvil.stop()]));
+  const { rpc, account } = destination;
+
+  const transact = async (call) => {
+    const hash = await rpc("eth_sendTransaction", { from: account(1).address, ...call });
+    const receipt = () => rpc("eth_getTransactionReceipt", hash);
+    await waitUntil(async () => (await receipt()) !== null, { what: hash, timeoutMs: 20_000 });
+    return await receipt();
+  };
+  const deployRecorder = async () =>
+    (await transact({ data: mockRecorderBytecode })).contractAddress;
+
+  /** @param guard the options of a guard. Without them the consumer is the released Payout */
+  async function setStage(guard = null) {
+    await rpc("anvil_dropAllTransactions");
+    await rpc("anvil_setNextBlockBaseFeePerGas", toHex(GWEI));
+    await rpc("evm_setAutomine", true);
+    const recorder = await deployRecorder();
+    const startBlock = Number(await source.rpc("eth_blockNumber"));
+    const both = { source: source.account(2), destination: account(2), recorder };
+    const options = { ...both, clusterId: "dev", fundsWei: 10n ** 6n };
+    const people = { owner: account(2).address, guardians: [account(3).address] };
+    const limits = { delaySeconds: 3_600, allowanceWei: 100n, refillSeconds: 86_400_000 };
+    const bridge = await (guard === null
+      ? deployBridge(options)
+      : deployGuardedBridge({ ...options, ...people, ...limits, ...guard }));
+    const { route } = bridge;
+
+    const record = async (log, { attempt = 1, to = recorder } = {}) => {
+      const id = attemptIdOf(logKeyOf(route, log), attempt);
+      const args = ["dev", id, BigInt(logHashOf(route, log))];
+      const data = encodeFunctionData({ abi: mockRecorderAbi, functionName: "setResult", args });
+      await transact({ to, data });
+    };
+
+    /** To a new recipient, who may have code. With the attempt null it is not recorded. */
+    const deposit = async (amount, { code = null, attempt = 1 } = {}) => {
+      const to = fresh();
+      if (code !== null) await rpc("anvil_setCode", to, code);
+      const { transactionHash, ordinal, topics, data } = await bridge.deposit(to, amount);
+      const log = { transactionHash, ordinal, topics, data };
+      if (attempt !== null) await record(log, { attempt });
+      return { log, to, balance: () => bridge.balanceWei(to) };
+    };
+
+    /** A configuration file's content, with a new funded key. */
+    const configure = async (changes = {}) => {
+      const privateKey = generatePrivateKey();
+      const payer = privateKeyToAddress(privateKey).toLowerCase();
+      const payerKeyFile = scratchFile("relay.key");
+      writeFileSync(payerKeyFile, privateKey, { mode: 0o600 });
+      await rpc("anvil_setBalance", payer, toHex(10n ** 20n));
+      const config = {
+        source: {
+          rpcUrls: [source.anvil.rpcUrl],
+          chainId: route.sourceChainId,
+          address: route.source,
+          event: DEPOSIT_EVENT,
+          startBlock,
+          finality: 0,
+          ...changes.source,
+        },
+        destination: {
+          rpcUrls: [destination.anvil.rpcUrl],
+          chainId: route.destinationChainId,
+          consumer: route.consumer,
+          finality: 0,
+          pollMs: 50,
+          ...(guard === null && { function: "pay" }),
+          ...changes.destination,
+        },
+        sender: changes.sender ?? {},
+        payerKeyFile,
+        stateFile: scratchFile("relay.db"),
+      };
+      const count = async (at) => Number(await rpc("eth_getTransactionCount", payer, at));
+      return { config, settings: relaySchema.parse(config), payer, count };
+    };
+
+    const startRelay = async (changes) => openRelay(await configure(changes));
+    return { bridge, route, startBlock, record, deposit, configure, startRelay };
+  }
+
+  return { source, destination, deployRecorder, setStage };
+}
+
+/** A relay that runs only while a test steps it. Its clock jumps by a second with each step. */
+export function openRelay(configured) {
+  const { settings } = configured;
+  const real = systemClock();
+  let aheadMs = 0;
+  const clock = {
+    ...real,
+    nowMs: () => real.nowMs() + aheadMs,
+    monotonicMs: () => real.monotonicMs() + aheadMs,
+  };
+  const metrics = createMetrics();
+  const connections = composeRelay(settings, { clock, logger: SILENT, metrics });
+  const state = new RelayState(settings.stateFile, settings.source.startBlock, "a route");
+  const relay = new Relay(settings, state, connections);
+  let isOpen = true;
+  const kill = () => {
+    if (isOpen) state.close();
+    isOpen = false;
+  };
+  onTestFinished(kill);
+  const step = async () => {
+    aheadMs += 1_000;
+    await relay.read(signal);
+    await relay.pay(signal);
+  };
+  return {
+    ...configured,
+    state,
+    step,
+    kill,
+    skip: (ms) => void (aheadMs += ms),
+    inStage: (stage) => state.census(stage).count,
+    problem: (name) => connections.health.checks().find((check) => check.name === name)?.detail,
+    metrics: () => {
+      relay.measure();
+      return metrics.text();
+    },
+    until: (holds) =>
+      waitUntil(() => step().then(holds), { what: String(holds), timeoutMs: 30_000, pollMs: 5 }),
+  };
+}
