@@ -96,7 +96,8 @@ export function openStack(request: StackRequest) {
       const whole = parse(await readFile(file, "utf8"), { merge: true });
       // Naming a service would start it, whatever its profile.
       const services = Object.keys(whole.services).filter(
-        (name) => !leftOut.includes(name) && (whole.services[name].profiles?.includes("anvil") ?? true),
+        (name) =>
+          !leftOut.includes(name) && (whole.services[name].profiles?.includes("anvil") ?? true),
       );
       // No container asks anybody beyond this machine: a name that nobody here has is answered at once.
       const alone = services

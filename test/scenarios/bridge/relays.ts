@@ -1,6 +1,11 @@
 import type { GuardEvent } from "@quorate/chain-evm/internal";
 import { assert } from "@quorate/core";
-import { CONFIRMATIONS, FUNDS_WEI, type RelayStage, setRelayStage } from "../lib/bridge/relay-stage.ts";
+import {
+  CONFIRMATIONS,
+  FUNDS_WEI,
+  type RelayStage,
+  setRelayStage,
+} from "../lib/bridge/relay-stage.ts";
 import { recipientOf } from "../lib/bridge/source-chain.ts";
 import type { Scenario, ScenarioOutcome } from "../lib/scenario.ts";
 
@@ -78,7 +83,8 @@ async function reorg(stage: RelayStage, count: number): Promise<number> {
   await haltWhileSending(stage, count);
   const before = await paymentsOf(stage);
   const snapshot = await destination.call("evm_snapshot");
-  const seen = () => Promise.all(relays.map(({ metric }) => metric("steps_total", { stage: "paid" })));
+  const seen = () =>
+    Promise.all(relays.map(({ metric }) => metric("steps_total", { stage: "paid" })));
   const seenBefore = await seen();
   await destination.mine();
   await until("both relays to see payments that a reorg removes", async () =>
@@ -125,7 +131,10 @@ async function judge(stage: RelayStage, removed: number): Promise<ScenarioOutcom
   await until(`the relays to close all payments, after ${CONFIRMATIONS} confirmations`, () =>
     all(relays, async ({ metric }) => {
       const stuck = ["refused", "parked"].map((one) => metric("open_logs", { stage: one }));
-      const [open = 0, refused = 0, parked = 0] = await Promise.all([metric("open_logs"), ...stuck]);
+      const [open = 0, refused = 0, parked = 0] = await Promise.all([
+        metric("open_logs"),
+        ...stuck,
+      ]);
       return open === HOSTILE.length && refused + parked === open;
     }),
   );

@@ -106,7 +106,10 @@ async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly Docto
     return loaded.error.map(({ path, message, source }) =>
       fail(`${path}: ${message}`, `see ${source}`),
     );
-  return [ok(`relay (${originOf(relaySchema, given)})`), ...(await lookAtRelay(loaded.value, clock))];
+  return [
+    ok(`relay (${originOf(relaySchema, given)})`),
+    ...(await lookAtRelay(loaded.value, clock)),
+  ];
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {

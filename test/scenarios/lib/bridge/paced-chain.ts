@@ -41,7 +41,8 @@ export class PacedChain {
 
   /** How many transactions of an account wait in the pool. */
   async pooledOf(address: string): Promise<number> {
-    const count = async (at: string) => Number(await this.call("eth_getTransactionCount", address, at));
+    const count = async (at: string) =>
+      Number(await this.call("eth_getTransactionCount", address, at));
     return (await count("pending")) - (await count("latest"));
   }
 

@@ -132,7 +132,10 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
   return warn(detail, "compare source and destination with the consumer's deployment");
 }
 
-export async function checkProcess({ host, port }: ObserverSettings["api"], command = "observe"): Promise<DoctorCheck> {
+export async function checkProcess(
+  { host, port }: ObserverSettings["api"],
+  command = "observe",
+): Promise<DoctorCheck> {
   const { ok, warn, fail, skip } = verdicts("process");
   if (port === 0) return skip("api.port is not fixed");
   const url = localOrigin(host, port);
