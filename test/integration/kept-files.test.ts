@@ -96,6 +96,7 @@ describe.each(DAMAGES)("%s", (how, damage) => {
     // SQLite takes an empty file for a new one.
     ["votes.journal", node, how === "emptied" ? null : /votes\.journal .*aside/],
     ["votes.journal.spent", node, how === "emptied" ? null : /journal\.spent .*aside/],
+    ["votes.journal.records", node, how === "emptied" ? null : /journal\.records .*aside/],
     ["blocks/state.db", orderer, how === "emptied" ? null : /state\.db .*aside/],
     ["blocks/log.db", orderer, /log\.db .*rejoins/],
   ])("%s is named with its remedy, or rebuilt", async (name, of, said) => {

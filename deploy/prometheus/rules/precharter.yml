@@ -23,7 +23,7 @@ groups:
           description: "ProcessUnhealthy reports this fault."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProcessUnhealthy"
       - alert: NodeNotReady
-        expr: node_check{check!~"load|disk|ledger|account|chain endpoint"} == 0
+        expr: node_check{check!~"load|disk|ledger|account|chain endpoint|.*records"} == 0
         for: 2m
         labels:
           severity: none

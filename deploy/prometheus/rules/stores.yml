@@ -70,6 +70,7 @@ groups:
           label_replace(sum(increase(bans_tampered_total[10m])) > 0, "cause", "ban", "", "")
           or label_replace(sum(increase(submission_claims_total{outcome=~"unbacked|conflict"}[10m])) > 0, "cause", "claim", "", "")
           or label_replace(max(min_over_time(confirmations_missing[1m])) > 0, "cause", "confirmation", "", "")
+          or label_replace(sum(increase(proofs_deleted_total[10m])) > 0, "cause", "vote", "", "")
           or label_replace(sum(increase(history_restarts_total[10m])) > 0, "cause", "history", "", "")
         labels:
           severity: critical

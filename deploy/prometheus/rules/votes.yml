@@ -11,13 +11,23 @@ groups:
           description: "{{ $value | printf \"%.0f\" }} violations were committed to the record within a minute."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighByzantineRate"
       - alert: TransactionAborted
-        expr: sum by (reason) (increase(transactions_aborted_byzantine_total[5m])) > 0
+        expr: |
+          sum by (reason) (increase(transactions_aborted_byzantine_total{reason!="SILENT_FAILURE"}[5m])) > 0
+          or round(sum by (reason) (increase(transactions_aborted_byzantine_total{reason="SILENT_FAILURE"}[5m]))) >= 2
         labels:
           severity: critical
         annotations:
           summary: "A transaction was aborted: {{ $labels.reason }}"
           description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
+      - alert: TransactionTimedOut
+        expr: sum(increase(transactions_aborted_byzantine_total{reason="SILENT_FAILURE"}[5m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "An id has timed out"
+          description: "Too few trustees voted on it before its deadline. quorate status names it. See who has not voted: quorate tx ID"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionTimedOut"
       - alert: LowReputationNodes
         expr: count(max by (node) (peer_reputation) < 0.5) > 5
         for: 5m
@@ -90,3 +100,19 @@ groups:
           summary: "The clock of {{ $labels.node }} is off"
           description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later. Check the time service on both machines."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ClockSkew"
+      - alert: UnexplainedRecord
+        expr: records_unexplained > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has found records that the cluster never decided"
+          description: "The contract holds {{ $value }} final records that no decision explains. Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#UnexplainedRecord"
+      - alert: RecordsUnjudged
+        expr: records_unjudged_seconds >= 600
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} can't tell whether the cluster has decided each record"
+          description: "It might not notice a forged record. Its check records says why. Remove the cause, or look into the records: quorate records list"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#RecordsUnjudged"

@@ -192,3 +192,11 @@ tests:
       - expr: min by (cause) (ALERTS{alertname="StoreTampered", alertstate="firing"})
         eval_time: 6m
         exp_samples: []
+  - name: 'deleted proofs are tampering'
+    interval: 15s
+    input_series:
+      - { series: 'proofs_deleted_total{instance="a"}', values: '0x4 1x4' }
+    promql_expr_test:
+      - expr: count by (cause) (ALERTS{alertname="StoreTampered", alertstate="firing"})
+        eval_time: 90s
+        exp_samples: [{ labels: '{cause="vote"}', value: 1 }]

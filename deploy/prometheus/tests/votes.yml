@@ -190,3 +190,39 @@ tests:
       - expr: ALERTS{alertname="TrusteeBanned"}
         eval_time: 4m
         exp_samples: []
+  - name: 'one timeout is a warning, and a second one is critical'
+    interval: 15s
+    input_series:
+      - { series: 'transactions_aborted_byzantine_total{reason="SILENT_FAILURE",instance="a"}', values: '0x20 1x20' }
+      - { series: 'transactions_aborted_byzantine_total{reason="SILENT_FAILURE",instance="b"}', values: '0x30 1x10' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="TransactionTimedOut", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="TransactionTimedOut", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count(ALERTS{alertname="TransactionAborted", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="TransactionAborted", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{}', value: 1 }]
+  - name: 'an unexplained record fires at once, and an unjudged one after ten minutes'
+    interval: 15s
+    input_series:
+      - { series: 'records_unexplained{instance="a"}', values: '0x4 1x40' }
+      - { series: 'records_unjudged_seconds{instance="a"}', values: '0+15x44' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="UnexplainedRecord", alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="UnexplainedRecord", alertstate="firing"})
+        eval_time: 75s
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: count(ALERTS{alertname="RecordsUnjudged", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="RecordsUnjudged", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: '{}', value: 1 }]

@@ -29,13 +29,17 @@ export const REMEDIES = {
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
   QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
   QuorumLost: "Bring back the trustees that are offline, absent or banned.",
+  RecordsUnjudged: "Remove the cause, or look into the records: quorate records list",
   StoreTampered: "Read the logs of a node and of the submitter. They name the id.",
   SubmissionsQuarantined: "See why: quorate submissions list --state QUARANTINED",
   SubmissionsStuck: "Start or unfreeze the submitter, or check it: quorate doctor --config FILE",
   SubmitterLowBalance: "Fund the account. Decided results wait.",
+  TransactionTimedOut: "See who has not voted: quorate tx ID",
   TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
   TrusteeBanned:
     "Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban.",
+  UnexplainedRecord:
+    "Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list",
 } as const;
 export type AlertName = keyof typeof REMEDIES;
 
@@ -78,14 +82,22 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["signer", "SubmissionsStuck"],
 ]);
 
+/** A submitter has no such checks, so it can't raise these alerts at a node. */
+const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
+  ["records", "UnexplainedRecord"],
+  ["unjudged records", "RecordsUnjudged"],
+]);
+
 /** The failing checks of `/ready` as problems, in the same words. @param owner the process that has made them */
 export function problemsOfChecks(owner: string, checks: readonly Check[]): Problem[] {
   const hasLog = checks.some(({ name }) => name === "log" || name === "delivery");
   return checks.flatMap(({ name, ok, detail, advisory }) => {
-    const alert = ALERT_OF_CHECK.get(name) ?? "ProcessUnhealthy";
+    const alert = ALERT_OF_CHECK.get(name) ?? ALERT_OF_NODE_CHECK.get(name) ?? "ProcessUnhealthy";
     const cause = `${owner}, ${name}: ${detail}`;
     if (ok) return [];
-    const found = problemOf(advisory ? "warning" : "critical", alert, cause);
+    // The node that reports a theft stays ready.
+    const isCritical = !advisory || alert === "UnexplainedRecord";
+    const found = problemOf(isCritical ? "critical" : "warning", alert, cause);
     if (name === "jobs") return { ...found, remedy: JOBS_REMEDY };
     return hasLog ? { ...found, remedy: LOG_REMEDY_OF_CHECK.get(name) ?? found.remedy } : found;
   });
@@ -110,8 +122,9 @@ export const unknownProblems = ({ message }: Error): Problem[] => [
   problemOf("critical", "ProcessUnhealthy", `health is unknown: ${oneLine(message)}`),
 ];
 
-/** Stuck results follow from most other problems, whose remedies come first. */
+/** A theft comes first. Stuck results follow from most other problems, whose remedies come first. */
 function placeOf({ severity, alert }: Problem): number {
+  if (alert === "UnexplainedRecord") return -1;
   if (severity === "warning") return 2;
   return alert === "SubmissionsStuck" ? 1 : 0;
 }

@@ -79,6 +79,9 @@ export function onCluster<Values extends { readonly config: string | undefined }
 /** Where a trustee's own commands find their configuration: they are given from its directory. */
 const CONFIG_DEFAULT = "node.json";
 
+export const configFileOf = (given: string | undefined): string =>
+  given ?? process.env["QUORATE_CONFIG"] ?? CONFIG_DEFAULT;
+
 /**
  * Opens the cluster that a process's configuration names, for one task. Verifies its charters first, as the process does.
  * @throws CliError, StoreError, ChainError
@@ -88,8 +91,7 @@ export async function withCluster<T>(
   out: Output,
   task: (cluster: ClusterAccess) => Promise<T>,
 ): Promise<T> {
-  const file = config ?? process.env["QUORATE_CONFIG"] ?? CONFIG_DEFAULT;
-  const settings = settingsIn(file);
+  const settings = settingsIn(configFileOf(config));
   const { clusterId, charter: first, etcd } = settings;
   const { factoryAddress, finality, pollMs, ...place } = settings.chain;
   const kept = createCharterFile(settings.chartersFile);

@@ -63,6 +63,9 @@ const MODULES = [
   words(() => import("./commands/audit.ts"), {
     audit: "replay the ledger from its first entry, and trust no server: PASS or FAIL",
   }),
+  words(() => import("./commands/records.ts"), {
+    records: "list the contract's records that no decision explains, and acknowledge them",
+  }),
   words(() => import("./commands/cluster/cluster.ts"), {
     cluster: "create, deploy and upgrade a cluster",
   }),

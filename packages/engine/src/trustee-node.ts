@@ -34,6 +34,8 @@ import { Muted } from "./shared/evidence/muted.ts";
 import { EarlierIds } from "./trustee/voting/earlier-ids.ts";
 import { type Check, readinessOf } from "./shared/monitoring/readiness.ts";
 import { ReceiptBook } from "./trustee/receipts/receipt-book.ts";
+import { RecordReader } from "./trustee/records/record-reader.ts";
+import { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
 import { type CastOutcome, refusalByNetwork } from "./trustee/receipts/refusal.ts";
 import type { RetiredIds } from "./etcd/retirement/retired-ids.ts";
 import { FinishedIds } from "./trustee/tally/finished-ids.ts";
@@ -82,8 +84,17 @@ interface CommonDependencies
   readonly requestAborts?: RequestAborts | undefined;
   /** Needed only where the charter names a list of old ids. */
   readonly openOldIds?: OpenOldIds | undefined;
+  /** Absent: this node does not compare the contract's records with the decisions. */
+  readonly review?: ReviewPorts | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
+}
+
+/** A key of etcd that was deleted while votes needed its proofs. */
+export interface DeletedProofs {
+  readonly key: string;
+  readonly votes: number;
+  readonly atMs: number;
 }
 
 /** How often it is looked whether an earlier epoch's trustees still have open transactions, and who is connected, in ms. */
@@ -107,6 +118,7 @@ export class TrusteeNode {
   readonly committed = new CommittedFeed();
   #config: ClusterConfig | null = null;
   #oldIds = NO_OLD_IDS;
+  #deletedProofs: DeletedProofs | null = null;
   /** Null until `start` has loaded what they need. */
   #parts: NodeParts | null = null;
   readonly #announcer: Announcer;
@@ -116,6 +128,7 @@ export class TrusteeNode {
   readonly #claimed: ClaimedIds | undefined;
   readonly #missedAborts: MissedAborts | undefined;
   readonly witness: Witness | undefined;
+  readonly #review: RecordReview | undefined;
   readonly #muted: Muted;
   readonly #earlier: EarlierIds;
   readonly #response: ByzantineResponse;
@@ -150,6 +163,7 @@ export class TrusteeNode {
       frameIntervalMs: () => this.#parts?.publisher.intervalMs ?? 0,
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
       confirmed: (txId) => this.standingOf({ txId, status: null, claim: null }).value,
+      onRecorded: (span) => this.#review?.onRecorded(span),
     });
     const { store, retired } = wired;
     this.#wired = wired;
@@ -185,6 +199,9 @@ export class TrusteeNode {
     });
     const { requestAborts: request } = dependencies;
     this.#missedAborts = request && new MissedAborts({ ...common, journal: outcomes, request });
+    const { review, charters } = dependencies;
+    this.#review =
+      review && new RecordReview(options.clusterId, { ...common, ...review, charters, outcomes });
     this.receipts = new ReceiptBook(
       { clusterId: options.clusterId, nodeId, peerId: gossip.localPeerId },
       { store, signer, clock, logger, problems, metrics: dependencies.metrics },
@@ -239,6 +256,11 @@ export class TrusteeNode {
     return this.#parts?.confirmations.missing ?? 0;
   }
 
+  /** The last such key that this process has seen. */
+  get deletedProofs(): DeletedProofs | null {
+    return this.#deletedProofs;
+  }
+
   get pendingVotes(): number {
     return this.#parts?.pipeline.pendingVotes ?? 0;
   }
@@ -254,6 +276,7 @@ export class TrusteeNode {
     this.#config = await charters.follow(options);
     this.#oldIds = await oldIdsOf(this.set, this.#deps.openOldIds);
     await this.retired?.open(options);
+    await this.#review?.open(options);
     await this.#response.load(bans);
     this.view.load(await store.readPresence(options));
     await this.#earlier.load(options);
@@ -276,6 +299,8 @@ export class TrusteeNode {
       cosigner: parts.cosigner,
       confirmations: parts.confirmations,
       "spent keys": this.retired,
+      review: this.#review,
+      records: this.#recordReader(),
       aborts: this.#missedAborts,
       ledger: this.witness,
       receipts: this.receipts,
@@ -330,6 +355,7 @@ export class TrusteeNode {
     await this.receipts.stop(options);
     await this.#deps.journal.close();
     this.retired?.close();
+    this.#review?.close();
     await this.#deps.bans.close();
     await this.#deps.outcomes.close();
     await this.#deps.chain.stop(options);
@@ -360,8 +386,16 @@ export class TrusteeNode {
       ...checks,
       ...ledger,
       ...(this.retired?.checks() ?? []),
+      ...(this.#review?.checks() ?? []),
     ];
     return [...all, this.#deps.problems.check(all)];
+  }
+
+  /** With etcd the review gets the events that the index of spent keys reads anyway. */
+  #recordReader(): RecordReader | undefined {
+    const review = this.#review;
+    if (review === undefined || this.retired !== undefined) return undefined;
+    return new RecordReader(this.#options.chain.finality, { ...this.#deps, review });
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
@@ -405,6 +439,7 @@ export class TrusteeNode {
     const touched = this.view.apply(set);
     this.#claimed?.onChanges(set);
     this.retired?.onChanges(set);
+    this.#review?.onChanges(set);
     this.#muted.onChanges(all);
     for (const change of set.changes)
       if (change.kind !== "config") this.#onChange(change);
@@ -444,14 +479,21 @@ export class TrusteeNode {
   }
 
   #onChange(change: Change): void {
-    const { gossip, logger } = this.#deps;
+    const { gossip } = this.#deps;
     if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);
     else if (change.kind === "vote") this.#parts?.accusations.recorded(change.vote, change.peerId);
     else if (change.kind === "presence")
       this.#authors.locate(this.view.presence.get(change.peerId));
-    else if (change.kind === "unreadable")
-      logger.error("unreadable etcd key ignored", { key: change.key, problem: change.problem });
+    else if (change.kind === "unreadable") this.#onUnreadable(change);
+  }
+
+  #onUnreadable({ key, problem, lostVotes }: Extract<Change, { kind: "unreadable" }>): void {
+    const { logger, clock } = this.#deps;
+    logger.error("unreadable etcd key ignored", { key, problem });
+    if (lostVotes === undefined) return;
+    this.#metrics.proofsDeleted.inc();
+    this.#deletedProofs = { key, votes: lostVotes, atMs: clock.nowMs() };
   }
 
   #refreshAuthors(): void {

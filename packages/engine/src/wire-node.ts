@@ -99,6 +99,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
     outcomes: delivery.log.outcomes,
     requests: delivery.log.requests,
     isPresent: (peer) => delivery.log.isOnline(peer),
+    isBehind: (peer) => delivery.log.isBehind(peer),
     watchResult: (txId) => void confirmations.look(txId, WITHOUT_WAITING),
     onHead: () => confirmations.onHead(),
   });

@@ -1,1 +1,2 @@
+export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./journals/review-file.ts";
 export { createVoteJournal, type JournalOwner } from "./journals/vote-journal.ts";

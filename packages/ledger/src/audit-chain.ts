@@ -16,17 +16,29 @@ export interface Replayed {
   readonly remark: (text: string) => void;
 }
 
+/** A record has no decision, and is so recent that a later checkpoint may have it. */
+export class RecentRecordError extends Error {
+  override readonly name = "RecentRecordError";
+  /** Records up to this block needed a decision. */
+  readonly throughBlock: bigint;
+
+  constructor(message: string, throughBlock: bigint) {
+    super(message);
+    this.throughBlock = throughBlock;
+  }
+}
+
 /**
  * Compares the contract's events with the ledger, both ways. The chain goes on while the ledger is
- * read. So a record needs a decision only if it is no newer than one that the ledger calls final.
+ * read, so a record that is newer than `before` needs no decision yet.
  * @param before the chain as it was before the checkpoint was read
  * @throws LedgerError, with `isDamage` if it rests on an event that the endpoint did not show
  */
 export async function auditChain(
   { fold, index, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
   chain: ContractEvents,
-  before: { readonly chainId: number; readonly block: bigint },
-  options: AbortOptions,
+  before: { readonly chainId: number; readonly block: bigint; readonly timeMs: number },
+  options: AbortOptions & { readonly recordsThrough?: bigint | undefined },
 ): Promise<void> {
   const { shard, charters, charterSeqs } = fold.state;
   if (before.chainId !== shard.chainId)
@@ -45,7 +57,7 @@ export async function auditChain(
     return byEpoch.some(([epoch, all]) => all.length >= (charters.get(epoch)?.threshold ?? NaN));
   };
   const seen = new Set<string>();
-  let unexplained: (ContractEvent & { readonly key: string }) | null = null;
+  let unexplained: RecordedEvent | null = null;
   let [finalBlock, anchoredSize] = [-1n, 0];
   let [laterAnchor, laterCharter]: (string | undefined)[] = [];
   const newest = await chain.look(options);
@@ -84,14 +96,17 @@ export async function auditChain(
     );
   if (laterAnchor && !isCopy) throw wrong(laterAnchor, end);
   for (const later of [laterAnchor, laterCharter]) if (later) remark(later);
-  if (unexplained !== null && unexplained.block < finalBlock) {
-    const message = `no decision explains the record ${unexplained.key} of ${unexplained.txHash}`;
-    if (!hasGap) throw wrong(message, end);
-    remark(`${message}, nor perhaps later ones: a gap may have lost them`);
-  } else if (unexplained !== null)
-    remark(
-      `the contract has records from block ${unexplained.block} on that this checkpoint lacks`,
-    );
+  const through = options.recordsThrough ?? before.block;
+  const finding =
+    unexplained &&
+    (await judgeUnexplained(
+      unexplained,
+      { fold, certifiedMs, hasGap, isCopy, finalBlock, through, nowMs: before.timeMs },
+      chain,
+      options,
+    ));
+  if (finding?.verdict === "FAIL") throw wrong(finding.message, end);
+  if (finding?.verdict === "PASS") remark(finding.message);
   const lacks = (message: string, at: LedgerError["at"]): Error =>
     newest.timeMs < certifiedMs
       ? new Error(`${message}, but its newest block is older than the checkpoint: try again`)
@@ -110,9 +125,67 @@ export async function auditChain(
   for (const anchor of anchors)
     if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
   if (laterCharter && !isCopy) throw new Error(laterCharter);
+  if (finding?.verdict === "UNFINISHED") throw new RecentRecordError(finding.message, through);
   for (const [txId] of votes) {
     if (delivered.get(txId) === undefined) continue;
     const has = outcomes.get(txId) ? "an abort" : "no decision";
     remark(`the contract holds a value of ${txId} that has t votes, and the ledger has ${has}`);
   }
+}
+
+type RecordedEvent = Extract<ContractEvent, { readonly key: string }>;
+
+/** What an audit knows of the ledger and the chain. */
+interface Circumstances {
+  readonly fold: Fold;
+  readonly certifiedMs: number;
+  readonly hasGap: boolean;
+  readonly isCopy: boolean;
+  /** Of the newest record that the ledger calls final. */
+  readonly finalBlock: bigint;
+  /** Records after this block need no decision yet. */
+  readonly through: bigint;
+  /** By the chain's newest block. */
+  readonly nowMs: number;
+}
+
+/** A decision precedes its record, and a working ledger certifies it within seconds. */
+const DECISION_MINUTES_MAX = 15;
+
+/** What the oldest record without a decision means for the audit. With PASS the message is a remark. */
+async function judgeUnexplained(
+  record: RecordedEvent,
+  { fold, certifiedMs, hasGap, isCopy, finalBlock, through, nowMs }: Circumstances,
+  chain: ContractEvents,
+  options: AbortOptions,
+): Promise<{ readonly verdict: "PASS" | "FAIL" | "UNFINISHED"; readonly message: string }> {
+  const isOvertaken = record.block < finalBlock;
+  const later = `the contract has records from block ${record.block} on that this checkpoint lacks`;
+  if (record.block > through && !isOvertaken) return { verdict: "PASS", message: later };
+  const origin = await chain.originOf?.(fold.state.shard.contract, record, options);
+  // A copy ends at its checkpoint. A server's idle ledger has an old one, and is still current.
+  const ageMs = origin ? (isCopy ? certifiedMs : nowMs) - origin.timeMs : 0;
+  const isOverdue = isOvertaken || ageMs > DECISION_MINUTES_MAX * 60_000;
+  if (isCopy && !isOverdue) return { verdict: "PASS", message: later };
+  const named = `the record ${record.key} of ${record.txHash}, ${signedBy(origin?.signers ?? [], fold)}`;
+  const message = `no decision explains ${named}`;
+  if (hasGap)
+    return { verdict: "PASS", message: `${message}, nor perhaps later ones: a gap may have lost them` };
+  if (!isOverdue) {
+    const when = `it fails once that record is ${DECISION_MINUTES_MAX} minutes old`;
+    return { verdict: "UNFINISHED", message: `the ledger has no decision yet for ${named}: try again, ${when}` };
+  }
+  const mayBeBehind = !isOvertaken && origin !== undefined && certifiedMs < origin.timeMs;
+  const doubt = mayBeBehind ? ". The checkpoint is older: ask another server, if this one is behind" : "";
+  return { verdict: "FAIL", message: `${message}${doubt}` };
+}
+
+function signedBy(signers: readonly string[], fold: Fold): string {
+  if (signers.length === 0) return "whose signatures only a trace of that transaction shows";
+  const trustees = [...fold.state.charters.values()].flatMap((charter) => charter.trustees);
+  const names = signers.map((address) => {
+    const owner = trustees.findLast(({ evmAddress }) => evmAddress.toLowerCase() === address.toLowerCase());
+    return `${owner?.nodeId ?? "a key of no known charter"} (${address})`;
+  });
+  return `signed by ${names.join(", ")}`;
 }

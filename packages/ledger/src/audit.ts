@@ -15,7 +15,7 @@ import {
 import { newerCharterError } from "@quorate/core/internal";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
 import { type Policy, verifyCheckpoint } from "@quorate/tlog";
-import { auditChain } from "./audit-chain.ts";
+import { auditChain, RecentRecordError } from "./audit-chain.ts";
 import {
   type AnchorEntry,
   type AuditIndex,
@@ -51,6 +51,8 @@ export interface AuditOptions extends AbortOptions {
   readonly chain?: ContractEvents | undefined;
   /** The files are a copy of some day, so the contract may have later anchors. */
   readonly isCopy?: boolean | undefined;
+  /** Records after this block need no decision yet. Default: the newest block when the audit begins. */
+  readonly recordsThrough?: bigint | undefined;
   readonly onProgress?: (entries: number, total: number) => void;
 }
 
@@ -80,6 +82,8 @@ export interface AuditReport {
   readonly ids: number;
   /** Only after a resumed audit: how many of the entries an earlier audit had replayed. */
   readonly resumedAfter?: number;
+  /** Only if a recent record has left it UNFINISHED: the `recordsThrough` of a second attempt, in decimal. */
+  readonly retryThrough?: string;
   /** What the ledger says aloud, and what this audit could not verify. */
   readonly remarks: readonly string[];
 }
@@ -122,6 +126,7 @@ export async function auditWithIndex(
     entries: run.entries,
     ids: index.outcomes.size,
     ...(run.resumedAfter > 0 && { resumedAfter: run.resumedAfter }),
+    ...(error instanceof RecentRecordError && { retryThrough: String(error.throughBlock) }),
     remarks: [...run.remarks.kinds.keys()],
   };
   return { report, progress: error === null ? run.progress : null };

@@ -419,7 +419,8 @@ describe("the audit", () => {
       return problem && `${verdict}: ${problem}`;
     };
     const anchor = (size: number) => ({ ...at, kind: "anchored", size, root: "0x" }) as const;
-    expect(await problem([...all, { ...record(50), block: 6n }])).toBeNull();
+    expect(await problem([...all, { ...record(50), block: 10n }])).toBeNull();
+    expect(await problem([...all, { ...record(50), block: 6n }])).toMatch(/^UNFINISHED.*no decision/);
     expect(await problem([{ ...record(50), block: 4n }, ...all])).toMatch(/no decision explains/);
     expect(await problem(all.slice(1))).toMatch(/^FAIL.*no such delivery of sample-0/);
     expect(await problem(all.slice(1), 0)).toMatch(/^UNFINISHED.*older than the checkpoint/);
@@ -434,6 +435,39 @@ describe("the audit", () => {
     expect(await problem(all)).toBeNull();
     omitted = [false, true];
     expect(await problem([...all, anchor(9)])).toMatch(/another history/);
+  });
+
+  test("a forged record never passes for being the newest, and fails with its signers once it is old", async () => {
+    const store = await sample();
+    const { charter: fingerprint, checkpoint } = (await audit(store, {}, cluster)).report;
+    const keyOf = (i) => recordKeyOf(unwrap(parseClusterId("sample")), txIdOf(`sample-${i}`));
+    const [{ evmAddress, nodeId }] = (await LedgerCopy.load(store, cluster, {})).fold.charter.trustees;
+    const minutes = (count) => checkpoint.timeMs + count * 60_000;
+    const reportOn = async (recordedAt, now, more = {}) => {
+      const chain = {
+        look: async () => ({ chainId: 1, block: 9n, timeMs: minutes(now) }),
+        async *read() {
+          yield { block: 1n, txHash: "0x", kind: "advanced", epoch: 1, fingerprint };
+          for (let i = 0; i <= 50; i++) {
+            const block = i < 50 ? 5n : 6n;
+            yield { block, txHash: "0x0f", kind: "recorded", key: keyOf(i), value: valueOf(i) };
+          }
+        },
+        originOf: async () => ({ timeMs: minutes(recordedAt), signers: [evmAddress] }),
+      };
+      return (await audit(store, { chain, ...more }, cluster)).report;
+    };
+    const named = expect.stringContaining(
+      `${keyOf(50)} of 0x0f, signed by ${nodeId} (${evmAddress})`,
+    );
+    const recent = { verdict: "UNFINISHED", problem: named, retryThrough: "9" };
+    expect(await reportOn(1, 15)).toMatchObject(recent);
+    expect(await reportOn(1, 17)).toMatchObject({ verdict: "FAIL", problem: named });
+    expect(await reportOn(1, 15, { recordsThrough: 5n })).toMatchObject({ verdict: "PASS" });
+    // A copy answers only for the time up to its checkpoint.
+    expect(await reportOn(1, 999, { isCopy: true })).toMatchObject({ verdict: "PASS" });
+    const older = await reportOn(-16, 999, { isCopy: true });
+    expect(older).toMatchObject({ verdict: "FAIL", problem: named });
   });
 
   test("a record without a decision is a note if t trustees have voted it", async () => {

@@ -28,6 +28,7 @@ export function composeEtcd(settings: NodeSettings, parts: OrderParts): Composed
   const own = { store, accusations: parts.accusations };
   return {
     ports: { ...(parts.wrap?.(own) ?? own), ledger, spent: { index, mark: store } },
+    review: { listDecided: (page, options) => store.listDecided(page, options), etcd: store },
     requestAborts: (txIds, options) => store.requestAborts(nodeId, txIds, options),
     ledgerOf: ({ witness }) =>
       ledger && { files: ledger.files, store, onDamage: (error) => witness?.noteDamage(error) },

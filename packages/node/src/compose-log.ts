@@ -33,6 +33,7 @@ export function composeLog(settings: NodeSettings, parts: OrderParts): ComposedO
   return {
     logStatus: () => log.status(),
     ports: { ...portsOf(log, parts), createCourier },
+    review: { listDecided: store.listDecided, isBehind: () => log.isBehind },
     requestAborts: (txIds, options) => deliverer.certifyAborts(txIds, options),
     certify: (txId, options) => deliverer.certificateOf(txId, options),
     findRecords,

@@ -11,7 +11,7 @@ import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
-import { createVoteJournal } from "@quorate/files/internal";
+import { createReviewFile, createVoteJournal, reviewPathOf } from "@quorate/files/internal";
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import {
   addEventRoute,
@@ -56,6 +56,7 @@ import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { createOutcomeJournal } from "./journals/outcome-journal.ts";
 import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
+import { recentEvents } from "./http/recent-events.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
@@ -165,6 +166,7 @@ export function composeNode(
       requestAborts: order.requestAborts,
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
+      review: { ...order.review, file: createReviewFile(reviewPathOf(settings.journalFile), owner) },
       bans: journalAt(bansFile, "the journal of bans"),
       openOldIds: async (sha256) => (oldIds ??= await OldIdList.open(settings.oldIdsFile, sha256)),
       onFatal: fatal.resolve,
@@ -188,7 +190,7 @@ export function composeNode(
     heard: heard.soon,
     problems: () => {
       const others = { waitsMs, missing: node.missingConfirmations, nowMs: clock.nowMs() };
-      return problemsOf(statusJson(routes), others);
+      return problemsOf(statusJson(routes), { ...others, events: recentEvents(node, others.nowMs) });
     },
   });
   const desk = new ObserverDesk({

@@ -1,6 +1,6 @@
 import type { Certificate, TxId, Verify } from "@quorate/core";
 import type { NodeStore, OrderingPorts, TrusteeNode } from "@quorate/engine";
-import type { OwnLogPorts } from "@quorate/engine/internal";
+import type { OwnLogPorts, ReviewPorts } from "@quorate/engine/internal";
 import type { addLedgerRoutes } from "@quorate/ledger-io";
 import type {
   AccusationJournal,
@@ -50,6 +50,8 @@ export interface OrderParts {
 /** All of a node's composition that depends on the setting `order`. */
 export interface ComposedOrder {
   readonly ports: (OrderingPorts | OwnLogPorts) & NodePorts<CharterStore>;
+  /** Where the review of the contract's records finds old decisions, and learns of lost ones. */
+  readonly review: Omit<ReviewPorts, "file">;
   /** Asks for abort certificates that this node has missed. */
   readonly requestAborts: (txIds: readonly TxId[], options: Options) => Promise<void>;
   /** Has the trustees sign an id's outcome. Absent where the submitter keeps the certificates. */

@@ -7,6 +7,7 @@ import {
   type Presence,
   StoreError,
   type TallyReader,
+  type TallyRetirement,
   type TransactionsPage,
 } from "@quorate/ports";
 import { BlockStore } from "./storage/block-store.ts";
@@ -92,6 +93,12 @@ export class LogFiles implements CharterStore, CharterProposals {
   listOpen: Port["listOpen"] = async (page) => this.#list("open", page);
 
   listStored: Port["listStored"] = async (page) => this.#list("stored", page);
+
+  /** Archived ids too. It names some that have no decision yet. */
+  listDecided: TallyRetirement["listDecided"] = async ({ after, limit }) => {
+    const txIds = this.state.idsAfter(after ?? "", limit);
+    return { txIds, next: txIds[limit - 1] ?? null };
+  };
 
   #list(which: "open" | "stored", { after, limit }: PageRequest): TransactionsPage {
     const [day = "0", id = ""] = after?.split("/") ?? [];

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { type Replica, restore } from "@quorate/consensus";
-import { assert, type Charter, type TxId, type Value } from "@quorate/core";
+import { assert, type Charter, type PeerId, type TxId, type Value } from "@quorate/core";
 import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
 import type { LogPorts } from "@quorate/ports/internal";
 import { checkOf, type Options, Problems, runTogether } from "@quorate/runtime";
@@ -16,7 +16,7 @@ import { Driver } from "./host/driver.ts";
 import { EventLoop } from "./host/event-loop.ts";
 import { LogApplication } from "./host/log-application.ts";
 import { logProblem } from "./host/log-problem.ts";
-import { logStatus } from "./host/log-status.ts";
+import { isInStep, logStatus } from "./host/log-status.ts";
 import { claimJournal, mayBeRestored } from "./host/own-journal.ts";
 import type { LoadedParts, LogParts } from "./host/parts.ts";
 import { replay } from "./host/replay.ts";
@@ -112,6 +112,7 @@ export class LogOrdering implements Ordering {
       requests: exchange,
       inbox: exchange,
       isOnline: (peer) => store.isOnline(peer),
+      isBehind: (peer) => this.#parts.wired?.handover.isBehind(peer) ?? false,
     };
   }
 
@@ -128,6 +129,16 @@ export class LogOrdering implements Ordering {
   /** Of its newest snapshot, or 0. */
   get snapshotHeight(): number {
     return this.#parts.loaded?.own.last?.height ?? 0;
+  }
+
+  /** Its tally may lack blocks that are final elsewhere. */
+  get isBehind(): boolean {
+    const { wired } = this.#parts;
+    if (wired === undefined || this.hasDiverged || wired.snapshots.isInstalling) return true;
+    // A restart has ended its segment. Its blocks may be dropped ones, however many it has.
+    if (wired.handover.segments.segment.end !== null) return true;
+    const hasHeard = (peer: PeerId): boolean => wired.events.hasHeard(peer);
+    return !isInStep(wired.driver.replica, this.store.tally.committee, hasHeard);
   }
 
   get mayVote(): boolean {

@@ -90,7 +90,13 @@ export type RecordEvent =
 
 /** What the contract recorded in a span of blocks. */
 export interface RecordedKeys {
-  readonly keys: readonly { readonly key: Hex; readonly value: Value }[];
+  readonly keys: readonly {
+    readonly key: Hex;
+    readonly value: Value;
+    /** Where the event stands. */
+    readonly block?: bigint;
+    readonly txHash?: Hex;
+  }[];
   /** The contract was deployed in this span, so no earlier block has a record. */
   readonly hasDeployment: boolean;
 }

@@ -5,3 +5,9 @@ export type {
   FullRetentionStore,
 } from "./full-ports.ts";
 export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";
+export type {
+  ReviewFile,
+  ReviewProgress,
+  SuspectRecord,
+  SuspectState,
+} from "./journals/review-file.ts";

@@ -128,4 +128,14 @@ export interface ContractEvents {
   look(options?: AbortOptions): Promise<{ chainId: number; block: bigint; timeMs: number }>;
   /** All events of a contract up to a block, in the chain's order. */
   read(contract: string, toBlock: bigint, options?: AbortOptions): AsyncIterable<ContractEvent>;
+  /** When a record was made, and whose signatures its transaction carries. */
+  originOf?(
+    contract: string,
+    record: { readonly block: bigint; readonly txHash: Hex; readonly key: Hex },
+    options?: AbortOptions,
+  ): Promise<{
+    readonly timeMs: number;
+    /** Addresses. Empty if the call can't be found in the transaction's input. */
+    readonly signers: readonly string[];
+  }>;
 }

@@ -133,7 +133,13 @@ export type Change =
   | { readonly kind: "ledger"; readonly nodeId: NodeId | null; readonly text: string }
   | { readonly kind: "config" }
   /** A key under the cluster that is not readable: forged or from a newer version. */
-  | { readonly kind: "unreadable"; readonly key: string; readonly problem: string };
+  | {
+      readonly kind: "unreadable";
+      readonly key: string;
+      readonly problem: string;
+      /** Set if the key was deleted, and held the proofs of so many votes. */
+      readonly lostVotes?: number;
+    };
 
 /** All that one revision changed; never split over two sets. */
 export interface ChangeSet {

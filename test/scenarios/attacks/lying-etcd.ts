@@ -20,6 +20,8 @@ export const scenario: Scenario = {
     "all of etcd is the attacker's, which shows processes two different worlds, swaps them, and asks for signatures in both: the contract holds only what was voted, no node says what is not so, and when the lying stops all goes on",
   short: false,
   needs: "etcd",
+  // A node that lives in the tale sees records whose decisions are hidden from it.
+  forgesRecords: true,
   settings: { seed: 1, rounds: 1 },
   play: async (context) => {
     const { seed = 1, rounds = 1 } = context.settings;

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { type LocalServers, startLocalServers } from "@quorate/localcluster";
 import { find } from "./check/find.ts";
 import { INNOCENCE, judge } from "./check/judge.ts";
+import { awaitVerdicts, unexplainedRecords } from "./check/records.ts";
 import { ORDER, startTestCluster } from "./cluster/cluster.ts";
 import { standInForTrustees } from "./cluster/trustees.ts";
 import type { FoundScenario } from "./find-scenarios.ts";
@@ -89,6 +90,9 @@ async function playOne(
   } catch (error) {
     failure = error;
   }
+  // Without its defence an attack is meant to put a false value on the chain.
+  const mayForge = scenario.forgesRecords === true || context.settings["undefended"] === 1;
+  if (outcome !== null && !mayForge) await awaitVerdicts(directory);
   for (const task of tasks.toReversed())
     await task().catch((error: unknown) => context.say(`clearing up: ${String(error)}`));
   // Its other waits would keep the process alive until they end.
@@ -98,6 +102,7 @@ async function playOne(
   const broken = failure instanceof Error ? failure.message : String(failure);
   const missing = failure instanceof NotRunError;
   const problems = [...(outcome?.problems ?? (missing ? [] : [broken])), ...trace.problems];
+  if (!mayForge) problems.push(...unexplainedRecords(directory));
   return {
     group,
     name: scenario.name,

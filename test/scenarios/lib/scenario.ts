@@ -21,6 +21,8 @@ export interface Scenario {
   readonly settings?: Readonly<Record<string, number>>;
   /** Defences of the product that `--set undefended=1` takes out: then the attack must succeed. */
   readonly without?: readonly Defence[];
+  /** It puts records on the chain that no decision explains. In any other scenario no node may raise UnexplainedRecord. */
+  readonly forgesRecords?: boolean;
   /** After so long it has failed. Default 10. */
   readonly minutesMax?: number;
   /** @throws NotRunError when it can't be played on this machine; any other error is a failure. */

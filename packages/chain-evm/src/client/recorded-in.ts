@@ -19,9 +19,11 @@ export async function recordedIn(
   const events = readLogs(await call("eth_getLogs", [filter])).flatMap(eventOf);
   if (events.some(({ block }) => block < fromBlock || block > toBlock))
     throw malformed("has a log of a block that was not asked for");
-  const keys = events.flatMap((event) =>
-    event.kind === "recorded" ? [{ key: event.key, value: event.value }] : [],
-  );
+  const keys = events.flatMap((event) => {
+    if (event.kind !== "recorded") return [];
+    const { key, value, block, txHash } = event;
+    return [{ key, value, block, txHash }];
+  });
   return {
     // Sorted, so that endpoints agree whatever order they answer in.
     keys: keys.toSorted((a, b) => (a.key < b.key ? -1 : 1)),

@@ -1,12 +1,13 @@
-import type { EvmAddress, Value } from "@quorate/core";
+import { type EvmAddress, isRecord, type Value } from "@quorate/core";
 import type { AbortOptions, Clock, ContractEvent, ContractEvents, Hex } from "@quorate/ports";
 import { encodeEventTopics } from "viem";
 import { checkCaughtUp } from "../client/sync-status.ts";
-import { addressHex } from "../rpc/hex.ts";
+import { addressHex, parseHex } from "../rpc/hex.ts";
 import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
 import { isRateLimited } from "../rpc/rpc-errors.ts";
 import { quantity, readBlock, readLogs, readQuantity } from "../rpc/rpc-shapes.ts";
 import { decodeRecordEvent } from "./recorder-codec.ts";
+import { signersIn } from "./record-signers.ts";
 import { recorderAbi as abi } from "./recorder.generated.ts";
 
 export interface ReadRecordedEventsOptions {
@@ -76,6 +77,16 @@ export function contractEventsAt(
         yield* readLogs(answer).flatMap(eventOf);
         [from, range, failures] = [to + 1n, range + range / 8n + 1n, 0];
       }
+    },
+    originOf: async (contract, { block: number, txHash, key }, options) => {
+      const ask = (method: string, ...params: unknown[]) => call(method, params, options);
+      const block = readBlock(await ask("eth_getBlockByNumber", quantity(number), false));
+      if (block === null) throw new Error(`the endpoint has no block ${number}`);
+      const chainId = Number(readQuantity(await ask("eth_chainId"), "chain id"));
+      const transaction = await ask("eth_getTransactionByHash", txHash);
+      const input = isRecord(transaction) ? parseHex(transaction["input"]) : null;
+      const signers = input === null ? [] : await signersIn(input, key, { chainId, contract });
+      return { timeMs: 1_000 * Number(block.timestampSeconds), signers };
     },
   };
 }

@@ -1,4 +1,5 @@
 import { mkdir, rm, stat } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { formatValue, parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
@@ -24,6 +25,8 @@ import type { Output } from "../terminal.ts";
 
 const EXIT_CODES = { PASS: 0, FAIL: 1, UNFINISHED: 2 } as const;
 const PROGRESS_MS = 2_000;
+/** A busy cluster records a result before its ledger has certified the decision, but not by this long. */
+const CHECKPOINT_MS = 10_000;
 const crypto = { verify: verifyOnce(verifyEd25519), recover: recoverSigner };
 
 const auditCommand = command({
@@ -80,9 +83,14 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
       out.note(`${done} of ${total} entries replayed`);
     };
     const isCopy = !isUrl(source);
-    const report = await runAudit(files, values, { ...options, onProgress, isCopy }).catch(
-      unfinished,
-    );
+    const attempt = (recordsThrough?: bigint): Promise<AuditReport> =>
+      runAudit(files, values, { ...options, onProgress, isCopy, recordsThrough }).catch(unfinished);
+    let report = await attempt();
+    if (report.retryThrough !== undefined) {
+      out.note("the contract has a record that the checkpoint lacks: waiting for a newer one");
+      await sleep(CHECKPOINT_MS);
+      report = await attempt(BigInt(report.retryThrough));
+    }
     out.answer(report, render(report, out));
     return EXIT_CODES[report.verdict];
   },

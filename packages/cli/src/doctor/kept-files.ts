@@ -1,5 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { REVIEW_FILE, reviewPathOf } from "@quorate/files/internal";
 import {
   ACCUSATIONS_REMEDY,
   bansPathOf,
@@ -33,6 +34,7 @@ export async function checkKeptFiles(
       refusePrecharterJournal(journalFile);
       verifyDatabase(journalFile, VOTE_JOURNAL);
       verifyDatabase(spentIndexPathOf(journalFile), SPENT_INDEX);
+      verifyDatabase(reviewPathOf(journalFile), REVIEW_FILE);
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);

@@ -46,6 +46,7 @@ export interface CourierPorts extends SubmitterUses<"charters"> {
   readonly outcomes: OpenOutcomes;
   readonly requests: SignatureRequests;
   readonly isPresent: (peerId: PeerId) => boolean;
+  readonly isBehind?: ((peerId: PeerId) => boolean) | undefined;
   /** Makes the node watch the contract for this result. */
   readonly watchResult: (txId: TxId) => void;
   /** Told of each new block. */

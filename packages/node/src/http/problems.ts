@@ -74,7 +74,7 @@ export function addProblemRoute(
 /** The one summary of health. `/ready`, the page, `status` and `doctor` show it as it is. */
 export function problemsOf(
   status: NodeStatus,
-  others: { waitsMs: (state: TxStatus) => number[]; nowMs: number; missing: number },
+  others: { waitsMs: (state: TxStatus) => number[]; nowMs: number; missing: number; events?: readonly Problem[] },
 ): Problem[] {
   const waiting = (state: TxStatus, longerThanMs: number): number[] =>
     others
@@ -96,6 +96,7 @@ export function problemsOf(
     ...ofChecks(status),
     ...stuckResults,
     ...(others.missing > 0 ? [{ ...tampered, remedy: words.remedies.StoreTampered }] : []),
+    ...(others.events ?? []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
     ...problemsOfRoutes(status),

@@ -61,6 +61,12 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): FullOut
         }
       return all;
     },
+    *results() {
+      for (const page of files?.index.pages() ?? [])
+        yield page.flatMap(({ txId, outcome }) =>
+          outcome.kind === "result" ? { txId, value: outcome.value } : [],
+        );
+    },
     certifiedAborts: () => {
       const candidates = new Set([...(files?.index.certifiedAborts() ?? []), ...unwritten.keys()]);
       return [...candidates].filter((txId) => {

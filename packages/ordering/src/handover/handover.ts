@@ -78,6 +78,12 @@ export class Handover {
     return COST_MS.fault * (1 + signed.signatures.length);
   }
 
+  /** Whether a connected trustee says that it catches up or rejoins. It signs no new result meanwhile. */
+  isBehind(peer: PeerId): boolean {
+    const node = this.#board.survey(this.#deps.replica()).nodes.get(peer);
+    return node !== undefined && !(node.isCurrent && node.hasJournal);
+  }
+
   /** The connected trustees that say that they sign no block. */
   get unableToSign(): readonly PeerId[] {
     const { self, network, replica } = this.#deps;

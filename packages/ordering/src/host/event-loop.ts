@@ -15,6 +15,8 @@ interface Queued {
 }
 
 const BEAT_MS = 2_000;
+/** A peer tells its height every 3 s. */
+const HEARD_MS = 4_500;
 
 /** Takes the peers' messages, and feeds the driver one event at a time. Between two it does the upkeep. */
 export class EventLoop {
@@ -24,6 +26,8 @@ export class EventLoop {
   readonly #queue: Queued[] = [];
   readonly #news = new News();
   #beatDueMs = 0;
+  /** When each peer last told its height, by the monotonic clock. */
+  readonly #heardMs = new Map<PeerId, number>();
 
   constructor(parts: LogParts, application: LogApplication, clock: Clock) {
     this.#parts = parts;
@@ -34,6 +38,11 @@ export class EventLoop {
   /** A part may have new work. */
   wake(): void {
     this.#news.tell();
+  }
+
+  /** Whether the peer has just told its height. A link can look connected long after it was cut. */
+  hasHeard(peer: PeerId): boolean {
+    return this.#clock.monotonicMs() - (this.#heardMs.get(peer) ?? -Infinity) < HEARD_MS;
   }
 
   /** Rejects when the disk fails, or the state has diverged. */
@@ -55,6 +64,8 @@ export class EventLoop {
         const [queued] = this.#queue;
         const workMs = await driver.handle(queued?.event ?? { kind: "tick" }, application);
         if (queued !== undefined) this.#queue.shift();
+        if (queued?.event.kind === "packet" && queued.event.packet.kind === "head")
+          this.#heardMs.set(queued.event.from, nowMs);
         queued?.onHandled?.(workMs);
       } else {
         const waitMs = Math.ceil(Math.min(upkeepDueMs, driver.tickDueMs) - nowMs);

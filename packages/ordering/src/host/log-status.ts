@@ -1,7 +1,26 @@
 import { leaderOf, quorumSizeOf, type Replica } from "@quorate/consensus";
+import type { PeerId } from "@quorate/core";
 import type { LogStatus } from "@quorate/ports";
 import type { ReplicatedTally } from "../replicated/tally.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
+
+/**
+ * Whether c trustees that have their journal, this one included, are at this node's block or before it.
+ * Then it has each block that t honest trustees have acted on.
+ * @param hasHeard whether a peer's height is fresh
+ */
+export function isInStep(
+  { self, standing, height, peers }: Replica,
+  committee: readonly PeerId[],
+  hasHeard: (peer: PeerId) => boolean,
+): boolean {
+  const level = committee.filter((member) => {
+    if (member === self) return standing === "signing";
+    const peer = peers.get(member);
+    return peer !== undefined && hasHeard(member) && peer.rejoin === null && peer.height <= height;
+  });
+  return level.length >= quorumSizeOf(committee.length);
+}
 
 /** @param nowMs by the monotonic clock */
 export function logStatus(

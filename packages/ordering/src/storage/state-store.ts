@@ -217,6 +217,10 @@ export class StateStore implements StateTables {
     return this.#withoutVotes(this.db.column(sql, day, id, limit));
   }
 
+  idsAfter(id: string, limit: number): TxId[] {
+    return this.db.column("SELECT id FROM tx WHERE id > ? ORDER BY id LIMIT ?", id, limit);
+  }
+
   #withoutVotes(rows: readonly (Tx | string)[]): Tx[] {
     return rows.map((row) => (typeof row === "string" ? this.#decoded(row, decodeFields) : row));
   }

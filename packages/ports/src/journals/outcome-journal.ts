@@ -1,4 +1,4 @@
-import type { Epoch, TxId, Value } from "@quorate/core";
+import type { Epoch, ResultItem, TxId, Value } from "@quorate/core";
 import type { AbortOptions } from "../lifecycle.ts";
 
 /** What became of a transaction, as far as this trustee is bound by it. */
@@ -32,6 +32,8 @@ export interface OutcomeJournal {
   all(): ReadonlyMap<TxId, Outcome>;
   /** The aborts with `certifiedUnder`, which wait to become final. */
   certifiedAborts?(): readonly TxId[];
+  /** The signed results that it has not forgotten, in pages. A page may be empty. */
+  results?(): Iterable<readonly ResultItem[]>;
   /** The highest block that `remove` was given. */
   readonly recordedAt: bigint;
   /** Known to `get` at once, also when it rejects. Only when it has resolved may a signature leave. */

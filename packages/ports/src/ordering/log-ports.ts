@@ -33,4 +33,6 @@ export interface LogPorts {
   readonly requests: SignatureRequests;
   readonly inbox: BatchInbox;
   isOnline(peer: PeerId): boolean;
+  /** Whether that trustee says that it catches up or rejoins. */
+  isBehind(peer: PeerId): boolean;
 }

@@ -41,7 +41,7 @@ export class LostProofs {
       const votes = isProofs ? this.#counts.get(key.slice(allProofs.length)) : undefined;
       if (votes === undefined) return [];
       const problem = `it was deleted while ${votes} votes need it, so a process that starts later lacks them`;
-      return [{ kind: "unreadable", key, problem }];
+      return [{ kind: "unreadable", key, problem, lostVotes: votes }];
     });
   }
 

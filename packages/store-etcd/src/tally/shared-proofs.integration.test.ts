@@ -152,5 +152,6 @@ test("a watch reports proofs that are deleted before their votes, and no others"
   const reports = () => watched.changes.filter(({ kind }) => kind === "unreadable");
   await watched.until(() => reports().length > 0, "the report");
   await watched.stop();
-  expect(reports()).toMatchObject([{ key, problem: expect.stringContaining("80 votes need it") }]);
+  const problem = expect.stringContaining("80 votes need it");
+  expect(reports()).toMatchObject([{ key, problem, lostVotes: 80 }]);
 });

@@ -280,7 +280,7 @@ export class MemoryChain implements Chain {
       throw new ChainError("RPC_ERROR", `there is no block ${toBlock} yet`, { retryable: true });
     const events = await this.recordedEvents(fromBlock, toBlock, options);
     return {
-      keys: events.map(({ key, value }) => ({ key, value })),
+      keys: events.map(({ blockNumber: block, ...event }) => ({ ...event, block })),
       hasDeployment: fromBlock === 0n,
     };
   };

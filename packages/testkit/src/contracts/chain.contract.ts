@@ -204,11 +204,11 @@ function recordLaws(): void {
     if (chain.recordedIn === undefined) return skip();
     const first = (await mined([item("a", 7n)])).blockNumber;
     const second = (await mined([item("a", 8n), item("b", 0n)])).blockNumber;
-    expect(await chain.recordedIn(0n, first, AGREED)).toEqual({
+    expect(await chain.recordedIn(0n, first, AGREED)).toMatchObject({
       keys: [{ key: keyOf("a"), value: 7n }],
       hasDeployment: true,
     });
-    expect(await chain.recordedIn(second, second, AGREED)).toEqual({
+    expect(await chain.recordedIn(second, second, AGREED)).toMatchObject({
       keys: [{ key: keyOf("b"), value: 0n }],
       hasDeployment: false,
     });

@@ -41,6 +41,7 @@ class Stage extends Tally {
   counting: readonly Charter[] = [cluster.set];
   certified = 0;
   readonly absent = new Set<string>();
+  readonly behind = new Set<string>();
 
   /** Starts a process that leads. */
   async lead() {
@@ -56,6 +57,7 @@ class Stage extends Tally {
         recover: cluster.recover,
         batchSize: new BatchSize(BATCH_MAX),
         isPresent: (peerId) => this.trustees.isRunning && !this.absent.has(peerId),
+        isBehind: (peerId) => this.behind.has(peerId),
         metrics: submitterMetrics(memoryMetrics()),
         onCertified: () => void this.certified++,
         onRecorded: (txIds) => void this.recorded.push(...txIds),
@@ -216,6 +218,36 @@ describe("queued results", () => {
     await stage.pass(100);
     await expectState("CERTIFIED", "a");
     expect([trustees.asked.length, logged(stage.logger, "error")]).toEqual([1, []]);
+  });
+
+  test("stay whole for as long as trustees say that they are behind", async () => {
+    for (const index of [0, 1]) {
+      trustees.away.add(index);
+      stage.behind.add(cluster.nodes[index].peerId);
+    }
+    await queue(["a", "b"], 10 * MINUTE_MS);
+    expect(stage.problems.text).toContain("2 transactions wait");
+    stage.behind.clear();
+    await stage.pass(9_000);
+    await trustees.answer((await stage.store.asked())[0]!.id, 0);
+    await stage.pass(100);
+    await expectState("CERTIFIED", "a", "b");
+    expect([trustees.asked, logged(stage.logger, "error")]).toEqual([[["a", "b"]], []]);
+  });
+
+  test("stay whole while a slow trustee works through the batches before them", async () => {
+    for (const index of [0, 1]) trustees.away.add(index);
+    const txIds = names(6 * BATCH_MAX);
+    for (let at = 0; at < txIds.length; at += BATCH_MAX)
+      await queue(txIds.slice(at, at + BATCH_MAX), 100);
+    const idOf = new Map((await stage.store.asked()).map((one) => [txIdsOf(one.batch)[0], one.id]));
+    for (const [first] of [...trustees.asked]) {
+      await stage.pass(8_000);
+      await trustees.answer(idOf.get(first), 0);
+    }
+    await stage.pass(100);
+    await expectState("CERTIFIED", ...txIds);
+    expect([trustees.asked.length, logged(stage.logger, "error")]).toEqual([6, []]);
   });
 
   test("that nobody decided hold up no other: a row that was forged in PostgreSQL is never certified", async () => {

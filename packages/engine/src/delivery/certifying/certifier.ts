@@ -46,6 +46,8 @@ export interface CertifierDependencies
   readonly batchSize: BatchSize;
   /** Whether this node runs. */
   readonly isPresent: (peerId: PeerId) => boolean;
+  /** Whether this node is known to lack recent claims, or to be rejoining. */
+  readonly isBehind?: ((peerId: PeerId) => boolean) | undefined;
   /** Results may have a nonce now. */
   readonly onCertified: () => void;
   /** The contract holds queued results already. */
@@ -60,11 +62,14 @@ interface Asked {
   readonly charter: Charter | null;
   /** By trustees of that charter. The first ones, which make the certificate, are verified. */
   readonly signatures: Map<EvmAddress, Signature>;
+  readonly askedMs: number;
   /** When it is late, by the monotonic clock. */
   dueMs: number;
   isLate: boolean;
   /** Enough trustees ran at the last review. */
   hadQuorum: boolean;
+  /** Trustees that it needs were lagging when it was last due. */
+  hadLag: boolean;
   /** Its certificate is stored. It stays before the trustees for a while, so that those who come later sign it too. */
   isStored: boolean;
 }
@@ -93,7 +98,7 @@ const STORED_MAX = 16;
  * result given a nonce. A submitter's requests stand in etcd, so a new leader goes on with it.
  *
  * A batch is signed as a whole. When enough trustees run and do not sign, something in it is not as they see it: it is asked
- * for again in halves, until what is right is signed and what is not is alone.
+ * for again in halves, until what is right is signed and what is not is alone. A trustee that lags has refused nothing.
  *
  * A new trustee signs no result that was voted before it joined. So while the contract still takes the previous charter,
  * results of that charter are certified under it, unless too few of its trustees run.
@@ -107,6 +112,8 @@ export class BatchCertifier implements Running {
   readonly #asked = new Map<Bytes32, Asked>();
   /** What is not to be asked for before a time, and whether trustees did not sign it. */
   readonly #putOff = new Map<TxId, { readonly untilMs: number; readonly isRefused: boolean }>();
+  /** When each trustee last signed, and when that batch was asked for. */
+  readonly #lastSigned = new Map<EvmAddress, { readonly atMs: number; readonly askedMs: number }>();
   /** False while etcd may hold batches that are not in `#asked`, or lack some that are. */
   #isInStep = false;
   /** Since when results wait for company. */
@@ -192,9 +199,11 @@ export class BatchCertifier implements Running {
       batch,
       charter,
       signatures: new Map(),
+      askedMs: clock.monotonicMs(),
       dueMs,
       isLate,
       hadQuorum,
+      hadLag: false,
       isStored: false,
     };
     this.#asked.set(id, asked);
@@ -202,7 +211,7 @@ export class BatchCertifier implements Running {
   }
 
   #noteSignature(id: Bytes32, signer: EvmAddress, signature: Signature): void {
-    const { chain, recover, logger } = this.#deps;
+    const { chain, recover, logger, clock } = this.#deps;
     const asked = this.#asked.get(id);
     if (asked === undefined || asked.signatures.has(signer)) return;
     if (asked.charter?.signers.includes(signer) !== true) return;
@@ -213,6 +222,7 @@ export class BatchCertifier implements Running {
       return;
     }
     asked.signatures.set(signer, signature);
+    this.#lastSigned.set(signer, { atMs: clock.monotonicMs(), askedMs: asked.askedMs });
     if (isSigned(asked)) this.#jobs.store.wake();
   }
 
@@ -307,6 +317,10 @@ export class BatchCertifier implements Running {
       asked.dueMs = nowMs + PATIENCE_MS;
       if (isSigned(asked)) continue;
       asked.isLate = true;
+      // After their lag trustees get one more round.
+      const hadLag = asked.hadLag;
+      asked.hadLag = hasQuorum && this.#waitsForLag(asked, charter);
+      if (hasQuorum && (asked.hadLag || hadLag)) continue;
       if (hasQuorum) {
         back.push(asked);
         otherwise.push(...this.#afterRefusal(batch));
@@ -319,6 +333,21 @@ export class BatchCertifier implements Running {
   #areEnoughPresent(kind: Batch["kind"], charter: Charter): boolean {
     const present = charter.trustees.filter(({ peerId }) => this.#deps.isPresent(peerId));
     return present.length >= signaturesNeeded(kind, charter);
+  }
+
+  /** Whether lag explains the missing signatures. To halve the batch would then only cost gas. */
+  #waitsForLag({ batch, signatures, askedMs }: Asked, charter: Charter): boolean {
+    const { clock, isPresent, isBehind } = this.#deps;
+    const missing = signaturesNeeded(batch.kind, charter) - signatures.size;
+    const silent = charter.trustees.filter(({ evmAddress }) => !signatures.has(evmAddress));
+    const current = silent.filter(({ peerId }) => isPresent(peerId) && !isBehind?.(peerId));
+    // A trustee signs batches in their order. Those before this one are few, so the wait ends.
+    const atEarlierBatch = silent.filter(({ evmAddress }) => {
+      const last = this.#lastSigned.get(evmAddress);
+      if (last === undefined) return false;
+      return last.askedMs < askedMs && clock.monotonicMs() - last.atMs < PATIENCE_MS;
+    });
+    return current.length < missing || atEarlierBatch.length >= missing;
   }
 
   /** Whether to withdraw a batch that too few trustees can sign, because the other charter's may sign its ids. */
@@ -464,7 +493,7 @@ export class BatchCertifier implements Running {
     const late = [...this.#asked.values()].filter(({ isLate }) => isLate);
     const refused = [...this.#putOff.values()].filter(({ isRefused }) => isRefused);
     const count = late.reduce((sum, { batch }) => sum + txIdsOf(batch).length, refused.length);
-    const words = `${count} transactions wait for trustees' signatures: too few trustees run, or they do not see the same outcomes`;
+    const words = `${count} transactions wait for trustees' signatures: too few trustees run and keep up, or they do not see the same outcomes`;
     this.#deps.problems.set("signatures", count === 0 ? null : words);
   }
 }

@@ -7,13 +7,16 @@ import {
   type SpentCoverage,
   type SpentIndex,
 } from "@quorate/ports";
+import { type RecordedSpan, readRecorded } from "../../shared/contract/read-recorded.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
-import { BlockSpan, min } from "./block-span.ts";
+import { BlockSpan, min } from "../../shared/contract/block-span.ts";
 
 export interface IndexerDependencies extends Uses<"clock"> {
   readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
   readonly index: SpentIndex;
+  /** Told of newer records before the index has them, so that a crash repeats them. It must not throw. */
+  readonly onRecorded?: ((span: RecordedSpan) => void) | undefined;
 }
 
 /** An index that reached the final head this recently answers without the contract. */
@@ -25,11 +28,6 @@ const FRESH_MS = 15_000;
 const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
 /** On a chain without new blocks, the time of the last reading is stored this often. */
 const SAVE_MS = 60_000;
-/**
- * A larger answer is read again in narrower spans: some providers silently cut one at 1,000 logs, and
- * storing a large one blocks the event loop.
- */
-const KEYS_PER_READ = 900;
 /** A read with so many keys is worth its requests, and is not paced. */
 const KEYS_OF_A_BUSY_READ = 100;
 /**
@@ -151,18 +149,21 @@ export class SpentIndexer {
   }
 
   async #readNewer(before: SpentCoverage, final: bigint, options: Options): Promise<SpentCoverage> {
-    const { index, clock } = this.#deps;
+    const { index, clock, onRecorded } = this.#deps;
     const nowMs = Math.floor(clock.nowMs());
+    const fromBlock = before.throughBlock + 1n;
     if (before.throughBlock === final) {
+      onRecorded?.({ fromBlock, throughBlock: final, final, keys: [] });
       if (Math.abs(nowMs - before.currentAtMs) < SAVE_MS) return before;
       const renewed = { ...before, currentAtMs: nowMs };
       index.add([], renewed);
       return renewed;
     }
     const throughBlock = min(final, before.throughBlock + this.#spans.newer.blocks);
-    const read = await this.#read("newer", before.throughBlock + 1n, throughBlock, options);
+    const read = await this.#read("newer", fromBlock, throughBlock, options);
     if (read === null) return before;
     const { keys, hasDeployment } = read;
+    onRecorded?.({ fromBlock, throughBlock, final, keys });
     const coverage = {
       fromBlock: hasDeployment ? 0n : before.fromBlock,
       throughBlock,
@@ -207,24 +208,9 @@ export class SpentIndexer {
     toBlock: bigint,
     options: Options,
   ): Promise<RecordedKeys | null> {
-    const span = this.#spans[direction];
-    const blocks = toBlock - fromBlock + 1n;
-    const recordedIn = this.#deps.chain.recordedIn?.bind(this.#deps.chain);
-    if (recordedIn === undefined) throw new Error("a spent index needs a chain with `recordedIn`");
-    const ask = (): Promise<RecordedKeys> =>
-      recordedIn(fromBlock, toBlock, { ...options, agreed: true });
-    try {
-      let read = await ask();
-      // Behind a load balancer, a server that lacks the logs answers with none. A node that keeps
-      // up notices that when the result leaves etcd. One that catches up may have missed the moment.
-      const isEmpty = read.keys.length === 0 && !read.hasDeployment;
-      if (isEmpty && !this.isFresh) read = await ask();
-      span.onServed(blocks, read.keys.length);
-      if (read.keys.length < KEYS_OF_A_BUSY_READ) this.#sparseReads += 1;
-      return read.keys.length > KEYS_PER_READ && blocks > 1n ? null : read;
-    } catch (error) {
-      span.onFailed(blocks);
-      throw error;
-    }
+    const request = { fromBlock, toBlock, span: this.#spans[direction], isCatchingUp: !this.isFresh };
+    const read = await readRecorded(this.#deps.chain, request, options);
+    if (read !== null && read.keys.length < KEYS_OF_A_BUSY_READ) this.#sparseReads += 1;
+    return read;
   }
 }

@@ -5,7 +5,7 @@ import type { FinalEvents } from "../../trustee/outcomes/final-events.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
 import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
-import { SpentIndexer } from "./spent-indexer.ts";
+import { type IndexerDependencies, SpentIndexer } from "./spent-indexer.ts";
 
 /** What a node needs where results leave etcd. */
 export interface SpentPorts {
@@ -18,7 +18,7 @@ export interface SpentKeysOptions {
   readonly finality: FinalityMode;
 }
 
-export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger" | "problems"> {
+export interface SpentKeysDependencies extends SpentPorts, Pick<IndexerDependencies, "onRecorded">, Uses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "finalizedHead" | "recordedIn" | "recordsOf" | "charterInForce">;
 }
 

@@ -67,6 +67,10 @@ export function nodeMetrics(factory: MetricsFactory) {
       name: "bans_struck_total",
       help: "Bans in etcd that this node ignored, because their evidence did not verify.",
     }),
+    proofsDeleted: factory.counter({
+      name: "proofs_deleted_total",
+      help: "Keys of proofs that were deleted from etcd while recent votes needed them.",
+    }),
     commitConflicts: factory.counter({
       name: "commit_conflicts_total",
       help: "Commits that lost the race for a transaction and were decided again.",
@@ -102,6 +106,14 @@ export function nodeMetrics(factory: MetricsFactory) {
     confirmationsMissing: factory.gauge({
       name: "confirmations_missing",
       help: "Transactions that etcd calls confirmed, and the contract has not held for a minute or longer.",
+    }),
+    recordsUnexplained: factory.gauge({
+      name: "records_unexplained",
+      help: "Final records of the contract that no decision explains, until an operator acknowledges them.",
+    }),
+    recordsUnjudgedSeconds: factory.gauge({
+      name: "records_unjudged_seconds",
+      help: "Time since this node last had a verdict on every final record of the contract.",
     }),
   };
 }

@@ -17,6 +17,8 @@ export const NODE_CHECKS = [
   "load",
   "disk",
   "EVM signer",
+  "records",
+  "unjudged records",
   "jobs",
 ] as const;
 

@@ -1,0 +1,51 @@
+import type { Chain, FinalityMode } from "@quorate/ports";
+import { Job, type Running } from "@quorate/runtime";
+import { BlockSpan, min } from "../../shared/contract/block-span.ts";
+import { readRecorded } from "../../shared/contract/read-recorded.ts";
+import type { Options, Uses } from "../../shared/uses.ts";
+import type { RecordReview } from "./record-review.ts";
+
+export interface RecordReaderDependencies extends Uses<"clock" | "problems"> {
+  readonly chain: Pick<Chain, "finalizedHead" | "recordedIn">;
+  readonly review: Pick<RecordReview, "throughBlock" | "onRecorded">;
+}
+
+/** No vote waits for these reads, so they are fewer than those for the index of spent keys. */
+const PAUSE_MS = { current: 10_000, catchingUp: 1_000 } as const;
+
+/** Reads the contract's final records for the review, at a node that has no index of spent keys. */
+export class RecordReader implements Running {
+  readonly #finality: FinalityMode;
+  readonly #deps: RecordReaderDependencies;
+  readonly #span = new BlockSpan();
+  #isCatchingUp = false;
+
+  constructor(finality: FinalityMode, dependencies: RecordReaderDependencies) {
+    this.#finality = finality;
+    this.#deps = dependencies;
+  }
+
+  run(options: Options): Promise<void> {
+    const plan = {
+      name: "reading the contract's records",
+      everyMs: () => (this.#isCatchingUp ? PAUSE_MS.catchingUp : PAUSE_MS.current),
+      work: (call: Options) => this.#readNext(call),
+      advisory: true,
+    };
+    return new Job(plan, this.#deps).run(options);
+  }
+
+  async #readNext(options: Options): Promise<void> {
+    const { chain, review } = this.#deps;
+    const head = await chain.finalizedHead(this.#finality, { ...options, agreed: true });
+    if (head === null) return;
+    const final = head.number;
+    const fromBlock = (review.throughBlock ?? final) + 1n;
+    const toBlock = min(final, fromBlock - 1n + this.#span.blocks);
+    const request = { fromBlock, toBlock, span: this.#span, isCatchingUp: toBlock < final };
+    const read = fromBlock > final ? { keys: [] } : await readRecorded(chain, request, options);
+    this.#isCatchingUp = read === null || toBlock < final;
+    if (read !== null)
+      review.onRecorded({ fromBlock, throughBlock: toBlock, final, keys: read.keys });
+  }
+}

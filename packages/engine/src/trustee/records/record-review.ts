@@ -1,0 +1,306 @@
+import {
+  type ClusterId,
+  parseEpoch,
+  recordKeyOf,
+  type TxId,
+  unwrap,
+  type Value,
+} from "@quorate/core";
+import type { ChangeSet, Check, Hex, RetirementMark, TallyStore } from "@quorate/ports";
+import type { ReviewFile, ReviewProgress, SuspectRecord } from "@quorate/ports/internal";
+import { Job, type Running } from "@quorate/runtime";
+import { min } from "../../shared/contract/block-span.ts";
+import type { RecordedSpan } from "../../shared/contract/read-recorded.ts";
+import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
+import type { Options } from "../../shared/uses.ts";
+import { growingLru } from "../../shared/util/lru.ts";
+import type { NodeUses } from "../uses.ts";
+import { type ResultSources, storedResults } from "./stored-results.ts";
+
+/** What a node needs to review the contract's records. */
+export interface ReviewPorts extends Pick<ResultSources, "listDecided"> {
+  readonly file: ReviewFile;
+  /** etcd, where it holds the tally: it can be restored, and results leave it. */
+  readonly etcd?: RetirementMark & Pick<TallyStore, "lineage">;
+  /** Whether the tally may lack claims that the cluster has made. Absent where reads are linearizable. */
+  readonly isBehind?: () => boolean;
+}
+
+export interface ReviewDependencies
+  extends ReviewPorts,
+    ResultSources,
+    NodeUses<"clock" | "logger" | "problems" | "config" | "metrics"> {
+  readonly charters: Pick<TrustedCharters, "closedAt">;
+}
+
+const JOBS = { judging: "judging the contract's records", noting: "storing the contract's records" };
+/** Longer than the log's heartbeat, so that two searches never rest on the same word of a peer. */
+const EVERY_MS = 5_000;
+/** Claims whose record is awaited, about 15 MB. A forgotten one only costs a search. */
+const CLAIMS_MAX = 100_000;
+/** Suspects that are compared with those claims in one step. */
+const RECENT_MAX = 10_000;
+/** A search rests this many times as long as a page took, and at most so many ms. */
+const REST = { factor: 2, msMax: 2_000 } as const;
+/** A reading of the final head counts as current for this long, in ms. */
+const CURRENT_MS = 60_000;
+/** As the alert RecordsUnjudged has it. */
+const UNJUDGED_MS = 600_000;
+
+const max = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+
+/**
+ * Finds final records that no decision of the cluster explains: t keys have signed them past the nodes.
+ *
+ *     final record ─ this process saw its claim ──────────────────────────→ explained
+ *          └→ unjudged ─ the outcome journal or the tally has the result ─→ explained
+ *                 ├─ it lies at or below the floor ───────────────────────→ excused
+ *                 ├─ the node is behind, or a loss has not lapsed ────────→ stays unjudged
+ *                 └→ unexplained, until an operator acknowledges it
+ *
+ * A claim precedes its record, so a current tally that lacks the claim never had it, or has lost it.
+ * It loses results by retirement, a restore of etcd and a restart of the log. Each raises the floor.
+ * A snapshot loses none.
+ */
+export class RecordReview implements Running {
+  readonly #clusterId: ClusterId;
+  readonly #deps: ReviewDependencies;
+  readonly #claims = growingLru<Hex, Value>(CLAIMS_MAX);
+  /** The file's, from `open` on. */
+  #progress: ReviewProgress = {
+    floor: 0n,
+    throughBlock: null,
+    lineage: null,
+    lossEpoch: 0,
+    lapsedEpoch: 0,
+  };
+  #unjudged = { count: 0, lastBlock: 0n };
+  #unexplained: { readonly count: number; readonly first: SuspectRecord } | null = null;
+  /** A search of this process has missed each unjudged record up to this block. */
+  #searchedThrough: bigint | null = null;
+  /** By the monotonic clock: when it last read the final head, and last had a verdict on all records. */
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  #judgedAtMs = 0;
+
+  constructor(clusterId: ClusterId, dependencies: ReviewDependencies) {
+    this.#clusterId = clusterId;
+    this.#deps = dependencies;
+  }
+
+  get throughBlock(): bigint | null {
+    return this.#progress.throughBlock;
+  }
+
+  /** After the charters are loaded. */
+  async open(options: Partial<Options>): Promise<void> {
+    const { file, clock } = this.#deps;
+    file.open();
+    this.#progress = file.progress();
+    this.#judgedAtMs = clock.monotonicMs();
+    await this.#noteRestore(options);
+    this.#refreshStatus();
+  }
+
+  close(): void {
+    this.#deps.file.close();
+  }
+
+  run(options: Options): Promise<void> {
+    const work = (call: Options): Promise<void> =>
+      this.#judge(call).finally(() => this.#refreshStatus());
+    const plan = { name: JOBS.judging, everyMs: () => EVERY_MS, work, advisory: true };
+    return new Job(plan, this.#deps).run(options);
+  }
+
+  onChanges({ changes }: ChangeSet): void {
+    for (const change of changes)
+      if (change.kind === "claim" && change.value !== null)
+        this.#claims.set(this.#keyOf(change.txId), change.value);
+  }
+
+  /** Takes the next final records. It never throws, because votes depend on its caller. */
+  onRecorded(span: RecordedSpan): void {
+    const { problems } = this.#deps;
+    try {
+      this.#take(span);
+      this.#refreshStatus();
+      problems.advise(JOBS.noting, null);
+    } catch (error) {
+      problems.advise(JOBS.noting, error);
+    }
+  }
+
+  /** Both are advisory: a node that reports a theft must stay in service. */
+  checks(): readonly Check[] {
+    const doubt = this.#whyUnsure();
+    const { floor } = this.#progress;
+    const verdict =
+      doubt === null
+        ? `a decision explains each final record after block ${floor}`
+        : `can't tell whether decisions explain all records: ${doubt}`;
+    const alarm = this.#describeUnexplained();
+    const records = { name: "records", ok: alarm === null, detail: alarm ?? verdict, advisory: true };
+    if (this.#unjudgedMs() < UNJUDGED_MS) return [records];
+    return [records, { name: "unjudged records", ok: false, detail: verdict, advisory: true }];
+  }
+
+  #take({ fromBlock, throughBlock, final, keys }: RecordedSpan): void {
+    const { clock, logger } = this.#deps;
+    const known = this.throughBlock;
+    let floor = known === null ? final : this.#progress.floor;
+    if (known !== null && fromBlock - 1n > max(known, floor)) {
+      // An older release has run meanwhile, or the index of spent keys was rebuilt.
+      floor = fromBlock - 1n;
+      logger.warn("this node has not read the records of some blocks, and will not judge them", {
+        fromBlock: String(known + 1n),
+        throughBlock: String(floor),
+      });
+    }
+    const suspects: SuspectRecord[] = [];
+    for (const { key, value, block = fromBlock, txHash = null } of keys) {
+      const isClaimed = this.#claims.peek(key) === value;
+      this.#claims.delete(key);
+      if (!isClaimed && block > max(floor, known ?? 0n))
+        suspects.push({ key, value, block, txHash });
+    }
+    if (known === null || throughBlock > known) this.#save({ floor, throughBlock }, suspects);
+    if (this.throughBlock === final) this.#readAtMs = clock.monotonicMs();
+  }
+
+  async #judge(options: Options): Promise<void> {
+    const { file, isBehind } = this.#deps;
+    this.#noteRestartsAndLapse();
+    const recent = file.list("unjudged", RECENT_MAX);
+    if (recent.length === 0) return;
+    // The event may have overtaken the claim on its way to this node.
+    file.explain(recent.filter(({ key, value }) => this.#claims.peek(key) === value));
+    const { count, lastBlock } = file.summary("unjudged");
+    if (count === 0 || isBehind?.()) return;
+    const before = this.#searchedThrough;
+    if (this.#isAfterLoss && before !== null && lastBlock <= before) return;
+
+    await this.#search(lastBlock, options);
+    // Only now: what has left the tally during the search counts too.
+    await this.#noteRestore(options);
+    this.#noteRestartsAndLapse();
+    const mark = (await this.#deps.etcd?.readRetiredThrough(options)) ?? null;
+    // The mark is unverified. A false one must not reach into the future.
+    if (mark !== null) this.#raiseFloor(min(mark, lastBlock), "their results may have left etcd");
+    this.#searchedThrough = lastBlock;
+    // After a partition, a peer's delayed heartbeat can make one search look current.
+    const certainThrough = isBehind === undefined ? lastBlock : before;
+    if (!this.#isAfterLoss && certainThrough !== null) this.#raiseAlarm(certainThrough);
+  }
+
+  /** Ends early once each suspect up to this block is explained. */
+  async #search(throughBlock: bigint, options: Options): Promise<void> {
+    const { file, clock } = this.#deps;
+    const isWanted = (txId: TxId): boolean => file.isUnjudged(this.#keyOf(txId));
+    let beganMs = clock.monotonicMs();
+    for await (const page of storedResults(this.#deps, isWanted, options)) {
+      file.explain(page.map(({ txId, value }) => ({ key: this.#keyOf(txId), value })));
+      const [oldest] = file.list("unjudged", 1);
+      if (oldest === undefined || oldest.block > throughBlock) return;
+      const restMs = (clock.monotonicMs() - beganMs) * REST.factor;
+      await clock.sleep(Math.min(restMs, REST.msMax), options);
+      beganMs = clock.monotonicMs();
+    }
+  }
+
+  #raiseAlarm(throughBlock: bigint): void {
+    const { file, logger } = this.#deps;
+    const [first] = file.list("unjudged", 1);
+    if (first === undefined || first.block > throughBlock) return;
+    const records = file.move("unjudged", "unexplained", throughBlock);
+    logger.error("the contract holds records that no decision explains: keys may be stolen", {
+      records,
+      key: first.key,
+      txHash: first.txHash,
+    });
+  }
+
+  /** A certificate from before the loss can be delivered for as long as its charter counts. */
+  get #isAfterLoss(): boolean {
+    return this.#progress.lossEpoch > this.#progress.lapsedEpoch;
+  }
+
+  async #noteRestore(options: Partial<Options>): Promise<void> {
+    const { etcd, config } = this.#deps;
+    if (etcd === undefined) return;
+    const { id } = await etcd.lineage(options);
+    const { lineage, lossEpoch } = this.#progress;
+    if (lineage !== id)
+      this.#save({ lineage: id, lossEpoch: lineage === null ? lossEpoch : config().set.epoch });
+  }
+
+  /** A charter does not say whether its restart has lost blocks, so each restart counts as a loss. */
+  #noteRestartsAndLapse(): void {
+    const { config, charters } = this.#deps;
+    const restart = config().signed.findLast(({ charter }) => charter.restart !== undefined);
+    const restartedEpoch = (restart?.charter.epoch ?? 1) - 1;
+    if (restartedEpoch > this.#progress.lossEpoch) this.#save({ lossEpoch: restartedEpoch });
+    if (!this.#isAfterLoss) return;
+    const { lossEpoch } = this.#progress;
+    const closedAt = charters.closedAt(unwrap(parseEpoch(lossEpoch)));
+    if (closedAt === null) return;
+    this.#raiseFloor(closedAt, "a restore or a restart may have lost their decisions");
+    this.#save({ lapsedEpoch: lossEpoch });
+  }
+
+  #raiseFloor(block: bigint, reason: string): void {
+    const { file, logger } = this.#deps;
+    const records = file.excuse(block);
+    if (block > this.#progress.floor) this.#save({ floor: block });
+    if (records > 0)
+      logger.warn("records are not judged", { records, throughBlock: String(block), reason });
+  }
+
+  #save(changes: Partial<ReviewProgress>, suspects: readonly SuspectRecord[] = []): void {
+    const progress = { ...this.#progress, ...changes };
+    this.#deps.file.save(progress, suspects);
+    this.#progress = progress;
+  }
+
+  /** Reads the file, where an operator may have acknowledged records. */
+  #refreshStatus(): void {
+    const { file, metrics, clock } = this.#deps;
+    const [first] = file.list("unexplained", 1);
+    this.#unexplained = first ? { first, count: file.summary("unexplained").count } : null;
+    this.#unjudged = file.summary("unjudged");
+    if (this.#unjudged.count === 0 && this.#isCurrent) this.#judgedAtMs = clock.monotonicMs();
+    metrics.recordsUnexplained.set({}, this.#unexplained?.count ?? 0);
+    metrics.recordsUnjudgedSeconds.set({}, Math.floor(this.#unjudgedMs() / 1_000));
+  }
+
+  get #isCurrent(): boolean {
+    return this.#deps.clock.monotonicMs() - this.#readAtMs < CURRENT_MS;
+  }
+
+  #unjudgedMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#judgedAtMs;
+  }
+
+  #describeUnexplained(): string | null {
+    if (this.#unexplained === null) return null;
+    const { count, first } = this.#unexplained;
+    const where = first.txHash === null ? "" : `, transaction ${first.txHash}`;
+    const more = count > 1 ? `, nor ${count - 1} more` : "";
+    return `no decision explains the record ${first.key} (block ${first.block}${where})${more}`;
+  }
+
+  #whyUnsure(): string | null {
+    const { count } = this.#unjudged;
+    const { lossEpoch, throughBlock } = this.#progress;
+    const waiting = count === 0 ? "" : `. Records that wait: ${count}`;
+    if (this.#isAfterLoss)
+      return `decisions may have been lost under charter ${lossEpoch}, whose certificates count until a day after the next charter${waiting}`;
+    if (throughBlock === null) return "it has read no final block yet";
+    if (!this.#isCurrent) return `it has read them only through block ${throughBlock}${waiting}`;
+    if (count === 0) return null;
+    return this.#deps.isBehind?.() ? `it is behind the log${waiting}` : `it searches${waiting}`;
+  }
+
+  #keyOf(txId: TxId): Hex {
+    return recordKeyOf(this.#clusterId, txId);
+  }
+}

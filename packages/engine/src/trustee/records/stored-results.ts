@@ -1,0 +1,41 @@
+import type { ResultItem, TxId } from "@quorate/core";
+import type { OutcomeJournal, TallyReader, TallyRetirement } from "@quorate/ports";
+import { eachAlone } from "@quorate/runtime";
+import { pagesOf, PAGE } from "../../shared/tally/open-index.ts";
+import type { Options } from "../../shared/uses.ts";
+
+export interface ResultSources extends Pick<TallyRetirement, "listDecided"> {
+  readonly store: Pick<TallyReader, "read" | "listOpen" | "listStored">;
+  readonly outcomes: Pick<OutcomeJournal, "results">;
+}
+
+/**
+ * Every result that this trustee has signed or the tally has claimed, in pages, the cheapest sources
+ * first. A record's key is a hash, so only such a search leads back to its id.
+ * @param isWanted whether an id is worth a read of its own
+ */
+export async function* storedResults(
+  { store, outcomes, listDecided }: ResultSources,
+  isWanted: (txId: TxId) => boolean,
+  options: Options,
+): AsyncGenerator<readonly ResultItem[]> {
+  yield* outcomes.results?.() ?? [];
+  for (const list of ["listOpen", "listStored"] as const)
+    for await (const page of pagesOf(store, list, options))
+      yield page.flatMap(({ txId, status, record: { value } }) =>
+        (status === "SUBMITTED" || status === "CONFIRMED") && value !== null ? { txId, value } : [],
+      );
+  // Of an old id only the decision is left.
+  let after: string | null = null;
+  do {
+    const { txIds, next } = await listDecided({ after, limit: PAGE }, options);
+    const results: ResultItem[] = [];
+    await eachAlone(txIds.filter(isWanted), async (txId) => {
+      const { claim, decision } = (await store.read(txId, options)).snapshot;
+      const value = decision?.kind === "SUBMIT" ? decision.value : claim;
+      if (value !== null) results.push({ txId, value });
+    });
+    yield results;
+    after = next;
+  } while (after !== null);
+}

@@ -1,0 +1,160 @@
+import { appendFileSync } from "node:fs";
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
+import { assert, parseWideValue, unwrap } from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import type { ReviewFile } from "@quorate/ports/internal";
+import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { JournalOwner } from "./vote-journal.ts";
+
+const RESET = "move it and its -wal file aside: the node then judges only newer records";
+
+export const reviewPathOf = (journalFile: string): string => `${journalFile}.records`;
+
+export const REVIEW_FILE: SqliteFormat = {
+  name: "the review of records",
+  migrations: [
+    `CREATE TABLE suspect (
+       key TEXT PRIMARY KEY,
+       value TEXT NOT NULL,
+       block INTEGER NOT NULL,
+       tx_hash TEXT,
+       state TEXT NOT NULL
+     ) WITHOUT ROWID;
+     CREATE INDEX by_state ON suspect (state, block);
+     CREATE TABLE progress (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       cluster TEXT NOT NULL,
+       floor INTEGER NOT NULL DEFAULT 0,
+       through_block INTEGER,
+       lineage TEXT,
+       loss_epoch INTEGER NOT NULL DEFAULT 0,
+       lapsed_epoch INTEGER NOT NULL DEFAULT 0
+     );`,
+  ],
+  remedies: { damaged: RESET, other: `check its disk and "charter", or ${RESET}` },
+};
+
+type Row = Record<string, unknown>;
+
+/**
+ * A node's review of the contract's records, in an SQLite file.
+ * @param access "guest" for a command beside the node, which may be running
+ */
+export function createReviewFile(
+  path: string,
+  { cluster }: JournalOwner,
+  access: "owner" | "guest" = "owner",
+): ReviewFile {
+  let database: DatabaseSync | null = null;
+  const statements = new Map<string, StatementSync>();
+
+  const opened = (): DatabaseSync => {
+    assert(database !== null, "the review of records is open");
+    return database;
+  };
+
+  /** Damage may show at any query, so each failure names the file and its remedy. */
+  const query = (sql: string, ...values: SQLInputValue[]): Row[] => {
+    try {
+      const statement = statements.get(sql) ?? opened().prepare(sql);
+      statements.set(sql, statement);
+      statement.setReadBigInts(true);
+      return statement.all(...values);
+    } catch (cause) {
+      throw new SqliteFileError(path, REVIEW_FILE, cause);
+    }
+  };
+
+  const durably = <T>(write: () => T): T => {
+    opened().exec("PRAGMA synchronous = FULL");
+    try {
+      return atomically(opened(), write);
+    } finally {
+      opened().exec("PRAGMA synchronous = NORMAL");
+    }
+  };
+
+  const lastChanges = (): number => Number(query("SELECT changes() AS count")[0]?.["count"]);
+
+  const isUnjudged = (key: Hex): boolean =>
+    query("SELECT 1 FROM suspect WHERE key = ? AND state = 'unjudged'", key).length > 0;
+
+  const close = (): void => {
+    statements.clear();
+    database?.close();
+    database = null;
+  };
+
+  return {
+    open: () => {
+      if (database !== null) return;
+      if (access === "owner") appendFileSync(path, "", { mode: 0o600 });
+      database = openSqlite(path, REVIEW_FILE, access);
+      try {
+        if (access === "owner")
+          query("INSERT OR IGNORE INTO progress (id, cluster) VALUES (1, ?)", cluster);
+        if (query("SELECT 1 FROM progress WHERE cluster = ?", cluster).length === 0)
+          throw new SqliteFileError(path, REVIEW_FILE, new Error("it belongs to another cluster"));
+      } catch (error) {
+        close();
+        throw error;
+      }
+    },
+    progress: () => {
+      const [row = {}] = query("SELECT * FROM progress");
+      return {
+        floor: row["floor"] as bigint,
+        throughBlock: row["through_block"] as bigint | null,
+        lineage: row["lineage"] as string | null,
+        lossEpoch: Number(row["loss_epoch"]),
+        lapsedEpoch: Number(row["lapsed_epoch"]),
+      };
+    },
+    save: ({ floor, throughBlock, lineage, lossEpoch, lapsedEpoch }, suspects = []) => {
+      const write = (): void => {
+        const insert = "INSERT OR IGNORE INTO suspect VALUES (?, ?, ?, ?, 'unjudged')";
+        for (const { key, value, block, txHash } of suspects)
+          query(insert, key, value.toString(), block, txHash);
+        const update =
+          "UPDATE progress SET floor = ?, through_block = ?, lineage = ?, loss_epoch = ?, lapsed_epoch = ?";
+        query(update, floor, throughBlock, lineage, lossEpoch, lapsedEpoch);
+      };
+      if (suspects.length === 0) write();
+      else durably(write);
+    },
+    list: (state, limit) =>
+      query("SELECT * FROM suspect WHERE state = ? ORDER BY block, key LIMIT ?", state, limit).map(
+        (row) => ({
+          key: row["key"] as Hex,
+          value: unwrap(parseWideValue(row["value"])),
+          block: row["block"] as bigint,
+          txHash: row["tx_hash"] as Hex | null,
+        }),
+      ),
+    summary: (state) => {
+      const sql = "SELECT count(*) AS count, max(block) AS last FROM suspect WHERE state = ?";
+      const [row = {}] = query(sql, state);
+      return { count: Number(row["count"]), lastBlock: (row["last"] as bigint | null) ?? 0n };
+    },
+    isUnjudged,
+    explain: (decided) => {
+      const known = decided.filter(({ key }) => isUnjudged(key));
+      if (known.length === 0) return;
+      const sql = "DELETE FROM suspect WHERE key = ? AND value = ? AND state = 'unjudged'";
+      durably(() => {
+        for (const { key, value } of known) query(sql, key, value.toString());
+      });
+    },
+    excuse: (throughBlock) =>
+      durably(() => {
+        query("DELETE FROM suspect WHERE state = 'unjudged' AND block <= ?", throughBlock);
+        return lastChanges();
+      }),
+    move: (from, to, throughBlock) =>
+      durably(() => {
+        query("UPDATE suspect SET state = ? WHERE state = ? AND block <= ?", to, from, throughBlock);
+        return lastChanges();
+      }),
+    close,
+  };
+}

@@ -1,0 +1,244 @@
+import { recordKeyOf } from "@quorate/core";
+import { nodeMetrics } from "@quorate/engine";
+import { RecordReader, RecordReview } from "@quorate/engine/internal";
+import { createReviewFile } from "@quorate/files/internal";
+import { Problems } from "@quorate/runtime";
+import {
+  MemoryChain,
+  memoryLogger,
+  memoryMetrics,
+  SimClock,
+  scratchFile,
+  testCluster,
+} from "@quorate/testkit";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
+
+const cluster = testCluster({ trustees: 4, threshold: 3 });
+const OWNER = { cluster: cluster.set.fingerprint };
+const FINALITY = { kind: "confirmations", blocks: 0 };
+const keyOf = (txId) => recordKeyOf(cluster.set.clusterId, txId);
+
+/** A node's review on its real files, beside a chain and a tally that the test writes. */
+async function setUp(order = "etcd") {
+  const clock = new SimClock();
+  const chain = new MemoryChain({ cluster }, { clock });
+  const [path, journalPath] = [scratchFile("records"), scratchFile("outcomes")];
+  await beginJournal(journalPath, OWNER);
+  const outcomes = createOutcomeJournal(journalPath, OWNER);
+  await outcomes.open();
+  const world = {
+    chain,
+    outcomes,
+    path,
+    /** Values by id: with a status, and with only a decision. */
+    stored: new Map(),
+    archived: new Map(),
+    charters: [cluster.set],
+    closedAt: null,
+    lineage: "first",
+    mark: null,
+    isBehind: false,
+    searches: 0,
+    pass: (seconds = 30) => clock.advance(seconds * 1_000),
+    stop: async () => {},
+  };
+  const rowOf = ([txId, value]) => ({ txId, status: "CONFIRMED", record: { value } });
+  const store = {
+    listOpen: async () => {
+      world.searches++;
+      return { transactions: [], next: null };
+    },
+    listStored: async () => ({ transactions: [...world.stored].map(rowOf), next: null }),
+    read: async (txId) => {
+      const decision = { kind: "SUBMIT", value: world.archived.get(txId) };
+      return { snapshot: { claim: null, decision } };
+    },
+  };
+  const etcd = {
+    lineage: async () => ({ id: world.lineage }),
+    readRetiredThrough: async () => world.mark,
+  };
+  world.start = async () => {
+    await world.stop();
+    const [logger, metrics] = [memoryLogger(), memoryMetrics()];
+    const shared = { clock, logger, problems: new Problems({ clock, logger }) };
+    const review = new RecordReview(cluster.set.clusterId, {
+      ...shared,
+      ...(order === "etcd" ? { etcd } : { isBehind: () => world.isBehind }),
+      store,
+      outcomes,
+      file: createReviewFile(path, OWNER),
+      metrics: nodeMetrics(metrics),
+      listDecided: async () => ({ txIds: [...world.archived.keys()], next: null }),
+      charters: { closedAt: () => world.closedAt },
+      config: () => ({
+        set: world.charters.at(-1),
+        signed: world.charters.map((charter) => ({ charter })),
+      }),
+    });
+    await review.open({});
+    const stopped = new AbortController();
+    const parts = [review, new RecordReader(FINALITY, { ...shared, chain, review })];
+    const running = parts.map((part) => part.run(stopped));
+    Object.assign(world, {
+      review,
+      alarms: () => metrics.value("records_unexplained", {}),
+      says: () => review.checks()[0].detail,
+      failing: () => review.checks().flatMap(({ name, ok }) => (ok ? [] : name)),
+      claim: (txId, value) => review.onChanges({ changes: [{ kind: "claim", txId, value }] }),
+      stop: async () => {
+        stopped.abort();
+        await Promise.all(running);
+        review.close();
+      },
+    });
+    await world.pass(1);
+  };
+  onTestFinished(() => world.stop().then(() => outcomes.close()));
+  chain.plant("before the node began", 1n);
+  await world.start();
+  return world;
+}
+
+test.each(["etcd", "trustees"])(
+  "%s: a record that nothing explains raises the alarm, until an operator acknowledges it",
+  async (order) => {
+    const world = await setUp(order);
+    world.claim("honest", 7n);
+    world.chain.plant("honest", 7n);
+    await world.pass();
+    expect([world.alarms(), world.searches]).toEqual([0, 0]);
+    expect(world.says()).toMatch(/^a decision explains each/);
+
+    world.claim("swapped", 7n);
+    world.stored.set("swapped", 7n);
+    world.chain.plant("swapped", 8n);
+    await world.pass();
+    expect([world.alarms(), world.failing()]).toEqual([1, ["records"]]);
+    expect(world.says()).toContain(keyOf("swapped"));
+    const { number } = await world.chain.head();
+
+    await world.stop();
+    world.chain.plant("forged while it was away", 1n);
+    await world.start();
+    expect(world.alarms()).toBe(1);
+    // A thief can't end the alarm by having the id decided afterwards.
+    world.stored.set("swapped", 8n);
+    await world.pass();
+    expect(world.alarms()).toBe(2);
+
+    const guest = createReviewFile(world.path, OWNER, "guest");
+    guest.open();
+    expect(guest.move("unexplained", "acknowledged", number)).toBe(1);
+    guest.close();
+    await world.pass();
+    expect(world.alarms()).toBe(1);
+    expect(world.says()).toContain(keyOf("forged while it was away"));
+  },
+);
+
+test("records from a node's absence are explained by the tally, by old decisions and by its journal", async () => {
+  const world = await setUp();
+  await world.stop();
+  world.stored.set("stored", 1n);
+  world.archived.set("archived", 1n);
+  await world.outcomes.put([{ txId: "signed", outcome: { kind: "result", value: 1n, epoch: 1 } }]);
+  for (const txId of ["stored", "archived", "signed"]) world.chain.plant(txId, 1n);
+  await world.start();
+  await world.pass();
+  expect([world.alarms(), world.searches]).toEqual([0, 1]);
+  expect(world.says()).toMatch(/^a decision explains each/);
+});
+
+test("a node that is behind can't tell, and one look at stale heights convicts no record", async () => {
+  const world = await setUp("trustees");
+  world.isBehind = true;
+  for (const txId of ["late", "in a snapshot"]) world.chain.plant(txId, 1n);
+  await world.pass(700);
+  expect([world.alarms(), world.failing()]).toEqual([0, ["unjudged records"]]);
+  expect(world.says()).toMatch(/^can't tell.*behind the log.*wait: 2/);
+  world.isBehind = false;
+  while (world.searches === 0) await world.pass(1);
+  world.isBehind = true;
+  world.claim("late", 1n);
+  await world.pass();
+  expect(world.says()).toMatch(/wait: 1/);
+  world.stored.set("in a snapshot", 1n);
+  world.isBehind = false;
+  await world.pass();
+  expect([world.alarms(), world.failing()]).toEqual([0, []]);
+});
+
+test("results that have left etcd lie below the floor, and a mark from the future lifts it no further", async () => {
+  const world = await setUp();
+  world.chain.plant("retired", 1n);
+  world.mark = 10n ** 12n;
+  await world.pass();
+  expect(world.alarms()).toBe(0);
+  world.mark = (await world.chain.head()).number;
+  world.chain.plant("forged", 1n);
+  await world.pass();
+  expect(world.alarms()).toBe(1);
+  expect(world.says()).toContain(keyOf("forged"));
+});
+
+const restarted = { ...cluster.set, epoch: 2, restart: { segment: 1, height: 0, hash: "" } };
+
+test.each([
+  ["a restore", "etcd", { lineage: "second" }],
+  ["a restart of the log", "trustees", { charters: [cluster.set, restarted] }],
+])("after %s it can't tell until the old certificates have lapsed", async (_, order, loss) => {
+  const world = await setUp(order);
+  Object.assign(world, loss);
+  await world.start();
+  expect([world.says(), world.failing()]).toEqual([expect.stringMatching(/^can't tell/), []]);
+  world.chain.plant("lost", 1n);
+  await world.pass(700);
+  expect([world.alarms(), world.failing(), world.searches]).toEqual([0, ["unjudged records"], 1]);
+  await world.start();
+  await world.pass();
+  expect(world.says()).toMatch(/lost under charter 1.*wait: 1/);
+
+  world.closedAt = (await world.chain.head()).number;
+  await world.pass();
+  expect(world.says()).toBe(`a decision explains each final record after block ${world.closedAt}`);
+  world.chain.plant("forged", 1n);
+  // The lapse raises the floor once.
+  world.closedAt += 100n;
+  await world.start();
+  await world.pass();
+  expect(world.alarms()).toBe(1);
+});
+
+test("blocks that an older release has read are skipped, and blocks that come twice count once", async () => {
+  const { review, pass, ...world } = await setUp();
+  const from = review.throughBlock + 100n;
+  const record = (txId, block) => ({ key: keyOf(txId), value: 1n, block });
+  const span = { fromBlock: from, throughBlock: from, final: from, keys: [record("a", from)] };
+  world.claim("a", 1n);
+  review.onRecorded(span);
+  expect(world.says()).toBe(`a decision explains each final record after block ${from - 1n}`);
+  review.onRecorded({ ...span, throughBlock: from + 1n, final: from + 1n });
+  await pass();
+  expect(world.alarms()).toBe(0);
+});
+
+test("without its endpoints it says so, and misses nothing afterwards", async () => {
+  const world = await setUp();
+  const outage = vi.spyOn(world.chain, "recordedIn").mockRejectedValue(new Error("away"));
+  world.chain.plant("forged", 1n);
+  world.chain.mine(5_000);
+  await world.pass(700);
+  expect(world.says()).toMatch(/^can't tell.*only through block/);
+  expect(world.failing()).toEqual(["unjudged records"]);
+  outage.mockRestore();
+  await world.pass(120);
+  expect([world.alarms(), world.failing()]).toEqual([1, ["records"]]);
+});
+
+test("another cluster's file is refused with the remedy", async () => {
+  const { path } = await setUp();
+  const other = createReviewFile(path, { cluster: `0x${"11".repeat(32)}` }, "guest");
+  expect(() => other.open()).toThrow(/another cluster.*aside/);
+});
