@@ -122,6 +122,32 @@ export class LedgerCopy {
     return equalBytes(root, other.root);
   }
 
+  /**
+   * Finds those of these ids whose result has been decided and is final, which the fold may have
+   * forgotten. That reads the whole ledger, so it yields after each bundle: the ids found there.
+   */
+  async *searchFinal(txIds: readonly TxId[], options: AbortOptions = {}): AsyncGenerator<TxId[]> {
+    const lacking = { decisions: new Set(txIds), final: new Set(txIds) };
+    const completedBy = (claim: Claim): TxId[] => {
+      if (claim.type !== "decisions" && claim.type !== "final") return [];
+      const results = claim.type === "final" ? claim.results : claim.decisions;
+      return results
+        .filter(({ txId, value }) => value !== null && lacking[claim.type].delete(txId))
+        .map(({ txId }) => txId)
+        .filter((txId) => !lacking.decisions.has(txId) && !lacking.final.has(txId));
+    };
+    const { head } = this;
+    yield this.#waiting.flatMap(({ claim }) => completedBy(claim));
+    const shards = head === null ? [] : await shardsOf(this.#store, head, options);
+    for (const shard of shards.toReversed())
+      for await (const [first, run] of shard.runs(0)) {
+        if (lacking.decisions.size + lacking.final.size === 0) return;
+        yield run.flatMap((bytes, i) =>
+          namesResults(bytes) ? completedBy(shard.parse(bytes, first + i).entry.claim) : [],
+        );
+      }
+  }
+
   /** Stores a checkpoint for serving if it is newer, is of the stored entries, and q trustees have cosigned it. */
   async publish(note: string | null, options: AbortOptions = {}): Promise<void> {
     const [policy, head] = [this.fold.isEmpty ? null : policyOf(this.fold), headIn(note ?? "")];
@@ -260,6 +286,10 @@ function standsAt(bytes: Uint8Array, seq: number, { revision, step }: Place): bo
   for (let i = 0; i < start.length; i++) if (bytes[i] !== start.charCodeAt(i)) return false;
   return true;
 }
+
+/** The fold writes an entry's type after four short fields. */
+const namesResults = (bytes: Uint8Array): boolean =>
+  /,"type":"(decisions|final)",/.test(String.fromCharCode(...bytes.subarray(0, 128)));
 
 /** Some seconds of a saturated cluster. They are held in memory at once. */
 const RECENT_MAX = 4 * TILE_WIDTH;

@@ -7,6 +7,7 @@ import {
   rollCallBytes,
   Round,
   voteClaims,
+  WINDOW,
 } from "@quorate/ledger";
 import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/ports";
 import {
@@ -61,7 +62,7 @@ async function write(source: LedgerStore, told: Told): Promise<LedgerCopy> {
 /** A writer that tells these claims, each at its revision, asks a trustee who has seen `HISTORY`. */
 async function ask(
   told: Told,
-  { isCompacted = false, files = createMemoryLedgerStore(), cosigners = 0 } = {},
+  { isCompacted = false, files = createMemoryLedgerStore(), cosigners = 0, history = HISTORY } = {},
 ) {
   const source = createMemoryLedgerStore();
   const copy = await write(source, told);
@@ -100,7 +101,7 @@ async function ask(
     ...common,
     signer,
     trusteeSigner: certifier,
-    confirmed: () => null,
+    confirmed: () => (history === HISTORY ? null : valueOf(7)),
     ...quietly(),
     metrics: quietMetrics,
     files,
@@ -113,7 +114,7 @@ async function ask(
       watch: async (after, onChanges) => {
         watches++;
         if (isCompacted) throw new StoreError("CORRUPT", "compacted", { retryable: false });
-        for (const one of [...HISTORY, { revision: 9n, changes: [] }])
+        for (const one of [...history, { revision: 9n, changes: [] }])
           if (one.revision > after) await onChanges(one);
       },
     },
@@ -142,6 +143,28 @@ test("a trustee cosigns what it has seen itself, and catches up by one watch", a
   await expect.poll(() => replies.join()).toContain("quorate/test/node-001");
   expect([detail(), watches()]).toEqual(["SYNC_WS", 1]);
 });
+
+test("a second decision may be left out only if the trustee's own entries have the final result", async () => {
+  const again = HISTORY.map(({ changes }) => changes).flat();
+  const history = [...HISTORY, { revision: 7n, changes: again.slice(0, 1) }];
+  history.push({ revision: 8n, changes: [again[1], again[3]] });
+  const filler = { type: "evidence", data: "" };
+  const final = { type: "final", submission: null, results: [{ txId, value: valueOf(7) }] };
+  const toldWith = (claim) => [
+    ...HONEST,
+    [5, RESULT],
+    [6, claim, true],
+    ...Array.from({ length: WINDOW }, () => [6, filler, true]),
+    [7, HONEST[0][1]],
+    [8, HONEST[1][1]],
+    [9, filler, true],
+  ];
+  const slowly = { timeout: 60_000 };
+  const retired = await ask(toldWith(final), { history });
+  await expect.poll(() => retired.replies, slowly).toHaveLength(1);
+  const open = await ask(toldWith(filler), { history });
+  await expect.poll(open.detail, slowly).toMatch(/left out the decisions of revision 8/);
+}, 180_000);
 
 test("what it can't compare, it cosigns only if it is certified or a gap follows", async () => {
   const certified = await ask(HONEST, { isCompacted: true, cosigners: 2 });

@@ -290,7 +290,10 @@ export class Witness {
         return undefined;
       };
       const takeIf: ClaimFeed["takeIf"] = (fits) =>
-        hasGap || copy.fold.lineage !== this.#lineage ? null : this.#feed.takeIf(fits);
+        hasGap || copy.fold.lineage !== this.#lineage
+          ? null
+          : // The writer may have left some of a commit's decisions out.
+            this.#feed.takeIf((own) => own.claim.type !== "decisions" && fits(own));
       await copy.follow(source, target, options, { inspect, takeIf });
     }, options);
   }
@@ -369,14 +372,15 @@ export class Witness {
 
   /**
    * Compares an entry with this node's own feed. The rules must refuse each claim that the writer
-   * has passed over. @returns the own claim, from which the entry must follow byte for byte
+   * has passed over, unless it decides an id again. @returns the own claim, from which the entry must follow byte for byte
    */
   async #compare(
-    { fold }: LedgerCopy,
+    copy: LedgerCopy,
     { entry, index }: ReadEntry,
     shard: Shard,
     options: Options,
   ): Promise<Claim | undefined> {
+    const { fold } = copy;
     const feed = this.#feed;
     const wrong = (message: string) => shard.fault({ invariant: "S3", message }, index);
     if (!fold.isEmpty && fold.lineage !== this.#lineage)
@@ -391,13 +395,37 @@ export class Witness {
       });
     let own = await peek();
     for (; own !== null && isBefore(own, entry); own = await peek()) {
-      if (fold.admit(own.claim, own).ok)
+      if (fold.admit(await withoutRepeats(copy, own.claim, null, options), own).ok)
         throw wrong(`the writer has left out the ${own.claim.type} of revision ${own.revision}`);
       feed.take();
     }
     if (entry.placed) return undefined;
     if (own === null || isBefore(entry, own)) throw wrong("etcd has no such commit");
+    const claim = await withoutRepeats(copy, own.claim, entry.claim, options);
     feed.take();
-    return own.claim;
+    return claim;
   }
+}
+
+/**
+ * A commit's claim without the decisions that the writer may leave out: those on an id whose final result
+ * this trustee finds in its own entries. A forger can make them on a retired id.
+ * @param told what the writer has entered for that commit
+ */
+async function withoutRepeats(
+  copy: LedgerCopy,
+  own: Claim,
+  told: Claim | null,
+  options: Options,
+): Promise<Claim> {
+  if (own.type !== "decisions" || copy.fold.isEmpty) return own;
+  const entered = new Set(told?.type === "decisions" ? told.decisions.map(({ txId }) => txId) : []);
+  const omitted = own.decisions
+    .filter((one) => !entered.has(one.txId) && copy.fold.judgeDecision(one).ok)
+    .map(({ txId }) => txId);
+  if (omitted.length === 0) return own;
+  const repeated = new Set<TxId>();
+  for await (const found of copy.searchFinal(omitted, options))
+    for (const txId of found) repeated.add(txId);
+  return { ...own, decisions: own.decisions.filter(({ txId }) => !repeated.has(txId)) };
 }

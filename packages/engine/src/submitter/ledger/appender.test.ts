@@ -19,9 +19,13 @@ import { ClaimFeed } from "../../shared/ledger/claim-feed.ts";
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const { set, verify } = cluster;
 
-test("votes that are placed again push others out of the window, and every result still gets its entry", async () => {
-  const txIds = Array.from({ length: 200 }, (_, i) => txIdOf(`tx-${i}`));
-  const votesOn = (txId: string) => [0, 1].map((i) => vote(cluster, i, txId, 7));
+const votesOn = (txId: string) => [0, 1].map((i) => vote(cluster, i, txId, 7));
+const cast = (txId) =>
+  votesOn(txId).map((one) => ({ kind: "vote", txId, vote: one, peerId: one.peerId }) as const);
+const claim = (txId) => ({ kind: "claim", txId, value: valueOf(7) });
+
+/** @param purged the results that PostgreSQL calls purged */
+async function setUp(purged = new Set()) {
   const store = {
     lineage: async () => ({ id: "etcd", revision: 999n }),
   } as AppenderDependencies["store"];
@@ -45,6 +49,7 @@ test("votes that are placed again push others out of the window, and every resul
       follow: () => expect.fail("it has the charter"),
     },
     past: { votesAt: async (txId) => votesOn(txId), isCompacted: async () => false },
+    retirer: { purgedAmong: async (txIds) => purged.intersection(new Set(txIds)) },
   });
   let revision = 0;
   const commit = async (changes: readonly Change[]): Promise<void> => {
@@ -52,15 +57,35 @@ test("votes that are placed again push others out of the window, and every resul
     while (await appender.advance(revision, { signal: new AbortController().signal }))
       await copy.flush();
   };
-  const cast = txIds.flatMap((txId) =>
-    votesOn(txId).map((one) => ({ kind: "vote", txId, vote: one, peerId: one.peerId }) as const),
-  );
-  await commit(cast);
-  const filler: Claim = { type: "evidence", data: "" };
-  while (copy.fold.state.facts.has(txIdOf("tx-0")))
-    copy.offer(filler, { ...copy.fold.cursor, placed: true });
-  await copy.flush();
-  await commit(txIds.map((txId) => ({ kind: "claim", txId, value: valueOf(7) })));
+  const pushOut = async (txId): Promise<void> => {
+    const filler: Claim = { type: "evidence", data: "" };
+    while (copy.fold.state.facts.has(txId))
+      copy.offer(filler, { ...copy.fold.cursor, placed: true });
+    await copy.flush();
+  };
   const isDecided = (txId: TxId) => copy.fold.state.facts.get(txId)?.at(-1)?.type === "decision";
+  return { appender, commit, pushOut, isDecided };
+}
+
+test("votes that are placed again push others out of the window, and every result still gets its entry", async () => {
+  const { commit, pushOut, isDecided } = await setUp();
+  const txIds = Array.from({ length: 200 }, (_, i) => txIdOf(`tx-${i}`));
+  await commit(txIds.flatMap(cast));
+  await pushOut("tx-0");
+  await commit(txIds.map(claim));
   expect(txIds.filter((txId) => !isDecided(txId))).toEqual([]);
+});
+
+test("a forged decision on a retired id gets no entry, and the others of its commit do", async () => {
+  const purged = new Set();
+  const { appender, commit, pushOut, isDecided } = await setUp(purged);
+  const results = [{ txId: "retired", value: valueOf(7) }];
+  appender.placing.push({ type: "final", submission: null, results });
+  await commit([...cast("retired"), claim("retired")]);
+  await pushOut("retired");
+  // Trustees would not find the second one in their entries, whatever PostgreSQL says.
+  purged.add("retired").add("only-in-postgres");
+  const txIds = [...purged, "new"];
+  await commit([...txIds.flatMap(cast), ...txIds.map(claim)]);
+  expect(txIds.map(isDecided)).toEqual([false, true, true]);
 });

@@ -21,6 +21,7 @@ import type {
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { presentState } from "../history/present-state.ts";
+import type { Retirer } from "../history/retirer.ts";
 import { type ClaimFeed, isLost, type OwnClaim } from "../../shared/ledger/claim-feed.ts";
 
 export interface AppenderDependencies extends Uses<"clock" | "logger" | "config" | "verify"> {
@@ -29,6 +30,15 @@ export interface AppenderDependencies extends Uses<"clock" | "logger" | "config"
   readonly charters: Pick<TrustedCharters, "readConfig" | "follow">;
   readonly chain: Pick<Chain, "domain">;
   readonly logSigner: VoteSigner;
+  /** Absent: no result leaves etcd. */
+  readonly retirer?: Pick<Retirer, "purgedAmong"> | undefined;
+}
+
+/** A search of the ledger for the results of ids that one commit has decided again. */
+interface Search {
+  readonly own: OwnClaim;
+  readonly steps: AsyncGenerator<TxId[]>;
+  readonly found: Set<TxId>;
 }
 
 /** Turns commits into entries, and places the writer's own between them. It stores nothing. */
@@ -42,6 +52,9 @@ export class Appender {
   #present: { pages: AsyncGenerator<readonly Change[], void>; lostAt: LedgerPosition } | null =
     null;
   #lineage: string | null = null;
+  #search: Search | null = null;
+  /** A restored etcd repeats genuine decisions up to this revision, too many to search for. */
+  #restoredThrough = 0;
   /** Why a gap is due although the writer has lost nothing. */
   #unverifiable: string | null = null;
   #askedForEpoch = { epoch: 0, atMs: Number.NEGATIVE_INFINITY };
@@ -86,7 +99,9 @@ export class Appender {
         for (const claim of this.placing.splice(0)) this.#place(claim);
         return false;
       }
-      await this.#offer(own, options);
+      const claim = await this.#withoutRetired(own, options);
+      if (claim === null) continue;
+      await this.#offer({ ...own, claim }, options);
       this.#feed.take();
     }
     return true;
@@ -117,7 +132,9 @@ export class Appender {
     if (this.#lineage === null) {
       const { id, revision } = await store.lineage(options);
       const isRewound = this.#feed.position.revision > revision + 1n;
-      if (!fold.isEmpty && (id !== fold.lineage || isRewound))
+      const isRestored = !fold.isEmpty && (id !== fold.lineage || isRewound);
+      if (isRestored) this.#restoredThrough = Number(revision);
+      if (isRestored)
         this.#gap(
           id,
           { revision: 1, step: 0 },
@@ -141,6 +158,36 @@ export class Appender {
 
   #placeCharters({ signed }: ClusterConfig): void {
     for (const claim of charterClaims(this.#copy, signed)) this.#place(claim);
+  }
+
+  /**
+   * The claim without decisions on retired ids, which the fold has forgotten. PostgreSQL only says where to
+   * look: each trustee accepts the omission if it finds the result in its own entries, so the writer must too.
+   * @returns null after one step of that search, for history waits meanwhile
+   */
+  async #withoutRetired(own: OwnClaim, options: Options): Promise<Claim | null> {
+    const { retirer, logger } = this.#deps;
+    const { claim, revision } = own;
+    if (claim.type !== "decisions" || revision <= this.#restoredThrough) return claim;
+    let search = this.#search?.own === own ? this.#search : null;
+    // A generator ends with its failure, so it is kept only after a step has succeeded.
+    this.#search = null;
+    if (search === null) {
+      const txIds = claim.decisions.map(({ txId }) => txId);
+      const purged = [...((await retirer?.purgedAmong(txIds, options)) ?? [])];
+      if (purged.length === 0) return claim;
+      search = { own, steps: this.#copy.searchFinal(purged, options), found: new Set() };
+    }
+    const { steps, found } = search;
+    const step = await steps.next();
+    if (!step.done) {
+      for (const txId of step.value) found.add(txId);
+      this.#search = search;
+      return null;
+    }
+    for (const txId of found)
+      logger.error("etcd has a new decision on a retired id, which gets no entry", { txId });
+    return { ...claim, decisions: claim.decisions.filter(({ txId }) => !found.has(txId)) };
   }
 
   /** Places what the claim lacks. Votes that are placed may push others of the id out of the window. */
