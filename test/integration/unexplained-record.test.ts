@@ -39,7 +39,8 @@ async function forge({ set, nodes, recorder }, rpcUrl, value) {
   const signatures = [createCertificateSigner({ privateKey }).sign(digest)];
   const data = encodeDelivery({ certificate: { batch, signatures }, charter: set });
   const from = (await jsonRpc(rpcUrl, "eth_accounts", [])).at(-1);
-  return await jsonRpc(rpcUrl, "eth_sendTransaction", [{ from, to: recorder.address, data }]);
+  const call = { from, to: recorder.address, data };
+  return String(await jsonRpc(rpcUrl, "eth_sendTransaction", [call]));
 }
 
 async function audit(url, rpcUrl) {
@@ -68,7 +69,11 @@ test.concurrent.each([
     const key = recordKeyOf(cluster.clusterId, "forged");
     await node.start();
     const cause = expect.stringMatching(`${key}.*${txHash}\\)$`);
-    const alarm = expect.objectContaining({ alert: "UnexplainedRecord", severity: "critical", cause });
+    const alarm = expect.objectContaining({
+      alert: "UnexplainedRecord",
+      severity: "critical",
+      cause,
+    });
     await soon(() => problemsAt(node), 90_000).toContainEqual(alarm);
     expect(await metricOf(node, "records_unexplained")).toBe(1);
     await soon(async () => (await client.status()).ready).toBe(true);

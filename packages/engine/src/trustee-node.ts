@@ -492,7 +492,7 @@ export class TrusteeNode {
     const { logger, clock } = this.#deps;
     logger.error("unreadable etcd key ignored", { key, problem });
     if (lostVotes === undefined) return;
-    this.#metrics.proofsDeleted.inc();
+    this.#metrics.proofsDeleted.inc({});
     this.#deletedProofs = { key, votes: lostVotes, atMs: clock.nowMs() };
   }
 

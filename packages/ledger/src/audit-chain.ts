@@ -170,13 +170,21 @@ async function judgeUnexplained(
   const named = `the record ${record.key} of ${record.txHash}, ${signedBy(origin?.signers ?? [], fold)}`;
   const message = `no decision explains ${named}`;
   if (hasGap)
-    return { verdict: "PASS", message: `${message}, nor perhaps later ones: a gap may have lost them` };
+    return {
+      verdict: "PASS",
+      message: `${message}, nor perhaps later ones: a gap may have lost them`,
+    };
   if (!isOverdue) {
     const when = `it fails once that record is ${DECISION_MINUTES_MAX} minutes old`;
-    return { verdict: "UNFINISHED", message: `the ledger has no decision yet for ${named}: try again, ${when}` };
+    return {
+      verdict: "UNFINISHED",
+      message: `the ledger has no decision yet for ${named}: try again, ${when}`,
+    };
   }
   const mayBeBehind = !isOvertaken && origin !== undefined && certifiedMs < origin.timeMs;
-  const doubt = mayBeBehind ? ". The checkpoint is older: ask another server, if this one is behind" : "";
+  const doubt = mayBeBehind
+    ? ". The checkpoint is older: ask another server, if this one is behind"
+    : "";
   return { verdict: "FAIL", message: `${message}${doubt}` };
 }
 
@@ -184,7 +192,9 @@ function signedBy(signers: readonly string[], fold: Fold): string {
   if (signers.length === 0) return "whose signatures only a trace of that transaction shows";
   const trustees = [...fold.state.charters.values()].flatMap((charter) => charter.trustees);
   const names = signers.map((address) => {
-    const owner = trustees.findLast(({ evmAddress }) => evmAddress.toLowerCase() === address.toLowerCase());
+    const owner = trustees.findLast(
+      ({ evmAddress }) => evmAddress.toLowerCase() === address.toLowerCase(),
+    );
     return `${owner?.nodeId ?? "a key of no known charter"} (${address})`;
   });
   return `signed by ${names.join(", ")}`;

@@ -420,7 +420,9 @@ describe("the audit", () => {
     };
     const anchor = (size: number) => ({ ...at, kind: "anchored", size, root: "0x" }) as const;
     expect(await problem([...all, { ...record(50), block: 10n }])).toBeNull();
-    expect(await problem([...all, { ...record(50), block: 6n }])).toMatch(/^UNFINISHED.*no decision/);
+    expect(await problem([...all, { ...record(50), block: 6n }])).toMatch(
+      /^UNFINISHED.*no decision/,
+    );
     expect(await problem([{ ...record(50), block: 4n }, ...all])).toMatch(/no decision explains/);
     expect(await problem(all.slice(1))).toMatch(/^FAIL.*no such delivery of sample-0/);
     expect(await problem(all.slice(1), 0)).toMatch(/^UNFINISHED.*older than the checkpoint/);
@@ -441,7 +443,8 @@ describe("the audit", () => {
     const store = await sample();
     const { charter: fingerprint, checkpoint } = (await audit(store, {}, cluster)).report;
     const keyOf = (i) => recordKeyOf(unwrap(parseClusterId("sample")), txIdOf(`sample-${i}`));
-    const [{ evmAddress, nodeId }] = (await LedgerCopy.load(store, cluster, {})).fold.charter.trustees;
+    const [{ evmAddress, nodeId }] = (await LedgerCopy.load(store, cluster, {})).fold.charter
+      .trustees;
     const minutes = (count) => checkpoint.timeMs + count * 60_000;
     const reportOn = async (recordedAt, now, more = {}) => {
       const chain = {

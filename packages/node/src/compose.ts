@@ -166,7 +166,10 @@ export function composeNode(
       requestAborts: order.requestAborts,
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
-      review: { ...order.review, file: createReviewFile(reviewPathOf(settings.journalFile), owner) },
+      review: {
+        ...order.review,
+        file: createReviewFile(reviewPathOf(settings.journalFile), owner),
+      },
       bans: journalAt(bansFile, "the journal of bans"),
       openOldIds: async (sha256) => (oldIds ??= await OldIdList.open(settings.oldIdsFile, sha256)),
       onFatal: fatal.resolve,
@@ -190,7 +193,10 @@ export function composeNode(
     heard: heard.soon,
     problems: () => {
       const others = { waitsMs, missing: node.missingConfirmations, nowMs: clock.nowMs() };
-      return problemsOf(statusJson(routes), { ...others, events: recentEvents(node, others.nowMs) });
+      return problemsOf(statusJson(routes), {
+        ...others,
+        events: recentEvents(node, others.nowMs),
+      });
     },
   });
   const desk = new ObserverDesk({

@@ -50,7 +50,11 @@ async function signersOfCall(
     { name: "keys", type: "bytes32[]" },
     { name: "values", type: allFitValueBits(items, 64) ? "uint64[]" : "uint256[]" },
   ];
-  const fingerprint = hashStruct({ types: { Charter: CHARTER }, primaryType: "Charter", data: charter });
+  const fingerprint = hashStruct({
+    types: { Charter: CHARTER },
+    primaryType: "Charter",
+    data: charter,
+  });
   const hash = hashTypedData({
     domain: { name: "Quorate", version: "1", chainId, verifyingContract: getAddress(contract) },
     types: { Results },

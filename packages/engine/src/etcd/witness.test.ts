@@ -7,7 +7,6 @@ import {
   rollCallBytes,
   Round,
   voteClaims,
-  WINDOW,
 } from "@quorate/ledger";
 import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/ports";
 import {
@@ -41,6 +40,9 @@ const HISTORY: ChangeSet[] = [
   [],
   [{ kind: "claim", txId, value: valueOf(7) } as const],
 ].map((changes, i) => ({ revision: BigInt(i + 1), changes }));
+
+/** The entries that the fold remembers. */
+const WINDOW = 32_768;
 
 type Told = readonly (readonly [revision: number, claim: Claim, placed?: true])[];
 

@@ -152,7 +152,12 @@ export function createReviewFile(
       }),
     move: (from, to, throughBlock) =>
       durably(() => {
-        query("UPDATE suspect SET state = ? WHERE state = ? AND block <= ?", to, from, throughBlock);
+        query(
+          "UPDATE suspect SET state = ? WHERE state = ? AND block <= ?",
+          to,
+          from,
+          throughBlock,
+        );
         return lastChanges();
       }),
     close,

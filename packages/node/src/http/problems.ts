@@ -74,7 +74,12 @@ export function addProblemRoute(
 /** The one summary of health. `/ready`, the page, `status` and `doctor` show it as it is. */
 export function problemsOf(
   status: NodeStatus,
-  others: { waitsMs: (state: TxStatus) => number[]; nowMs: number; missing: number; events?: readonly Problem[] },
+  others: {
+    waitsMs: (state: TxStatus) => number[];
+    nowMs: number;
+    missing: number;
+    events?: readonly Problem[];
+  },
 ): Problem[] {
   const waiting = (state: TxStatus, longerThanMs: number): number[] =>
     others

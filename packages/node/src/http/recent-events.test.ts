@@ -23,12 +23,17 @@ test("an id that has timed out is a warning that names it, for five minutes", ()
 });
 
 test("of many timeouts the newest are named", () => {
-  const aborted = Object.fromEntries([..."abcde"].map((id) => [id, abort("SILENT_FAILURE", 1)]));
+  const ids = ["a", "b", "c", "d", "e"];
+  const aborted = Object.fromEntries(ids.map((id) => [id, abort("SILENT_FAILURE", 1)]));
   expect(eventsOf(aborted)[0].cause).toMatch(/on c, d, e and 2 more$/);
 });
 
 test("deleted proofs are shown for ten minutes", () => {
-  const deleted = (secondsAgo) => ({ key: "proofs/a", votes: 3, atMs: NOW_MS - 1_000 * secondsAgo });
+  const deleted = (secondsAgo) => ({
+    key: "proofs/a",
+    votes: 3,
+    atMs: NOW_MS - 1_000 * secondsAgo,
+  });
   expect(eventsOf({}, deleted(599))).toMatchObject([{ alert: "StoreTampered" }]);
   expect(eventsOf({}, deleted(601))).toEqual([]);
 });

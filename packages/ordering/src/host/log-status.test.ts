@@ -18,9 +18,12 @@ test.each([
   ["one of them without its journal", { b: { height: 1, rejoin: "nonce" } }, false],
   ["one of them silent", { silent: "c" }, false],
   ["its own journal lost", { standing: "rejoining" }, false],
-])("a node of four with %s is in step: %j, %s", (_, { silent, standing = "signing", ...changed }, is) => {
-  const at = (height) => ({ height, rejoin: null });
-  const all = { b: at(10), c: at(9), d: at(900), learner: at(10), ...changed };
-  const replica = { self: "a", standing, height: 10, peers: new Map(Object.entries(all)) };
-  expect(isInStep(replica, ["a", "b", "c", "d"], (peer) => peer !== silent)).toBe(is);
-});
+])(
+  "a node of four with %s is in step: %j, %s",
+  (_, { silent, standing = "signing", ...changed }, is) => {
+    const at = (height) => ({ height, rejoin: null });
+    const all = { b: at(10), c: at(9), d: at(900), learner: at(10), ...changed };
+    const replica = { self: "a", standing, height: 10, peers: new Map(Object.entries(all)) };
+    expect(isInStep(replica, ["a", "b", "c", "d"], (peer) => peer !== silent)).toBe(is);
+  },
+);

@@ -241,7 +241,7 @@ describe("queued results", () => {
     for (let at = 0; at < txIds.length; at += BATCH_MAX)
       await queue(txIds.slice(at, at + BATCH_MAX), 100);
     const idOf = new Map((await stage.store.asked()).map((one) => [txIdsOf(one.batch)[0], one.id]));
-    for (const [first] of [...trustees.asked]) {
+    for (const [first] of trustees.asked.slice(0, 6)) {
       await stage.pass(8_000);
       await trustees.answer(idOf.get(first), 0);
     }

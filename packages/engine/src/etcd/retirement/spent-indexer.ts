@@ -208,7 +208,12 @@ export class SpentIndexer {
     toBlock: bigint,
     options: Options,
   ): Promise<RecordedKeys | null> {
-    const request = { fromBlock, toBlock, span: this.#spans[direction], isCatchingUp: !this.isFresh };
+    const request = {
+      fromBlock,
+      toBlock,
+      span: this.#spans[direction],
+      isCatchingUp: !this.isFresh,
+    };
     const read = await readRecorded(this.#deps.chain, request, options);
     if (read !== null && read.keys.length < KEYS_OF_A_BUSY_READ) this.#sparseReads += 1;
     return read;

@@ -18,7 +18,10 @@ export interface SpentKeysOptions {
   readonly finality: FinalityMode;
 }
 
-export interface SpentKeysDependencies extends SpentPorts, Pick<IndexerDependencies, "onRecorded">, Uses<"clock" | "logger" | "problems"> {
+export interface SpentKeysDependencies
+  extends SpentPorts,
+    Pick<IndexerDependencies, "onRecorded">,
+    Uses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "finalizedHead" | "recordedIn" | "recordsOf" | "charterInForce">;
 }
 

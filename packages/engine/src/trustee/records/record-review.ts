@@ -6,7 +6,14 @@ import {
   unwrap,
   type Value,
 } from "@quorate/core";
-import type { ChangeSet, Check, Hex, RetirementMark, TallyStore } from "@quorate/ports";
+import type {
+  AbortOptions,
+  ChangeSet,
+  Check,
+  Hex,
+  RetirementMark,
+  TallyStore,
+} from "@quorate/ports";
 import type { ReviewFile, ReviewProgress, SuspectRecord } from "@quorate/ports/internal";
 import { Job, type Running } from "@quorate/runtime";
 import { min } from "../../shared/contract/block-span.ts";
@@ -33,7 +40,10 @@ export interface ReviewDependencies
   readonly charters: Pick<TrustedCharters, "closedAt">;
 }
 
-const JOBS = { judging: "judging the contract's records", noting: "storing the contract's records" };
+const JOBS = {
+  judging: "judging the contract's records",
+  noting: "storing the contract's records",
+};
 /** Longer than the log's heartbeat, so that two searches never rest on the same word of a peer. */
 const EVERY_MS = 5_000;
 /** Claims whose record is awaited, about 15 MB. A forgotten one only costs a search. */
@@ -92,7 +102,7 @@ export class RecordReview implements Running {
   }
 
   /** After the charters are loaded. */
-  async open(options: Partial<Options>): Promise<void> {
+  async open(options: AbortOptions): Promise<void> {
     const { file, clock } = this.#deps;
     file.open();
     this.#progress = file.progress();
@@ -139,7 +149,12 @@ export class RecordReview implements Running {
         ? `a decision explains each final record after block ${floor}`
         : `can't tell whether decisions explain all records: ${doubt}`;
     const alarm = this.#describeUnexplained();
-    const records = { name: "records", ok: alarm === null, detail: alarm ?? verdict, advisory: true };
+    const records = {
+      name: "records",
+      ok: alarm === null,
+      detail: alarm ?? verdict,
+      advisory: true,
+    };
     if (this.#unjudgedMs() < UNJUDGED_MS) return [records];
     return [records, { name: "unjudged records", ok: false, detail: verdict, advisory: true }];
   }
@@ -224,7 +239,7 @@ export class RecordReview implements Running {
     return this.#progress.lossEpoch > this.#progress.lapsedEpoch;
   }
 
-  async #noteRestore(options: Partial<Options>): Promise<void> {
+  async #noteRestore(options: AbortOptions): Promise<void> {
     const { etcd, config } = this.#deps;
     if (etcd === undefined) return;
     const { id } = await etcd.lineage(options);
