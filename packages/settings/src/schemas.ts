@@ -214,6 +214,9 @@ const signer = z.discriminatedUnion(
       authorizationFile: path
         .optional()
         .meta({ help: "file with the remote signer's whole authorization header" }),
+      caFile: access.caFile,
+      certFile: access.certFile,
+      certKeyFile: access.keyFile,
     }),
   ],
   { error: "must be keyFile, keystore or remote" },

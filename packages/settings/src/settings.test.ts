@@ -220,6 +220,9 @@ describe("where the submitter's key is", () => {
       url: "https://s:9000",
       address: ADDRESS,
       authorizationFile: "/t",
+      caFile: "/ca.pem",
+      certFile: "/own.pem",
+      certKeyFile: "/own.key",
     };
     const env = Object.fromEntries(
       Object.entries(remote).map(([name, text]) => [envNameOf(`signer.${name}`), text]),

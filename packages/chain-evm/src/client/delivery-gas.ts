@@ -13,6 +13,10 @@ import { estimateResultGas, slotsOf } from "./result-gas.ts";
 
 /** The share of a block that a batch may take. Blocks hold other transactions, and their limit may fall. */
 const BLOCK_SHARE_PERCENT = 75n;
+/** The most gas of one transaction, on chains with EIP-7825. No call tells whether a chain has it. */
+const TRANSACTION_GAS_CAP = 2n ** 24n;
+/** The least headroom that a batch may be left with, to stay below that cap. */
+const CAPPED_HEADROOM_PERCENT = 105n;
 /** Receipts raise an estimate at most to this, so that the account can still pay for the limit. */
 const CORRECTION_PERCENT_MAX = 1_600n;
 /** Deliveries that are remembered until their receipts are final. */
@@ -54,7 +58,10 @@ export class DeliveryGas {
     const estimate = chooseEstimate(estimates, room, this.#ceilingFor(results));
     this.#estimateByCall.set(keccakOfHex(data), estimate);
 
-    const limit = withHeadroom((estimate * this.#correctionPercent) / 100n);
+    const needed = (estimate * this.#correctionPercent) / 100n;
+    // An estimate above the cap shows that the chain has none, and one result can't be halved.
+    const mayBeCapped = estimate <= TRANSACTION_GAS_CAP && results > 1n;
+    const limit = mayBeCapped ? cappedLimitFor(needed) : withHeadroom(needed);
     if (room === null || limit <= room) return limit;
     // One result can't be halved, and only its receipt can lower the correction again.
     if (results === 1n && withHeadroom(estimate) <= room) return room;
@@ -121,6 +128,16 @@ export class DeliveryGas {
       throw error;
     }
   }
+}
+
+/** @throws ChainError BATCH_TOO_LARGE */
+function cappedLimitFor(needed: bigint): bigint {
+  if ((needed * CAPPED_HEADROOM_PERCENT) / 100n <= TRANSACTION_GAS_CAP)
+    return min(withHeadroom(needed), TRANSACTION_GAS_CAP);
+  throw lasting(
+    "BATCH_TOO_LARGE",
+    `the batch needs about ${needed} gas, and a transaction may have ${TRANSACTION_GAS_CAP} (EIP-7825)`,
+  );
 }
 
 /** Bytes that are no transaction are left for the endpoints to refuse. */

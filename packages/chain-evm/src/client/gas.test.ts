@@ -51,6 +51,14 @@ describe("a gas estimate", () => {
     expect(await limitOf(scripts)).toBe(padded(gas));
   });
 
+  test("gets no headroom beyond the cap of EIP-7825, unless it shows that there is none", async () => {
+    expect(await limitOf([says(15_000_000n, BLOCK)])).toBe(16_777_216n);
+    await failure(limitOf([says(16_500_000n, BLOCK)]), TOO_LARGE, "EIP-7825");
+    expect(await limitOf([says(17_000_000n, BLOCK)])).toBe(padded(17_000_000n));
+    const one = delivery(items("one", 1));
+    expect(await limitOf([says(16_500_000n, BLOCK)], one)).toBe(padded(16_500_000n));
+  });
+
   test("of one fast endpoint does not stand alone against two slow ones", async () => {
     const slow = { ...says(HONEST, BLOCK), eth_estimateGas: () => sleep(1_500, hex(HONEST)) };
     expect(await limitOf([says(1n, BLOCK), slow, slow])).toBe(padded(HONEST));
@@ -101,7 +109,7 @@ describe("a receipt", () => {
   const ONE = delivery(items("one", 1));
 
   /** Two endpoints with estimates that a test can change. */
-  async function start(estimates = [100_000n, 100_000n], blockGas = BLOCK) {
+  async function start(estimates = [100_000n, 100_000n], blockGas = BLOCK, batch = ONE) {
     let receipt;
     const chain = await chainOf(
       [0, 1].map((i) => ({
@@ -110,10 +118,10 @@ describe("a receipt", () => {
         eth_getTransactionReceipt: () => receipt,
       })),
     );
-    const limit = async () => (await chain.simulateDelivery(CONTRACT, ONE)).gasLimit;
+    const limit = async () => (await chain.simulateDelivery(CONTRACT, batch)).gasLimit;
     /** Sends the delivery, and reads a receipt that says so. */
     const mine = async (status, gasUsed, how = on.AGREED) => {
-      const data = chain.encodeDelivery(ONE);
+      const data = chain.encodeDelivery(batch);
       const raw = serializeTransaction({ type: "eip1559", chainId: 1, data, gas: await limit() });
       const transactionHash = keccak256(raw);
       const outcome =
@@ -154,6 +162,12 @@ describe("a receipt", () => {
     await mine("reverted", 70_000);
     await mine("reverted", 140_000, {});
     expect(await limit()).toBe(padded(100_000n));
+  });
+
+  test("that doubles a batch beyond the cap of EIP-7825 makes it too large", async () => {
+    const { limit, mine } = await start([9_600_000n, 9_600_000n], BLOCK, BATCH);
+    await mine("reverted", await limit());
+    await failure(limit(), TOO_LARGE, "EIP-7825");
   });
 
   test("never makes a single result too large", async () => {

@@ -10,17 +10,29 @@ export interface HttpAnswer {
   readonly body: AsyncIterable<Uint8Array>;
 }
 
+/** In PEM. `ca` replaces the system's authorities. */
+export interface TlsFiles {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+}
+
 /** One request. It follows no redirect. The signal also ends the reading of the body. */
 export type HttpPost = (
   url: string,
-  request: { headers: Record<string, string>; body: string; signal: AbortSignal },
+  request: {
+    headers: Record<string, string>;
+    body: string;
+    signal: AbortSignal;
+    tls?: TlsFiles | undefined;
+  },
 ) => Promise<HttpAnswer>;
 
 /** Not by fetch: its first call compiles a WebAssembly parser, which costs a third of a node's start. */
-export const httpPost: HttpPost = (url, { headers, body, signal }) =>
+export const httpPost: HttpPost = (url, { headers, body, signal, tls }) =>
   new Promise((resolve, reject) => {
     const request = url.startsWith("https:") ? requestHttps : requestHttp;
-    request(url, { method: "POST", headers, signal }, (response) => {
+    request(url, { method: "POST", headers, signal, ...tls }, (response) => {
       const isPacked = /gzip|deflate/i.test(response.headers["content-encoding"] ?? "");
       resolve({
         status: response.statusCode ?? 0,

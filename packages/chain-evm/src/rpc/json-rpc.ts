@@ -2,7 +2,7 @@ import { isRecord, ok, parseJson } from "@quorate/core";
 import { type AbortOptions, type Clock, proxyAdvice, tlsProblemOf } from "@quorate/ports";
 
 import { DeadlineError, withDeadline } from "./deadline.ts";
-import { type HttpAnswer, type HttpPost, httpPost } from "./http-post.ts";
+import { type HttpAnswer, type HttpPost, httpPost, type TlsFiles } from "./http-post.ts";
 import { createRedactor, parseRpcUrl } from "./rpc-url.ts";
 
 // Not by viem: its http transport lets the caller's signal displace its own timeout,
@@ -86,6 +86,8 @@ export function createRpcEndpoint(
     readonly stopSignal?: AbortSignal | undefined;
     /** The authorization header, in place of the URL's user and password. In no log and no error. */
     readonly authorization?: string | undefined;
+    /** Given for a remote signer, whose settings can name these files. */
+    readonly tls?: TlsFiles | undefined;
     /** Largest answer that is read, in bytes. Default: by the method. */
     readonly responseBytesMax?: number | undefined;
   },
@@ -109,7 +111,7 @@ export function createRpcEndpoint(
   const exchange = async (method: string, body: string, signal: AbortSignal) => {
     const bytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX[method] ?? OTHER_BYTES_MAX;
     try {
-      const response = await post(target.url, { headers, body, signal });
+      const response = await post(target.url, { headers, body, signal, tls: options.tls });
       // Also of a redirect: an unread body would hold its connection.
       const text = await readBounded(response, bytesMax);
       refuseRedirect(response, target.url);
@@ -135,7 +137,8 @@ export function createRpcEndpoint(
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
       if (error instanceof RpcFailure) throw error;
-      const reason = clean(reasonOf(error)) + proxyAdvice(target.url, process);
+      const reason =
+        clean(reasonOf(error, options.tls ? "signer" : "rpc")) + proxyAdvice(target.url, process);
       throw new RpcFailure("unreachable", reason, { cause: error });
     }
   };
@@ -257,14 +260,14 @@ function printable(text: string): string {
     .trim();
 }
 
-function reasonOf(error: unknown): string {
+function reasonOf(error: unknown, server: "rpc" | "signer"): string {
   if (error instanceof DeadlineError) return error.message;
   const code = isRecord(error) && typeof error["code"] === "string" ? error["code"] : null;
   const status = isRecord(error) && code === "ERR_PROXY_TUNNEL" ? error["statusCode"] : null;
   if (status === PROXY_LOGIN_STATUS) return PROXY_LOGIN;
   if (typeof status === "number") return `the proxy refuses the connection (HTTP ${status})`;
   const words = error instanceof Error ? error.message : String(error);
-  return tlsProblemOf(words, "rpc")?.sentence ?? shorten(code ?? words);
+  return tlsProblemOf(words, server)?.sentence ?? shorten(code ?? words);
 }
 
 function shorten(text: string): string {

@@ -95,6 +95,7 @@ const SAID: Readonly<Record<SendErrorClass, readonly string[]>> = {
   "gas-too-high": [
     "exceeds block gas limit", // geth
     "GasLimitExceeded, Gas limit: 1", // nethermind
+    "TxGasLimitCapExceeded: Gas limit 20000000 exceeed cap of 16777216.", // nethermind
     "transaction gas limit too high (cap: 16777216, tx: 20000000)", // geth
     "exceeds max transaction gas limit", // reth
     "intrinsic gas too high", // reth

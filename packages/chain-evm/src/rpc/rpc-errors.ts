@@ -73,7 +73,7 @@ const SEND_RULES: readonly Rule[] = [
   [
     "gas-too-high",
     /(?:exceeds|exceeded|greater than|beyond|above) (?:the )?(?:current |max(?:imum)? )?(?:block |transaction |tx )?gas limit/, // geth, reth, besu, anvil, hedera, parity, cosmos chains
-    /^gaslimitexceeded\b|gas limit (?:is )?too high|gas limit (?:reached|cap exceeded)|gas is beyond limit/m, // nethermind, erigon, geth, besu, parity
+    /^(?:gaslimit|txgaslimitcap)exceeded\b|gas limit (?:is )?too high|gas limit (?:reached|cap exceeded)|gas is beyond limit/m, // nethermind, erigon, geth, besu, parity
   ],
   [
     "gas-too-low",
@@ -160,6 +160,11 @@ export function isTransactionMissing(words: string): boolean {
   return /^not found$|unknown transaction|\b(?:transaction|tx|receipt)\b.{0,80}\bnot found/m.test(
     words,
   );
+}
+
+/** Whether a server refuses the name under which it is called, as Web3Signer and Besu do by default. */
+export function isHostRefused(words: string): boolean {
+  return /host not authori[sz]ed/.test(words);
 }
 
 const METHOD_MISSING_CODE = -32_601;

@@ -113,7 +113,6 @@ describe("a keystore", () => {
     ["another cipher", "KEYSTORE_UNSUPPORTED", inCrypto({ cipher: "aes-256-cbc" })],
     ["another kdf", "KEYSTORE_UNSUPPORTED", inCrypto({ kdf: "argon2id" })],
     ["another prf", "KEYSTORE_UNSUPPORTED", pbkdf2(1, "hmac-sha1")],
-    ["scrypt outside of its RFC", "KEYSTORE_UNSUPPORTED", scrypt({ n: 2 ** 18, r: 1 })],
     ["an n × r beyond the bound", "KEYSTORE_TOO_EXPENSIVE", scrypt({ n: 2 ** 20 })],
     ["a vast r", "KEYSTORE_TOO_EXPENSIVE", scrypt({ r: 2 ** 40 })],
     ["a vast p", "KEYSTORE_TOO_EXPENSIVE", scrypt({ p: 2 ** 40 })],

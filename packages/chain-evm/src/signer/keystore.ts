@@ -41,8 +41,6 @@ const scrypt = sealed.extend({
   kdf: z.literal("scrypt"),
   kdfparams: derivation
     .extend({ n: count.refine((n) => n > 1 && Number.isInteger(Math.log2(n))), r: count, p: count })
-    // RFC 7914 asks for this.
-    .refine(({ n, r }) => Math.log2(n) < 16 * r, UNSUPPORTED)
     .refine(({ n, r, p }) => n * r <= SCRYPT_NR_MAX && n * r * p <= SCRYPT_NRP_MAX, TOO_EXPENSIVE),
 });
 const pbkdf2 = sealed.extend({
@@ -96,7 +94,9 @@ export function readKeystore(file: string, passwordFile: string): Hex {
   // A byte order mark is part of the password if a tool made the keystore from this very file, and
   // is not if an editor added it later. Only the keystore can tell.
   const readings = [saved.text, saved.bytes.toString("utf8")];
-  const passwords = [...new Set(readings.map((reading) => reading.replace(/\r?\n$/, "")))];
+  const typed = readings.map((reading) => reading.replace(/\r?\n$/, ""));
+  // ethers normalises a password before it uses it. geth and foundry do not.
+  const passwords = [...new Set([...typed, ...typed.map((one) => one.normalize("NFKC"))])];
   for (;;) {
     try {
       return decryptKeystore(text, passwords.shift() ?? "");

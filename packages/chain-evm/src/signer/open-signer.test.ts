@@ -2,7 +2,7 @@ import { TEST_KEYSTORE } from "@quorate/testkit";
 import * as Keystore from "ox/Keystore";
 import { bytesToHex } from "viem";
 import { expect, test } from "vitest";
-import { serve } from "../testing/scripted-rpc.ts";
+import { http, serve } from "../testing/scripted-rpc.ts";
 import { createLocalSigner, KeyError } from "./local-signer.ts";
 import { openSigner, type SignerSource } from "./open-signer.ts";
 import * as world from "../testing/test-world.ts";
@@ -44,6 +44,25 @@ test("a keystore opens whose password includes its file's byte order mark", asyn
     dependencies,
   );
   expect(signer.address).toBe(ADDRESS);
+});
+
+test.each([
+  ["r = 1 and a large n, as eth-account wrote", "plain", "plain", 2 ** 16],
+  ["a password that ethers has normalised", "room n\u00ba 4", "room no 4", 2],
+  ["a password that geth has not normalised", "room n\u00ba 4", "room n\u00ba 4", 2],
+])("a keystore opens with %s", async (_what, typed, password, n) => {
+  const keystore = Keystore.encrypt(KEY, ...Keystore.scrypt({ password, n, r: 1, p: 1 }));
+  const { signer } = await openSigner(await local(JSON.stringify(keystore), typed), dependencies);
+  expect(signer.address).toBe(ADDRESS);
+});
+
+test("a signer that refuses its host's name is quoted, and no key is blamed", async () => {
+  const { url } = await serve({ "*": http(403, '{"message":"Host not authorized."}') });
+  const { probe } = await openSigner(await remote(url), dependencies);
+  await expect(probe()).rejects.toMatchObject({
+    code: "REFUSED",
+    message: expect.stringMatching(/\d: HTTP 403: host not authorized\. .*--http-host-allowlist$/),
+  });
 });
 
 test("a key in another process is asked with the authorization of its file, and checked at start", async () => {

@@ -4,6 +4,7 @@ import { readKeyFile, readSecretFile } from "./key-file.ts";
 import { readKeystore } from "./keystore.ts";
 import { createLocalSigner } from "./local-signer.ts";
 import { createRemoteSigner, type RemoteSignerOptions } from "./remote-signer.ts";
+import { readTlsFiles } from "./tls-files.ts";
 
 /** Where an EVM key is. Paths are as they are opened. */
 export type SignerSource =
@@ -15,6 +16,9 @@ export type SignerSource =
       readonly address: EvmAddress;
       readonly timeoutMs: number;
       readonly authorizationFile?: string | undefined;
+      readonly caFile?: string | undefined;
+      readonly certFile?: string | undefined;
+      readonly certKeyFile?: string | undefined;
     };
 
 export interface OpenedSigner {
@@ -73,7 +77,8 @@ export function readRemoteOptions(
   source: Extract<SignerSource, { kind: "remote" }>,
 ): RemoteSignerOptions {
   const { url, address, timeoutMs, authorizationFile: file } = source;
-  if (file === undefined) return { url, address, timeoutMs };
+  const options = { url, address, timeoutMs, tls: readTlsFiles(source) };
+  if (file === undefined) return options;
   const { text } = readSecretFile(file, "authorization file", AUTHORIZATION_BYTES_MAX);
-  return { url, address, timeoutMs, authorization: text.trim() };
+  return { ...options, authorization: text.trim() };
 }

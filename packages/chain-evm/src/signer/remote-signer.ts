@@ -16,16 +16,14 @@ import {
 } from "viem";
 import { DeadlineError } from "../rpc/deadline.ts";
 import { addressHex, parseHex } from "../rpc/hex.ts";
+import type { TlsFiles } from "../rpc/http-post.ts";
 import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
-import { isMethodMissing } from "../rpc/rpc-errors.ts";
+import { isHostRefused, isMethodMissing } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
 import { decodeSigned, isEip1559, KeyError, safeNonceOf, signedTermsOf } from "./local-signer.ts";
 
 export interface RemoteSignerOptions {
-  /**
-   * JSON-RPC over http(s): Web3Signer in eth1 mode, or what speaks like it. May hold user and password.
-   * A private CA is given by NODE_EXTRA_CA_CERTS. Client certificates need a proxy beside the submitter: fetch has no place for them.
-   */
+  /** JSON-RPC over http(s): Web3Signer in eth1 mode, or what speaks like it. May hold user and password. */
   readonly url: string;
   /** The account to sign for. What comes back is checked against it. */
   readonly address: EvmAddress;
@@ -33,6 +31,8 @@ export interface RemoteSignerOptions {
   readonly timeoutMs: number;
   /** The whole authorization header ("Bearer …"). In no log and no error. */
   readonly authorization?: string | undefined;
+  /** A private authority, and this process's own certificate. */
+  readonly tls?: TlsFiles | undefined;
 }
 
 /** A signer in another process. */
@@ -50,6 +50,7 @@ export interface RemoteSigner extends ChainSigner {
 
 // A batch of 200 is 26 kB of hexadecimal; some signers repeat the whole transaction beside it.
 const ANSWER_BYTES_MAX = 1_048_576;
+const DENIAL_CHARS_MAX = 200;
 // Half of secp256k1's order: a signature above it is no valid one of a transaction (EIP-2).
 const S_MAX = 0x7fffffffffffffffffffffffffffffff5d576e7357a4501ddfe92f46681b20a0n;
 
@@ -177,11 +178,19 @@ export function mismatch(label: string, why: string): SignerError {
 /** What a failed call means to who wanted a signature. Anything but an RpcFailure (an abort, a bug) stays as it is. */
 export function signerErrorOf(error: unknown, label: string): unknown {
   if (!(error instanceof RpcFailure)) return error;
-  const failed = (code: SignerError["code"]): SignerError =>
-    new SignerError(code, `signer ${label}: ${error.message}`, { cause: error });
+  const failed = (code: SignerError["code"], why = error.message): SignerError =>
+    new SignerError(code, `signer ${label}: ${why}`, { cause: error });
   if (error.kind === "malformed") return failed("MISMATCH");
   if (error.kind === "error") return failed("REFUSED");
   if (error.cause instanceof DeadlineError) return failed("TIMEOUT");
-  if (error.httpStatus === 401 || error.httpStatus === 403) return failed("REFUSED");
+  if (error.httpStatus === 401 || error.httpStatus === 403)
+    return failed("REFUSED", whyDenied(error));
   return failed("UNREACHABLE");
+}
+
+/** A signer's URL seldom holds a key, so its own words say more than the advice for a provider's. */
+function whyDenied({ httpStatus, words }: RpcFailure): string {
+  const said = words.split("\n", 1).join().slice(0, DENIAL_CHARS_MAX) || "access is denied";
+  const advice = isHostRefused(words) ? " Add this host's name to its --http-host-allowlist" : "";
+  return `HTTP ${httpStatus}: ${said}${advice}`;
 }

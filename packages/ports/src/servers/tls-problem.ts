@@ -42,6 +42,10 @@ const ADVICE = {
     AUTHORITY: "set postgres.caFile (QUORATE_POSTGRES_CA_FILE)",
     OWN: "see postgres.certFile and postgres.keyFile",
   },
+  signer: {
+    AUTHORITY: "set the signer's caFile",
+    OWN: "see the signer's certFile and certKeyFile",
+  },
   // Node reads the one, and the settings have no place for the other.
   rpc: {
     AUTHORITY: "name its file in the environment variable NODE_EXTRA_CA_CERTS",

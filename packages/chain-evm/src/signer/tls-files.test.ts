@@ -1,0 +1,56 @@
+import { once } from "node:events";
+import { chmodSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import { openAuthority } from "@quorate/devkit";
+import { afterAll, expect, test } from "vitest";
+import { ADDRESS, parts } from "../testing/test-world.ts";
+import { openSigner } from "./open-signer.ts";
+import { openTrusteeKey } from "./trustee-key.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "quorate-signer-"));
+const { caFile, issue } = await openAuthority(directory);
+const own = await issue("client", { hosts: [] });
+const signers = await issue("signer", { hosts: ["127.0.0.1"] });
+const [ca, cert, key] = [caFile, signers.certFile, signers.keyFile].map((one) => readFileSync(one));
+const methods: string[] = [];
+// As Web3Signer's TLS by default.
+const server = createServer({ ca, cert, key, requestCert: true }, async (request, response) => {
+  const { id, method } = await json(request);
+  methods.push(method);
+  response.end(JSON.stringify({ id, result: [ADDRESS] }));
+});
+await once(server.listen(0, "127.0.0.1"), "listening");
+afterAll(() => {
+  server.close().closeAllConnections();
+  rmSync(directory, { recursive: true });
+});
+
+const url = `https://127.0.0.1:${server.address().port}`;
+const exposed = (await issue("exposed", { hosts: [] })).keyFile;
+chmodSync(exposed, 0o644);
+const files = { caFile, certFile: own.certFile, certKeyFile: own.keyFile };
+const SOURCE = { kind: "remote", url, address: ADDRESS, timeoutMs: 30_000, ...files } as const;
+const probe = async (changes: object) =>
+  (await openSigner({ ...SOURCE, ...changes }, parts())).probe();
+
+test("a signer that demands a client certificate gets it, from a payer and from a trustee", async () => {
+  await probe({});
+  await expect(openTrusteeKey(SOURCE, parts()).check()).rejects.toThrow("is no signature");
+  expect(methods).toEqual(["eth_accounts", "eth_signTypedData"]);
+});
+
+test.each([
+  [{ certFile: undefined, certKeyFile: undefined }, "see the signer's certFile and certKeyFile"],
+  [{ caFile: undefined }, "set the signer's caFile"],
+  [{ certKeyFile: undefined }, "set both"],
+  [{ certKeyFile: signers.keyFile }, "is not the key of"],
+  [{ certFile: own.keyFile }, "client.key is damaged"],
+  [{ certKeyFile: exposed }, "can be read by others"],
+  [{ caFile: join(directory, "gone.pem") }, "gone.pem"],
+  [{ url: url.replace("https", "http") }, "must begin with https://"],
+])("wrong TLS settings (%#) are told what to do", async (changes, advice) => {
+  await expect(probe(changes)).rejects.toThrow(advice);
+});
