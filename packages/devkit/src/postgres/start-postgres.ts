@@ -108,8 +108,9 @@ function serverSettings(port: number): readonly string[] {
     "full_page_writes=on",
     "shared_buffers=32MB",
     "max_connections=200",
-    "timezone=UTC",
-    "log_timezone=UTC",
+    // Unlike UTC, it needs no file of tzdata, which Ubuntu's images lack.
+    "timezone=GMT",
+    "log_timezone=GMT",
     "lc_messages=C",
     "logging_collector=off",
     "log_destination=stderr",

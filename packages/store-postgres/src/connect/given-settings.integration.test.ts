@@ -79,3 +79,10 @@ test("works the same behind a pooler in session mode, which refuses settings in 
     message: expect.stringContaining("leave this parameter out of postgres.url"),
   });
 });
+
+test("the local server and our sessions use the one time zone that needs no tzdata", async () => {
+  const text =
+    "SELECT setting, reset_val FROM pg_settings WHERE name IN ('TimeZone', 'log_timezone')";
+  const gmt = { setting: "GMT", reset_val: "GMT" };
+  expect((await first.query(text)).rows).toEqual([gmt, gmt]);
+});

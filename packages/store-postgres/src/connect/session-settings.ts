@@ -22,7 +22,8 @@ export function settingsStatement(schema: string, limits: SessionLimits): string
     array_nulls: "on",
     DateStyle: "ISO, YMD",
     IntervalStyle: "postgres",
-    TimeZone: "UTC",
+    // Unlike UTC, it needs no file of tzdata on the server.
+    TimeZone: "GMT",
     bytea_output: "hex",
     extra_float_digits: "3",
     synchronous_commit: "on",
