@@ -47,7 +47,7 @@ describe("docker-compose.yml", () => {
   it("has an etcd without the known holes in its permission checks", () => {
     const image = file.services["etcd-1"]?.image ?? "";
     const [minor = 0, patch = 0] = /:v3\.(\d+)\.(\d+)\}$/.exec(image)?.slice(1).map(Number) ?? [];
-    expect(patch, image).toBeGreaterThanOrEqual({ 5: 33, 6: 14, 7: 1 }[minor] ?? 0);
+    expect(patch, image).toBeGreaterThanOrEqual({ 5: 36, 6: 14, 7: 1 }[minor] ?? 0);
     expect(minor, image).toBeGreaterThanOrEqual(5);
   });
 

@@ -21,8 +21,9 @@ async function doctor(file: string, set: readonly string[], clock = systemClock(
   const lines = (await diagnose({ file, set, env: {} }, clock)).map(lineOf);
   // The running process's own problems are named after alerts. They may lag the doctor's checks by seconds.
   const told = lines.filter((line) => /^\w+ [A-Z][a-z]/.test(line));
-  const at = (level: string) =>
-    lines.filter((line) => line.startsWith(level) && !told.includes(line));
+  // That one depends on the machine's etcd.
+  const own = lines.filter((line) => !told.includes(line) && !line.includes(" etcd version: "));
+  const at = (level: string) => own.filter((line) => line.startsWith(level));
   return { failed: at("fail"), warned: at("warn"), told, text: lines.join("\n") };
 }
 const ofNode = (...set: string[]) => doctor(node(1).configFile, set);
@@ -39,6 +40,7 @@ it("finds nothing wrong with a running node, nor with a running submitter", asyn
   // A node tells what its submitter said up to a second ago.
   await expect.poll(() => ofNode(), within(30_000)).toMatchObject(calm);
   const healthy = await ofNode();
+  expect(healthy.text).toMatch(/ etcd version: 127\.0\.0\.1:\d+ runs 3\.\d+\.\d+/);
   expect(healthy.text).toContain("ok problems: the process reports none");
   expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);
   const printed = await quorate("doctor", "--config", submitter.configFile, "--json");

@@ -13,6 +13,7 @@ import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { type DoctorCheck, notChecked, type Probe, probe, unasked, verdicts } from "./check.ts";
 import { checkClock, readClock } from "./clock.ts";
 import { apiFrom } from "./network.ts";
+import { checkEtcdVersions } from "./versions/known-faults.ts";
 
 type EtcdSettings = Pick<NodeSettings, "etcd" | "clusterId">;
 
@@ -34,7 +35,8 @@ export async function lookAtEtcd(
   self: PeerId | null,
 ) {
   let uninitialised = false;
-  const [members, config] = await Promise.all([
+  const [etcdVersions, members, config] = await Promise.all([
+    checkEtcdVersions(settings.etcd),
     askMembers(settings, clock),
     probe(async (signal) => {
       try {
@@ -55,7 +57,7 @@ export async function lookAtEtcd(
   const clocks = await readClocks(others, clock);
   const readings = [...members.map(({ reading }) => reading), ...clocks];
   return {
-    etcd: checkEtcdMembers(members),
+    etcd: [checkEtcdMembers(members), ...etcdVersions],
     cluster: isUp
       ? await checkCluster(settings, config, uninitialised)
       : notChecked("cluster", "etcd can't be asked"),

@@ -22,6 +22,7 @@ import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from 
 import { lookAtLog, readStoredLog } from "./log-look.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
 import { checkPayerKey, checkTrusteeKey } from "./trustee-key.ts";
+import { checkSqliteVersion } from "./versions/known-faults.ts";
 
 /** Looks at every part that a node needs. @param tally null in the trustees' order */
 export async function lookAtNode(
@@ -50,12 +51,13 @@ export async function lookAtNode(
   if (tally === null || look === null)
     return [
       ...local,
+      ...checkSqliteVersion(),
       ...(await checkLog(settings, peerId, clock)),
       ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
     ];
   return [
     ...local,
-    look.etcd,
+    ...look.etcd,
     look.cluster,
     ...(await checkChain(settings, look.config, clock)),
     await checkMembership(settings.nodeId, peerId, look.config, (signal) =>

@@ -80,7 +80,7 @@ export async function lookAtSubmitter(
       await checkCharters(settings.chartersFile),
       checkTokens(api.tokensFile),
       ports,
-      look.etcd,
+      ...look.etcd,
       look.cluster,
       await checkContract(settings, look.config, chain),
       ...checks,

@@ -1,0 +1,46 @@
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { openAuthority } from "@quorate/devkit";
+import { expect, onTestFinished, test } from "vitest";
+import { checkEtcdVersions, checkSqliteVersion, hasPermissionHoles } from "./known-faults.ts";
+
+test("each line of etcd has holes until its own mended release", () => {
+  const faulty = ["3.4.45", "3.5.4", "3.5.33", "3.5.35", "3.6.9", "3.7.0"];
+  const mended = ["3.5.36", "3.5.100", "3.6.14", "3.7.1", "3.10.0", "4.0.0"];
+  expect([...faulty, ...mended].filter(hasPermissionHoles)).toEqual(faulty);
+});
+
+test("doctor names the members with holes, also where they demand a certificate", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-versions-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const { caFile, issue } = await openAuthority(directory);
+  const own = await issue("own", { hosts: ["127.0.0.1"] });
+  const [ca, cert, key] = [caFile, own.certFile, own.keyFile].map((file) => readFileSync(file));
+  const member = async (etcdserver: string): Promise<string> => {
+    const server = createServer({ ca, cert, key, requestCert: true }, (_request, response) =>
+      response.end(JSON.stringify({ etcdserver })),
+    );
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    return `127.0.0.1:${server.address().port}`;
+  };
+  const [old, mended, other] = await Promise.all(["3.5.33", "3.5.36", "?"].map(member));
+  const ask = (...hosts: string[]) =>
+    checkEtcdVersions({ caFile, ...own, hosts: hosts.map((host) => `https://${host}`) });
+  expect(await ask(mended, other)).toMatchObject([
+    { level: "ok", detail: `${mended} runs 3.5.36` },
+  ]);
+  expect(await ask(mended, old)).toMatchObject([
+    { level: "warn", detail: `${old} runs 3.5.33, in which a trustee can get past its role` },
+  ]);
+});
+
+test("doctor warns of an SQLite that can lose commits, and the pinned Node has none", () => {
+  for (const version of ["3.50.4", "3.51.2"])
+    expect(checkSqliteVersion(version)).toMatchObject([{ level: "warn" }]);
+  for (const version of ["3.51.3", "3.51.10", undefined])
+    expect(checkSqliteVersion(version)).toEqual([]);
+});

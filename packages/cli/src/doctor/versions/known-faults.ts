@@ -1,0 +1,63 @@
+import { get as getHttp, type IncomingMessage } from "node:http";
+import { get as getHttps } from "node:https";
+import { json } from "node:stream/consumers";
+import { hostOf } from "@quorate/core";
+import { type NodeSettings, securityOf } from "@quorate/settings";
+import { check, type DoctorCheck, probe } from "../check.ts";
+
+/** The first release of each line whose permission checks have no known hole. 3.4 has none. */
+const ETCD_MENDED = ["3.5.36", "3.6.14", "3.7.1"] as const;
+const SQLITE_MENDED = "3.51.3";
+const TIMEOUT_MS = 3_000;
+
+const isBefore = (version: string, other: string): boolean =>
+  version.localeCompare(other, "en", { numeric: true }) < 0;
+
+export function hasPermissionHoles(version: string): boolean {
+  const line = `${version.split(".", 2).join(".")}.`;
+  return isBefore(version, ETCD_MENDED.find((one) => one.startsWith(line)) ?? ETCD_MENDED[0]);
+}
+
+/** Warns by the version, because one hole opens only while etcd is full, where no probe can try it. */
+export async function checkEtcdVersions(etcd: NodeSettings["etcd"]): Promise<DoctorCheck[]> {
+  const told = await Promise.all(
+    etcd.hosts.map(async (url) => {
+      const version = await probe((signal) => askVersion(url, etcd, signal), TIMEOUT_MS);
+      // The check `etcd` names a member that does not answer.
+      return version.ok ? [{ host: hostOf(url), version: version.value }] : [];
+    }),
+  );
+  const members = told.flat();
+  if (members.length === 0) return [];
+  const faulty = members.filter(({ version }) => hasPermissionHoles(version));
+  const list = (some: typeof members): string =>
+    some.map(({ host, version }) => `${host} runs ${version}`).join(", ");
+  if (faulty.length === 0) return [check("etcd version", "ok", list(members))];
+  const detail = `${list(faulty)}, in which a trustee can get past its role`;
+  const advice = `take ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
+  return [check("etcd version", "warn", detail, advice)];
+}
+
+/** Not by fetch, which can't show this process's certificate. */
+async function askVersion(url: string, etcd: NodeSettings["etcd"], signal: AbortSignal) {
+  const { rootCertificate, certificateChain, privateKey } = securityOf(etcd);
+  const [ca, cert, key] = [rootCertificate, certificateChain, privateKey].map(
+    (pem) => pem && Buffer.from(pem),
+  );
+  const target = new URL("/version", url);
+  const get = target.protocol === "https:" ? getHttps : getHttp;
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    get(target, { ca, cert, key, signal, agent: false }, resolve).on("error", reject);
+  });
+  const [version] = /^\d+\.\d+\.\d+/.exec(String(Object(await json(response)).etcdserver)) ?? [];
+  if (version === undefined) throw new Error("it names no version");
+  return version;
+}
+
+/** For the trustees' order, where commands write to a running node's `log.db`. */
+export function checkSqliteVersion(version = process.versions["sqlite"] ?? ""): DoctorCheck[] {
+  if (!isBefore(version, SQLITE_MENDED)) return [];
+  const detail = `this Node has SQLite ${version}, which can lose a commit when two processes write at once`;
+  const advice = `run node and commands on the newest Node 24, with SQLite ${SQLITE_MENDED} or later`;
+  return [check("sqlite version", "warn", detail, advice)];
+}
