@@ -11,9 +11,10 @@ import { openSigner } from "./open-signer.ts";
 import { openTrusteeKey } from "./trustee-key.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "quorate-signer-"));
-const { caFile, issue } = await openAuthority(directory);
-const own = await issue("client", { hosts: [] });
-const signers = await issue("signer", { hosts: ["127.0.0.1"] });
+const authority = await openAuthority(directory);
+const { caFile } = authority;
+const own = await authority.issue("client", { hosts: [] });
+const signers = await authority.issue("signer", { hosts: ["127.0.0.1"] });
 const [ca, cert, key] = [caFile, signers.certFile, signers.keyFile].map((one) => readFileSync(one));
 const methods: string[] = [];
 // As Web3Signer's TLS by default.
@@ -29,7 +30,7 @@ afterAll(() => {
 });
 
 const url = `https://127.0.0.1:${server.address().port}`;
-const exposed = (await issue("exposed", { hosts: [] })).keyFile;
+const exposed = (await authority.issue("exposed", { hosts: [] })).keyFile;
 chmodSync(exposed, 0o644);
 const files = { caFile, certFile: own.certFile, certKeyFile: own.keyFile };
 const SOURCE = { kind: "remote", url, address: ADDRESS, timeoutMs: 30_000, ...files } as const;

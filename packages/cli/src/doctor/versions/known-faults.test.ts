@@ -16,8 +16,9 @@ test("each line of etcd has holes until its own mended release", () => {
 test("doctor names the members with holes, also where they demand a certificate", async () => {
   const directory = mkdtempSync(join(tmpdir(), "quorate-versions-"));
   onTestFinished(() => rmSync(directory, { recursive: true }));
-  const { caFile, issue } = await openAuthority(directory);
-  const own = await issue("own", { hosts: ["127.0.0.1"] });
+  const authority = await openAuthority(directory);
+  const { caFile } = authority;
+  const own = await authority.issue("own", { hosts: ["127.0.0.1"] });
   const [ca, cert, key] = [caFile, own.certFile, own.keyFile].map((file) => readFileSync(file));
   const member = async (etcdserver: string): Promise<string> => {
     const server = createServer({ ca, cert, key, requestCert: true }, (_request, response) =>
