@@ -156,6 +156,8 @@ export const REPLICATED_IMPORTS: Readonly<Record<string, readonly string[] | "an
     "StandaloneViolation",
     "VoteSigner",
   ],
+  // Tracing listens to the rules, and returns nothing to them.
+  "@quorate/ports/internal": ["BlockTrace"],
   "lru-cache": "any",
   "node:crypto": ["createHash"],
 };

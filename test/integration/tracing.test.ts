@@ -1,20 +1,9 @@
-import { createHash } from "node:crypto";
 import { SPAN_NAMES } from "@quorate/ports";
-import { traceShareOf } from "@quorate/telemetry";
-import { txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { metricOf } from "../scenarios/lib/cluster/metrics.ts";
 import { type ReceivedSpan, startOtlpReceiver } from "./otlp-receiver.ts";
+import { idsOf, isWhole, PARENTS, parentOf, RATIO, traceIn } from "./traces.ts";
 import { soon, started, startWorld } from "./world.ts";
-
-const RATIO = 0.5;
-/** The first ids that the ratio takes, or leaves out. */
-function idsOf(prefix: string, count: number, traced: boolean): readonly string[] {
-  const ids: string[] = [];
-  for (let i = 1; ids.length < count; i++)
-    if (traceShareOf(txIdOf(`${prefix}-${i}`)) < RATIO === traced) ids.push(`${prefix}-${i}`);
-  return ids;
-}
 
 // Owners go by the names of transactions and nodes: they are the same in every run, and not all one node.
 const TRACED = idsOf("traced", 4, true);
@@ -40,32 +29,7 @@ const decide = (txId: string) => settle(txId, "7", "in turn");
 const spansWith = (txId: string): readonly ReceivedSpan[] =>
   receiver.spans.filter((span) => span.attributes["quorate.tx_id"] === txId);
 
-/** A transaction's trace, found as an operator finds it. */
-function traceOf(txId: string): readonly ReceivedSpan[] {
-  const traceId = createHash("sha256").update(`traced/${txId}`).digest("hex").slice(0, 32);
-  return receiver.spans.filter((span) => span.traceId === traceId);
-}
-
-function parentOf(trace: readonly ReceivedSpan[], span: ReceivedSpan): ReceivedSpan | undefined {
-  return trace.find(({ spanId }) => spanId === span.parentSpanId);
-}
-
-const isWhole = (trace: readonly ReceivedSpan[]): boolean =>
-  SPAN_NAMES.every((name) => trace.some((span) => span.name === name)) &&
-  trace.some((span) => span.attributes["quorate.step"] === "confirmed");
-
-const PARENTS: Readonly<Record<string, readonly string[]>> = {
-  "vote.receive": ["", "vote.receive"],
-  "vote.validate": ["vote.receive"],
-  "vote.store": ["vote.validate"],
-  "vote.count": ["vote.store"],
-  "threshold.check": ["vote.store"],
-  "byzantine.check": ["vote.store"],
-  "vote.aggregate": ["vote.store"],
-  "submission.lock": ["threshold.check"],
-  "submission.submit": ["submission.lock"],
-  "submission.persist": ["submission.lock"],
-};
+const traceOf = (txId: string) => traceIn(receiver.spans, txId);
 
 test("a transaction's trace has the ten spans, from the nodes that were asked over the one that wrote to the submitter", async () => {
   await Promise.all(TRACED.map(decide));

@@ -7,10 +7,13 @@ import type {
   OrderingHost,
   OutcomeJournal,
   RecorderHooks,
+  Tracer,
   TrusteeSigner,
   VoteJournal,
 } from "@quorate/ports";
 import type { OrderedTally } from "@quorate/ports/internal";
+import { BlockSpans } from "./block-spans.ts";
+import { SubmissionSpans } from "./delivery/submission-spans.ts";
 import type { TrustedCharters } from "./shared/contract/trusted-charters.ts";
 import { type ConfirmationOptions, Confirmations } from "./trustee/outcomes/confirmations.ts";
 import { Cosigner } from "./trustee/outcomes/cosigner.ts";
@@ -44,6 +47,7 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
     readonly store: OrderedTally;
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
+    readonly tracer?: Tracer | undefined;
     readonly charters: TrustedCharters;
     readonly trusteeSigner: TrusteeSigner;
     readonly outcomes: OutcomeJournal;
@@ -76,6 +80,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
   const { ordering, inbox, delivery, retired, isOwnTally } = wired;
   const { absences, receipts } = deps;
   const observers: ((observation: NodeObservation) => void)[] = [];
+  const traced = delivery && logSpansOf(deps);
 
   // A result's way.
   const cosigner = new Cosigner(options.chain, {
@@ -102,6 +107,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
     isBehind: (peer) => delivery.log.isBehind(peer),
     watchResult: (txId) => void confirmations.look(txId, WITHOUT_WAITING),
     onHead: () => confirmations.onHead(),
+    spans: traced?.submissions,
   });
   delivery?.log.onDecided(() => courier?.wake());
   inbox.listen?.(cosigner);
@@ -119,6 +125,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
     metrics: deps.metrics,
     onConflict: (first, second): void => accusations.conflict(first, second),
     onRefused,
+    blockTracing: traced?.blocks,
   };
   const pipeline = ordering.wire(host, hooks);
   const accusations = new Accusations({
@@ -166,10 +173,12 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
 
   function onOwnVote(vote: VerifiedVote): Promise<CastOutcome> {
     if (!lone.take(vote)) return Promise.resolve({ kind: "QUOTA" });
+    traced?.blocks.noteVote(vote);
     return pipeline.record(vote);
   }
 
   function onPeerVote(vote: VerifiedVote): boolean {
+    traced?.blocks.noteVote(vote);
     accusations.taken(vote);
     return lone.offer(vote);
   }
@@ -178,6 +187,13 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
     receipts.refuse(refusalByRules(vote, code));
     if (code !== "EQUIVOCATION") accusations.refused(vote);
   }
+}
+
+/** What the trustees' order traces beyond a vote's reception. Undefined while tracing is off. */
+function logSpansOf({ tracer, spans: votes, clock }: Dependencies) {
+  if (tracer === undefined || votes === undefined) return undefined;
+  const submissions = new SubmissionSpans({ tracer, clock });
+  return { submissions, blocks: new BlockSpans({ tracer, votes, submissions }) };
 }
 
 function chartersOf({ charters, config }: Dependencies): NodeCharters {

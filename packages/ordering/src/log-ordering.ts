@@ -209,7 +209,7 @@ export class LogOrdering implements Ordering {
       handover,
       stranded,
     };
-    const application = new LogApplication(parts, this.#deps);
+    const application = new LogApplication(parts, { ...this.#deps, ...hooks });
     const events = new EventLoop(parts, application, this.#deps.clock);
     this.#parts.wired = { ...parts, application, events };
     node.observe((seen) => {

@@ -4,6 +4,7 @@ export type {
   FullOutcomeJournal,
   FullRetentionStore,
 } from "./full-ports.ts";
+export type { BlockTrace, BlockTracing } from "./ordering/block-tracing.ts";
 export type { BatchInbox, BatchListener, LogPorts, OrderedTally } from "./ordering/log-ports.ts";
 export type {
   ReviewFile,

@@ -30,6 +30,7 @@ import { submitterMetrics } from "../shared/monitoring/metrics.ts";
 import { recoverOnce } from "../shared/util/verify-once.ts";
 import { DueResults } from "./due-results.ts";
 import { RequestedBatches } from "./requested-batches.ts";
+import { withSenderSpans } from "./submission-spans.ts";
 
 export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
   readonly clusterId: ClusterId;
@@ -42,7 +43,7 @@ export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
 }
 
 /** What the log and the node give their courier. */
-export interface CourierPorts extends SubmitterUses<"charters"> {
+export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   readonly outcomes: OpenOutcomes;
   readonly requests: SignatureRequests;
   readonly isPresent: (peerId: PeerId) => boolean;
@@ -150,8 +151,8 @@ export class NodeCourier implements Courier {
   }
 
   async #deliver(options: Options): Promise<void> {
-    const { chain, signer, openStore, problems } = this.#deps;
-    const submissions = openStore();
+    const { chain, signer, openStore, problems, spans } = this.#deps;
+    const submissions = spans ? withSenderSpans(openStore(), spans) : openStore();
     problems.noteTask("delivering", null);
     try {
       const payer = { chainId: chain.chainId, address: signer.address };

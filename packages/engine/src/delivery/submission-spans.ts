@@ -2,6 +2,7 @@ import type { TxId } from "@quorate/core";
 import type {
   Attempt,
   Clock,
+  SenderStore,
   Slot,
   SpanAttributes,
   SpanName,
@@ -11,7 +12,7 @@ import type {
 } from "@quorate/ports";
 import { overriding } from "../shared/util/port-overrides.ts";
 
-/** How the claim in etcd, which is this system's lock, came out. */
+/** How the claim, which is this system's lock, came out. */
 export type LockOutcome = "claimed" | "conflict" | "unbacked" | "dissent" | "unknown";
 
 /** Which of a submission's writes it was. */
@@ -65,7 +66,7 @@ export class SubmissionSpans {
     });
   }
 
-  /** Something about submissions was written to PostgreSQL, or was not. */
+  /** Something about submissions was written to their store, or was not. */
   persisted(
     step: PersistStep,
     txIds: readonly TxId[],
@@ -95,26 +96,21 @@ export class SubmissionSpans {
   }
 }
 
-/** The same store, whose writes on the way from the queue to finality are `submission.persist` spans. */
+/** The same store, whose writes on the way from the queue to the confirmation are `submission.persist` spans. */
 export function withSpans(store: SubmissionStore, spans: SubmissionSpans): SubmissionStore {
-  async function timed<T>(
-    step: PersistStep,
-    call: () => Promise<T>,
-    asked: readonly TxId[],
-    look: (result: T) => Persisted = () => ({ txIds: asked }),
-  ): Promise<T> {
-    const startMs = spans.now();
-    try {
-      const result = await call();
-      const { txIds, outcome = "written", more = {} } = look(result);
-      spans.persisted(step, txIds, startMs, outcome, more);
-      return result;
-    } catch (error) {
-      spans.persisted(step, asked, startMs, "failed");
-      throw error;
-    }
-  }
-  return overriding(store, {
+  return overriding(withSenderSpans(store, spans), {
+    markConfirmed: (txIds, options) =>
+      timerOf(spans)("confirmed", () => store.markConfirmed(txIds, options), txIds),
+  });
+}
+
+/** The same up to finality, for a node's own store. */
+export function withSenderSpans<Store extends SenderStore>(
+  store: Store,
+  spans: SubmissionSpans,
+): Store {
+  const timed = timerOf(spans);
+  const methods: Partial<SenderStore> = {
     enqueue: (rows, sender, options) =>
       timed("queue", () => store.enqueue(rows, sender, options), idsOf(rows)),
     assign: (lease, request, options) =>
@@ -132,9 +128,28 @@ export function withSpans(store: SubmissionStore, spans: SubmissionSpans): Submi
           more: { "quorate.nonce": nonce.toString() },
         }),
       ),
-    markConfirmed: (txIds, options) =>
-      timed("confirmed", () => store.markConfirmed(txIds, options), txIds),
-  });
+  };
+  return overriding(store, methods as Partial<Store>);
+}
+
+function timerOf(spans: SubmissionSpans) {
+  return async function timed<T>(
+    step: PersistStep,
+    call: () => Promise<T>,
+    asked: readonly TxId[],
+    look: (result: T) => Persisted = () => ({ txIds: asked }),
+  ): Promise<T> {
+    const startMs = spans.now();
+    try {
+      const result = await call();
+      const { txIds, outcome = "written", more = {} } = look(result);
+      spans.persisted(step, txIds, startMs, outcome, more);
+      return result;
+    } catch (error) {
+      spans.persisted(step, asked, startMs, "failed");
+      throw error;
+    }
+  };
 }
 
 interface Persisted {

@@ -1,8 +1,10 @@
 import type { Block, Event, Replica } from "@quorate/consensus";
 import { LogPace, type PeerId } from "@quorate/core";
 import type { Change, Clock, Logger } from "@quorate/ports";
+import type { BlockTrace, BlockTracing } from "@quorate/ports/internal";
 import type { Segment } from "../handover/segments.ts";
 import { applyBlock } from "../replicated/apply-block.ts";
+import type { Executed } from "../replicated/block-execution.ts";
 import { commitState } from "./commit-state.ts";
 import type { Application } from "./driver.ts";
 import { EmptyBlocks } from "./empty-blocks.ts";
@@ -12,10 +14,14 @@ export interface LogApplicationDependencies {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly blockTracing?: BlockTracing | undefined;
 }
 
 /** The state is committed this long after a block, in ms. A restart executes the blocks since then again. */
 const COMMIT_MS = 1_000;
+
+const isClaim = ({ writes, before }: Executed["commits"][number]): boolean =>
+  writes.status === "SUBMITTED" && before !== "SUBMITTED";
 
 /** Answers what consensus asks, and tells the other parts what each final block has done. */
 export class LogApplication implements Application {
@@ -24,6 +30,8 @@ export class LogApplication implements Application {
   readonly #emptyBlocks: EmptyBlocks;
   readonly #logPace = new LogPace();
   #commitDueMs = Infinity;
+  /** When this node last proposed, by the monotonic clock. Kept only while it traces. */
+  #proposedAtMs: number | undefined;
 
   constructor(parts: LogParts, dependencies: LogApplicationDependencies) {
     this.#parts = parts;
@@ -64,6 +72,7 @@ export class LogApplication implements Application {
   }
 
   propose(): string {
+    if (this.#deps.blockTracing) this.#proposedAtMs = this.#deps.clock.monotonicMs();
     return this.#parts.mempool.payload();
   }
 
@@ -86,7 +95,13 @@ export class LogApplication implements Application {
   execute(block: Block): void {
     const { self, clock } = this.#deps;
     const { store, ledger, gate, mempool, poll } = this.#parts;
-    const executed = applyBlock(block, { state: store.state, tally: store.tally, ledger });
+    const trace = this.#traceOf(block);
+    const state = { state: store.state, tally: store.tally, ledger };
+    const executed = applyBlock(block, state, trace?.onVotes);
+    trace?.executed({
+      claimed: executed.commits.filter(isClaim).map(({ writes }) => writes.txId),
+      confirmed: executed.confirmed.map(({ txId }) => txId),
+    });
     const { changes, written } = executed;
     // A liar can sign any number of receipts.
     if (written.length === 0 && changes.every(({ kind }) => kind === "receipts"))
@@ -97,6 +112,11 @@ export class LogApplication implements Application {
     gate.onExecuted();
     this.#commitDueMs = Math.min(this.#commitDueMs, clock.monotonicMs() + COMMIT_MS);
     if (ledger.isFull) this.commit();
+  }
+
+  #traceOf({ proposer, height }: Block): BlockTrace | undefined {
+    if (proposer !== this.#deps.self || this.#proposedAtMs === undefined) return undefined;
+    return this.#deps.blockTracing?.begin(height, this.#proposedAtMs);
   }
 
   afterBlock(): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Block } from "@quorate/consensus";
-import type { Executed } from "./block-execution.ts";
+import type { Executed, OnVotes } from "./block-execution.ts";
 import type { ReplicatedLedger } from "./ledger.ts";
 import { nextStateHash, stateHashIn } from "./state-hash.ts";
 import type { StateTables } from "./state-tables.ts";
@@ -32,14 +32,18 @@ const STATEMENT_CHARS = 250;
  * Executes the next final block on the tally and the ledger. The caller commits the state.
  * @throws DivergedError before it changes anything
  */
-export function applyBlock(block: Block, { state, tally, ledger }: ReplicatedState): Executed {
+export function applyBlock(
+  block: Block,
+  { state, tally, ledger }: ReplicatedState,
+  onVotes?: OnVotes,
+): Executed {
   if (tally.charter.rules.version >= 2) {
     const agreed = stateHashIn(block);
     const { height, stateHash } = tally.head;
     if (agreed !== stateHash) throw new DivergedError(height, stateHash, agreed);
   }
   state.db.begin();
-  const executed = tally.execute(block);
+  const executed = tally.execute(block, onVotes);
   const entries = ledger.apply(executed);
   // This block may have adopted version 2.
   const { head, charter } = tally;

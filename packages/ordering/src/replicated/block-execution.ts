@@ -22,6 +22,7 @@ import {
   type Verify,
 } from "@quorate/core";
 import type { Anchor, BanEntry, Change, StandaloneViolation } from "@quorate/ports";
+import type { BlockTrace } from "@quorate/ports/internal";
 import type { Opened } from "./block-validity.ts";
 import { changesOf } from "./changes.ts";
 import { attestationsNeeded } from "./charter-change.ts";
@@ -32,6 +33,9 @@ import { violationIdOf, type Tx, type Violation } from "./state.ts";
 import { encodeRow } from "./state-codec.ts";
 import type { StateTables } from "./state-tables.ts";
 import { TALLY_MAX, type TallyState } from "./tally-state.ts";
+
+/** Gives the tracing a listener for an id's votes. Nothing that it does reaches the state. */
+export type OnVotes = BlockTrace["onVotes"];
 
 interface Commit {
   readonly writes: TxWrites;
@@ -93,7 +97,7 @@ export class BlockExecution {
   }
 
   /** Call it once, with the block whose payload was opened. */
-  execute(block: Block): Executed {
+  execute(block: Block, onVotes?: OnVotes): Executed {
     const { head } = this.#tally;
     const { height, proposer } = block;
     const opened = this.#opened;
@@ -112,8 +116,8 @@ export class BlockExecution {
       charter: charter?.charter.fingerprint ?? null,
       ...(anchor && { anchor }),
     });
-    for (const [txId, votes] of Map.groupBy(opened.votes, ({ vote }) => vote.txId))
-      this.#decide(txId, votes, false);
+    const byId = Map.groupBy(opened.votes, ({ vote }) => vote.txId);
+    for (const [txId, votes] of byId) this.#decide(txId, votes, false, onVotes?.(votes, byId.size));
     for (const offence of opened.offences) this.#convict(offence);
     this.#takeReports(opened, proposer);
     for (const txId of opened.expired ?? []) this.#expireClaim(txId, proposer);
@@ -158,14 +162,23 @@ export class BlockExecution {
     if (opener !== null) lone.set(opener, (lone.get(opener) ?? 0) + 1);
   }
 
-  #decide(txId: TxId, votes: readonly VerifiedVote[], deadlinePassed: boolean): void {
+  #decide(
+    txId: TxId,
+    votes: readonly VerifiedVote[],
+    deadlinePassed: boolean,
+    listener?: ReturnType<OnVotes>,
+  ): void {
     const set = this.#tally.setOf(this.#tx(txId).snapshot);
     const verify = this.#verify;
     let input = { votes, nowMs: this.#run.timeMs, deadlinePassed };
     for (;;) {
       const bans = new Map<PeerId, EvidenceGrade>();
       for (const [peerId, { grade }] of this.#tally.head.bans) bans.set(peerId, grade);
-      const decision = decide(this.#tx(txId).snapshot, input, { set, bans, verify });
+      const { snapshot } = this.#tx(txId);
+      // Only the first round has the votes.
+      const told = input.votes.length > 0 ? listener : undefined;
+      const decision = decide(snapshot, input, { set, bans, verify, onStep: told?.onStep });
+      told?.decided(decision, snapshot);
       if (decision.writes !== null) this.#apply(decision.writes);
       if (!decision.more) break;
       input = { ...input, votes: [] };

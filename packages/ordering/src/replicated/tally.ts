@@ -1,6 +1,6 @@
 import type { Block } from "@quorate/consensus";
 import { assert, type Charter, type ResultItem } from "@quorate/core";
-import { BlockExecution, type Executed } from "./block-execution.ts";
+import { BlockExecution, type Executed, type OnVotes } from "./block-execution.ts";
 import { fitsState, openBlock, type Opened } from "./block-validity.ts";
 import type { StateTables } from "./state-tables.ts";
 import { type TallyDependencies, TallyState } from "./tally-state.ts";
@@ -36,13 +36,13 @@ export class ReplicatedTally extends TallyState {
   }
 
   /** Executes the next final block. The caller commits the store. */
-  execute(block: Block): Executed {
+  execute(block: Block, onVotes?: OnVotes): Executed {
     const opened = this.#open(block);
     assert(block.height === this.head.height + 1, "blocks are executed in order");
     assert(opened !== null, "honest trustees have verified a final block");
     for (const { txId } of this.#confirmed) this.forget(txId);
     const execution = new BlockExecution(opened, this, this.#store, this.#deps.verify);
-    const executed = execution.execute(block);
+    const executed = execution.execute(block, onVotes);
     this.#confirmed = executed.confirmed;
     return executed;
   }

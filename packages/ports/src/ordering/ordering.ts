@@ -11,6 +11,7 @@ import type {
   VerifiedVote,
 } from "@quorate/core";
 import type { AbortOptions } from "../lifecycle.ts";
+import type { BlockTracing } from "./block-tracing.ts";
 import type { Counter, Gauge, Histogram } from "../telemetry/metrics.ts";
 import type {
   ChangeSet,
@@ -68,6 +69,8 @@ export interface RecorderHooks {
   /** The rules refuse a vote. Never called from within `offer` or `record`. */
   readonly onRefused: (vote: VerifiedVote, code: RefusedByRules) => void;
   readonly metrics: RecorderMetrics;
+  /** For an ordering that has blocks. Absent: nothing is traced. */
+  readonly blockTracing?: BlockTracing | undefined;
 }
 
 export interface RecorderMetrics {

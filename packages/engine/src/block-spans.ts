@@ -1,0 +1,60 @@
+import { LIMITS, type VerifiedVote } from "@quorate/core";
+import type { Tracer } from "@quorate/ports";
+import type { BlockTrace, BlockTracing } from "@quorate/ports/internal";
+import { LRUCache } from "lru-cache";
+import type { SubmissionSpans } from "./delivery/submission-spans.ts";
+import type { VoteSpans } from "./trustee/monitoring/vote-spans.ts";
+import type { VoteTurn } from "./trustee/monitoring/vote-turn.ts";
+
+export interface BlockSpansDependencies {
+  readonly tracer: Tracer;
+  readonly votes: VoteSpans;
+  readonly submissions: SubmissionSpans;
+}
+
+interface Waiting {
+  readonly vote: VerifiedVote;
+  readonly sinceMs: number;
+}
+
+const keyOf = ({ peerId, vote }: VerifiedVote): string => `${peerId} ${vote.value} ${vote.txId}`;
+
+/**
+ * Joins a vote's spans to its result's in the trustees' order, where a block does the work of etcd's
+ * commit and of the submitter's claim. Made only where tracing is on.
+ */
+export class BlockSpans implements BlockTracing {
+  readonly #deps: BlockSpansDependencies;
+  /** A block holds copies of the votes, and the spans belong to those that this node has validated. */
+  readonly #waiting = new LRUCache<string, Waiting>({ max: LIMITS.pendingVotesMax });
+
+  constructor(dependencies: BlockSpansDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** A validated vote begins to wait for a block. */
+  noteVote(vote: VerifiedVote): void {
+    const { tracer, votes } = this.#deps;
+    if (tracer.samples(vote.vote.txId) && !this.#waiting.has(keyOf(vote)))
+      this.#waiting.set(keyOf(vote), { vote, sinceMs: votes.now() });
+  }
+
+  begin(height: number, proposedAtMs: number): BlockTrace {
+    const { tracer, votes, submissions } = this.#deps;
+    const turns: VoteTurn[] = [];
+    return {
+      onVotes: (ordered, batch) => {
+        if (!ordered.some(({ vote }) => tracer.samples(vote.txId))) return null;
+        const own = ordered.map((vote) => this.#waiting.get(keyOf(vote)) ?? { vote, sinceMs: 0 });
+        const turn = votes.turn(own, proposedAtMs, batch);
+        if (turn !== null) turns.push(turn);
+        return turn;
+      },
+      executed: ({ claimed, confirmed }) => {
+        for (const turn of turns) turn.ended("committed", BigInt(height));
+        for (const txId of claimed) submissions.locked(txId, proposedAtMs, "claimed");
+        submissions.persisted("confirmed", confirmed, proposedAtMs, "written");
+      },
+    };
+  }
+}
