@@ -7,17 +7,19 @@ import { createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { stopAll, waitUntil } from "@quorate/devkit";
 import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { type AlertmanagerServer, startAlertmanager } from "./alertmanager-server.ts";
 import { checkLive } from "./live-check.ts";
 import { startPrometheus } from "./prometheus-server.ts";
 import { runTools } from "./promtool.ts";
 
-const HELP = `Usage: npm run check:observability -- [--short] [--json]
+const HELP = `Usage: npm run check:observability -- [--order etcd|trustees] [--short] [--json]
 
-Starts a cluster of four trustees with a ledger, and a real Prometheus that scrapes it, and votes for half
-a minute. Then it asks Prometheus for every panel and every alert, compares the served metrics with the
-catalogue, runs the tests of the alerts, and stops a node and the submitter to see which alerts notice.
-It takes about a minute.
+In each order it starts four trustees with a ledger, a real Prometheus that scrapes them, and a real
+Alertmanager. It votes, and has an id aborted: that alert must reach a webhook. Then it stops a node and
+any submitter, to see which alerts notice. With etcd it also asks for every panel, and compares the served
+metrics with the catalogue. Last, it runs the tests of the alerts. It takes about two minutes.
 
+  --order  only this order
   --short  vote for three seconds, and leave out the tests of the alerts, which need no cluster
   --json   print one JSON document
 
@@ -29,10 +31,16 @@ const ANCHOR_MS = 5_000;
 // Longer than the submitter and the collector wait between two looks.
 const SETTLE_MS = 6_000;
 /** What a person must be told when one of four nodes and the only submitter are gone. */
-const RING_WHEN_STOPPED = ["ProcessUnhealthy", "QuorumAtRisk", "SubmissionsStuck"];
+const RING_WHEN_STOPPED = {
+  etcd: ["ProcessUnhealthy", "QuorumAtRisk", "SubmissionsStuck"],
+  trustees: ["ProcessUnhealthy", "QuorumAtRisk"],
+};
 // A node's presence ends with its lease.
 const RINGING = { timeoutMs: 60_000, pollMs: 1_000 };
+const RECEIVERS: Readonly<Record<string, string>> = { critical: "page", warning: "watch" };
 const INTERRUPTED = 130;
+
+type Order = keyof typeof RING_WHEN_STOPPED;
 
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 const hostOf = (url: string): string => new URL(url).host;
@@ -40,15 +48,18 @@ const hostOf = (url: string): string => new URL(url).host;
 /** @returns one sentence per fault */
 async function check(
   directory: string,
+  order: Order,
   isShort: boolean,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
+  const hasEtcd = order === "etcd";
+  const alertmanager = await startAlertmanager(join(directory, "alertmanager"));
   const servers = await startLocalServers({
     directory: join(directory, "servers"),
-    etcdMembers: 1,
+    etcdMembers: hasEtcd ? 1 : 0,
     signal,
   });
-  say("etcd, PostgreSQL and Anvil are up");
+  say(`order ${order}: the servers are up`);
   const cluster = await startCluster({
     servers,
     directory: join(directory, "cluster"),
@@ -58,13 +69,19 @@ async function check(
     ledger: { anchorMs: ANCHOR_MS },
     signal,
   });
-  const prometheus = await startPrometheus(join(directory, "prometheus"), {
-    "quorate-node": cluster.nodes.map(({ url }) => hostOf(url)),
-    "quorate-submitter": [hostOf(cluster.submitter.url)],
-    etcd: servers.etcd.endpoints.map(hostOf),
-  });
+  const prometheus = await startPrometheus(
+    join(directory, "prometheus"),
+    {
+      "quorate-node": cluster.nodes.map(({ url }) => hostOf(url)),
+      "quorate-submitter": cluster.submitters.map(({ url }) => hostOf(url)),
+      etcd: hasEtcd ? servers.etcd.endpoints.map(hostOf) : [],
+    },
+    alertmanager.host,
+  );
   // An alert on a counter's increase needs a sample from before it.
-  const isScraped = async () => (await prometheus.count('up{job=~"quorate-.*"} == 1')) > TRUSTEES;
+  const isScraped = async () =>
+    (await prometheus.count('up{job=~"quorate-.*"} == 1')) ===
+      TRUSTEES + cluster.submitters.length && (await prometheus.hasAlertmanager());
   await waitUntil(isScraped, { ...RINGING, what: "the first scrape of each process", signal });
   say(`a cluster of ${TRUSTEES} is up, Prometheus scrapes it at ${prometheus.url}`);
   const voteAll = async (txId: string, valueOf: (trustee: number) => number, pauseMs: number) => {
@@ -78,31 +95,54 @@ async function check(
   for (let n = 0; n < transactions; n++) await voteAll(`watched-${n}`, () => n, LOAD.everyMs);
   say(`voted on ${transactions} transactions; now two disagree, and that must ring`);
   // Two against two: neither value can get three votes.
-  await voteAll("disputed", (trustee) => trustee % 2, SETTLE_MS);
-  const faults = await checkLive(prometheus, cluster);
+  await voteAll("disputed", (trustee) => trustee % 2, hasEtcd ? SETTLE_MS : 0);
+  const faults = hasEtcd ? await checkLive(prometheus, cluster) : [];
   const awaitAlert = (name: string, states: readonly string[]): Promise<unknown> =>
     waitUntil(
       async () =>
         (await prometheus.rules()).some((r) => r.name === name && states.includes(r.state)),
       { ...RINGING, what: `${name} to notice`, signal },
     ).catch((error: unknown) => faults.push(String(error)));
-  await awaitAlert("TransactionAborted", ["firing"]);
-  say("now a node and the only submitter are stopped, and that must ring, too");
+  faults.push(...(await checkArrival(alertmanager, signal)));
+  say("now a node and any submitter are stopped, and that must ring, too");
   await cluster.nodes.at(-1)?.stop({ signal });
-  await cluster.submitter.stop({ signal });
-  for (const name of RING_WHEN_STOPPED) await awaitAlert(name, ["pending", "firing"]);
+  for (const submitter of cluster.submitters) await submitter.stop({ signal });
+  for (const name of RING_WHEN_STOPPED[order]) await awaitAlert(name, ["pending", "firing"]);
   signal.throwIfAborted();
   await prometheus.stop();
+  await alertmanager.stop();
   await cluster.stop();
   await servers.stop();
-  for (const { command, ok, output } of isShort ? [] : await runTools())
-    if (ok === false) faults.push(`${command}: ${output}`);
-  return faults;
+  return faults.map((fault) => `order ${order}: ${fault}`);
+}
+
+/** The abort's alert must reach the receiver of its severity, and say which runbook to read. */
+async function checkArrival(
+  { received }: AlertmanagerServer,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const find = () => received.find(({ labels }) => labels["alertname"] === "TransactionAborted");
+  const waiting = { ...RINGING, what: "TransactionAborted at the webhook", signal };
+  try {
+    await waitUntil(() => find() !== undefined, waiting);
+  } catch (error) {
+    return [String(error)];
+  }
+  say(`the webhook has got: ${find()?.annotations["summary"]}`);
+  return received.flatMap(({ receiver, labels: { alertname, severity = "" }, annotations }) => {
+    if (receiver !== RECEIVERS[severity])
+      return `${alertname} (${severity}) has reached ${receiver}`;
+    const link = annotations["runbook_url"] ?? "";
+    return /^http.*\/runbooks#\w+$/.test(link)
+      ? []
+      : `${alertname} has no link to a runbook: ${link}`;
+  });
 }
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
+      order: { type: "string" },
       short: { type: "boolean" },
       json: { type: "boolean" },
       help: { type: "boolean", short: "h" },
@@ -112,12 +152,22 @@ async function main(): Promise<number> {
     process.stdout.write(HELP);
     return 0;
   }
+  const orders = (["etcd", "trustees"] as const).filter((one) => one === (values.order ?? one));
+  if (orders.length === 0) {
+    say("--order must be etcd or trustees");
+    return 2;
+  }
+  const isShort = values.short === true;
   const stopped = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const)
     process.once(name, () => stopped.abort(new Error(name)));
   const directory = await mkdtemp(join(tmpdir(), "quorate-observability-"));
   try {
-    const faults = await check(directory, values.short === true, stopped.signal);
+    const faults: string[] = [];
+    for (const order of orders)
+      faults.push(...(await check(join(directory, order), order, isShort, stopped.signal)));
+    for (const { command, ok, output } of isShort ? [] : await runTools())
+      if (ok === false) faults.push(`${command}: ${output}`);
     const ok = faults.length === 0;
     const text = ok ? "all is well" : faults.map((fault) => `FAULT  ${fault}`).join("\n");
     process.stdout.write(`${values.json === true ? JSON.stringify({ ok, faults }) : text}\n`);

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { cp, mkdir, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { freePort, spawnLogged, waitUntil } from "@quorate/devkit";
+import { freePort, type LoggedProcess, spawnLogged, waitUntil } from "@quorate/devkit";
 import { stringify } from "yaml";
 import { ROOT } from "./root.ts";
 
@@ -21,7 +21,7 @@ const START_TIMEOUT_MS = 30_000;
 const SCRAPE_INTERVAL = "2s";
 
 /** Finds a program of Prometheus on PATH or in the project's cache; null when there is none. */
-export function locateTool(name: "prometheus" | "promtool" | "amtool"): string | null {
+export function locateTool(name: string): string | null {
   const directories = [
     ...(process.env["PATH"] ?? "").split(delimiter),
     join(ROOT, ".cache/prometheus/usr/bin"),
@@ -30,14 +30,25 @@ export function locateTool(name: "prometheus" | "promtool" | "amtool"): string |
   return found === undefined ? null : join(found, name);
 }
 
+/** @throws Error with the server's last lines, when it ends instead */
+export function awaitReady(what: string, url: string, server: LoggedProcess): Promise<void> {
+  const isReady = async (): Promise<boolean> => {
+    if (server.exit() !== null) throw new Error(`${what} has ended: ${await server.logTail()}`);
+    return (await fetch(`${url}/-/ready`).catch(() => null))?.ok === true;
+  };
+  return waitUntil(isReady, { timeoutMs: START_TIMEOUT_MS, what });
+}
+
 /**
  * Starts a Prometheus with the alert rules of this checkout.
  * @param targets host and port, by job
+ * @param alertmanager its host and port
  * @throws Error when there is no Prometheus, or it does not start
  */
 export async function startPrometheus(
   directory: string,
   targets: Readonly<Record<string, readonly string[]>>,
+  alertmanager?: string,
 ) {
   const command = locateTool("prometheus");
   if (command === null) throw new Error("no prometheus on PATH or in .cache/prometheus");
@@ -46,6 +57,9 @@ export async function startPrometheus(
   const config = {
     global: { scrape_interval: SCRAPE_INTERVAL, evaluation_interval: SCRAPE_INTERVAL },
     rule_files: ["rules/*.yml"],
+    alerting: {
+      alertmanagers: alertmanager ? [{ static_configs: [{ targets: [alertmanager] }] }] : [],
+    },
     scrape_configs: Object.entries(targets).map(([job, hosts]) => ({
       job_name: job,
       static_configs: [{ targets: hosts }],
@@ -64,10 +78,7 @@ export async function startPrometheus(
     logFile: join(directory, "prometheus.log"),
   });
   const url = `http://127.0.0.1:${port}`;
-  await waitUntil(async () => (await fetch(`${url}/-/ready`).catch(() => null))?.ok === true, {
-    timeoutMs: START_TIMEOUT_MS,
-    what: "Prometheus",
-  });
+  await awaitReady("Prometheus", url, server);
   const ask = async <T>(path: string): Promise<T> => {
     const response = await fetch(`${url}/api/v1/${path}`);
     const { status, error, data } = (await response.json()) as Answer<T>;
@@ -81,6 +92,9 @@ export async function startPrometheus(
       (await ask<{ result: unknown[] }>(`query?query=${encodeURIComponent(expr)}`)).result.length,
     rules: async () =>
       (await ask<{ groups: { rules: RuleState[] }[] }>("rules")).groups.flatMap((g) => g.rules),
+    hasAlertmanager: async () =>
+      (await ask<{ activeAlertmanagers: unknown[] }>("alertmanagers")).activeAlertmanagers.length >
+      0,
     metricNames: () => ask<readonly string[]>("label/__name__/values"),
     stop: () => server.stop(),
   };
