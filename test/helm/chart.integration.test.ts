@@ -300,7 +300,7 @@ describe("four trustees from the chart", () => {
       );
     });
 
-    test("observer and submitter start, and write only to their volumes", async () => {
+    test("observer, submitter and relay start, and write only to their volumes", async () => {
       const { clusterId, charter, chain } = JSON.parse(read("trustee-1", "node.json"));
       const { chainId, contractAddress: address } = chain;
       const source = {
@@ -320,6 +320,14 @@ describe("four trustees from the chart", () => {
         observer: {
           "observer.json": JSON.stringify({ source, destination }),
           "vote.token": read("trustee-1", "vote.token"),
+        },
+        relay: {
+          "relay.json": JSON.stringify({
+            source,
+            destination: { ...destination, rpcUrls: [rpcUrl], function: "pay" },
+            payerKeyFile: "pay.key",
+          }),
+          "pay.key": read("trustee-4", "evm.key"),
         },
         submitter: {
           "submitter.json": JSON.stringify({
