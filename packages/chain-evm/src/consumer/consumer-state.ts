@@ -81,11 +81,11 @@ export async function readConsumerFacts(
   topic: Hex,
   block: Block,
 ): Promise<ConsumerFacts> {
-  const names = ["sourceChainId", "source", "sourceEvent", "firstSourceBlock"] as const;
-  const [chainId, source, event, first] = await Promise.all(
+  const names = ["sourceChainId", "source", "recorder", "sourceEvent", "firstSourceBlock"] as const;
+  const [chainId, source, recorder, event, first] = await Promise.all(
     names.map((name) => readView(read, route, name, block)),
   );
-  if (!chainId || !source)
+  if (!chainId || !source || !recorder)
     throw new ConsumerError(
       `chain ${route.destinationChainId} has no QuorateGuard or QuorateLogConsumer at ${route.consumer}: check the consumer's address`,
     );
@@ -161,7 +161,9 @@ export class ConsumerAt {
       isGuard ? readView(this.#read, route, "moves", this.#block) : null,
     ]);
     if (recorder === null || clusterId === null)
-      throw new ConsumerError(`the consumer ${route.consumer} names no recorder and cluster id`);
+      throw new Error(
+        `the consumer ${route.consumer} names no recorder and cluster id: the endpoint may be behind`,
+      );
     return { recorder, clusterId, isPaused: paused === "true", moves: Number(moves) };
   }
 }

@@ -105,6 +105,40 @@ test("a log comes again after a hold and after a reorg, and a provider's limit i
   expect(await bridge.balanceWei(recipient("b1"))).toBe(500n);
 });
 
+test("a paid log is closed by an endpoint that keeps only the newest state", async () => {
+  const bridge = await deployBridge({ ...sides, fundsWei: 100n });
+  const paid = await bridge.deposit(recipient("c1"), 1n);
+  const unpaid = await bridge.deposit(recipient("c2"), 1n);
+  for (const log of [paid, unpaid]) await record(bridge, log, 1);
+  await bridge.pay(paid, 1);
+  const pruning = {
+    request: async ({ method, params = [] }) =>
+      method === "eth_call" && Number(params[1]) < Number(await world.rpc("eth_blockNumber"))
+        ? Promise.reject(new Error("missing trie node"))
+        : world.rpc(method, ...params),
+  };
+  const next = follow(bridge, { destination: { rpc: pruning, finality: 2 }, repeatMs: 0 });
+  const [first, second] = (await bridge.deposits()).map(({ blockNumber }) => Number(blockNumber));
+  expect((await next()).resumeBlock).toBe(first);
+  await world.rpc("anvil_mine", 2);
+  await expect.poll(async () => (await next()).resumeBlock).toBe(second);
+});
+
+test("the empty answers of a node that lacks the block are retried", async () => {
+  const bridge = await deployBridge({ ...sides, fundsWei: 100n });
+  await record(bridge, await bridge.deposit(recipient("d1"), 1n), 1);
+  let isBehind = false;
+  const lagging = {
+    request: async ({ method, params = [] }) =>
+      isBehind && method === "eth_call" ? "0x" : world.rpc(method, ...params),
+  };
+  const onError = () => (isBehind = false);
+  const next = follow(bridge, { destination: { rpc: lagging, finality: 0 }, repeatMs: 0, onError });
+  const { key } = await next();
+  isBehind = true;
+  expect(await next()).toMatchObject({ key });
+});
+
 test("a wrong chain, consumer or event ends the iteration, also with onError", async () => {
   const { route } = await deployBridge({ ...sides, fundsWei: 1n });
   const first = (changes, options) =>

@@ -63,6 +63,8 @@ interface OpenLog {
   looks: number;
   /** How often it was yielded since it last became payable. */
   offers: number;
+  /** A block at which it was seen paid, once the final block's state could not be read. */
+  paidAt?: { readonly number: bigint; readonly hash: Hex };
 }
 
 const RANGE_BLOCKS_MAX = 10_000;
@@ -160,7 +162,7 @@ class Follower {
 
   /** @returns null unless the log is payable now */
   async look(key: Hex): Promise<PayableLog | null> {
-    const { destination, repeatMs = 60_000 } = this.#options;
+    const { repeatMs = 60_000 } = this.#options;
     const open = this.#open.get(key);
     if (open === undefined || this.#facts === undefined) return null;
     const { log, seenMs, looks, offers } = open;
@@ -169,11 +171,8 @@ class Follower {
     open.looks += 1;
     const consumer = new ConsumerAt(this.#read, this.#facts, "latest");
     const spending = await consumer.spendingOf(log);
-    if (spending.kind === "paid") {
-      const final = await finalBlockOf(this.#destination, destination);
-      const then = new ConsumerAt(this.#read, this.#facts, final);
-      if (final >= 0n && (await then.spendingOf(log)).kind === "paid") this.#open.delete(key);
-    }
+    if (spending.kind === "paid" && (await this.#isPaidForGood(open, this.#facts)))
+      this.#open.delete(key);
     const isReady = spending.kind === "open" || (spending.kind === "held" && spending.isMatured);
     if (!isReady || (await consumer.terms()).isPaused) {
       open.offers = 0;
@@ -185,6 +184,24 @@ class Follower {
     open.offers += 1;
     const [oldest = open] = this.#open.values();
     return { log, attempt, key, resumeBlock: Math.min(oldest.block, this.#nextBlock) };
+  }
+
+  async #isPaidForGood(open: OpenLog, facts: ConsumerFacts): Promise<boolean> {
+    const isPaidAt = async (block: bigint): Promise<boolean> =>
+      (await new ConsumerAt(this.#read, facts, block).spendingOf(open.log)).kind === "paid";
+    const final = await finalBlockOf(this.#destination, this.#options.destination);
+    if (final < 0n) return false;
+    const isPaid = await isPaidAt(final).catch(() => null);
+    if (isPaid !== null) return isPaid;
+    // On a fast chain only an archive node has that state. So wait until a block that shows it paid is final.
+    if (open.paidAt !== undefined) {
+      if (open.paidAt.number > final) return false;
+      const { hash } = await getBlock(this.#destination, { blockNumber: open.paidAt.number });
+      if (hash === open.paidAt.hash) return true;
+    }
+    const { number, hash } = await getBlock(this.#destination);
+    if (await isPaidAt(number)) open.paidAt = { number, hash };
+    return false;
   }
 
   readonly #read: ReadContract = async (call, block) => {
