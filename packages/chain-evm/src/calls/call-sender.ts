@@ -15,7 +15,7 @@ import * as reads from "../client/chain-reads.ts";
 import type { PoolDependencies } from "../client/endpoint-pool.ts";
 import { createMarketReader, feesFor } from "../client/fees.ts";
 import { chooseEstimate, gatherEstimates, transferGas } from "../client/gas.ts";
-import { min } from "../rpc/figures.ts";
+import { max, min } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { isRefusal } from "../rpc/json-rpc.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
@@ -71,7 +71,7 @@ interface Slot {
   readonly nonce: bigint;
   /** Null for a nonce that fills a gap. */
   readonly call: Call | null;
-  readonly gasLimit: bigint;
+  gasLimit: bigint;
   /** Newest first. Any of them may be the one that is mined. */
   attempts: readonly [Attempt, ...Attempt[]];
   outcome: SendOutcome | null;
@@ -202,10 +202,12 @@ export class CallSender {
   /**
    * Sends one call until it is in a block, or the contract refuses it. After a rejection, call it
    * again: it resumes the transaction that is under way. Don't mix it with `send`.
+   * @param onProblem is told of `problem` at each poll while there is one
    */
   async sendUntilMined(
     call: Call,
     options: AbortOptions,
+    onProblem?: (problem: string) => void,
   ): Promise<{ readonly kind: "mined"; readonly receipt: ChainReceipt } | Refusal> {
     const isOwn = (other: Call | null): boolean =>
       other?.to === call.to && other.data === call.data;
@@ -219,6 +221,8 @@ export class CallSender {
         if (simulation.kind === "refused") return simulation;
         if (simulation.kind === "passes") await this.send(call, simulation.gasLimit, options);
       }
+      const { problem } = this;
+      if (problem !== null) onProblem?.(problem);
       await this.#deps.clock.sleep(POLL_MS, options);
     }
   }
@@ -261,18 +265,15 @@ export class CallSender {
   }
 
   /** One receipt that can't be read must not hold up the other nonces. */
-  async #receiptOf(hash: Hex, options: AbortOptions): Promise<ChainReceipt | null> {
-    try {
-      return await readAgreed(
+  #receiptOf(hash: Hex, options: AbortOptions): Promise<ChainReceipt | null> {
+    return unlessFailed(
+      readAgreed(
         this.#chain.pool,
         "receipt",
         (call) => reads.canonicalReceipt(call, hash, null),
         options,
-      );
-    } catch (error) {
-      if (error instanceof ChainError) return null;
-      throw error;
-    }
+      ),
+    );
   }
 
   /** An earlier process or a reorg may have left a transaction on the next nonce, or none at all. */
@@ -341,9 +342,13 @@ export class CallSender {
       return false;
     }
     const wanted = kind === "BUMP" ? slot.call : null;
+    // Without an answer the call stays as it is: a stuck nonce holds up all later ones.
+    const simulation = wanted === null ? null : await unlessFailed(this.simulate(wanted, options));
     // An empty transfer is cheaper than a call that has become needless.
-    const isRefused = wanted !== null && (await this.simulate(wanted, options)).kind === "refused";
-    const call = isRefused ? null : wanted;
+    const call = simulation?.kind === "refused" ? null : wanted;
+    // A rollup charges for data in gas, at a price that moves.
+    if (simulation?.kind === "passes" && slot.outcome?.kind === "gas-too-low")
+      slot.gasLimit = max(slot.gasLimit, simulation.gasLimit);
     const gasLimit =
       call === null ? await transferGas(this.#chain.pool, this.#from, options) : slot.gasLimit;
     const attempt = await this.#sign(slot.nonce, call, gasLimit, fees, options);
@@ -412,4 +417,11 @@ export class CallSender {
   #isLate(sinceMs: number): boolean {
     return this.#deps.clock.monotonicMs() - sinceMs >= this.#options.bumpAfterMs;
   }
+}
+
+/** Null if the endpoints fail. */
+function unlessFailed<T>(read: Promise<T>): Promise<T | null> {
+  return read.catch((error: unknown) =>
+    error instanceof ChainError ? null : Promise.reject(error),
+  );
 }

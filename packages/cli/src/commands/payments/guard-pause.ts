@@ -1,20 +1,23 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { openKey } from "@quorate/chain-evm";
 import { CallSender, guardCalls } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
 import { toolDependencies } from "@quorate/localcluster";
-import type { ChainReceipt, ChainSigner } from "@quorate/ports";
+import { type ChainReceipt, type ChainSigner, isRetryable } from "@quorate/ports";
 import { weiOfGwei } from "@quorate/settings";
 import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../../command.ts";
 import { timeoutSeconds } from "../../duration-flags.ts";
 import { CliError, messageOf, usageError } from "../../failure.ts";
 import { httpUrl, parsedBy, wholeNumber } from "../../options.ts";
+import type { Output } from "../../terminal.ts";
 import { atOnce, printCalls } from "./owner-calls.ts";
 import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
 
 const FEE_CAP_GWEI = 2_000;
 /** A pause is urgent, so its offer rises about once a block. */
 const BUMP_AFTER_MS = 12_000;
+const RETRY_MS = 1_000;
 const SIGNER_TIMEOUT_MS = 10_000;
 
 const KEY = {
@@ -67,7 +70,7 @@ Exit code 0: the guard is paused, by this guardian or another.`,
     if (!(await out.confirm(question))) throw new CliError("nothing was sent");
     out.note(`Pausing as ${signer.address}…`);
     const feeCapGwei = given.feeCapGwei ?? watch?.feeCapGwei ?? FEE_CAP_GWEI;
-    const sent = await send(access, signer, feeCapGwei, given.timeout);
+    const sent = await send(access, { signer, feeCapGwei, waitSeconds: given.timeout }, out);
     if (typeof sent !== "string")
       return out.answer(
         { guard, paused: true, transactionHash: sent.hash },
@@ -113,24 +116,38 @@ async function requireArmed(
   );
 }
 
-/** Resolves to the receipt of the pause, or to the reason why there is none. */
+interface Sending {
+  readonly signer: ChainSigner;
+  readonly feeCapGwei: number;
+  readonly waitSeconds: number;
+}
+
+/** Outlasts outages, and tells of each obstacle at once. Resolves to the receipt, or to why there is none. */
 async function send(
   { destination }: GuardAccess,
-  signer: ChainSigner,
-  feeCapGwei: number,
-  waitSeconds: number,
+  { signer, feeCapGwei, waitSeconds }: Sending,
+  out: Output,
 ): Promise<ChainReceipt | string> {
   const tools = toolDependencies();
   const fees = { feeCapWei: weiOfGwei(feeCapGwei), bumpAfterMs: BUMP_AFTER_MS };
   const sender = new CallSender({ ...destination, ...fees, signer }, tools);
   const call = { to: destination.consumer, data: guardCalls.pause() };
   const signal = AbortSignal.timeout(waitSeconds * 1_000);
-  try {
-    const sent = await sender.sendUntilMined(call, { signal });
-    if (sent.kind === "refused") return sent.reason;
-    return sent.receipt.status === "success" ? sent.receipt : `${sent.receipt.hash} has reverted`;
-  } catch (error) {
-    const why = signal.aborted ? (sender.problem ?? "it is in no block yet") : messageOf(error);
-    return `${why}. It is safe to repeat the command`;
+  let told = "";
+  const tell = (problem: string): void => {
+    if (problem !== told) out.warn(`not paused yet: ${problem}`);
+    told = problem;
+  };
+  for (;;) {
+    try {
+      const sent = await sender.sendUntilMined(call, { signal }, tell);
+      if (sent.kind === "refused") return sent.reason;
+      return sent.receipt.status === "success" ? sent.receipt : `${sent.receipt.hash} has reverted`;
+    } catch (error) {
+      const why = signal.aborted ? (sender.problem ?? "it is in no block yet") : messageOf(error);
+      if (signal.aborted || !isRetryable(error)) return `${why}. It is safe to repeat the command`;
+      tell(why);
+      await sleep(RETRY_MS);
+    }
   }
 }

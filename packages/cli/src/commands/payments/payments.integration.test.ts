@@ -263,6 +263,27 @@ describe("quorate guard", () => {
     expect(await bridge.carryOut("rearm")).toEqual(["rearm", "rearm", "rearm"]);
   });
 
+  test("a pause outlasts a provider's refusals, and tells of each at once", async () => {
+    const bridge = await stage();
+    const refusals = new Map([
+      ["eth_estimateGas", "too many requests"],
+      ["eth_sendRawTransaction", "transaction underpriced"],
+    ]);
+    const moody = await serve(async (request, response) => {
+      const { id, method, params } = JSON.parse(await text(request));
+      const error = { code: -32_000, message: refusals.get(method) };
+      const answer = refusals.delete(method)
+        ? { error }
+        : await askRpc(destination.rpcUrl, method, params);
+      response.end(JSON.stringify({ ...answer, jsonrpc: "2.0", id }));
+    });
+    const key = save("guardian.key", guardians[0].privateKey);
+    expect(await bridge.ask("guard", "pause", "--key-file", key, "--rpc", moody)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/too many requests[^]*transaction underpriced/),
+    });
+  });
+
   test("the printed calls recover from a theft, and each true deposit is paid once", async () => {
     const bridge = await stage();
     const [paid, displaced] = [await bridge.finalDeposit(10n), await bridge.finalDeposit(20n)];
