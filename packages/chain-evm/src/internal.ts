@@ -13,6 +13,7 @@ export {
   ConsumerError,
   type ConsumerFacts,
   encodePresentation,
+  type ReadContract,
   readConsumerFacts,
 } from "./consumer/consumer-state.ts";
 export {

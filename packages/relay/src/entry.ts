@@ -41,6 +41,8 @@ export interface Entry {
   readonly attempt: number | null;
   /** How often its transaction has failed on the chain. */
   readonly failures: number;
+  /** How often its nonce was used with no receipt to say how, and it stayed payable. */
+  readonly losses: number;
   readonly parkedUntilMs: number;
   /** The destination's block at which it was first seen paid. */
   readonly paidAtBlock: number | null;

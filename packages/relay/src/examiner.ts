@@ -4,9 +4,11 @@ import {
   ConsumerAt,
   type ConsumerFacts,
   encodePresentation,
+  type Ending,
+  type ReadContract,
 } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
-import type { AbortOptions, BlockRef, ChainReceipt, Clock, Hex } from "@quorate/ports";
+import { type AbortOptions, type BlockRef, ChainError, type Clock, type Hex } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
 import type { Entry, Finding, Payment } from "./entry.ts";
 import { RELAY_LIMITS } from "./limits.ts";
@@ -22,7 +24,7 @@ export interface ExaminerDependencies {
 /** This relay's own transaction for a log, once a block has used its nonce. */
 export interface Outcome {
   readonly payment: Payment;
-  readonly receipt: ChainReceipt;
+  readonly ending: Ending;
 }
 
 /** Finds where logs stand at one block of the destination. It sends and stores nothing. */
@@ -41,7 +43,7 @@ export class Examiner {
     dependencies: ExaminerDependencies,
     options: AbortOptions,
   ) {
-    const read = dependencies.chain.contractReader(options);
+    const read = insistingOnAnswers(dependencies.chain.contractReader(options));
     this.consumer = new ConsumerAt(read, at.facts, at.head.number);
     this.#settings = settings;
     this.#deps = dependencies;
@@ -92,11 +94,11 @@ export class Examiner {
       (entry.attempt === null ? null : await this.consumer.findAttempt(log, [entry.attempt])) ??
       (await this.consumer.findAttempt(log, attemptsOf(entry)));
     if (attempt === null) return { stage: "unrecorded" };
-    const changes = { attempt };
-    // Another relay, a pause or a move would have changed the log's state, and a reorg the block.
-    const isUnchanged = outcome?.payment.isRelease === isRelease;
-    if (isUnchanged && (await this.#isCanonical(outcome.receipt)))
-      return this.#park(entry, outcome);
+    // Another relay, a pause or a move would have changed the log's state.
+    const fruitless = outcome?.payment.isRelease === isRelease ? outcome.ending : null;
+    const failure = fruitless === null ? null : await this.#failureOf(fruitless, entry);
+    if (failure !== null) return this.#park(entry, failure);
+    const changes = { attempt, losses: entry.losses + (fruitless?.kind === "lost" ? 1 : 0) };
     if (clock.nowMs() < parkedUntilMs) return { stage: "parked", changes, untilMs: parkedUntilMs };
     const data = encodePresentation(destination.function ?? "present", log, attempt);
     const simulation = await sender.simulate({ to: destination.consumer, data }, this.#options);
@@ -107,15 +109,26 @@ export class Examiner {
     return { stage: "payable", changes, payment };
   }
 
-  #park({ failures }: Entry, { receipt }: Outcome): Finding {
+  /** Why a transaction has left its log unpaid. Null if a reorg or an earlier process may be the cause. */
+  async #failureOf({ kind, receipt }: Ending, { losses }: Entry): Promise<string | null> {
+    if (kind === "lost")
+      return losses < RELAY_LIMITS.lossesMax
+        ? null
+        : "its transactions have paid nothing, and the endpoints have no receipt of them";
+    if (!(await this.#isCanonical(receipt))) return null;
+    if (kind === "cancelled")
+      return `its transaction was not mined, and ${receipt.hash} cancelled it`;
+    return `transaction ${receipt.hash} has ${receipt.status === "reverted" ? "reverted" : "paid nothing"}`;
+  }
+
+  #park({ failures }: Entry, failure: string): Finding {
     const pauseMs = backoffMs(failures, this.#settings.sender.parkMs, RELAY_LIMITS.parkMsMax);
     const parkedUntilMs = this.#deps.clock.nowMs() + pauseMs;
-    const what = receipt.status === "reverted" ? "has reverted" : "has paid nothing";
     return {
       stage: "parked",
       changes: { failures: failures + 1, parkedUntilMs },
       untilMs: parkedUntilMs,
-      detail: `it passed its simulation, but transaction ${receipt.hash} ${what}`,
+      detail: `it passed its simulation, but ${failure}`,
     };
   }
 
@@ -143,6 +156,16 @@ export class Examiner {
     const final = await this.#final;
     return final !== null && final.number >= number;
   }
+}
+
+/** The consumer is verified, and none of these views reverts. Some clients answer so for a block that they lack. */
+function insistingOnAnswers(read: ReadContract): ReadContract {
+  return async (call, block) => {
+    const data = await read(call, block);
+    if (data !== "0x") return data;
+    const message = `${call.to} answers nothing at block ${Number(block)}: an endpoint of the destination is behind`;
+    throw new ChainError("NO_CONTRACT", message, { retryable: true });
+  };
 }
 
 const timeOf = (ms: number): string => new Date(ms).toISOString();

@@ -6,6 +6,8 @@ export const RELAY_LIMITS = {
   blockedLookMs: 60_000,
   /** With no open log the destination is read only this often, in ms. So is the payer's balance. */
   idleMs: 30_000,
+  /** A payment whose nonce is used without a receipt is sent again at once so often, as a restart needs. Then it counts as failed. */
+  lossesMax: 2,
   /** The pause of a parked payment doubles up to this many ms: a month. */
   parkMsMax: 30 * 86_400_000,
   /** Longest pause after failures, in ms. */

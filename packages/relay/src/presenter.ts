@@ -31,6 +31,8 @@ interface Sent {
 interface Look {
   readonly entry: Entry;
   readonly finding: Finding;
+  /** Why the destination could not be read. The finding is then the old stage. */
+  readonly failure: string | null;
 }
 
 /** A backlog in these may last for ever, or ends no sooner for being looked at. It gets one page a poll. */
@@ -42,7 +44,7 @@ export class Presenter {
   readonly #deps: PresenterDependencies;
   readonly #sent = new Map<Call, Sent>();
   /** Logs whose nonce is used. They stay in the stage `sent` until they have been examined. */
-  readonly #ended = new Map<Entry, Outcome | null>();
+  readonly #ended = new Map<Entry, Outcome>();
   #facts: ConsumerFacts | null = null;
   #terms = "";
   /** The gas limit of a payment that the day's gas had no room for. */
@@ -81,37 +83,42 @@ export class Presenter {
     if (terms !== this.#terms) state.makeAllDue();
     this.#terms = terms;
 
-    const ended = [...this.#ended].filter(
-      ([, outcome]) => (outcome?.receipt.blockNumber ?? 0n) <= head.number,
+    const ended = [...this.#ended].flatMap(([entry, { ending }]) =>
+      (ending.receipt?.blockNumber ?? 0n) <= head.number ? [entry] : [],
     );
     const pages = this.#duePages();
-    const due = pages.flat().map((entry) => [entry, null] as const);
-    const failures: ChainError[] = [];
-    const looks = await Promise.all(
-      [...due, ...ended].map(async ([entry, outcome]): Promise<Look[]> => {
-        try {
-          const finding = await examiner.examine(entry, outcome);
-          const own = outcome?.receipt.status === "success" && {
-            presentedIn: outcome.receipt.hash,
-          };
-          return [{ entry, finding: { ...finding, ...own } }];
-        } catch (error) {
-          if (!(error instanceof ChainError)) throw error;
-          // It may concern this log alone, which then must not stay at the head of its stage.
-          failures.push(error);
-          return this.#ended.has(entry) ? [] : [{ entry, finding: { stage: entry.stage } }];
-        }
-      }),
-    );
-    const entries = looks.flat().map((look) => [this.#store(look), look.finding.payment] as const);
-    for (const [entry, payment] of entries)
-      if (entry !== null && payment !== undefined) await this.#present(entry, payment, options);
-    this.#deps.health.report("logs", failures[0]?.message ?? null);
+    const due = new Map([...pages.flat(), ...ended].map((entry) => [entry.key, entry]));
+    const looks = await Promise.all(due.values().map((entry) => this.#look(entry, examiner)));
+    const payments: [Entry, Payment][] = [];
+    for (const { entry, finding, failure } of looks) {
+      if (failure !== null && this.#ended.has(entry)) continue;
+      const stored = this.#store(entry, finding);
+      if (stored !== null && finding.payment !== undefined)
+        payments.push([stored, finding.payment]);
+    }
+    for (const [entry, payment] of payments) await this.#present(entry, payment, options);
+    const failure = looks.find((look) => look.failure !== null)?.failure ?? null;
+    this.#deps.health.report("logs", failure);
     const hasBacklog = pages.some((page) => {
       const last = page[RELAY_LIMITS.pageEntriesMax - 1];
       return last !== undefined && !UNHURRIED.includes(last.stage);
     });
-    return hasBacklog && failures.length === 0;
+    return hasBacklog && failure === null;
+  }
+
+  async #look(entry: Entry, examiner: Examiner): Promise<Look> {
+    const outcome = this.#ended.get(entry) ?? null;
+    try {
+      const finding = await examiner.examine(entry, outcome);
+      const ending = outcome?.ending;
+      const isPresented = ending?.kind === "mined" && ending.receipt.status === "success";
+      const own = isPresented ? { presentedIn: ending.receipt.hash } : {};
+      return { entry, finding: { ...finding, ...own }, failure: null };
+    } catch (error) {
+      if (!(error instanceof ChainError)) throw error;
+      // It may concern this log alone, which then must not stay at the head of its stage.
+      return { entry, finding: { stage: entry.stage }, failure: error.message };
+    }
   }
 
   /** Payable logs come first, since they have waited for room in the window. */
@@ -125,7 +132,9 @@ export class Presenter {
         ? state.due("payable", nowMs, room)
         : state.due("payable", nowMs - blockedLookMs, pageEntriesMax);
     const others = STAGES.filter((stage) => stage !== "payable" && stage !== "sent");
-    return [payable, ...others.map((stage) => state.due(stage, nowMs, pageEntriesMax))];
+    const pages = others.map((stage) => state.due(stage, nowMs, pageEntriesMax));
+    // After a lost file all old deposits are new too, and today's must not wait for them.
+    return [payable, ...pages, state.newest(nowMs, pageEntriesMax)];
   }
 
   #room(): number {
@@ -139,7 +148,7 @@ export class Presenter {
   }
 
   /** @returns the entry as it is now, or null if it has left the list */
-  #store({ entry, finding }: Look): Entry | null {
+  #store(entry: Entry, finding: Finding): Entry | null {
     const { state, clock, onStep } = this.#deps;
     const { stage, untilMs } = finding;
     this.#ended.delete(entry);
@@ -186,7 +195,7 @@ export class Presenter {
       if (options.signal?.aborted !== true) state.chargeGas(atMs, -payment.gasLimit);
       throw error;
     }
-    const sent = this.#store({ entry, finding: { stage: "sent" } });
+    const sent = this.#store(entry, { stage: "sent" });
     if (sent !== null) this.#sent.set(call, { entry: sent, payment, atMs });
   }
 
@@ -195,13 +204,14 @@ export class Presenter {
     return state.gasOfDay(clock.nowMs()) + gasLimit <= BigInt(this.#settings.sender.dailyGasMax);
   }
 
-  #noteEnding({ kind, call, receipt }: Ending): void {
+  #noteEnding(ending: Ending): void {
+    const { kind, call, receipt } = ending;
     const { state, counters, logger } = this.#deps;
     const sent = this.#sent.get(call);
     if (sent === undefined) return;
     const { entry, payment, atMs } = sent;
     this.#sent.delete(call);
-    this.#ended.set(entry, receipt === null ? null : { payment, receipt });
+    this.#ended.set(entry, { payment, ending });
     if (receipt !== null) state.chargeGas(atMs, receipt.gasUsed - payment.gasLimit);
     const outcome = kind === "mined" ? receipt.status : kind;
     counters.transactions.inc({ outcome });

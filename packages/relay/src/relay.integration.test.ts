@@ -3,11 +3,19 @@ import { guardCalls } from "@quorate/chain-evm/internal";
 import { SILENT } from "@quorate/ports";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { scratchFile } from "@quorate/testkit";
-import { toHex } from "viem";
+import { keccak256, parseTransaction, toHex } from "viem";
 import { describe, expect, test } from "vitest";
 import { composeRelay } from "./compose.ts";
 import { relayTransaction } from "./relay-transaction.ts";
-import { BURNS, BURNS_ON_CHAIN, GWEI, openRelay, REVERTS, useChains } from "./testing/stage.ts";
+import {
+  BURNS,
+  BURNS_ON_CHAIN,
+  GWEI,
+  openRelay,
+  provider,
+  REVERTS,
+  useChains,
+} from "./testing/stage.ts";
 
 const { source, destination, deployRecorder, setStage } = await useChains();
 const { rpc } = destination;
@@ -23,6 +31,7 @@ const pooled = async () =>
   Object.values((await rpc("txpool_content")).pending).flatMap(Object.values);
 const isPaid = async (...deposits) =>
   (await Promise.all(deposits.map(({ balance }) => balance()))).every((wei) => wei > 0n);
+const refusal = (message) => ({ error: { code: -32_000, message } });
 const passDelay = async () => {
   await rpc("evm_increaseTime", 3_601);
   await mine();
@@ -192,6 +201,19 @@ describe("a relay", () => {
     expect(metrics).not.toContain('relay_steps_total{stage="parked"} 1');
   });
 
+  test("pays a new deposit before it has looked at a backlog of old ones", async () => {
+    const { route, startBlock, deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    const relay = await startRelay();
+    const old = Array.from({ length: 200 }, (_, ordinal) => {
+      const log = { ...one.log, transactionHash: keccak256("0x"), ordinal };
+      return { ...log, key: logKeyOf(route, log) };
+    });
+    relay.state.add(old, startBlock, Date.now());
+    await relay.until(async () => (await relay.count("pending")) === 1);
+    expect(relay.inStage("new")).toBeGreaterThan(100);
+  });
+
   test("reads the source again when a final block of it is replaced", async () => {
     const { deposit, startRelay } = await setStage();
     const snapshot = await source.rpc("evm_snapshot");
@@ -216,6 +238,87 @@ describe("a relay", () => {
     await expect(stepWith({ source: { address: `0x${"12".repeat(20)}` } })).rejects.toThrow(
       `its source contract is ${route.source}`,
     );
+  });
+});
+
+describe("with a faulty provider, a relay", () => {
+  test("parks a failing payment whose receipts it can't read", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n, { code: BURNS_ON_CHAIN });
+    const indexing = await provider(destination, (method) =>
+      method === "eth_getTransactionReceipt"
+        ? refusal("transaction indexing is in progress")
+        : null,
+    );
+    const relay = await startRelay({ destination: indexing });
+    await relay.until(async () => {
+      relay.skip(10_000);
+      return relay.inStage("parked") === 1 || (await relay.count("latest")) > 3;
+    });
+    expect(await relay.count("latest")).toBe(3);
+  });
+
+  test("shows how long a deposit has waited for its receipt", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n);
+    const pruned = await provider(source, (method) =>
+      method.includes("Receipt") ? { result: null } : null,
+    );
+    const relay = await startRelay({ source: pruned });
+    await relay.until(() => relay.problem("receipts")?.includes("1 transactions wait") === true);
+    relay.skip(HOUR_MS);
+    const [, seconds] = /relay_oldest_seconds{stage="new"} (\S+)/.exec(await relay.metrics());
+    expect(Number(seconds)).toBeGreaterThanOrEqual(3_600);
+  });
+
+  test("outlasts the empty answers of a node that lacks the block", async () => {
+    const { deposit, record, startRelay } = await setStage();
+    const one = await deposit(1n, { attempt: null });
+    let isBehind = false;
+    const lagging = await provider(destination, (method) =>
+      isBehind && method === "eth_call" ? { result: "0x" } : null,
+    );
+    const relay = await startRelay({ destination: lagging });
+    await relay.until(() => relay.inStage("unrecorded") === 1);
+    isBehind = true;
+    await relay.step();
+    expect(relay.problem("destination")).toContain("is behind");
+    isBehind = false;
+    await record(one.log);
+    await relay.until(() => isPaid(one));
+  });
+
+  test("estimates the gas again when it is refused as too low", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n);
+    const limits = new Map();
+    const rollup = await provider(destination, (method, [raw]) => {
+      if (method === "eth_estimateGas") return { result: toHex(limits.size === 0 ? 1e5 : 22e4) };
+      if (method !== "eth_sendRawTransaction") return null;
+      limits.set(raw, parseTransaction(raw).gas);
+      return refusal("intrinsic gas too low");
+    });
+    const relay = await startRelay({ destination: rollup, sender: { bumpAfterMs: 2_000 } });
+    await relay.until(() => limits.size === 2);
+    expect([...limits.values()]).toEqual([200_000n, 440_000n]);
+  });
+
+  test("replaces a stuck transaction although its simulation gets no answer", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    let isLimited = false;
+    const limited = await provider(destination, (method) =>
+      isLimited && method === "eth_estimateGas" ? refusal("too many requests") : null,
+    );
+    const relay = await startRelay({ destination: limited, sender: { bumpAfterMs: 2_000 } });
+    await relay.until(() => relay.inStage("sent") === 1);
+    isLimited = true;
+    await mineAt(50n);
+    relay.skip(2_000);
+    await relay.step();
+    await mineAt(50n);
+    expect(await one.balance()).toBe(1n);
   });
 });
 
@@ -291,6 +394,22 @@ describe("relaying one transaction", () => {
     expect(await outcomeOf(await deposit(1n, { code: REVERTS }))).toMatchObject({
       stage: "refused",
     });
+  });
+
+  test("does not name its cancellation as the payment", async () => {
+    const { bridge, deposit, configure } = await setStage();
+    const { log } = await deposit(1n);
+    const censoring = await provider(destination, async (method, [raw]) => {
+      if (method !== "eth_sendRawTransaction") return null;
+      if (parseTransaction(raw).data !== undefined) return { result: keccak256(raw) };
+      await bridge.pay(log, 1);
+      return null;
+    });
+    const sender = { bumpAfterMs: 100, cancelAfterMs: 100 };
+    const relay = await configure({ destination: censoring, sender });
+    expect(await relayOne(relay, log.transactionHash)).toMatchObject([
+      { stage: "paid", presentedIn: null },
+    ]);
   });
 
   test("names a hash of another chain, an early one, one without the event, and an empty account", async () => {

@@ -107,7 +107,10 @@ export class Relay {
     for (const stage of STAGES) {
       const { count, sinceMs } = this.#state.census(stage);
       openLogs.set({ stage }, count);
-      oldestSeconds.set({ stage }, Math.max(0, nowMs - (sinceMs ?? nowMs)) / 1_000);
+      // A deposit whose receipt no quorum serves has no entry yet, and waits all the same.
+      const leadMs = stage === "new" ? this.#state.scan.oldestLeadMs() : null;
+      const oldestMs = Math.min(nowMs, sinceMs ?? nowMs, leadMs ?? nowMs);
+      oldestSeconds.set({ stage }, (nowMs - oldestMs) / 1_000);
     }
   }
 

@@ -14,12 +14,13 @@ const FORMAT: SqliteFormat = {
        topics TEXT NOT NULL, data TEXT NOT NULL, block INTEGER NOT NULL, seen_ms INTEGER NOT NULL,
        stage TEXT NOT NULL DEFAULT 'new', stage_since_ms INTEGER NOT NULL,
        due_ms INTEGER NOT NULL DEFAULT 0, looks INTEGER NOT NULL DEFAULT 0, attempt INTEGER,
-       failures INTEGER NOT NULL DEFAULT 0, parked_until_ms INTEGER NOT NULL DEFAULT 0,
-       paid_at_block INTEGER, paid_at_hash TEXT
+       failures INTEGER NOT NULL DEFAULT 0, losses INTEGER NOT NULL DEFAULT 0,
+       parked_until_ms INTEGER NOT NULL DEFAULT 0, paid_at_block INTEGER, paid_at_hash TEXT
      ) STRICT;
      CREATE INDEX entry_of_transaction ON entry (transaction_hash);
      CREATE INDEX due_entry ON entry (stage, due_ms);
      CREATE INDEX oldest_entry ON entry (stage, stage_since_ms);
+     CREATE INDEX new_entry ON entry (block) WHERE stage = 'new';
      CREATE TABLE gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT;`,
   ],
   remedies: {
@@ -30,7 +31,7 @@ const FORMAT: SqliteFormat = {
 
 const COLUMNS = `key, transaction_hash AS transactionHash, ordinal, topics, data, block,
   seen_ms AS seenMs, stage, stage_since_ms AS stageSinceMs, due_ms AS dueMs, looks, attempt, failures,
-  parked_until_ms AS parkedUntilMs, paid_at_block AS paidAtBlock, paid_at_hash AS paidAtHash`;
+  losses, parked_until_ms AS parkedUntilMs, paid_at_block AS paidAtBlock, paid_at_hash AS paidAtHash`;
 
 const HOUR_MS = 3_600_000;
 const DAY_HOURS = 24;
@@ -102,23 +103,24 @@ export class RelayState {
 
   /** The longest due first, and of those the first in the chain. */
   due(stage: Stage, nowMs: number, limit: number): readonly Entry[] {
-    type Row = Omit<Entry, "log"> & Omit<ObservedLog, "topics"> & { topics: string };
-    const rows: unknown = this.#sql(
-      `SELECT ${COLUMNS} FROM entry WHERE stage = ? AND due_ms <= ? ORDER BY due_ms, rowid LIMIT ?`,
-    ).all(stage, nowMs, limit);
-    return (rows as Row[]).map(({ transactionHash, ordinal, topics, data, ...rest }) => ({
-      ...rest,
-      log: { transactionHash, ordinal, topics: topics.split(",") as Hex[], data },
-    }));
+    const rest = "WHERE stage = ? AND due_ms <= ? ORDER BY due_ms, rowid LIMIT ?";
+    return this.#entries(rest, stage, nowMs, limit);
+  }
+
+  /** The due logs of the stage `new`, the last in the chain first. */
+  newest(nowMs: number, limit: number): readonly Entry[] {
+    const rest =
+      "INDEXED BY new_entry WHERE stage = 'new' AND due_ms <= ? ORDER BY block DESC LIMIT ?";
+    return this.#entries(rest, nowMs, limit);
   }
 
   update(entry: Entry): void {
     const times = [entry.stageSinceMs, entry.dueMs, entry.parkedUntilMs].map(Math.floor);
-    const { stage, looks, attempt, failures, paidAtBlock, paidAtHash, key } = entry;
+    const { stage, looks, attempt, failures, losses, paidAtBlock, paidAtHash, key } = entry;
     this.#sql(
       `UPDATE entry SET stage_since_ms = ?, due_ms = ?, parked_until_ms = ?, stage = ?, looks = ?,
-         attempt = ?, failures = ?, paid_at_block = ?, paid_at_hash = ? WHERE key = ?`,
-    ).run(...times, stage, looks, attempt, failures, paidAtBlock, paidAtHash, key);
+         attempt = ?, failures = ?, losses = ?, paid_at_block = ?, paid_at_hash = ? WHERE key = ?`,
+    ).run(...times, stage, looks, attempt, failures, losses, paidAtBlock, paidAtHash, key);
   }
 
   remove(key: Hex): void {
@@ -155,6 +157,15 @@ export class RelayState {
 
   close(): void {
     this.#database.close();
+  }
+
+  #entries(rest: string, ...values: readonly (string | number)[]): readonly Entry[] {
+    type Row = Omit<Entry, "log"> & Omit<ObservedLog, "topics"> & { topics: string };
+    const rows: unknown = this.#sql(`SELECT ${COLUMNS} FROM entry ${rest}`).all(...values);
+    return (rows as Row[]).map(({ transactionHash, ordinal, topics, data, ...others }) => ({
+      ...others,
+      log: { transactionHash, ordinal, topics: topics.split(",") as Hex[], data },
+    }));
   }
 
   #sql(text: string): StatementSync {

@@ -1,4 +1,7 @@
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
 import { attemptIdOf, DEPOSIT_EVENT, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import {
   deployGuardedBridge,
@@ -125,6 +128,21 @@ export async function useChains() {
   }
 
   return { source, destination, deployRecorder, setStage };
+}
+
+/**
+ * A provider in front of a chain, as the setting `rpcUrls`.
+ * @param answerOf gives its own `{ result }` or `{ error }`, or null for the chain's answer
+ */
+export async function provider({ anvil }, answerOf) {
+  const server = createServer(async (request, response) => {
+    const { id, method, params } = await json(request);
+    const answer = (await answerOf(method, params)) ?? (await askRpc(anvil.rpcUrl, method, params));
+    response.end(JSON.stringify({ ...answer, jsonrpc: "2.0", id }));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return { rpcUrls: [`http://127.0.0.1:${server.address().port}`] };
 }
 
 /** A relay that runs only while a test steps it. Its clock jumps by a second with each step. */
