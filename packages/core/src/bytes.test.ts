@@ -1,6 +1,7 @@
 import fc from "fast-check";
+import { _SHA256 } from "@noble/hashes/sha2.js";
 import { base58 } from "@scure/base";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { bytesToHex, equalBytes, fromBase64, hash, toBase64, utf8 } from "./bytes.ts";
 import { forAll } from "./testing/fixtures.ts";
 
@@ -79,4 +80,13 @@ describe("equalBytes", () => {
       expect(equalBytes(a, Uint8Array.from(a))).toBe(true);
     });
   });
+});
+
+it("SHA-256 runs in JavaScript only until the hashes are compiled, even at its first use", async () => {
+  // A copy of the module that no other test has used.
+  const { hashesCompiled, sha256 } = await import("./bytes.ts?unused");
+  await hashesCompiled();
+  using plain = vi.spyOn(_SHA256.prototype, "process");
+  expect(bytesToHex(sha256(utf8("abc")))).toMatch(/^ba7816bf/);
+  expect(plain).not.toHaveBeenCalled();
 });

@@ -19,10 +19,12 @@ function copyAt(at: number, part: Uint8Array): number {
   return at + part.length;
 }
 
+const compilations: Promise<unknown>[] = [];
+
 /** WebAssembly is several times faster, but is compiled asynchronously. JavaScript serves until then, or if that fails. */
 function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint8Array): Hash {
   let wasm: IHasher | null = null;
-  compiling.then((hasher) => (wasm = hasher)).catch(() => {});
+  compilations.push(compiling.then((hasher) => (wasm = hasher)).catch(() => {}));
   return (...parts) => {
     if (wasm === null) return plain(concatBytes(...parts));
     wasm.init();
@@ -37,11 +39,16 @@ function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint
 export const hash: Hash = fastest(createBLAKE3(), blake3);
 /** The EVM's hash, of the parts joined. */
 export const keccak256: Hash = fastest(createKeccak(256), keccak_256);
+/** SHA-256 of the parts joined. */
+export const sha256: Hash = fastest(createSHA256(), plainSha256);
 
-let sha256Of: Hash | null = null;
-/** SHA-256 of the parts joined. It is compiled at its first use, for a node without a ledger has none. */
-export const sha256: Hash = (...parts) =>
-  (sha256Of ??= fastest(createSHA256(), plainSha256))(...parts);
+/**
+ * Resolves once all hashes run as WebAssembly, or never will. A start must wait for it: its reads of
+ * SQLite give the event loop no turn, so it would hash all its files in cold JavaScript.
+ */
+export async function hashesCompiled(): Promise<void> {
+  await Promise.all(compilations);
+}
 
 /** A u64 in 8 bytes, big-endian. */
 export function u64(value: bigint): Uint8Array {

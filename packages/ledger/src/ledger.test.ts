@@ -24,8 +24,8 @@ import {
   valueOf,
   vote,
 } from "@quorate/testkit";
-import { cosignNote, formatNote, signNote } from "@quorate/tlog";
-import { describe, expect, test } from "vitest";
+import { cosignNote, formatNote, LogReader, signNote, TILE_WIDTH } from "@quorate/tlog";
+import { describe, expect, test, vi } from "vitest";
 import { audit, FINALITY_MS } from "./audit.ts";
 import { claimsOf, voteClaims } from "./claims.ts";
 import { LedgerCopy } from "./copy.ts";
@@ -316,6 +316,29 @@ describe("the fold", () => {
     expect(answers.slice(0, 2)).toMatchObject([expect.stringMatching(/too few/), { value: "7" }]);
     expect(answers.at(-1)).toMatch(/banned already/);
     expect(claims.map((claim) => offer(claim, restarted))).toEqual(answers);
+  });
+
+  test("a start hashes a bundle of kept entries once, and finds damage anywhere in it", async () => {
+    const { store, copy, offer } = await begin();
+    for (const claim of claimsOfBan(minorityOffence(cluster, 4).ban)) offer(claim);
+    const filler = (round: number) =>
+      Array.from({ length: 200 }, (_, i) => ({ txId: `filler-${round}-${i}`, value: 1 }));
+    while (copy.fold.size < TILE_WIDTH) offer({ type: "evidence", data: "" });
+    for (let i = 0; i <= WINDOW / 200; i++) offer(votes(...frameOf(0, ...filler(i))));
+    await copy.flush();
+    expect(copy.fold.kept).toHaveLength(3);
+    using bundleAt = vi.spyOn(LogReader.prototype, "bundleAt");
+    const restarted = await LedgerCopy.load(store, cluster);
+    expect(restarted.fold.kept).toEqual(copy.fold.kept);
+    expect(bundleAt.mock.calls.filter(([index]) => index < TILE_WIDTH)).toHaveLength(1);
+
+    const read = async (path: string) => {
+      const bytes = await store.read(path);
+      return path.endsWith("entries/000") ? bytes.with(-2, 0) : bytes;
+    };
+    await expect(LedgerCopy.load({ ...store, read }, cluster)).rejects.toThrow(
+      /entry 255 .* contradict the checkpoint/,
+    );
   });
 
   test("a new year's shard binds the last one, and a follower gets both", async () => {

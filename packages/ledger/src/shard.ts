@@ -193,14 +193,21 @@ export async function shardsOf(
   return [...(await shardsOf(files, { year, size, root }, options)), shard];
 }
 
-/** Brings a new fold to where it was after `size` entries, which were verified then. */
+/**
+ * Brings a new fold to where it was after `size` entries, which were verified then. A bundle has
+ * megabytes, and is hashed as a whole. So the kept entries of one bundle are read together.
+ */
 export async function restoreFold(
   fold: Fold,
   shard: Shard,
   { size, kept, oldest }: Pick<LedgerHead, "size" | "kept" | "oldest">,
 ): Promise<void> {
-  for (const index of kept.filter((seq) => seq < oldest))
-    fold.resume((await shard.entry(index)).entry);
+  const older = kept.filter((seq) => seq < oldest);
+  for (const [bundle, indexes] of Map.groupBy(older, (seq) => Math.floor(seq / TILE_WIDTH))) {
+    const entries = await shard.bundleFrom(bundle * TILE_WIDTH);
+    for (const index of indexes)
+      fold.resume(shard.parse(entries[index % TILE_WIDTH] ?? new Uint8Array(), index).entry);
+  }
   for await (const { entry } of shard.entries(oldest, size)) fold.resume(entry);
 }
 

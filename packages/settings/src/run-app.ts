@@ -1,3 +1,4 @@
+import { hashesCompiled } from "@quorate/core/internal";
 import type { Lifecycle, Logger } from "@quorate/ports";
 import type { z } from "zod";
 import { type AppCommand, readCommandLine } from "./app-command.ts";
@@ -20,6 +21,7 @@ export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: nu
   if (line.kind === "exit") process.exit(line.code);
   const advice = command.advise?.(line.settings) ?? null;
   if (advice !== null) process.stderr.write(`${name}: ${advice}\n`);
+  await hashesCompiled();
   try {
     process.exitCode = await runApp(name, await compose(line.settings), line.settings.shutdownMs);
   } catch (error) {
