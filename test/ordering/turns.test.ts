@@ -1,7 +1,8 @@
 import { LIMITS } from "@quorate/core";
 import { SimClock, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { DueResults, SHARE } from "../../packages/engine/src/delivery/due-results.ts";
+import { AHEAD_MAX, DueResults, SHARE } from "../../packages/engine/src/delivery/due-results.ts";
+import { Deliverer } from "../../packages/ordering/src/delivery/deliverer.ts";
 import { Turns } from "../../packages/ordering/src/delivery/turns.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
@@ -10,7 +11,7 @@ const BLOCK_MS = 10_000;
 const BACKLOG = 10 * SHARE.least;
 
 /** Four trustees' turns over one contract. In each block, each trustee sends one batch of its queue. */
-function begin() {
+function begin({ isFinalAtOnce = false } = {}) {
   const clock = new SimClock();
   const contract = new Set();
   const offline = new Set();
@@ -24,6 +25,7 @@ function begin() {
     const queue = [];
     const due = new DueResults(null, {
       clusterId: set.clusterId,
+      clock: { monotonicMs: () => clock.monotonicMs(), sleep: async () => {} },
       outcomes,
       chain: { recordsOf: async (txIds) => txIds.map((txId) => (contract.has(txId) ? {} : null)) },
       submissions: { enqueue: async () => {} },
@@ -50,18 +52,57 @@ function begin() {
         return batch;
       });
       for (const txId of batches.flat()) contract.add(txId);
+      for (const txId of isFinalAtOnce ? batches.flat() : [])
+        for (const { outcomes } of trustees) outcomes.removeResult(txId);
     },
   };
 }
 
 const BLOCKS_NEEDED = BACKLOG / LIMITS.chainBatchMax;
 
-test("no trustee steps in while the first one works off a backlog", async () => {
-  const { decide, block, trustees, contract } = begin();
+test.each([
+  ["late", false],
+  ["at once", true],
+])(
+  "no trustee steps in while the first one works off a backlog that is final %s",
+  async (_, isFinalAtOnce) => {
+    const { decide, block, trustees, contract } = begin({ isFinalAtOnce });
+    decide(BACKLOG);
+    for (let i = 0; i < BLOCKS_NEEDED; i++) await block();
+    expect(contract.size).toBe(BACKLOG);
+    expect(trustees.map(({ sent }) => sent)).toEqual([BACKLOG, 0, 0, 0]);
+  },
+);
+
+test("results that were final before another was decided do not delay the turn for it", async () => {
+  const { decide, block, trustees, contract } = begin({ isFinalAtOnce: true });
+  for (let i = 0; i < 5; i++) {
+    decide(LIMITS.chainBatchMax);
+    await block();
+  }
+  trustees[0].sends = () => false;
+  decide(1);
+  for (let i = 0; i < TURN_MS / BLOCK_MS; i++) await block();
+  expect(contract.size).toBe(5 * LIMITS.chainBatchMax + 1);
+});
+
+test("a trustee that stands in during a restart of the first does not take the whole backlog", async () => {
+  const { decide, block, trustees, contract, offline } = begin();
   decide(BACKLOG);
+  offline.add(trustees[0].self);
+  await block({ isMined: false });
+  offline.clear();
   for (let i = 0; i < BLOCKS_NEEDED; i++) await block();
   expect(contract.size).toBe(BACKLOG);
-  expect(trustees.map(({ sent }) => sent)).toEqual([BACKLOG, 0, 0, 0]);
+  expect(trustees.map(({ sent }) => sent)).toEqual([BACKLOG, AHEAD_MAX + SHARE.least, 0, 0]);
+});
+
+test("results that are stuck for good do not keep the first trustee from later ones", async () => {
+  const { decide, block, trustees, contract } = begin();
+  for (const trustee of trustees) trustee.sends = (txId) => txId === `tx-${AHEAD_MAX}`;
+  decide(AHEAD_MAX + 1);
+  for (let i = 0; i <= AHEAD_MAX / LIMITS.chainBatchMax; i++) await block();
+  expect([...contract]).toEqual([`tx-${AHEAD_MAX}`]);
 });
 
 test("after a halt of the chain, each further trustee pays for one share at most", async () => {
@@ -99,4 +140,13 @@ test("turns begin anew when enough trustees have returned", async () => {
   offline.clear();
   await block();
   expect(trustees.map(({ sent }) => sent)).toEqual([1, 0, 0, 0]);
+});
+
+test("an abort ends the wait for a result, though no change takes its claim back", () => {
+  const store = { blocks: { notes: () => [] } };
+  const deliverer = new Deliverer({ clock: new SimClock(), store });
+  deliverer.onChanges([{ kind: "decision", txId: "tx", decision: { kind: "SUBMIT", value: 7n } }]);
+  expect(deliverer.undelivered).toBe(1);
+  deliverer.onChanges([{ kind: "decision", txId: "tx", decision: { kind: "ABORT" } }]);
+  expect(deliverer.undelivered).toBe(0);
 });

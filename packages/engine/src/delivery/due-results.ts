@@ -2,6 +2,7 @@ import { type ClusterId, LIMITS, recordKeyOf, type TxId } from "@quorate/core";
 import type {
   Chain,
   ChainRecord,
+  Clock,
   OpenOutcomes,
   OpenResult,
   Sender,
@@ -11,6 +12,7 @@ import type { Options } from "../shared/uses.ts";
 
 export interface DueResultsDependencies {
   readonly clusterId: ClusterId;
+  readonly clock: Clock;
   readonly outcomes: OpenOutcomes;
   readonly chain: Pick<Chain, "recordsOf">;
   readonly submissions: Pick<SenderStore, "enqueue">;
@@ -19,6 +21,10 @@ export interface DueResultsDependencies {
 
 /** Results that a trustee takes over before it waits for them. It doubles while no other trustee delivers. */
 export const SHARE = { least: 1_000, most: 16_000 } as const;
+/** Unrecorded results that the first trustee in turn has queued. They fill its nonces, and four more batches. */
+export const AHEAD_MAX = 4_000;
+/** It asks so often whether a batch of them is recorded. In the end it goes on without, for that one may be stuck for good. In ms. */
+const AHEAD_MS = { poll: 1_000, stuck: 60_000 } as const;
 
 /**
  * Queues the due results that the contract lacks. One that another trustee has delivered is checked
@@ -30,6 +36,9 @@ export const SHARE = { least: 1_000, most: 16_000 } as const;
  * - It waits another turn whenever others have recorded a full batch ahead of the first missing
  *   result. Only older results count, so none can be left out for ever.
  * - It takes one share at a time. Once that is recorded, it leaves the others another turn.
+ *
+ * What is queued is sent, whoever's turn it is by then. The first in turn may only stand in for a
+ * trustee that restarts, so it too queues a backlog bit by bit.
  */
 export class DueResults {
   readonly #sender: Sender;
@@ -37,6 +46,11 @@ export class DueResults {
   /** What it has taken over of its present share. */
   #share: TxId[] = [];
   #shareMax: number = SHARE.least;
+  /** The position of the first result that it has neither taken nor found recorded. */
+  #reached = 0;
+  /** The newest results that it has queued as the first in turn, oldest first. */
+  readonly #ahead: TxId[] = [];
+  #queuedAtMs = 0;
 
   constructor(sender: Sender, dependencies: DueResultsDependencies) {
     this.#sender = sender;
@@ -44,29 +58,57 @@ export class DueResults {
   }
 
   async queue(options: Options): Promise<void> {
-    const { outcomes } = this.#deps;
-    const isSteppingIn = outcomes.isSteppingIn?.() === true;
+    const { outcomes, clock } = this.#deps;
     let recordedByOthers = 0;
     for (;;) {
+      const isSteppingIn = outcomes.isSteppingIn?.() === true;
       if (isSteppingIn && this.#share.length >= this.#shareMax) {
         await this.#reviewShare(options);
         return outcomes.restartTurns();
       }
+      if (!isSteppingIn && !(await this.#makeRoomAhead(options)))
+        return clock.sleep(AHEAD_MS.poll, options);
       const due = outcomes.dueResults(LIMITS.chainBatchMax);
-      if (due.length === 0) return;
+      const last = due.at(-1);
+      if (last === undefined) return;
       const records = await this.#readRecords(idsOf(due), options);
-      const recorded = due.filter((_, i) => records[i]);
       const missing = due.filter((_, i) => !records[i]);
-      outcomes.postpone(idsOf(recorded));
-      recordedByOthers += recorded.filter(({ wasPostponed }) => !wasPostponed).length;
+      outcomes.postpone(idsOf(due.filter((_, i) => records[i])));
+      recordedByOthers += this.#advanceTo(missing[0] ?? last);
       if (missing.length === 0) continue;
       if (isSteppingIn && recordedByOthers >= LIMITS.chainBatchMax) {
         this.#shareMax = SHARE.least;
         return outcomes.restartTurns();
       }
       await this.#enqueue(missing, options);
-      if (isSteppingIn) this.#share.push(...idsOf(missing));
+      this.#reached = Math.max(this.#reached, (last.position ?? 0) + 1);
+      this.#queuedAtMs = clock.monotonicMs();
+      (isSteppingIn ? this.#share : this.#ahead).push(...idsOf(missing));
     }
+  }
+
+  /**
+   * Goes by positions, because a result that becomes final within a turn is never due.
+   * @returns how many results it has passed, of those that this one had to wait for
+   */
+  #advanceTo({ position = 0, openBefore = 0 }: OpenResult): number {
+    const passed = Math.max(0, position - this.#reached);
+    this.#reached += passed;
+    return Math.min(passed, openBefore);
+  }
+
+  /** One result stands for the oldest batch. @returns whether another batch may be queued */
+  async #makeRoomAhead(options: Options): Promise<boolean> {
+    const { outcomes, clock } = this.#deps;
+    if (this.#ahead.length < AHEAD_MAX) return true;
+    const oldest = this.#ahead.slice(0, 1);
+    const isStuck = clock.monotonicMs() - this.#queuedAtMs >= AHEAD_MS.stuck;
+    if (!isStuck && !oldest.some((txId) => outcomes.hasExpired(txId))) {
+      const [record] = await this.#readRecords(oldest, options);
+      if (!record) return false;
+    }
+    this.#ahead.splice(0, LIMITS.chainBatchMax);
+    return true;
   }
 
   async #enqueue(results: readonly OpenResult[], options: Options): Promise<void> {

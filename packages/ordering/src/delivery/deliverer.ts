@@ -1,4 +1,4 @@
-import type { Batch, Certificate, TxId } from "@quorate/core";
+import type { Batch, Certificate, FinalDecision, TxId } from "@quorate/core";
 import type { Change, OpenOutcomes } from "@quorate/ports";
 import type { Options } from "@quorate/runtime";
 import { untilAborted } from "@quorate/runtime/internal";
@@ -77,7 +77,7 @@ export class Deliverer {
   onChanges(changes: readonly Change[]): void {
     for (const change of changes)
       if (change.kind === "decision" && change.decision !== null)
-        this.#turns.add(change.decision.kind === "SUBMIT" ? "results" : "aborts", change.txId);
+        this.#onDecision(change.txId, change.decision);
       else if (change.kind === "status" && change.status === "CONFIRMED")
         this.#onAttested(change.txId);
       else if (change.kind === "claim" && change.value === null)
@@ -85,6 +85,12 @@ export class Deliverer {
       // Without its votes no trustee would sign it.
       else if (change.kind === "archived") this.release([change.txId]);
     if (changes.some(({ kind }) => kind === "decision")) this.#onDecided();
+  }
+
+  #onDecision(txId: TxId, { kind }: FinalDecision): void {
+    this.#turns.add(kind === "SUBMIT" ? "results" : "aborts", txId);
+    // A snapshot tells of an expired claim only by its abort.
+    if (kind === "ABORT") this.#turns.removeResult(txId);
   }
 
   /** The log's word does not end a delivery. This node's own reading of the contract does. */

@@ -16,6 +16,8 @@ export interface TurnsDependencies {
 interface Open {
   readonly sinceMs: number;
   notBeforeMs: number;
+  readonly position: number;
+  readonly openBefore: number;
 }
 
 /**
@@ -26,6 +28,7 @@ export class Turns implements OpenOutcomes {
   readonly #deps: TurnsDependencies;
   /** Oldest first. */
   readonly #open = { results: new Map<TxId, Open>(), aborts: new Map<TxId, Open>() };
+  readonly #added = { results: 0, aborts: 0 };
   #restartedAtMs = Number.NEGATIVE_INFINITY;
   #unconfirmed = this.#open.results.keys();
 
@@ -48,8 +51,11 @@ export class Turns implements OpenOutcomes {
   }
 
   add(kind: Batch["kind"], txId: TxId): void {
-    if (this.#open[kind].has(txId)) return;
-    this.#open[kind].set(txId, { sinceMs: this.#deps.clock.monotonicMs(), notBeforeMs: 0 });
+    const open = this.#open[kind];
+    if (open.has(txId)) return;
+    const sinceMs = this.#deps.clock.monotonicMs();
+    const position = this.#added[kind]++;
+    open.set(txId, { sinceMs, notBeforeMs: 0, position, openBefore: open.size });
   }
 
   removeResult(txId: TxId): void {
@@ -61,8 +67,8 @@ export class Turns implements OpenOutcomes {
     return this.#due("results", limit).flatMap((txId) => {
       const { claim: value, record } = tally.peek(txId).snapshot;
       const epoch = record?.epoch ?? tally.charter.epoch;
-      const wasPostponed = this.#open.results.get(txId)?.notBeforeMs !== 0;
-      return value === null ? [] : { txId, value, epoch, wasPostponed };
+      const { position = 0, openBefore = 0 } = this.#open.results.get(txId) ?? {};
+      return value === null ? [] : { txId, value, epoch, position, openBefore };
     });
   }
 

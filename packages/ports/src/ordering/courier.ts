@@ -3,8 +3,10 @@ import type { Batch, Epoch, EvmAddress, ResultItem, Signature, TxId } from "@quo
 export interface OpenResult extends ResultItem {
   /** Of the charter under which it was decided. */
   readonly epoch: Epoch;
-  /** It was due before. */
-  readonly wasPostponed?: boolean;
+  /** Counts the results that this node has been told of before it. */
+  readonly position?: number;
+  /** How many of those were still open at that time. */
+  readonly openBefore?: number;
 }
 
 /**
