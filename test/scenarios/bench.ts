@@ -137,7 +137,12 @@ const program = new Command("bench")
   .addOption(
     new Option("--order <order>", "whole, backlog: only this order").choices(["etcd", "trustees"]),
   )
-  .option("--rounds <n>", "whole: runs of each cluster; backlog: starts (default: 3)", wholeNumberFrom(1))
+  .option(
+    "--rounds <n>",
+    "whole: runs of each cluster; backlog: starts (default: 3)",
+    wholeNumberFrom(1),
+  )
+  .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
   .option("--alone", "whole: only this checkout, without delay, baseline and bare sender")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")

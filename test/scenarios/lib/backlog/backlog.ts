@@ -70,7 +70,7 @@ async function measureIn(
   order: Order,
   results: number,
   context: ScenarioContext,
-  { nodes = order === "etcd" ? 3 : 4, rounds = 3 }: BenchOptions,
+  { nodes = order === "etcd" ? 3 : 4, rounds = 3, startsOnly }: BenchOptions,
 ) {
   const { signal, say } = context;
   const directory = join(context.directory, `servers-${order}-${results}`);
@@ -107,9 +107,12 @@ async function measureIn(
   const loaded = await run.measureStarts(rounds);
   say(`${order}: ${JSON.stringify({ empty, loaded })}`);
   await run.expectRefusal(results);
-  say(`${order}: the chain returns`);
-  isHalted = false;
-  const delivery = await run.deliver(results);
+  let delivery = { deliverySeconds: Number.NaN, transactions: 0 };
+  if (!startsOnly) {
+    say(`${order}: the chain returns`);
+    isHalted = false;
+    delivery = await run.deliver(results);
+  }
   const peaks = endWatch();
   await run.cluster.stop();
   isHalted = true;

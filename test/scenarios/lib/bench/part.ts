@@ -15,6 +15,7 @@ export interface BenchOptions {
   readonly order?: "etcd" | "trustees";
   readonly rounds?: number;
   readonly alone?: boolean;
+  readonly startsOnly?: boolean;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */
