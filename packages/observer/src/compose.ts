@@ -33,7 +33,7 @@ export interface SourceConnection {
 
 /** Makes the client of the source. It sends no request. @throws ObserverError */
 export function composeSource(
-  settings: ObserverSettings["source"],
+  settings: ObserverSettings["source"] & { readonly listsInsteadOf?: "oversized" },
   dependencies: AgreedSourceDependencies,
 ): SourceConnection {
   const topic = eventTopicOf(settings.event);

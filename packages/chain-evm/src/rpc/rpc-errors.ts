@@ -162,6 +162,11 @@ export function isTransactionMissing(words: string): boolean {
   );
 }
 
+/** Whether an answer is too large for the endpoint to send, or for `readBounded` to read. */
+export function isOversized(words: string): boolean {
+  return /too (?:big|large)|response size|size limit|longer than \d+ bytes/.test(words);
+}
+
 /** Whether a server refuses the name under which it is called, as Web3Signer and Besu do by default. */
 export function isHostRefused(words: string): boolean {
   return /host not authori[sz]ed/.test(words);

@@ -1,3 +1,4 @@
+import { isRecord } from "@quorate/core";
 import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/ports";
 import {
   createRpcEndpoint,
@@ -6,8 +7,8 @@ import {
   type RpcCall,
   RpcFailure,
 } from "../rpc/json-rpc.ts";
-import { isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";
-import { quantity, readBlock, readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import { isOversized, isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";
+import { quantity, readBlock, readBytes, readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import {
   listOf,
   readHeader,
@@ -29,6 +30,16 @@ export interface LogEndpointOptions {
   readonly finality: FinalityMode;
   /** The most blocks in one `eth_getLogs`. */
   readonly rangeBlocksMax: number;
+  /**
+   * For which receipts the transaction's listed logs stand in: those too large to read, which any
+   * sender can make, or all that fail. A listing may omit logs, so a voter never sets this.
+   */
+  readonly listsInsteadOf?: "oversized" | "failed" | undefined;
+}
+
+interface ReceiptOptions extends AbortOptions {
+  /** Of the block that is expected to have the transaction. */
+  readonly header?: SourceHeader;
 }
 
 interface ListOptions extends AbortOptions {
@@ -137,17 +148,19 @@ export class LogEndpoint {
   }
 
   /** A transaction's receipt. Null if the endpoint has none, which it may have pruned. */
-  async receipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
-    const answer = await this.#call("eth_getTransactionReceipt", [transactionHash], options).catch(
-      (error: unknown) => {
-        if (isRefusal(error) && isTransactionMissing(error.words)) return null;
-        throw error;
-      },
-    );
-    const receipt = readSourceReceipt(answer, this.#options);
-    if (receipt !== null && receipt.transactionHash !== transactionHash)
-      throw malformed("is another transaction's receipt");
-    return receipt;
+  async receipt(transactionHash: Hex, options: ReceiptOptions): Promise<SourceReceipt | null> {
+    try {
+      return await this.#readReceipt(transactionHash, options);
+    } catch (error) {
+      const { listsInsteadOf } = this.#options;
+      if (!(error instanceof RpcFailure) || listsInsteadOf === undefined) throw error;
+      const isTooLarge = isOversized(error.words);
+      if (!isTooLarge && (listsInsteadOf === "oversized" || isAboutRate(error))) throw error;
+      const listed = await this.#listedReceipt(transactionHash, options);
+      // After a failure that may pass, an empty listing must not end the search for a log.
+      if (listed === null || (!isTooLarge && listed.logs.length === 0)) throw error;
+      return listed;
+    }
   }
 
   /** False for a while after the endpoint has failed at `blockReceipts`. */
@@ -201,6 +214,46 @@ export class LogEndpoint {
   ): Promise<unknown> {
     await this.verify(options);
     return await this.#call(method, params, options);
+  }
+
+  async #readReceipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
+    const answer = await this.#call("eth_getTransactionReceipt", [transactionHash], options).catch(
+      (error: unknown) => {
+        if (isRefusal(error) && isTransactionMissing(error.words)) return null;
+        throw error;
+      },
+    );
+    const receipt = readSourceReceipt(answer, this.#options);
+    if (receipt !== null && receipt.transactionHash !== transactionHash)
+      throw malformed("is another transaction's receipt");
+    return receipt;
+  }
+
+  /** A transaction's place, with what `eth_getLogs` lists of it. Null if it is in no block. */
+  async #listedReceipt(
+    transactionHash: Hex,
+    { header, ...options }: ReceiptOptions,
+  ): Promise<SourceReceipt | null> {
+    // The transaction itself may be too large as well.
+    const place = header?.transactions?.includes(transactionHash)
+      ? { block: header.block, blockHash: header.hash }
+      : await this.#placeOf(transactionHash, options);
+    if (place === null) return null;
+    const listed = await this.logs(place.block, place.block, options);
+    const logs = listed.filter((log) => log.transactionHash === transactionHash);
+    return { transactionHash, ...place, logs };
+  }
+
+  async #placeOf(
+    transactionHash: Hex,
+    options: AbortOptions,
+  ): Promise<{ readonly block: number; readonly blockHash: Hex } | null> {
+    const answer = await this.#call("eth_getTransactionByHash", [transactionHash], options);
+    if (!isRecord(answer) || answer["blockNumber"] === null) return null;
+    return {
+      block: Number(readQuantity(answer["blockNumber"], "transaction blockNumber")),
+      blockHash: readBytes(answer["blockHash"], 32, "transaction blockHash"),
+    };
   }
 
   /** One bad receipt must not spoil the others of its block. */

@@ -107,7 +107,8 @@ async function* readReceipts(
   let problem: string | null = null;
   try {
     yield;
-    const { hash, transactions, mayHaveEvent } = await endpoint.header(block, { signal });
+    const header = await endpoint.header(block, { signal });
+    const { hash, transactions, mayHaveEvent } = header;
     if (!mayHaveEvent) return { receipts: [], problem };
     if (transactions === null) return { receipts: [], problem: "it has pruned the block" };
     if (endpoint.servesBlockReceipts) {
@@ -117,7 +118,7 @@ async function* readReceipts(
     }
     for (const missing of transactions.filter((one) => !found.has(one))) {
       yield;
-      const receipt = await endpoint.receipt(missing, { signal });
+      const receipt = await endpoint.receipt(missing, { signal, header });
       if (receipt?.blockHash === hash) found.set(missing, receipt);
       else problem ??= `it has no receipt of ${missing}`;
     }

@@ -79,7 +79,7 @@ async function testify(
         testimony.set(receipt.transactionHash, judge(header, receipt.transactionHash, receipt));
   };
   const readOne = async (hash: Hex): Promise<void> => {
-    const said = await endpoint.receipt(hash, options).then(
+    const said = await endpoint.receipt(hash, { ...options, header }).then(
       (receipt) => judge(header, hash, receipt),
       (error: unknown) => doubt(messageOf(error)),
     );

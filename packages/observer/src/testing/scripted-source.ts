@@ -109,6 +109,10 @@ export class ScriptedEndpoint {
       return this.#block(isTag ? this.#chain.final + this.finalAhead : Number(first));
     }
     if (method === "eth_getTransactionReceipt") return this.#receipt(String(first));
+    if (method === "eth_getTransactionByHash") {
+      const blockNumber = this.#blockOf(String(first));
+      return blockNumber < 0 ? null : { blockNumber, blockHash: this.#hashOf(blockNumber) };
+    }
     if (method === "eth_getBlockReceipts") {
       if (!this.hasBlockReceipts) throw new Error("the method does not exist");
       return this.#transactions(Number(first)).flatMap((hash) => this.#receipt(hash) ?? []);
@@ -142,9 +146,15 @@ export class ScriptedEndpoint {
     return [...new Set(own), ...rest];
   }
 
+  /** Negative for a transaction that the chain lacks. */
+  #blockOf(hash: string): number {
+    const log = this.#chain.logs.find(({ transactionHash }) => transactionHash === hash);
+    return log?.blockNumber ?? Math.floor((Number(hash) - OTHERS_FROM) / 1_000);
+  }
+
   #receipt(hash: string): object | null {
     const logs = this.#chain.logs.filter((log) => log.transactionHash === hash);
-    const blockNumber = logs[0]?.blockNumber ?? Math.floor((Number(hash) - OTHERS_FROM) / 1_000);
+    const blockNumber = this.#blockOf(hash);
     if (blockNumber < this.prunedBefore) return this.serveReceipt(null, hash);
     const blockHash = this.#hashOf(blockNumber);
     return this.serveReceipt(

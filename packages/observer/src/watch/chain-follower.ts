@@ -47,12 +47,15 @@ export class ChainFollower {
   #readUntilMs = 0;
   /** When the audit last had no untried block. */
   #auditedMs: number;
+  /** When the audit last let `readUntilMs` follow the cursor. */
+  #releasedMs: number;
 
   constructor(options: FollowerOptions, dependencies: FollowerDependencies) {
     this.#options = options;
     this.#deps = dependencies;
     this.#state = new ScanState(dependencies.database, options.startBlock);
     this.#auditedMs = dependencies.clock.monotonicMs();
+    this.#releasedMs = this.#auditedMs;
     const sink = {
       has: (hash: Hex): boolean => this.found(hash) !== null,
       accept: (transaction: VerifiedTransaction): void => this.#accept(transaction),
@@ -62,6 +65,12 @@ export class ChainFollower {
 
   get lagSeconds(): number {
     return this.#scanner.lagSeconds;
+  }
+
+  /** For how long a block that fails its audit has held `readUntilMs` back, beyond the usual wait. */
+  get auditLagSeconds(): number {
+    const heldMs = this.#deps.clock.monotonicMs() - this.#releasedMs;
+    return Math.max(0, heldMs - OBSERVER_LIMITS.auditBehind.ms) / 1_000;
   }
 
   /** When the oldest transaction that awaits its receipts was listed, by the wall clock. */
@@ -113,8 +122,10 @@ export class ChainFollower {
     if (untried === 0) this.#auditedMs = nowMs;
     const { blocks, ms } = OBSERVER_LIMITS.auditBehind;
     const isAuditBehind = untried > blocks || nowMs - this.#auditedMs >= ms;
-    if (isAuditBehind || this.#state.unaudited().blocks === 0)
+    if (isAuditBehind || this.#state.unaudited().blocks === 0) {
       this.#readUntilMs = this.#state.cursor().timeMs ?? 0;
+      this.#releasedMs = nowMs;
+    }
     return this.#options.pollMs;
   }
 

@@ -39,14 +39,20 @@ export function composeWatch(
     return { ...own, health: new Health(own, []) };
   };
   const ofSource = partOf("source");
-  const { topic, source } = composeSource(settings.source, ofSource);
+  // A thief can name a transaction whose receipt is too large to read, or send its calls in one.
+  const { topic, source } = composeSource(
+    { ...settings.source, listsInsteadOf: "oversized" },
+    ofSource,
+  );
 
   const ofDestination = partOf("destination");
   const { chainId, consumer } = settings.destination;
   const newest = { kind: "confirmations", blocks: 0 } as const;
   const events = { chainId, address: consumer, topic: PAYMENT_TOPICS, finality: newest };
+  // The guard's events carry their own ordinals, so here a short listing can cause no false pause.
+  const options = { ...settings.watch, ...events, listsInsteadOf: "failed" } as const;
   const endpoints = settings.watch.rpcUrls.map(
-    (url) => new LogEndpoint({ ...settings.watch, ...events, url }, environment),
+    (url) => new LogEndpoint({ ...options, url }, environment),
   );
   const quorum = settings.watch.quorum ?? Math.floor(endpoints.length / 2) + 1;
   const destination = new AgreedSource(endpoints, quorum, ofDestination);

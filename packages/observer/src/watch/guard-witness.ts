@@ -72,7 +72,7 @@ export class GuardWitness {
   }
 
   /** @param claim with the destination's block of its newest event */
-  standingOf(
+  async standingOf(
     claim: Claim & { readonly block: number },
     { block }: GuardLook,
     signal: AbortSignal,
@@ -86,7 +86,10 @@ export class GuardWitness {
       if (hold === null) return { kind: "paid", atMs };
       return { kind: "held", atMs, sinceMs: 1_000 * hold.since, untilMs: 1_000 * hold.until };
     };
-    return this.#readAgreed(block, read, signal);
+    const standing = await this.#readAgreed(block, read, signal);
+    if (standing.kind === "void" && block < claim.block)
+      throw new Doubt(`the endpoints have block ${block}, and its event was in ${claim.block}`);
+    return standing;
   }
 
   async #readAgreed<T>(block: number, read: Read<T>, signal: AbortSignal): Promise<T> {

@@ -14,6 +14,9 @@ export interface WitnessDependencies {
   readonly follower: ChainFollower;
 }
 
+/** A transaction, or the evidence on each claim that names it. */
+type Finding = FinalTransaction | Evidence;
+
 /**
  * Finds what the source says of claims. For a transaction that the follower has not found, it asks
  * for the receipts itself. So only an absence waits for the follower.
@@ -32,9 +35,16 @@ export class SourceWitness {
   ): Promise<{ claim: C; evidence: Evidence }[]> {
     let final: Promise<number> | undefined;
     const finalBlock = (): Promise<number> => (final ??= this.#deps.source.finalBlock(signal));
+    const findings = new Map<Hex, Promise<Finding>>();
     const examineOne = async (claim: C): Promise<{ claim: C; evidence: Evidence }> => {
+      const { transactionHash } = claim;
+      const search =
+        findings.get(transactionHash) ?? this.#find(transactionHash, finalBlock, signal);
+      findings.set(transactionHash, search);
       try {
-        return { claim, evidence: await this.#evidenceOn(claim, finalBlock, signal) };
+        const finding = await search;
+        if ("kind" in finding) return { claim, evidence: finding };
+        return { claim, evidence: compare(claim, finding, this.#deps.firstSourceBlock) };
       } catch (error) {
         if (!(error instanceof Doubt)) throw error;
         return { claim, evidence: { kind: "unknown", why: error.message } };
@@ -43,18 +53,18 @@ export class SourceWitness {
     return Promise.all(claims.map(examineOne));
   }
 
-  async #evidenceOn(
-    claim: Claim,
+  /** @throws Doubt */
+  async #find(
+    transactionHash: Hex,
     finalBlock: () => Promise<number>,
     signal: AbortSignal,
-  ): Promise<Evidence> {
+  ): Promise<Finding> {
     const { follower, firstSourceBlock } = this.#deps;
-    const { transactionHash } = claim;
     // These three are read before the first wait, in which a lead may turn into a found transaction.
     const { readUntilMs } = follower;
     const leads = follower.leadsOf(transactionHash);
     const found = follower.found(transactionHash);
-    if (found !== null) return compare(claim, found, firstSourceBlock);
+    if (found !== null) return found;
 
     const final = await finalBlock();
     const receipts = await this.#blocksOfReceipts(transactionHash, signal);
@@ -64,11 +74,16 @@ export class SourceWitness {
       if (block > final) continue;
       const inBlock = await this.#lookIn(block, transactionHash, signal);
       if (inBlock === null) continue;
-      if ("logHashes" in inBlock) return compare(claim, inBlock, firstSourceBlock);
+      if ("logHashes" in inBlock) return inBlock;
       // The endpoints need not keep earlier blocks, so one of them could name such a block for ever.
       if (block >= firstSourceBlock) doubt = inBlock.doubt;
     }
     if (doubt !== null) return { kind: "unknown", why: doubt };
+    if (leads.some((block) => block > final))
+      return {
+        kind: "unknown",
+        why: "it is listed in a block that the endpoints have not reached",
+      };
     const without = receipts.filter((block) => block === null).length;
     if (without >= this.#deps.source.panel.quorum) return { kind: "absent", readUntilMs };
     return { kind: "unknown", why: "no quorum has its receipt in a final block" };

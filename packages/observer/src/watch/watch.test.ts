@@ -1,5 +1,6 @@
 import { scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { OBSERVER_LIMITS, WATCH_LIMITS } from "../limits.ts";
 import { inSimulatedTime } from "../testing/provider-model.ts";
 import { rawLog, word } from "../testing/scripted-source.ts";
 import { signal } from "../testing/stage.ts";
@@ -99,6 +100,34 @@ describe("a missing receipt", () => {
     expect(stage.check("unverified")).toContain(TRUE.transactionHash);
   });
 
+  test("that fails the audit shows as lag before any theft", async () => {
+    const stage = setUp();
+    const lagAfterPatience = async () => {
+      for (let halves = 0; halves < 3; halves++) {
+        await stage.step(2);
+        await stage.clock.advance(OBSERVER_LIMITS.auditBehind.ms / 2);
+      }
+      await stage.step();
+      return stage.running.watch.figures().lagSeconds;
+    };
+    for (const provider of stage.sourceProviders) provider.prunedBefore = 3;
+    expect(await lagAfterPatience()).toBeGreaterThan(120);
+    for (const provider of stage.sourceProviders) provider.prunedBefore = 0;
+    expect(await lagAfterPatience()).toBeLessThan(120);
+  });
+
+  test("that has refuted still does while the source is read again", async () => {
+    const stage = setUp();
+    stage.pauseProblem = "no money";
+    stage.guard.mine({ kind: "paid", claim: INVENTED });
+    await stage.step(MARGIN_STEPS + 2);
+    stage.stop(["source"]);
+    for (const provider of stage.sourceProviders) provider.serve = refuse;
+    stage.pauseProblem = null;
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+
   test("refutes although one endpoint forges that receipt", async () => {
     const stage = setUp();
     const log = rawLog(2, 777);
@@ -110,6 +139,104 @@ describe("a missing receipt", () => {
     stage.guard.mine({ kind: "paid", claim: INVENTED });
     await stage.step(MARGIN_STEPS + 2);
     expect(stage.pauses).toBe(1);
+  });
+});
+
+describe("a receipt that its sender has made too large to read", () => {
+  const tooBig = () => {
+    throw new Error("Response is too big");
+  };
+  const padding = "0".repeat(17 * 2 ** 20);
+  const serveAs = (providers, transactionHash, serve) => {
+    for (const one of providers)
+      one.serveReceipt = (own, hash) => (hash === transactionHash ? serve(own) : own);
+  };
+
+  test.each([
+    ["the endpoints say so", tooBig],
+    ["they fail in other words", refuse],
+  ])("hides no hold if %s", async (_, serve) => {
+    const stage = setUp();
+    stage.guard.mine({ kind: "held", claim: SWAPPED });
+    serveAs(stage.guardProviders, stage.guard.chain.logs[0].transactionHash, serve);
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+
+  test.each([
+    ["the endpoints' limit", tooBig],
+    ["the watch's limit", (own) => ({ ...own, padding })],
+  ])("covers no forged payment beyond %s", async (_, serve) => {
+    const stage = setUp();
+    serveAs(stage.sourceProviders, TRUE.transactionHash, serve);
+    stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+    await stage.step();
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 0]);
+    stage.guard.mine({ kind: "paid", claim: claimOn(TRUE, 1) });
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("does not stop the audit, for which an absence waits", async () => {
+    const stage = setUp();
+    stage.source.others = 1;
+    for (const one of stage.sourceProviders)
+      one.serveReceipt = (own) => (own?.logs.length === 0 ? tooBig() : own);
+    stage.guard.mine({ kind: "paid", claim: INVENTED });
+    await stage.step(MARGIN_STEPS + 2);
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("is the only one of the source for which a listing stands in", async () => {
+    const second = { ...rawLog(2, 1, 1), data: word(26) };
+    const stage = setUp([TRUE, second]);
+    serveAs(stage.sourceProviders, TRUE.transactionHash, refuse);
+    for (const one of stage.sourceProviders) one.serve = (logs) => logs.slice(1);
+    stage.guard.mine({ kind: "paid", claim: claimOn(second, 1) });
+    await stage.step(2);
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 1]);
+  });
+
+  test("is asked for once, however many claims name it", async () => {
+    const stage = setUp();
+    const claims = [1, 2, 3, 4, 5, 6].map((ordinal) => claimOn(rawLog(2, 777), ordinal));
+    stage.guard.mine(...claims.map((claim) => ({ kind: "paid", claim })));
+    const [provider] = stage.sourceProviders;
+    let asked = 0;
+    serveAs([provider], INVENTED.transactionHash, () => (asked++, null));
+    await stage.step();
+    expect(stage.running.watch.figures().unverified).toBe(claims.length);
+    // A step has two rounds.
+    expect(asked).toBeLessThanOrEqual(2);
+  });
+});
+
+describe("endpoints that fall back to an earlier block", () => {
+  test("do not make the watch forget a hold", async () => {
+    const late = rawLog(8, 1);
+    const stage = setUp([late]);
+    for (let block = 0; block < 8; block++) stage.guard.mine();
+    stage.guard.mine({ kind: "held", claim: claimOn({ ...late, data: word(1e9) }) });
+    await stage.step();
+    for (const one of stage.guardProviders) one.finalAhead = -8;
+    await stage.step();
+    await stage.clock.advance(WATCH_LIMITS.voidKeptMs);
+    await stage.step();
+    for (const one of stage.guardProviders) one.finalAhead = 0;
+    await stage.step(3);
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("do not turn a listed log into an absence", async () => {
+    const stage = setUp();
+    for (const one of stage.sourceProviders) one.serveReceipt = () => null;
+    // The audit falls behind, so the blocks count as read without it.
+    stage.source.final += 2 * OBSERVER_LIMITS.auditBehind.blocks;
+    stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+    await stage.step(4);
+    for (const one of stage.sourceProviders) one.finalAhead = -stage.source.final - 2;
+    await stage.step(3);
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 1]);
   });
 });
 

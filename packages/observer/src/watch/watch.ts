@@ -110,6 +110,7 @@ export class Watch {
       lagSeconds: Math.max(
         this.#destination.lagSeconds,
         this.#source.lagSeconds,
+        this.#source.auditLagSeconds,
         sinceLookMs / 1_000,
       ),
       unverified: unverified.count + overdue.count,
@@ -196,8 +197,8 @@ export class Watch {
       this.#claims.note(claim, judgement, claim.queue);
       return null;
     }
-    // An outage of the source does not take a refutation back.
-    const isStillRefuted = claim.judgement === "refuted" && examined.evidence.kind === "unknown";
+    // Only a verification takes a refutation back: not an outage, nor a new reading of the source.
+    const isStillRefuted = claim.judgement === "refuted" && examined.evidence.kind !== "refuted";
     const evidence: Evidence = isStillRefuted
       ? { kind: "refuted", why: claim.why ?? "" }
       : examined.evidence;
