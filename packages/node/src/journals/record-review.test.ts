@@ -34,6 +34,7 @@ async function setUp(order = "etcd") {
     /** Values by id: with a status, and with only a decision. */
     stored: new Map(),
     archived: new Map(),
+    status: "CONFIRMED",
     charters: [cluster.set],
     closedAt: null,
     lineage: "first",
@@ -43,7 +44,7 @@ async function setUp(order = "etcd") {
     pass: (seconds = 30) => clock.advance(seconds * 1_000),
     stop: async () => {},
   };
-  const rowOf = ([txId, value]) => ({ txId, status: "CONFIRMED", record: { value } });
+  const rowOf = ([txId, value]) => ({ txId, status: world.status, record: { value } });
   const store = {
     listOpen: async () => {
       world.searches++;
@@ -70,7 +71,10 @@ async function setUp(order = "etcd") {
       outcomes,
       file: createReviewFile(path, OWNER),
       metrics: nodeMetrics(metrics),
-      listDecided: async () => ({ txIds: [...world.archived.keys()], next: null }),
+      listDecided: async ({ after }) => {
+        const next = world.archived.keys().find((txId) => txId > (after ?? "")) ?? null;
+        return { txIds: next === null ? [] : [next], next };
+      },
       charters: { closedAt: () => world.closedAt },
       config: () => ({
         set: world.charters.at(-1),
@@ -142,7 +146,7 @@ test("records from a node's absence are explained by the tally, by old decisions
   const world = await setUp();
   await world.stop();
   world.stored.set("stored", 1n);
-  world.archived.set("archived", 1n);
+  world.archived.set("a page before", 1n).set("archived", 1n);
   await world.outcomes.put([{ txId: "signed", outcome: { kind: "result", value: 1n, epoch: 1 } }]);
   for (const txId of ["stored", "archived", "signed"]) world.chain.plant(txId, 1n);
   await world.start();
@@ -168,6 +172,41 @@ test("a node that is behind can't tell, and one look at stale heights convicts n
   world.isBehind = false;
   await world.pass();
   expect([world.alarms(), world.failing()]).toEqual([0, []]);
+});
+
+test("each record needs two looks of its own", async () => {
+  const world = await setUp("trustees");
+  for (const [looks, txId] of ["forged", "late"].entries()) {
+    world.isBehind = true;
+    world.chain.plant(txId, 1n);
+    await world.pass();
+    world.isBehind = false;
+    while (world.searches === looks) await world.pass(1);
+  }
+  world.isBehind = true;
+  await world.pass();
+  expect(world.alarms()).toBe(1);
+});
+
+test("neither a later claim of another value nor an open id explains a record", async () => {
+  const world = await setUp("trustees");
+  world.isBehind = true;
+  for (const txId of ["swapped", "open"]) world.chain.plant(txId, 8n);
+  await world.pass();
+  world.claim("swapped", 7n);
+  world.status = "COLLECTING";
+  world.stored.set("open", 8n);
+  world.isBehind = false;
+  await world.pass();
+  expect(world.alarms()).toBe(2);
+});
+
+test("a restore under a running node raises no alarm", async () => {
+  const world = await setUp();
+  world.lineage = "second";
+  world.chain.plant("lost", 1n);
+  await world.pass();
+  expect([world.alarms(), world.says()]).toEqual([0, expect.stringMatching(/may have been lost/)]);
 });
 
 test("results that have left etcd lie below the floor, and a mark from the future lifts it no further", async () => {

@@ -100,6 +100,15 @@ describe("a missing receipt", () => {
     expect(stage.check("unverified")).toContain(TRUE.transactionHash);
   });
 
+  test("at fewer than a quorum refutes nothing", async () => {
+    const late = rawLog(100, 1);
+    const stage = setUp([late]);
+    stage.sourceProviders[0].serveReceipt = () => null;
+    stage.guard.mine({ kind: "paid", claim: claimOn(late) });
+    await stage.step(MARGIN_STEPS + 2);
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 1]);
+  });
+
   test("that fails the audit shows as lag before any theft", async () => {
     const stage = setUp();
     const lagAfterPatience = async () => {
@@ -255,6 +264,17 @@ describe("while the source is down", () => {
     }
   });
 
+  test("a hold is paused in time although the newest block is old", async () => {
+    const stage = setUp();
+    takeDown(stage.sourceProviders);
+    const seconds = stage.guard.chain.timeOf(0);
+    stage.guard.chain.timeOf = () => seconds;
+    stage.guard.delaySeconds = (3 * STEP_MS) / 1_000;
+    stage.guard.mine({ kind: "held", claim: claimOn(TRUE) });
+    await stage.step(2);
+    expect(stage.pauses).toBe(1);
+  });
+
   test("a payment pauses nothing, and shows as lag", async () => {
     const stage = setUp();
     takeDown(stage.sourceProviders);
@@ -297,6 +317,38 @@ describe("the destination", () => {
     stage.guard.mine({ kind: "paused" }, { kind: "resumed" }, { kind: "rearmed" });
     await stage.step(2);
     expect(stage.pauses).toBe(pauses);
+  });
+
+  test("resumes, which excuses no payment of the same block", async () => {
+    const stage = setUp();
+    stage.guard.mine({ kind: "paused" });
+    stage.guard.mine({ kind: "rearmed" }, { kind: "resumed" }, { kind: "paid", claim: SWAPPED });
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("may run a transaction that was read again, with a forgery as its effect", async () => {
+    const stage = setUp();
+    const { guard } = stage;
+    const block = guard.mine({ kind: "held", claim: claimOn(TRUE) });
+    const [{ transactionHash }] = guard.chain.logs;
+    await stage.step();
+    guard.reorg(block);
+    guard.mine({ kind: "held", claim: SWAPPED });
+    guard.chain.logs[0].transactionHash = transactionHash;
+    await stage.step(2);
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("may pay the true log in place of a forgery, which then pauses nothing", async () => {
+    const late = rawLog(6, 1);
+    const stage = setUp([late]);
+    const block = stage.guard.mine({ kind: "paid", claim: claimOn({ ...late, data: word(1e9) }) });
+    await stage.step();
+    stage.guard.reorg(block);
+    stage.guard.mine({ kind: "paid", claim: claimOn(late) });
+    await stage.step(4);
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 0]);
   });
 
   test("may undo a resumption, and the pause before it", async () => {
