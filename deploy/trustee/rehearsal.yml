@@ -1,5 +1,5 @@
 # Puts a trustee's node into the networks of docker-compose.yml, whose etcd and chain no other machine reaches.
-# Copy it to compose.override.yml. See docs/operate/trustee.md#rehearse.
+# Copy it to compose.override.yml. See docs/operate/other-setups.md#rehearse.
 
 services:
   node:

@@ -63,10 +63,7 @@ const program = new Command("test:compose")
       .conflicts("allRecipes"),
   )
   .option("--keep", "leave the stack running after the checks, until Ctrl-C")
-  .option(
-    "--all-recipes",
-    "type all recipes of docs/operate/trustee.md, for containers and for systemd",
-  )
+  .option("--all-recipes", "type all of a trustee's recipes, for containers and for systemd")
   .option("--pull", "use the official images, pulled, instead of stand-ins from Debian's packages")
   .option("--no-install", "install no engine where there is none (root on Debian)")
   .option("--json", "print one JSON document")

@@ -6,20 +6,22 @@ import { ROOT } from "./program.ts";
 /** One line of a recipe, with its continuations and its comment. */
 export type Line = string;
 
+const PAGES = ["docs/operate/trustee.md", "docs/operate/other-setups.md"];
+
 function sectionOf(heading: string): string {
-  const sections = readFileSync(join(ROOT, "docs/operate/trustee.md"), "utf8").split(/^## /m);
+  const sections = PAGES.flatMap((page) => readFileSync(join(ROOT, page), "utf8").split(/^## /m));
   const section = sections.find((text) => text.startsWith(`${heading}\n`));
-  assert(section !== undefined, `docs/operate/trustee.md has no section "${heading}"`);
+  assert(section !== undefined, `none of ${PAGES.join(", ")} has a section "${heading}"`);
   return section;
 }
 
-/** The shell blocks under a heading of docs/operate/trustee.md, each as its lines. */
+/** The shell blocks under a heading of these pages, each as its lines. */
 export const recipe = (heading: string) => blocksOf(sectionOf(heading));
 
 /** The block under "systemd" whose paragraph begins with this name. */
 export function systemdRecipe(name: string): readonly Line[] {
   const [block] = blocksOf(sectionOf("systemd").split(`\n\n${name}`)[1] ?? "");
-  assert(block !== undefined, `docs/operate/trustee.md has no recipe "${name}" for systemd`);
+  assert(block !== undefined, `the manual has no recipe "${name}" for systemd`);
   return block;
 }
 

@@ -76,3 +76,9 @@ test("a file that names no address is refused, so that no other cluster is asked
   expect(await quorate("submissions", "list", ...config)).toEqual(failure(2, "of a submitter"));
   expect(await quorate("vote", "a", "1", "--all", ...config)).toEqual(failure(2, "not both"));
 });
+
+test("a command that needs a route names the node's file that it was given", async () => {
+  await configure();
+  const answer = await quorate("guard", "status", "--config", at("anna.json"));
+  expect(answer).toEqual(failure(2, "anna.json is a node's or the submitter's"));
+});

@@ -75,7 +75,11 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
   const { env } = process;
   const file = config ?? env["QUORATE_CONFIG"] ?? ["relay.json", "observer.json"].find(existsSync);
   const tree = file === undefined ? {} : peekConfig(file);
-  if (file === undefined || (tree !== null && ("nodeId" in tree || "postgres" in tree)))
+  if (tree !== null && ("nodeId" in tree || "postgres" in tree))
+    throw usageError(
+      `${file} is a node's or the submitter's, and has no route: give --config with a relay's or an observer's configuration. With compose, use the observer's container`,
+    );
+  if (file === undefined)
     throw usageError(
       "name the route: give --config with a relay's or an observer's configuration. `quorate relay --help` shows one, and its key may be left out",
     );
