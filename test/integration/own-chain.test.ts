@@ -52,7 +52,8 @@ test("with etcd and the submitter on Hardhat, one vote confirms and a deposit on
   expect(dev).toMatchObject({ submitter: {}, chain: { rpcUrl: hardhat, finality: 0 } });
   expect((await quorate("vote tx-1 42 --all --wait")).stdout).toContain("CONFIRMED");
   const place = `--rpc=${hardhat} --contract=${dev.chain.contractAddress} --cluster-id=dev`;
-  expect((await quorate(`result tx-1 ${place}`)).stdout).toMatch(/value +42\nfinal +yes/);
+  for (const line of ["result tx-1", `result tx-1 ${place} --finality=0`])
+    expect((await quorate(line)).stdout).toMatch(/value +42\nfinal +yes/);
 
   const bridge = await deployBridge({
     source: await accountOn(ganache),

@@ -25,11 +25,13 @@ import { DEV_DIRECTORY_DEFAULT, httpUrls, parsedBy, TX } from "../options.ts";
 import { depositHint } from "../render/deposit-hint.ts";
 import { fields } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
-import { type Finality, finalityFrom, forDevelopment } from "./cluster/chain-choice.ts";
+import { type Finality, finalityFrom } from "./cluster/chain-choice.ts";
 import { chainIdAt } from "./cluster/chain-id.ts";
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1_000;
+/** As `cluster create` chooses it for a chain that mines by itself. */
+const DEVELOPMENT_CONFIRMATIONS = 2;
 /** A chain without a block for so long may make one only for a transaction. */
 const STILL_MS = 15_000;
 const AGREED = { agreed: true };
@@ -210,9 +212,7 @@ async function findPlace(given: ValuesOf<typeof PLACE>): Promise<Place> {
   if (rpc === undefined || contract === undefined || clusterId === undefined)
     throw usageError("give all of --rpc, --contract and --cluster-id");
   const chainId = await chainIdAt(rpc);
-  const usual = DEVELOPMENT_CHAINS.includes(chainId)
-    ? (await forDevelopment(chainId, rpc)).finality
-    : "finalized";
+  const usual = DEVELOPMENT_CHAINS.includes(chainId) ? DEVELOPMENT_CONFIRMATIONS : "finalized";
   return {
     rpcUrls: rpc,
     chainId,

@@ -81,7 +81,7 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
     );
   if (file === undefined)
     throw usageError(
-      "name the route: give --config with a relay's or an observer's configuration. `quorate relay --help` shows one, and its key may be left out",
+      "name the route: give --config with a relay's or an observer's configuration. docs/build/relay.md shows one, and its key may be left out",
     );
   if (isRelays(tree ?? {})) {
     if (route !== undefined) throw usageError("a relay has one route: leave out --route");

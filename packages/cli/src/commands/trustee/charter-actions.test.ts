@@ -365,9 +365,10 @@ describe("fewer than four trustees", () => {
   };
 
   it("are refused in the trustees' order, unless the cluster is that small already", async () => {
-    await expect(dryRun(4, without("ben"), {})).rejects.toThrow("needs four trustees");
-    await dryRun(5, without("ben"), {});
-    await dryRun(3, renewCharter, {});
+    const log = { state: { head: () => null } };
+    await expect(dryRun(4, without("ben"), log)).rejects.toThrow("needs four trustees");
+    await dryRun(5, without("ben"), log);
+    await dryRun(3, renewCharter, log);
     await dryRun(4, without("ben"));
     expect(terminal.stdout().match(/nothing is proposed: a dry run/g)).toHaveLength(3);
   });
