@@ -16,7 +16,7 @@ CONSTANTS
   Threshold,  \* t
   Paid,       \* the value in the contract
   Other,      \* another value
-  Faults      \* which of "outage", "omission", "restore" and "lie" happen
+  Faults      \* which of "outage", "omission", "restore", "lie", "hiding" and "syncing" happen
 
 VARIABLES
   signed,     \* signed[n]: the values that n has ever signed
@@ -27,9 +27,10 @@ VARIABLES
   mark,       \* etcd says that results up to the id's block may have left
   isRetired,  \* the collector has removed the id at least once
   reachable,  \* the chain's endpoints answer
+  followed,   \* nodes that saw the claim while their index was sure to lack the id
   decided     \* decisions that honest processes wrote after the retirement
 
-retirementVars == <<signed, gaps, index, doubts, tally, mark, isRetired, reachable, decided>>
+retirementVars == <<signed, gaps, index, doubts, tally, mark, isRetired, reachable, followed, decided>>
 
 Trustees == Voters \cup Late \cup Newcomers
 Values == {Paid, Other}
@@ -56,10 +57,14 @@ MayUseIndex(n, isSigning) ==
   \/ index[n] = "hole" /\ n \notin doubts
   \/ index[n] = "old" /\ Flawed("mark-ignored")
 
+(* Endpoints that are syncing call the id free. A head before the mark gives them away. *)
+TakesOldHead == "syncing" \in Faults /\ (~mark \/ Flawed("old-head-believed"))
+
 Lookup(n, isSigning) ==
   IF index[n] = "holds" THEN (IF Flawed("index-removed") THEN "free" ELSE "spent")
   ELSE IF ~MustAsk(n, isSigning) THEN "free"
   ELSE IF reachable THEN "spent"
+  ELSE IF TakesOldHead THEN "free"
   ELSE IF MayUseIndex(n, isSigning) THEN "free"
   ELSE "unknown"
 
@@ -68,7 +73,7 @@ ReadEvents(n) ==
   /\ reachable
   /\ index[n] \in Behind
   /\ index' = [index EXCEPT ![n] = "holds"]
-  /\ UNCHANGED <<signed, gaps, doubts, tally, mark, isRetired, reachable, decided>>
+  /\ UNCHANGED <<signed, gaps, doubts, tally, mark, isRetired, reachable, decided, followed>>
 
 (* One endpoint alone can't omit the event. All of a node's endpoints can, and the node *)
 (* survives that if it then sees the result leave, or asks because of its journal.      *)
@@ -80,12 +85,12 @@ OmitEvent(n) ==
      \/ n \in gaps /\ "outage" \notin Faults
      \/ Flawed("one-endpoint-believed")
   /\ index' = [index EXCEPT ![n] = "hole"]
-  /\ UNCHANGED <<signed, gaps, doubts, tally, mark, isRetired, reachable, decided>>
+  /\ UNCHANGED <<signed, gaps, doubts, tally, mark, isRetired, reachable, decided, followed>>
 
 RaiseMark ==
   /\ ~mark
   /\ mark' = TRUE
-  /\ UNCHANGED <<signed, gaps, index, doubts, tally, isRetired, reachable, decided>>
+  /\ UNCHANGED <<signed, gaps, index, doubts, tally, isRetired, reachable, decided, followed>>
 
 (* Also the sweep of an id that was opened again. *)
 Retire ==
@@ -94,12 +99,21 @@ Retire ==
   /\ tally' = "gone"
   /\ isRetired' = TRUE
   /\ doubts' = IF isRetired THEN doubts ELSE {n \in Trustees : index[n] = "hole"}
+  /\ followed' = IF Flawed("followed-after-removal") THEN followed ELSE {}
   /\ UNCHANGED <<signed, gaps, index, mark, reachable, decided>>
 
+(* A claim that shows again proves nothing, unless a current index lacks the id. *)
+FollowClaim(n) ==
+  /\ isRetired /\ tally = "claimed"
+  /\ (index[n] = "hole" /\ n \notin doubts) \/ Flawed("any-claim-followed")
+  /\ followed' = followed \cup {n}
+  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, reachable, decided>>
+
 (* A spent id still takes a vote for its own value, unless etcd shows that it has left. *)
+(* Any other vote needs a claim that the node has followed.                             *)
 TakesLateVote(n, v) ==
   /\ tally = "claimed" \/ ~mark
-  /\ (v = Paid /\ n \notin gaps) \/ Flawed("claim-believed")
+  /\ (v = Paid /\ n \notin gaps) \/ n \in followed \/ Flawed("claim-believed")
 
 Sign(n, v) ==
   /\ isRetired
@@ -107,28 +121,28 @@ Sign(n, v) ==
   /\ signed[n] = {} \/ n \in gaps
   /\ Lookup(n, TRUE) = "free" \/ (Lookup(n, TRUE) = "spent" /\ TakesLateVote(n, v))
   /\ signed' = [signed EXCEPT ![n] = @ \cup {v}]
-  /\ UNCHANGED <<gaps, index, doubts, tally, mark, isRetired, reachable, decided>>
+  /\ UNCHANGED <<gaps, index, doubts, tally, mark, isRetired, reachable, decided, followed>>
 
 (* Old votes are enough to start the clock of an id that is open again. *)
 Abort(n) ==
   /\ tally = "open"
   /\ Lookup(n, FALSE) = "free" \/ Flawed("reopened-id-judged")
   /\ decided' = decided \cup {"abort"}
-  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, reachable>>
+  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, reachable, followed>>
 
 (* The submitter's database knows that the id was purged. *)
 ClaimAgain ==
   /\ tally = "open"
   /\ ~isRetired \/ Flawed("reopened-id-claimed")
   /\ decided' = decided \cup {"submit"}
-  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, reachable>>
+  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, reachable, followed>>
 
 LoseDisk(n) ==
   /\ n \notin gaps
   /\ gaps' = gaps \cup {n}
   /\ index' = [index EXCEPT ![n] = "empty"]
   /\ doubts' = doubts \ {n}
-  /\ UNCHANGED <<signed, tally, mark, isRetired, reachable, decided>>
+  /\ UNCHANGED <<signed, tally, mark, isRetired, reachable, decided, followed>>
 
 (* A snapshot from before the id, from while it was open, or from after its claim. *)
 Restore(shown) ==
@@ -138,19 +152,28 @@ Restore(shown) ==
   /\ mark' = FALSE
   /\ index' = [n \in Trustees |->
                  IF index[n] = "old" /\ ~Flawed("restore-unheeded") THEN "expired" ELSE index[n]]
-  /\ UNCHANGED <<signed, gaps, doubts, isRetired, reachable, decided>>
+  /\ UNCHANGED <<signed, gaps, doubts, isRetired, reachable, decided, followed>>
 
 Lie(shown, marked) ==
   /\ "lie" \in Faults
   /\ isRetired
   /\ tally' = shown
   /\ mark' = marked
-  /\ UNCHANGED <<signed, gaps, index, doubts, isRetired, reachable, decided>>
+  /\ UNCHANGED <<signed, gaps, index, doubts, isRetired, reachable, decided, followed>>
+
+(* Each node has read the mark by then, and an index that lay before it has expired. *)
+HideMark ==
+  /\ "hiding" \in Faults
+  /\ mark
+  /\ mark' = FALSE
+  /\ index' = [n \in Trustees |->
+                 IF index[n] = "old" /\ ~Flawed("mark-forgotten") THEN "expired" ELSE index[n]]
+  /\ UNCHANGED <<signed, gaps, doubts, tally, isRetired, reachable, decided, followed>>
 
 ToggleOutage ==
   /\ "outage" \in Faults
   /\ reachable' = ~reachable
-  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, decided>>
+  /\ UNCHANGED <<signed, gaps, index, doubts, tally, mark, isRetired, decided, followed>>
 
 -----------------------------------------------------------------------------
 RetirementInit ==
@@ -162,6 +185,7 @@ RetirementInit ==
   /\ mark = FALSE
   /\ isRetired = FALSE
   /\ reachable = TRUE
+  /\ followed = Late
   /\ decided = {}
 
 RetirementDone == tally = "gone" /\ UNCHANGED retirementVars
@@ -174,12 +198,14 @@ RetirementNext ==
   \/ \E n \in Acting : OmitEvent(n)
   \/ RaiseMark
   \/ Retire
+  \/ \E n \in Acting : FollowClaim(n)
   \/ \E n \in Acting, v \in Values : Sign(n, v)
   \/ \E n \in Acting : Abort(n)
   \/ ClaimAgain
   \/ \E n \in Forgetful : LoseDisk(n)
   \/ \E shown \in {"claimed", "gone", "open"} : Restore(shown)
   \/ \E shown \in {"claimed", "gone", "open"}, marked \in BOOLEAN : Lie(shown, marked)
+  \/ HideMark
   \/ ToggleOutage
   \/ RetirementDone
 

@@ -16,14 +16,32 @@ const SMALL_INSTANCES = [
   "Clocks-four.cfg",
   "Consensus-five-lockstep.cfg",
   "Consensus-four-lockstep.cfg",
+  "Handover-honest.cfg",
+  "Handover-liar.cfg",
   "Retirement-etcd.cfg",
   "Retirement-logs.cfg",
   "Retirement-outage.cfg",
+  "Segments-restart.cfg",
   "Submission-crash.cfg",
   "Submission-stranger.cfg",
   // The only one of these that has Liveness.
   "Voting-undecided.cfg",
 ];
+
+// Each of these takes from ten seconds to a minute, so only `npm run check:tla` plays them.
+const SLOW_DEFECTS = new Set([
+  "abort-after-claim",
+  "clock-from-first-vote",
+  "equivocator-counts",
+  "given-up-too-soon",
+  "judged-once-only",
+  "opinion-over-proof",
+  "refused-unheeded",
+  "settle-restarts",
+  "threshold-left-standing",
+  "zombie-not-fenced",
+]);
+const QUICK_MUTANTS = mutants().filter(({ defect }) => !SLOW_DEFECTS.has(defect));
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-tla-"));
@@ -49,7 +67,7 @@ describe("the model", () => {
   it.each(SMALL_INSTANCES)("holds: %s", (file) => {
     const report = checkInstance(file);
     expect(report.verdict).toEqual({ kind: "holds" });
-    expect(report.states).toBeGreaterThan(40);
+    expect(report.states).toBeGreaterThan(file.startsWith("Handover") ? 10 : 40);
   });
 
   // Agreement would also hold in an instance where no block becomes final.
@@ -75,6 +93,8 @@ describe("the model", () => {
       "Clocks",
       "Consensus",
       "Retirement",
+      "Segments",
+      "Handover",
     ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
     const planted = [...modules.join("").matchAll(/Flawed\("([\w-]+)"\)/g)].map(([, name]) => name);
     expect(new Set(planted)).toEqual(new Set(mutants().map(({ defect }) => defect)));
@@ -82,7 +102,7 @@ describe("the model", () => {
     expect(mutants().filter(({ base }) => !instances.has(base))).toEqual([]);
   });
 
-  it.each(mutants())("notices a planted defect: $file breaks $breaks", ({ file, breaks }) => {
+  it.each(QUICK_MUTANTS)("notices a planted defect: $file breaks $breaks", ({ file, breaks }) => {
     const { verdict } = checkInstance(file);
     expect(problemOf(file, verdict, breaks)).toBeNull();
     const steps = verdict.kind === "broken" ? verdict.counterexample.steps : [];
