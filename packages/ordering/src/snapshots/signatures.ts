@@ -1,5 +1,13 @@
 import { faultsOf, quorumSizeOf } from "@quorate/consensus";
-import { type Charter, fromBase64, type PeerId, toBase64, utf8, type Verify } from "@quorate/core";
+import {
+  type Charter,
+  fromBase64,
+  type PeerId,
+  toBase64,
+  type Trustee,
+  utf8,
+  type Verify,
+} from "@quorate/core";
 import type { NodeCharters, VoteSigner } from "@quorate/ports";
 import { SIGNATURES_MAX, type SignedSnapshot } from "../storage/snapshot-format.ts";
 
@@ -60,32 +68,35 @@ export function isCertified({ signatures }: SignedSnapshot, charters: NodeCharte
   );
 }
 
+/** What a node knows of how far the log has come. */
+interface Progress {
+  readonly self: PeerId;
+  /** Of the charter that this node's own log has reached. */
+  readonly logEpoch: number;
+  readonly isEmpty: (peer: PeerId) => boolean;
+}
+
 /**
- * Whether the log still waits for the newcomers of the charter in force, so that the trustees before
- * them certify the snapshot alone. After their day of grace nothing else could.
+ * Whether the log still waits for the newcomers of the charter in force, so that c trustees of an
+ * earlier charter certify the snapshot alone. After their day of grace nothing else could.
  *
- * c of the present trustees must have no block, or have signed it. Had the log passed to them, one of
- * any c would be honest and have blocks. So it has not, and its blocks rest on the same keys.
- * A trustee that has lost its blocks counts among the f faulty ones here, this node too.
+ * Their keys may be anywhere, so every present trustee must have signed, or be a newcomer without
+ * blocks. A quorum is not enough, because a trustee that has lost its disk looks like a late one.
  */
 export function isCertifiedForHandover(
   { signatures }: SignedSnapshot,
   charters: NodeCharters,
-  hasNoBlocks: (peer: PeerId) => boolean,
+  { self, logEpoch, isEmpty }: Progress,
 ): boolean {
   const [present] = charters.counting();
   if (present === undefined) return false;
-  const hasSigned = (peer: PeerId): boolean => signatures.some(({ from }) => from === peer);
-  const isQuorum = ({ trustees }: Charter, counts: (peer: PeerId) => boolean): boolean =>
-    trustees.filter(({ peerId }) => counts(peerId)).length >= quorumSizeOf(trustees.length);
-  const before = charters
-    .verified()
-    .findLast(({ charter }) =>
-      present.trustees.some(({ peerId }) => !charter.byPeerId.has(peerId)),
-    );
-  return (
-    before !== undefined &&
-    isQuorum(before.charter, hasSigned) &&
-    isQuorum(present, (peer) => hasSigned(peer) || hasNoBlocks(peer))
-  );
+  const hasSigned = ({ peerId }: Trustee): boolean =>
+    signatures.some(({ from }) => from === peerId);
+  const unsigned = present.trustees.filter((one) => !hasSigned(one)).map(({ peerId }) => peerId);
+  if (!unsigned.every((peer) => peer === self || isEmpty(peer))) return false;
+  const handsOver = ({ trustees, byPeerId, epoch }: Charter): boolean =>
+    epoch >= logEpoch &&
+    trustees.filter(hasSigned).length >= quorumSizeOf(trustees.length) &&
+    !unsigned.some((peer) => byPeerId.has(peer));
+  return charters.verified().some(({ charter }) => handsOver(charter));
 }

@@ -285,9 +285,8 @@ export class SnapshotSync {
     }
     const { self, charters, tally, isEmpty } = this.#deps;
     if (isCertified(verified, charters)) return verified;
-    const hasNoBlocks = (one: PeerId): boolean => one === self || isEmpty(one);
-    const isNewcomer = tally.head.height === 0;
-    return isNewcomer && isCertifiedForHandover(verified, charters, hasNoBlocks) ? verified : null;
+    const waiting = { self, logEpoch: tally.head.charters.length, isEmpty };
+    return isCertifiedForHandover(verified, charters, waiting) ? verified : null;
   }
 
   #refuseForged(peer: PeerId, { root }: SignedSnapshot): void {
