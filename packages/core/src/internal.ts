@@ -3,3 +3,4 @@ export { hashesCompiled } from "./bytes.ts";
 export { newerCharterError } from "./charter/newer-charter.ts";
 export { conflictOf } from "./tally/conflict.ts";
 export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement.ts";
+export { isExcusedSilence } from "./tally/silence.ts";

@@ -3,3 +3,4 @@ export { RecordReader } from "./trustee/records/record-reader.ts";
 export { RecordReview, type ReviewPorts } from "./trustee/records/record-review.ts";
 export type { OwnLogPorts } from "./wire-ordering.ts";
 export { withLists } from "./shared/tally/with-lists.ts";
+export { type ExportDependencies, exportEvidence } from "./shared/evidence/export-evidence.ts";

@@ -219,13 +219,14 @@ export function composeNode(
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
-    addRoutes(app, { ...routes, submitter, findRecords: order.findRecords, oldIds: () => oldIds });
+    const ledger = order.ledgerOf(node);
+    const sources = { submitter, ledger: ledger?.files, findRecords: order.findRecords };
+    addRoutes(app, { ...routes, ...sources, oldIds: () => oldIds });
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
     desk.addRoutes(app);
     addCertificateRoute(app, (txId) => order.certify?.(txId, watching));
-    const ledger = order.ledgerOf(node);
     if (ledger) addLedgerRoutes(app, ledger);
     addStaticPage(app, dashboardAssets());
   });

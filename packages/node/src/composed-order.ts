@@ -18,6 +18,7 @@ import type {
   PeerLink,
   TrusteeSigner,
   VoteSigner,
+  LedgerStore,
 } from "@quorate/ports";
 
 type Options = { readonly signal: AbortSignal };
@@ -61,7 +62,9 @@ export interface ComposedOrder {
   /** Absent with etcd. It gives null until the log is loaded. */
   readonly logStatus?: () => LogStatus | null;
   /** The ledger that the node serves, if it keeps one. */
-  readonly ledgerOf: (node: TrusteeNode) => Parameters<typeof addLedgerRoutes>[1] | undefined;
+  readonly ledgerOf: (
+    node: TrusteeNode,
+  ) => (Parameters<typeof addLedgerRoutes>[1] & { readonly files: LedgerStore }) | undefined;
   /** Folders that grow, by their label in the storage metrics. */
   readonly folders: Readonly<Record<string, string>>;
   /** Closes files that the HTTP server reads until it has stopped. */

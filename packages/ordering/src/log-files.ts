@@ -1,4 +1,5 @@
 import { type Bytes32, type Charter, LIMITS, type SignedCharter } from "@quorate/core";
+import { isExcusedSilence } from "@quorate/core/internal";
 import {
   type CharterProposal,
   type CharterProposals,
@@ -13,7 +14,7 @@ import {
 import { BlockStore } from "./storage/block-store.ts";
 import type { BlockLog, LogStorage } from "./storage/log-storage.ts";
 import { type Offered, PROPOSALS_MAX, type Proposal } from "./peers/notes.ts";
-import { type Head, violationIdOf } from "./replicated/state.ts";
+import { type Head, type Violation, violationIdOf } from "./replicated/state.ts";
 import { StateStore } from "./storage/state-store.ts";
 
 type Port = TallyReader & CharterStore & CharterProposals;
@@ -71,14 +72,22 @@ export class LogFiles implements CharterStore, CharterProposals {
     versions: new Map(),
   });
 
-  readViolations: Port["readViolations"] = async (txId) => this.state.violationsOf(txId);
+  /** The state also holds excused silences, which no reader is told of. */
+  protected isHeldAgainst(violation: Violation): boolean {
+    if (violation.type !== "SILENT_FAILURE") return true;
+    const record = this.state.withoutVotes(violation.txId)?.snapshot.record ?? null;
+    return !isExcusedSilence(violation, record);
+  }
+
+  readViolations: Port["readViolations"] = async (txId) =>
+    this.state.violationsOf(txId).filter((one) => this.isHeldAgainst(one));
 
   listViolations: Port["listViolations"] = async ({ after, limit }) => {
     const id = Buffer.from(after ?? "", "base64url").toString();
     const violations = this.state.violationsAfter(id, limit);
     const last = violations[limit - 1];
     return {
-      violations,
+      violations: violations.filter((one) => this.isHeldAgainst(one)),
       next: last ? Buffer.from(violationIdOf(last)).toString("base64url") : null,
     };
   };

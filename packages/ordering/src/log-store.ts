@@ -54,7 +54,10 @@ export class LogStore extends LogFiles implements LocalLog, OrderedTally {
   publish(changes: readonly Change[]): void {
     for (const change of changes)
       if (change.kind === "receipts") this.#keepReceipts(change.receipts);
-    this.#unwatched.push({ revision: ++this.#revision, changes });
+    const told = changes.filter(
+      (change) => change.kind !== "violation" || this.isHeldAgainst(change.violation),
+    );
+    this.#unwatched.push({ revision: ++this.#revision, changes: told });
     this.#news.tell();
   }
 

@@ -52,3 +52,16 @@ export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): Silen
   );
   return { absent, violations, outage: false };
 }
+
+/**
+ * Whether a silence is held against nobody, because its trustee was banned when the id opened. The ban
+ * has ended since, but perhaps too late for a vote, and no evidence file can state such a silence.
+ *
+ * `decide` still names it: the state hash of rules version 2 covers it. Each order leaves it out.
+ */
+export function isExcusedSilence(
+  { type, nodeId }: { readonly type: Violation["type"]; readonly nodeId: NodeId | null },
+  record: TxRecord | null,
+): boolean {
+  return type === "SILENT_FAILURE" && nodeId !== null && record?.excluded.includes(nodeId) === true;
+}

@@ -14,7 +14,6 @@ import {
   isoTime,
   isUpgraded,
   LIMITS,
-  makeEvidenceFile,
   type PeerId,
   parsePeerId,
   parseTxId,
@@ -25,7 +24,7 @@ import {
   type Verify,
   VIOLATION_TYPES,
 } from "@quorate/core";
-import { everyCharter } from "@quorate/engine";
+import { type ExportDependencies, exportEvidence } from "@quorate/engine/internal";
 import { type OpsServer, serve } from "@quorate/http";
 import {
   type BanEntry,
@@ -67,6 +66,8 @@ export interface EvidenceContext {
   readonly signer: VoteSigner;
   readonly verify: Verify;
   readonly clock: Clock;
+  /** This node's copy of the ledger, if it keeps one. It has the votes that are archived. */
+  readonly ledger?: ExportDependencies["ledger"];
   /** It has the violations of history. */
   readonly submitter?: SubmitterLink;
   /** Present only in the trustees' order. */
@@ -227,11 +228,9 @@ async function fileOf(context: EvidenceContext, violation: Violation): Promise<s
   return refuse("EVIDENCE_UNPROVEN", { id: evidenceIdText(violation), why: file.error });
 }
 
-async function exported(context: EvidenceContext, violation: Violation) {
-  const { node, store, signer, verify, clock, peerId: exporter } = context;
-  const { clusterId } = node.config.set;
-  const sets = everyCharter(node.config);
-  const tally = await store.read(violation.txId, inTime());
-  const input = { violation, clusterId, sets, tally, exporter, exportedAtMs: clock.nowMs() };
-  return makeEvidenceFile(input, (message) => signer.sign(message), verify);
+function exported(context: EvidenceContext, violation: Violation) {
+  const { node, clock } = context;
+  const yieldTurn = (): Promise<void> => clock.sleep(0);
+  const dependencies = { ...context, config: node.config, nowMs: clock.nowMs(), yieldTurn };
+  return exportEvidence(violation, dependencies, inTime());
 }

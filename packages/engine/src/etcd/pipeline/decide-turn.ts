@@ -8,6 +8,7 @@ import {
   type TxSnapshot,
   withClaim,
 } from "@quorate/core";
+import { isExcusedSilence } from "@quorate/core/internal";
 import type { ClusterConfig } from "@quorate/ports";
 import { charterFor } from "../../trustee/voting/charter-for.ts";
 import type { PipelineDependencies } from "./vote-pipeline-options.ts";
@@ -32,7 +33,8 @@ export function decideTurn(
   const reopens = record !== null && record.epoch !== set.epoch;
   const snapshot: TxSnapshot = reopens ? { ...stored, status: "COLLECTING", record: null } : stored;
   const heard = hearsAll || muted === undefined ? snapshot : muted.sift(snapshot, set, votes);
-  const decision = decide(heard, input, { set, bans: view.bans, verify, onStep });
+  const context = { set, bans: view.bans, verify, onStep };
+  const decision = withoutExcused(decide(heard, input, context), heard);
   if (heard === snapshot || decision.writes === null) return decision;
   // A vote that was set aside stays in etcd, so it stays in its value's counter (I7).
   const [counts, newVotes] = [new Map(decision.writes.counts), decision.writes.newVotes];
@@ -41,6 +43,13 @@ export function decideTurn(
     if (!counted.has(name) && vote.charter === set.fingerprint && counts.has(vote.value))
       counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);
   return { ...decision, writes: { ...decision.writes, counts } };
+}
+
+function withoutExcused(decision: Decision, { record }: TxSnapshot): Decision {
+  const { writes } = decision;
+  if (writes === null || writes.violations.length === 0) return decision;
+  const violations = writes.violations.filter((one) => !isExcusedSilence(one, record));
+  return { ...decision, writes: { ...writes, violations } };
 }
 
 /** What is decided is never reopened, nor what others have opened under a charter that this node has yet to adopt. */

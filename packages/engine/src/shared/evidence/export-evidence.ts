@@ -1,0 +1,93 @@
+import {
+  type Charter,
+  err,
+  type Evidence,
+  isArchived,
+  makeEvidenceFile,
+  type NodeId,
+  type PeerId,
+  type Result,
+  type SignedVote,
+  type TxId,
+  type Verify,
+  verifyVote,
+  voteFromJson,
+} from "@quorate/core";
+import { LedgerError } from "@quorate/ledger";
+import type {
+  AbortOptions,
+  ClusterConfig,
+  StandaloneViolation,
+  TallyReader,
+  VoteSigner,
+} from "@quorate/ports";
+import { findVotes, type VoteSearchDependencies } from "../ledger/find-votes.ts";
+import { everyCharter } from "./verify-violation.ts";
+
+export interface ExportDependencies extends Pick<VoteSearchDependencies, "yieldTurn"> {
+  readonly store: Pick<TallyReader, "read">;
+  /** With verified charters only. */
+  readonly config: Pick<ClusterConfig, "set" | "signed">;
+  /** This node's copy. Absent: a silence does not export once its votes are archived. */
+  readonly ledger?: VoteSearchDependencies["ledger"] | undefined;
+  /** Of this node, which signs the file. */
+  readonly peerId: PeerId;
+  readonly signer: VoteSigner;
+  readonly verify: Verify;
+  readonly nowMs: number;
+}
+
+/**
+ * The signed file of one violation. An opinion's file holds the id's votes. Once these are archived,
+ * a minority vote has them in its own evidence, and those of a silence come from the ledger.
+ * @returns the text, or why there is none
+ */
+export async function exportEvidence(
+  violation: StandaloneViolation["violation"],
+  dependencies: ExportDependencies,
+  options: AbortOptions = {},
+): Promise<Result<string, string>> {
+  const { store, config, peerId: exporter, signer, verify, nowMs: exportedAtMs } = dependencies;
+  const { txId, evidence } = violation;
+  const sets = everyCharter(config);
+  const { snapshot, revision } = await store.read(txId, options);
+  const set = snapshot.record && sets.get(snapshot.record.epoch);
+  let { votes } = snapshot;
+  try {
+    if (set && isArchived(snapshot))
+      votes = await archivedVotes(txId, evidence, set, dependencies, options);
+  } catch (error) {
+    if (error instanceof LedgerError) return err(`this node's ledger is damaged: ${error.message}`);
+    throw error;
+  }
+  const tally = { snapshot: { ...snapshot, votes }, revision };
+  const input = { violation, clusterId: config.set.clusterId, sets, tally, exporter, exportedAtMs };
+  return makeEvidenceFile(input, (message) => signer.sign(message), verify);
+}
+
+/** The votes that the evidence names, as far as they can be found. */
+async function archivedVotes(
+  txId: TxId,
+  evidence: Evidence,
+  set: Charter,
+  { ledger, yieldTurn, verify }: ExportDependencies,
+  options: AbortOptions,
+): Promise<ReadonlyMap<NodeId, SignedVote>> {
+  const votes = new Map<NodeId, SignedVote>();
+  if (evidence.type === "MINORITY_VOTE")
+    for (const read of [evidence.vote, ...evidence.majority].map(voteFromJson))
+      if (read.ok) votes.set(read.value.vote.nodeId, read.value);
+  if (evidence.type !== "SILENT_FAILURE" || ledger === undefined) return votes;
+  const lacking = new Set(evidence.voted);
+  // A lone vote may be much older than those that have started the deadline.
+  const search = {
+    txId,
+    nearMs: [evidence.deadlineAtMs - set.rules.deadlineMs, evidence.openedAtMs],
+  };
+  for await (const signed of findVotes(search, { ledger, yieldTurn }, options)) {
+    const { nodeId } = signed.vote;
+    if (verifyVote(signed, set, verify).ok && lacking.delete(nodeId)) votes.set(nodeId, signed);
+    if (lacking.size === 0) break;
+  }
+  return votes;
+}
