@@ -26,6 +26,18 @@ test.for([
   expectClean([await runBadDay(seed, { incident })], [seen]);
 });
 
+test("former keys forge no snapshot for trustees that have lost their blocks", async () => {
+  expectClean([await runBadDay(1, { incident: "former keys" })], ["offers of former keys"]);
+});
+
+test("evidence exports after a ban that ends on an open id", async () => {
+  expectClean([await runBadDay(1, { incident: "ended ban" })], ["bans", "exported violations"]);
+});
+
+test("evidence exports after the votes are archived", async () => {
+  expectClean([await runBadDay(1, { incident: "old opinions" })], ["exports of archived ids"]);
+});
+
 test.for([1, 2, 3, 4, 5, 6])("no valid block makes execution throw: seed %i", async (seed) => {
   const { broken, counts } = await playBlocks(seed);
   expect(broken).toEqual([]);

@@ -1,9 +1,13 @@
 import { Command, Option } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
-import { playBlocks } from "./lib/any-blocks.ts";
-import { INCIDENTS, runBadDay } from "./lib/bad-day.ts";
-import { MISTAKES } from "./lib/mistakes.ts";
-import { runStorm } from "./lib/storm.ts";
+import { coverageLines, percentOf, startCoverage } from "./lib/coverage.ts";
+
+// The product is loaded only after this.
+const takeCoverage = process.argv.includes("--coverage") ? await startCoverage() : null;
+const { playBlocks } = await import("./lib/any-blocks.ts");
+const { INCIDENTS, runBadDay } = await import("./lib/bad-day.ts");
+const { MISTAKES } = await import("./lib/mistakes.ts");
+const { runStorm } = await import("./lib/storm.ts");
 
 /** The first seed, and each so many after it, runs twice. */
 const REPEAT_EVERY = 100;
@@ -41,7 +45,10 @@ async function simulate(options) {
   const { user, system } = process.cpuUsage();
   const cpuSeconds = Math.round((user + system) / 1e6);
   const sums = Object.entries(counts).map(([what, n]) => `${n} ${what}`);
-  printReport(options, { seeds, cpuSeconds, counts, failed }, [
+  const files = await takeCoverage?.();
+  const coverage = files && { ...percentOf(files), files };
+  printReport(options, { seeds, cpuSeconds, counts, failed, coverage }, [
+    ...(files ? coverageLines(files) : []),
     sums.join(", "),
     `${seeds - failed.length} of ${seeds} runs are clean, in ${cpuSeconds} s of CPU`,
     ...failed
@@ -73,6 +80,7 @@ const program = new Command("npm run sim:log --")
       "incident",
     ]),
   )
+  .option("--coverage", "list the lines of packages/ordering/src that no run has executed")
   .option("--trace", "say all that happens")
   .option("--json", "print one JSON document")
   .action(async (options) => {

@@ -189,9 +189,25 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "late-newcomers-shut-out",
       rule: "newcomers trust their predecessors' snapshot",
       module: "ordering/src/snapshots/snapshot-sync.ts",
-      text: "isNewcomer && ",
-      instead: "false && ",
+      text: "return isCertifiedForHandover(",
+      instead: "return false && isCertifiedForHandover(",
       test: ["test/ordering/bad-day.test.ts", "lets three newcomers of four join"],
+    },
+    {
+      name: "quorum-hands-over",
+      rule: "one trustee with blocks stops a snapshot of former keys",
+      module: "ordering/src/snapshots/signatures.ts",
+      text: "!unsigned.every((peer) => peer === self || isEmpty(peer))",
+      instead: "unsigned.filter((peer) => peer !== self && !isEmpty(peer)).length > 1",
+      test: ["test/log-simulation/log-simulation.test.ts", "former keys forge no snapshot"],
+    },
+    {
+      name: "excused-silence-listed",
+      rule: "a trustee that was banned when an id opened is not called silent",
+      module: "ordering/src/log-files.ts",
+      text: "return !isExcusedSilence(violation, record);",
+      instead: "return true;",
+      test: ["test/log-simulation/log-simulation.test.ts", "a ban that ends on an open id"],
     },
   ],
   trustee: [
@@ -251,6 +267,14 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   etcd: [
+    {
+      name: "excused-silence-recorded",
+      rule: "a trustee that was banned when an id opened is not called silent",
+      module: "engine/src/etcd/pipeline/decide-turn.ts",
+      text: "!isExcusedSilence(one, record)",
+      instead: "true",
+      test: ["test/simulation/bad-day.test.ts", "a ban that ends on an open id"],
+    },
     {
       name: "claims-on-unanimous-flag",
       rule: "only verified votes end the settle window early",

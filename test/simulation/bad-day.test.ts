@@ -10,3 +10,10 @@ test.for(["outage", "late newcomers"] as const)(
     expect(transactions.confirmed).toBeGreaterThan(1);
   },
 );
+
+test("the audit passes and evidence exports after a ban that ends on an open id", async () => {
+  const { findings, proofs } = await runPlan(badDayPlan(1, ["new charter"]));
+  expect(findings).toEqual([]);
+  expect(proofs.audits).toBe(1);
+  expect(proofs.exports).toBeGreaterThan(0);
+});

@@ -2,8 +2,14 @@ import { LIMITS, RULES_VERSION } from "@quorate/core";
 import { quorumSizeOf } from "@quorate/ordering";
 import { prng } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
-import { forge } from "./forgeries.ts";
-import { awaitExpiry, HOUR_MS, restartLog, returnAfterRestart } from "./operator.ts";
+import { forge, forgeSnapshot } from "./forgeries.ts";
+import {
+  awaitExpiry,
+  HOUR_MS,
+  mustMoveBlocks,
+  restartLog,
+  returnAfterRestart,
+} from "./operator.ts";
 import { BLOCKS } from "./seat.ts";
 import { playRun, type WorldOptions } from "./world.ts";
 
@@ -150,10 +156,10 @@ export const INCIDENTS = {
     await drain(world);
   },
 
-  /** The day of grace ends before results are delivered. */
+  /** The day of grace ends before a result is delivered. It expires unless t of its signers have stayed. */
   async "stranded claims"(world) {
     if (world.charter.rules.version < 2) return;
-    const { newcomers, trustees } = drawTrustees(world, 1);
+    const { newcomers, trustees } = drawTrustees(world, pick(world.random, [1, 2]));
     const voters = world.members;
     const signed = await world.approve({ trustees });
     world.isChainAway = true;
@@ -197,6 +203,89 @@ export const INCIDENTS = {
     await returnAfterRestart(world, absent);
   },
 
+  /** The one trustee that has stayed gets the leavers' keys. One newcomer is away, and the others lose their blocks. */
+  async "former keys"(world) {
+    if (world.charter.rules.version < 2) return;
+    const { random, clock, members: former } = world;
+    const { newcomers, trustees, staying } = drawTrustees(world, former.length - 1);
+    for (const seat of newcomers) seat.start();
+    world.putInForce(await world.approve({ trustees }));
+    await drain(world);
+    await world.skip(DAYS_MS);
+    await outrun(world, world.members);
+    await world.settle();
+    const [liar] = staying;
+    const [away, ...victims] = random.shuffled(newcomers);
+    away.crash();
+    for (const seat of victims) seat.loseBlocks();
+    const endLies = forgeSnapshot(world, liar, without(former, liar));
+    for (const seat of victims) seat.start();
+    await clock.advance(10_000);
+    endLies();
+    away.start();
+    await clock.advance(4_000);
+    await restartLog(world, world.members);
+  },
+
+  /** A charter ends a ban while an id is open, on which the banned trustee could not vote. */
+  async "ended ban"(world) {
+    const [dissenter, ...others] = world.random.shuffled(world.members);
+    await dissent(world, dissenter, others);
+    await world.settle();
+    const signed = await world.approve({});
+    world.putInForce(signed);
+    // Some of these open just before the log takes the charter.
+    for (let ids = 0; ids < 20 && others[0].tally.charter.epoch < signed.charter.epoch; ids++)
+      await vote(world, others, newIds(world, 1));
+  },
+
+  /** A trustee dissents and stays silent. A day later the votes are archived. */
+  async "old opinions"(world) {
+    const [absent, ...others] = world.random.shuffled(world.members);
+    await vote(world, others, newIds(world, pick(world.random, [2, 40])));
+    await dissent(world, absent, others);
+    await world.settle();
+    await world.skip(DAYS_MS);
+  },
+
+  /** A bug changes one node's state. It must notice that, and stay out until it has a new state. */
+  async divergence(world) {
+    if (world.charter.rules.version < 2) return;
+    const [seat, ...others] = world.random.shuffled(world.members);
+    seat.mayHaveDroppedBlocks = true;
+    seat.tally.head.lone.set(seat.peerId, 5);
+    for (let turn = 0; turn < 3; turn++) await vote(world, others, newIds(world, 1));
+    const unnoticed = () => (mustMoveBlocks(seat) ? null : `${seat.name} has diverged unnoticed`);
+    await world.until(unnoticed);
+    await seat.stop();
+    seat.start();
+    await world.until(unnoticed);
+    seat.loseBlocks();
+    seat.mayHaveDroppedBlocks = false;
+    seat.start();
+  },
+
+  /** A trustee has only one of its two databases. It must refuse to start, and say what to do. */
+  async "half a folder"(world) {
+    const [seat] = world.random.shuffled(world.members);
+    await outrun(world, world.members);
+    await world.settle();
+    const { height } = seat.tally.head;
+    const damages = {
+      "state.db": seat.blocks.oldest() > 1,
+      "log.db": height > seat.now.log.snapshotHeight,
+    };
+    const lost = pick(world.random, Object.keys(damages));
+    if (!damages[lost]) return;
+    await seat.stop();
+    seat.disk.erase(BLOCKS + lost);
+    const refusal = await seat.startOnDamage();
+    if (!/remove .* the node rejoins/.test(refusal))
+      world.laws.accuse("truth", `${seat.name} starts without ${lost}: ${refusal}`);
+    seat.loseBlocks();
+    seat.start();
+  },
+
   /** A trustee comes back after the others have gone on, with one of these disks. */
   async return(world) {
     const [seat, ...others] = world.random.shuffled(world.members);
@@ -210,7 +299,8 @@ export const INCIDENTS = {
     };
     await vote(world, world.members, newIds(world, 3));
     await world.settle();
-    seat.crash();
+    if (world.random.next() < 0.5) seat.crash();
+    else await seat.stop();
     await outrun(world, others);
     if (world.random.next() < 0.3) await world.skip(DAYS_MS);
     const name = pick(world.random, Object.keys(disks));
@@ -230,6 +320,7 @@ function drawOptions(seed: number): WorldOptions {
     trustees: pick(random, [4, 4, 4, 5]),
     threshold: 3,
     batchMax: 100,
+    anchorMs: seed % 8 === 0 ? 10_000 : undefined,
     rules: {
       version: pick(random, [1, RULES_VERSION, RULES_VERSION, RULES_VERSION]),
       policy: pick(random, ["strict-abort", "quarantine-and-continue"]),

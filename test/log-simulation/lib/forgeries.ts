@@ -1,6 +1,8 @@
 import { toBase64, utf8 } from "@quorate/core";
 import { prng } from "@quorate/testkit";
 import { hashOf, quorumSizeOf, signedText } from "../../../packages/consensus/src/messages.ts";
+import { decodeHead, encodeHead } from "../../../packages/ordering/src/replicated/state-codec.ts";
+import { withOwnSignature } from "../../../packages/ordering/src/snapshots/signatures.ts";
 import { compress } from "../../../packages/ordering/src/storage/snapshot-format.ts";
 import { kindOf } from "./network.ts";
 
@@ -125,5 +127,32 @@ export function forge(world, seat, names) {
     return messages.map((message) => utf8(JSON.stringify(message)));
   });
   world.note(`${seat.name} forges: ${names.join(", ")}`);
+  return () => world.network.forgers.delete(seat);
+}
+
+/**
+ * The seat holds these other keys too. It says that its blocks are pruned, and serves a whole snapshot
+ * of its own making, whose state lacks what the proposers have attested. @returns ends that
+ */
+export function forgeSnapshot(world, seat, stolen) {
+  const { snapshots } = seat.now.log.store.state;
+  const { manifest, block } = snapshots.list().at(-1);
+  const { height } = manifest;
+  const head = { ...decodeHead(snapshots.read(manifest.head).toString()), said: new Map() };
+  const forged = { ...manifest, head: snapshots.write("top", height, utf8(encodeHead(head))) };
+  const root = snapshots.writeChunk("top", height, utf8(JSON.stringify(forged)));
+  let offer = { root, block, signatures: [] };
+  for (const { peerId: self, identity } of [...stolen, seat])
+    offer = withOwnSignature(offer, { self, first: world.first, signer: identity.signer });
+  const lies = {
+    finals: { kind: "pruned", height: 1 },
+    snapshots: { kind: "snapshots", snapshots: [offer] },
+  };
+  world.network.forgers.set(seat, (data) => {
+    const lie = lies[kindOf(data)];
+    if (lie !== undefined) world.count("offers of former keys");
+    return [lie === undefined ? data : utf8(JSON.stringify(lie))];
+  });
+  world.note(`${seat.name} forges a snapshot with ${stolen.length} former keys`);
   return () => world.network.forgers.delete(seat);
 }

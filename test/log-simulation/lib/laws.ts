@@ -1,7 +1,8 @@
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
-import { auditLedger, exportEvidence } from "./proofs.ts";
+import { auditLedger, exportAll } from "./proofs.ts";
 import { BLOCKS } from "./seat.ts";
+import { untrueLists, untrueStatus, wrongCertificate } from "./self-reports.ts";
 
 export const LAWS = {
   state: "equal state at each height",
@@ -13,6 +14,7 @@ export const LAWS = {
   abort: "no final abort is paid",
   audit: "the audit passes",
   evidence: "evidence exports",
+  truth: "a node reports the truth",
   bug: "nothing throws",
 };
 
@@ -102,6 +104,7 @@ export class Laws {
     const { tally, state } = now.log.store;
     const isSynced = watchSyncs(seat.disk, now);
     after(tally, "execute", (executed) => this.#executed(seat, now, executed));
+    after(tally, "resetTo", () => seat.mayHaveDroppedBlocks || this.#compare(seat, [], null));
     after(state, "appendLedger", (_, { head }) => this.#appended(seat, head));
     after(now.gossip, "publish", (_, frame) => this.#published(seat, frame, isSynced));
     let last = null;
@@ -185,14 +188,26 @@ export class Laws {
     }
   }
 
-  /** What an auditor and a court get from the nodes. All have the same ledger, so one is audited. */
+  checkStatus() {
+    for (const seat of this.#world.seats) {
+      const untrue = seat.isHonest && seat.now?.isUp ? untrueStatus(this.#world, seat) : null;
+      if (untrue !== null) this.accuse("truth", `${seat.name} says: ${untrue}`);
+    }
+  }
+
+  /** What a client, an auditor and a court get from the nodes. All have the same ledger, so one is audited. */
   async checkProofs() {
     const world = this.#world;
     const audited = world.members[world.random.below(world.members.length)];
+    const txIds = world.random.shuffled([...this.txIds]).slice(0, 2);
+    const answers = [await untrueLists(world, audited)];
+    for (const txId of txIds) answers.push(await wrongCertificate(world, audited, txId));
+    for (const untrue of answers.filter(Boolean))
+      this.accuse("truth", `${audited.name} gives ${untrue}`);
     const problem = await auditLedger(world, audited);
     if (problem !== null) this.accuse("audit", `${audited.name}: ${problem}`);
     for (const seat of world.members)
-      for (const failure of await exportEvidence(world, seat))
+      for (const failure of await exportAll(world, seat))
         this.accuse("evidence", `${seat.name}: ${failure}`);
   }
 
@@ -209,7 +224,7 @@ export class Laws {
     this.#compare(seat, this.#states.get(height).txs, (txId) => txs.get(txId));
   }
 
-  #executedFirst(tally, { height, changes, confirmed }) {
+  #executedFirst(tally, { height, changes, confirmed, anchored }) {
     const world = this.#world;
     const statuses = changes.filter(({ kind }) => kind === "status");
     const news = statuses.map(({ txId, status }) => `${txId} ${status}`).join(", ");
@@ -231,10 +246,19 @@ export class Laws {
     }
     if (tally.charter.epoch > world.charter.epoch)
       this.accuse("contract", `the log has charter ${tally.charter.epoch} before the contract`);
-    for (const { txId, value } of confirmed)
+    for (const { txId, value } of confirmed) {
+      const place = tally.tx(txId).snapshot.record.chain;
+      if (place !== null) world.count("named transactions");
       void world.recordOf(txId).then((record) => {
         if (record?.value !== value) this.accuse("contract", `${txId} is confirmed, and unpaid`);
+        else if (place !== null && BigInt(place.blockNumber) !== record.blockNumber)
+          this.accuse("contract", `${txId} names block ${place.blockNumber}`);
       });
+    }
+    if (anchored === null) return;
+    world.count("anchors");
+    if (!world.reports.anchors.some(({ root }) => root === anchored.root))
+      this.accuse("contract", `the ledger has an anchor of ${anchored.size} entries that it lacks`);
   }
 
   /** @param expected the text of each id that is to be compared */

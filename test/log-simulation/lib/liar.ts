@@ -1,4 +1,11 @@
-import { charterToJson, doubleVotingEvidence, framePartsOf, utf8 } from "@quorate/core";
+import {
+  charterToJson,
+  doubleVotingEvidence,
+  encodeFrame,
+  framePartsOf,
+  signFrame,
+  utf8,
+} from "@quorate/core";
 import { fieldsOfPart } from "@quorate/ledger";
 import { simVerify } from "@quorate/testkit";
 import { after } from "./laws.ts";
@@ -82,6 +89,14 @@ export function makeLiar(world, seat, lies) {
     });
   });
   return () => (isLying = false);
+}
+
+/** The seat publishes a vote in another trustee's name. */
+export function publishForgery(world, { now, name }) {
+  const { vote } = world.voteOf(world.members[0], "id-1", 9);
+  world.note(`${name} publishes a vote with a false signature`);
+  world.count("false signatures");
+  void now?.gossip.publish(encodeFrame(signFrame([vote], () => world.random.bytes(64))));
 }
 
 /** A second process with the seat's key. Each other trustee reaches one of the two. @returns ends it */

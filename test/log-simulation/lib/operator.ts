@@ -9,6 +9,9 @@ export const HOUR_MS = 3_600_000;
 const problemOf = ({ now }) =>
   now.isUp ? now.log.checks().find(({ name }) => name === "log").detail : "";
 
+/** The node says that it has dropped blocks or a false state. */
+export const mustMoveBlocks = (seat) => /stop it, move .* aside/.test(problemOf(seat));
+
 /**
  * `log halt`, `log restart` and `approve`, with `--without` for each trustee that does not run, and
  * `--accept-loss` if the command asks for it. @returns whether blocks may be lost
@@ -41,10 +44,9 @@ export async function restartLog(world, running) {
 
 /** A trustee that was left out of a restart starts its node, and does what that says. */
 export async function returnAfterRestart(world, seat) {
-  const mustMoveBlocks = () => /dropped blocks .* aside/.test(problemOf(seat));
   seat.start();
-  await world.until(() => (mustMoveBlocks() ? null : world.laws.whyUnready(seat)));
-  if (mustMoveBlocks()) {
+  await world.until(() => (mustMoveBlocks(seat) ? null : world.laws.whyUnready(seat)));
+  if (mustMoveBlocks(seat)) {
     // It takes a person a while to read that.
     await world.clock.advance(5 * BEAT_MS);
     seat.loseBlocks();

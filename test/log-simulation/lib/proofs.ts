@@ -1,49 +1,29 @@
-import { isArchived, makeEvidenceFile, utf8, verifyEvidenceFile } from "@quorate/core";
-import { everyCharter } from "@quorate/engine";
-import { audit, headIn, readText } from "@quorate/ledger";
+import { isArchived } from "@quorate/core";
+import { auditProblem, exportProblem, isCosigned, violationsIn } from "../../lib/proofs.ts";
 
-/** As `quorate audit` on this node's ledger. @returns the problem, or null */
+/** @returns the problem, or null */
 export async function auditLedger(world, { now }) {
   const { ledger } = now.log.store.state;
-  const isCosigned = await world.until(async () => {
-    const checkpoint = headIn((await readText(ledger, "checkpoint", {})) ?? "");
-    const head = await ledger.head();
-    return head === null || checkpoint?.size === head.size ? null : "the ledger is not cosigned";
-  });
-  if (!isCosigned || (await ledger.head()) === null) return null;
-  const trusted = { charter: world.first.fingerprint };
-  const { report } = await audit(ledger, trusted, world.keys);
+  const isReady = await world.until(async () =>
+    (await isCosigned(ledger)) ? null : "the ledger is not cosigned",
+  );
+  if (!isReady || (await ledger.head()) === null) return null;
   world.count("audits");
-  return report.verdict === "PASS" ? null : `${report.verdict}: ${report.problem}`;
+  return auditProblem(ledger, world.first, world.keys);
 }
 
-/** The two limits that docs/reference/evidence.md states. Neither applies to a proof. */
-function isExportable({ grade, type, nodeId }, snapshot) {
-  if (grade === "PROOF") return true;
-  if (snapshot.record === null || isArchived(snapshot)) return false;
-  return type !== "SILENT_FAILURE" || !snapshot.record.excluded.includes(nodeId);
-}
-
-/** Exports each violation as the node's API does, and verifies the file. @returns the failures */
-export async function exportEvidence(world, { now, identity }) {
+/** Exports each violation that the node lists. @returns the failures */
+export async function exportAll(world, { now, identity: { peerId, signer } }) {
   const { store, config } = now.node;
-  const { verify } = world.keys;
+  const { ledger } = now.log.store.state;
+  const nowMs = Math.floor(world.clock.nowMs());
+  const exporter = { store, config, ledger, peerId, signer, verify: world.keys.verify, nowMs };
   const failures = [];
-  const common = {
-    clusterId: config.set.clusterId,
-    sets: everyCharter(config),
-    exporter: identity.peerId,
-    exportedAtMs: Math.floor(world.clock.nowMs()),
-  };
-  const { violations } = await store.listViolations({ after: null, limit: 100 });
-  for (const violation of violations) {
-    const tally = await store.read(violation.txId);
-    if (!isExportable(violation, tally.snapshot)) continue;
-    const input = { ...common, violation, tally };
-    const file = makeEvidenceFile(input, (bytes) => identity.signer.sign(bytes), verify);
-    const verdict = file.ok ? verifyEvidenceFile(utf8(file.value), verify) : file;
-    if (verdict.ok) world.count("exported violations");
-    else failures.push(`${violation.type} on ${violation.txId}: ${verdict.error}`);
+  for await (const violation of violationsIn(store)) {
+    const { snapshot } = await store.read(violation.txId);
+    const problem = await exportProblem(violation, exporter);
+    if (problem !== null) failures.push(problem);
+    else world.count(isArchived(snapshot) ? "exports of archived ids" : "exported violations");
   }
   return failures;
 }

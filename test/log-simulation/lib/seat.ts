@@ -94,15 +94,35 @@ export class Seat {
   }
 
   /** A power cut: some of the unsynced writes are lost. */
-  crash() {
+  crash(keep = (unsynced: number) => this.#world.random.below(unsynced + 1)) {
     if (this.now === null) return;
     const world = this.#world;
     this.now.process.kill();
     this.now = null;
-    const lost = this.disk.powerCut((unsynced) => world.random.below(unsynced + 1));
+    const lost = this.disk.powerCut(keep);
     world.note(`${this.name} crashes, and loses ${lost} writes`);
     world.count("crashes");
     world.count("lost writes", lost);
+  }
+
+  /** The node finishes its work, and no write is lost. */
+  async stop() {
+    const { now } = this;
+    let isOver = false;
+    now.isUp = false;
+    now.process.enter(() => void now.node.stop().then(() => (isOver = true)));
+    await this.#world.until(() => (isOver ? null : `${this.name} does not stop`), 30_000);
+    this.crash((unsynced) => unsynced);
+  }
+
+  /** Starts a node that must refuse its files. @returns its error's text, or null if it has started */
+  async startOnDamage() {
+    const now = this.#build(new SimProcess({ name: this.name }, this.#world));
+    this.now = now;
+    const refusal = now.log.load().then(() => null, String);
+    await this.#world.clock.advance(500);
+    this.crash();
+    return refusal;
   }
 
   /** Only the keys are left. */
@@ -149,6 +169,8 @@ export class Seat {
     const chain = overriding(world.chain, {
       watchHeads: (onHead, call) =>
         world.chain.watchHeads((head) => process.enter(() => onHead(head)), call),
+      // The chain goes on without this client.
+      stop: async () => {},
     });
     const shared = {
       clock,
@@ -183,6 +205,7 @@ export class Seat {
       domain: chain.domain,
       signerOf: simVoteSigner,
       turnMs: 2_000,
+      ...(world.anchorMs && this.#reportSources(chain)),
     });
     const { store } = log;
     const charters = new TrustedCharters(
@@ -217,6 +240,17 @@ export class Seat {
       mempool: null,
       onWire: [],
       isUp: false,
+    };
+  }
+
+  #reportSources(chain) {
+    const { reports, anchorMs } = this.#world;
+    const { findRecords, readAnchorAt, sendAnchor } = reports;
+    const certifier = this.identity.certifier;
+    const send = this.isHonest ? sendAnchor : null;
+    return {
+      findRecords,
+      anchoring: { chain, certifier, finality: FINALITY, readAnchorAt, send, anchorMs },
     };
   }
 

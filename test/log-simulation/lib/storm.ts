@@ -3,7 +3,7 @@ import { prng } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
 import { FORGERIES, forge } from "./forgeries.ts";
 import { after } from "./laws.ts";
-import { addTwin, LIES, makeLiar } from "./liar.ts";
+import { addTwin, LIES, makeLiar, publishForgery } from "./liar.ts";
 import { restartLog } from "./operator.ts";
 import { playRun, type WorldOptions } from "./world.ts";
 
@@ -93,6 +93,7 @@ function drawOptions(seed: number): WorldOptions {
       ...(random.next() < 0.35 && TINY),
       ...(random.next() < 0.5 && { SNAPSHOT_LIMITS: TINY_SNAPSHOTS }),
     },
+    anchorMs: seed % 3 === 0 ? 3_000 : undefined,
     // The ledger begins a shard each year.
     startMs: random.next() < 0.1 ? Date.UTC(2030, 0) - STORM_MS / 2 : undefined,
   };
@@ -105,6 +106,8 @@ function corrupt(world) {
   return faulty.flatMap((seat) => {
     const lies = ["hurry", ...random.shuffled(Object.keys(LIES)).slice(0, random.below(4))];
     const draw = random.next();
+    if (draw < 0.15)
+      world.clock.schedule(random.below(STORM_MS - 1_000), () => publishForgery(world, seat));
     const forgeries = random.shuffled(Object.keys(FORGERIES)).slice(0, random.below(4));
     if (draw < 0.5) return [makeLiar(world, seat, lies), forge(world, seat, forgeries)];
     return draw < 0.7 ? addTwin(world, seat) : [];

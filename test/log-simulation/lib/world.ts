@@ -14,6 +14,7 @@ import { PAYLOAD_MAX } from "../../../packages/ordering/src/replicated/payload.t
 import { TALLY_MAX } from "../../../packages/ordering/src/replicated/tally-state.ts";
 import { SNAPSHOT_LIMITS } from "../../../packages/ordering/src/storage/snapshot-format.ts";
 import { usePlainSignals } from "../../simulation/lib/plain-signals.ts";
+import { ChainReports } from "./anchors.ts";
 import { Laws } from "./laws.ts";
 import { Network } from "./network.ts";
 import { Seat } from "./seat.ts";
@@ -43,6 +44,8 @@ export interface WorldOptions {
   readonly startMs?: number;
   /** Results in one transaction. */
   readonly batchMax?: number;
+  /** Between two anchors. Default: the nodes neither anchor nor look up transaction hashes. */
+  readonly anchorMs?: number;
   /** Plants a mistake in each process. */
   readonly mistake?: (now, seat: Seat) => void;
   readonly say?: (line: string) => void;
@@ -106,6 +109,7 @@ export class World {
     const { seed = 1, trustees = 4, threshold = trustees - 1, startMs } = options;
     this.#options = options;
     this.batchMax = options.batchMax ?? 5;
+    this.anchorMs = options.anchorMs;
     this.random = prng(seed);
     this.clock = new SimClock({ startMs });
     const founders = KEYS.nodes.slice(0, trustees);
@@ -116,6 +120,7 @@ export class World {
     this.charter = this.first;
     const fault = () => (this.isChainAway ? { fail: true } : null);
     this.chain = new MemoryChain({ cluster: { ...KEYS, set: this.first }, fault }, this);
+    this.reports = new ChainReports(this);
     this.network = new Network(this);
     this.laws = new Laws(this);
     for (const identity of founders) this.addSeat(identity);
@@ -250,6 +255,7 @@ export class World {
     this.chain.mine();
     // Gossip's bans and authors change who is admitted.
     this.network.reconnect();
+    this.laws.checkStatus();
     this.#stopMining = this.clock.schedule(BLOCK_MS, () => this.#mine());
   }
 }

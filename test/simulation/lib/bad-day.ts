@@ -1,4 +1,5 @@
-import { LIMITS, unwrap } from "@quorate/core";
+import { type Charter, LIMITS, unwrap } from "@quorate/core";
+import { createMemoryLedgerStore } from "@quorate/ledger";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
 import { startClient } from "./client.ts";
@@ -26,10 +27,15 @@ function newIds({ clock }: World, count: number): string[] {
 }
 
 /** Some 50 ids a second. Each client asks until it has an answer. */
-async function vote(world: World, voters: readonly NodeSeat[], txIds: readonly string[]) {
+async function vote(
+  world: World,
+  voters: readonly NodeSeat[],
+  txIds: readonly string[],
+  value = 7n,
+) {
   for (const seat of voters)
     for (const [i, txId] of txIds.entries()) {
-      const cast = { atMs: 20 * i, node: seat.index, txId, value: 7n, mistake: null };
+      const cast = { atMs: 20 * i, node: seat.index, txId, value, mistake: null };
       world.clients.push(startClient(world, seat, cast));
     }
   await world.clock.advance(20 * txIds.length + 500);
@@ -55,16 +61,27 @@ async function skipDay(world: World) {
   await world.clock.advance(DAYS_MS);
   world.mine();
   for (const process of processes) process.resume();
+  world.witness.trust.endGrace();
 }
 
-/** Puts a charter of these trustees in force, and waits until the running nodes go by it. */
-async function seat(world: World, seats: readonly NodeSeat[]) {
+/** Puts a charter of these trustees in force. @returns the one before it */
+async function putInForce(world: World, seats: readonly NodeSeat[]) {
   const { set } = await world.etcdServer.readConfig();
   const trustees = seats.map(({ identity }) => identity.trustee);
   const signers = set.trustees.map(({ peerId }) => world.placeOf(peerId));
   await enact(world, unwrap(successorOf(set, { trustees, threshold: THRESHOLD })), signers);
-  const isBehind = ({ service }) => service !== null && service.set.epoch <= set.epoch;
-  await until(world, () => seats.filter(isBehind).map(({ name }) => `${name} lacks the charter`));
+  return set;
+}
+
+function lagging(seats: readonly NodeSeat[], before: Charter): string[] {
+  const isBehind = ({ service }) => service !== null && service.set.epoch <= before.epoch;
+  return seats.filter(isBehind).map(({ name }) => `${name} lacks the charter`);
+}
+
+/** Puts a charter of these trustees in force, and waits until the running nodes go by it. */
+async function seat(world: World, seats: readonly NodeSeat[]) {
+  const before = await putInForce(world, seats);
+  await until(world, () => lagging(seats, before));
 }
 
 /** A server is away while ids pile up, and the submitters restart meanwhile. */
@@ -89,9 +106,54 @@ export const INCIDENTS = {
       for (const away of members.slice(0, 2)) away.crash(2 * DEADLINE_MS, "an outage");
     });
     await voting;
+    if (random.next() < 0.3) await skipDay(world);
   },
   "chain outage": awayWithBacklog("rpc"),
   "database outage": awayWithBacklog("pg"),
+
+  /** A trustee dissents while the nodes take a charter. The next charter ends its ban. */
+  async "new charter"(world: World, random: SeededRandom) {
+    const members = random.shuffled(membersOf(world));
+    const [dissenter, ...others] = members;
+    const before = await putInForce(world, members);
+    await world.clock.advance(random.below(8_000));
+    const disputed = newIds(world, 1);
+    await vote(world, [dissenter], disputed, 8n);
+    await vote(world, others, disputed);
+    await until(world, () => [...lagging(members, before), ...unsettled(world)]);
+    // The ban ends while some of these are open.
+    const voting = vote(world, others, newIds(world, 3));
+    await Promise.all([voting, putInForce(world, members)]);
+    await world.clock.advance(2 * DEADLINE_MS);
+  },
+
+  /** The day of grace ends before a result is delivered. The t signers that have stayed sign it again. */
+  async "stranded claims"(world: World, random: SeededRandom) {
+    const before = random.shuffled(membersOf(world));
+    const newcomer = world.nodes.find((one) => !before.includes(one))!;
+    const fault = faultOf("rpc-down", 0, 0);
+    world.weather.on.add(fault);
+    await vote(world, before, newIds(world, 1));
+    await world.clock.advance(DEADLINE_MS);
+    const members = [...before.slice(0, THRESHOLD), newcomer];
+    const stranded = await putInForce(world, members);
+    await skipDay(world);
+    world.weather.on.delete(fault);
+    await until(world, () => lagging(members, stranded));
+  },
+
+  /** A trustee comes back after the others have gone on, perhaps a day later. */
+  async return(world: World, random: SeededRandom) {
+    const [away, ...others] = random.shuffled(membersOf(world));
+    away.retire();
+    await vote(world, others, newIds(world, pick(random, [3, 60])));
+    await world.clock.advance(2 * DEADLINE_MS);
+    if (random.next() < 0.5) await skipDay(world);
+    // Its copy of the ledger is lost, and it fetches a new one.
+    if (random.next() < 0.5) away.ledger = createMemoryLedgerStore();
+    away.isRetired = false;
+    away.start();
+  },
 
   /** The contract takes a charter whose two newcomers do not run, while ids are open. */
   async "late newcomers"(world: World, random: SeededRandom) {

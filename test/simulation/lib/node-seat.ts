@@ -1,4 +1,5 @@
 import { overriding, type TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { createMemoryLedgerStore } from "@quorate/ledger";
 import {
   MemoryGossip,
   MemoryNetwork,
@@ -36,6 +37,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
   readonly name: string;
   readonly identity: TestNode;
   readonly disk = new SimDisk();
+  ledger = createMemoryLedgerStore();
   skewMs: number;
   /** Other seats that have had its key. */
   readonly doubles: NodeSeat[] = [];
@@ -95,6 +97,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
         ...withNodeFaultPoints(ports, (point) => this.atPoint(process, point)),
         ...common,
         charters: ports.charters(common.charters),
+        ledger: world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process)),
         signer: this.identity.signer,
         certifier: this.identity.certifier,
       },

@@ -2,6 +2,7 @@ import { playBadDay } from "./bad-day.ts";
 import { act } from "./faults/act.ts";
 import { startByzantine } from "./faults/byzantine-peer.ts";
 import { startClient } from "./client.ts";
+import { checkProofs } from "./laws/proofs-law.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { usePlainSignals } from "./plain-signals.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
@@ -78,7 +79,13 @@ function playOf({ mishaps, incidents }: Plan): (world: World) => Promise<void> {
 
 /** Runs one plan from beginning to end. */
 export async function runPlan(plan: Plan, options: WorldOptions = {}) {
-  const { clock, witness, trace, weather } = await inWorld(plan, options, playOf(plan));
+  // An etcd that lies may stop the ledger, as it may stop everything.
+  const hasLedger = !plan.storeLies && !options.mutant;
+  const world = await inWorld(plan, { hasLedger, ...options }, async (seated) => {
+    await playOf(plan)(seated);
+    if (seated.ledger !== null && seated.witness.findings.length === 0) await checkProofs(seated);
+  });
+  const { clock, witness, trace, weather, proofs } = world;
   const folds = [...witness.tally.transactions.values()];
   return {
     seed: plan.seed,
@@ -92,6 +99,7 @@ export async function runPlan(plan: Plan, options: WorldOptions = {}) {
       confirmed: folds.filter(({ status }) => status === "CONFIRMED").length,
       aborted: folds.filter(({ status }) => status === "ABORTED_BYZANTINE").length,
     },
+    proofs,
     digest: trace.hash.digest("hex"),
   };
 }

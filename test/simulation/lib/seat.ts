@@ -132,12 +132,20 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
     );
   }
 
+  /** Among all of etcd's clients. */
+  get #etcdPlace(): Place {
+    const { trustees, submitters } = this.world.plan;
+    return { index: this.index + (this.kind === "node" ? 0 : trustees), of: trustees + submitters };
+  }
+
   protected tally(process: SimProcess): TallyClient {
-    const { plan, liar, tally: shared, etcdServer: server } = this.world;
-    const index = this.index + (this.kind === "node" ? 0 : plan.trustees);
-    const link = this.link(process, "etcd", { index, of: plan.trustees + plan.submitters });
-    const client = simTallyClient(link, { shared, server });
-    return liar?.client(client, index) ?? client;
+    const { liar, tally: shared, etcdServer: server } = this.world;
+    const client = simTallyClient(this.link(process, "etcd", this.#etcdPlace), { shared, server });
+    return liar?.client(client, this.#etcdPlace.index) ?? client;
+  }
+
+  protected ledgerLinks(process: SimProcess) {
+    return { etcd: this.link(process, "etcd", this.#etcdPlace), pg: this.link(process, "pg") };
   }
 
   protected chain(process: SimProcess): Chain {

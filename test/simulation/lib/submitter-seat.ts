@@ -88,6 +88,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
         ...ports,
         ...common,
         ...(world.plan.mishaps && { retirer, collector }),
+        ledger: world.ledger?.ofWriter(`${this.name}.${this.run}`, this.ledgerLinks(process)),
         election: store,
         audit: withProjectorFaultPoints(spoilt.audit, fault),
         verify: simVerify,

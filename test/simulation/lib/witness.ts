@@ -15,6 +15,7 @@ import type { World } from "./world.ts";
 
 /** Findings beyond so many say nothing new. */
 const FINDINGS_MAX = 20;
+const DESPITE_RETIREMENT = new Set(["bug", "I1", "audit", "evidence"]);
 
 /** Sees everything durable and everything said in the moment in which it happens, and shows it to the laws. */
 export class Witness {
@@ -57,7 +58,7 @@ export class Witness {
     // Whoever holds all of etcd may stop everything, and write there what he likes.
     if (this.#world.plan.storeLies && !(id in TRUST_LAWS)) return;
     // The other laws take etcd for a store that forgets nothing.
-    if (this.#world.plan.mishaps && !(id in TRUST_LAWS) && id !== "bug" && id !== "I1") return;
+    if (this.#world.plan.mishaps && !(id in TRUST_LAWS) && !DESPITE_RETIREMENT.has(id)) return;
     const law = LAWS[id];
     this.#world.trace.note(`VIOLATION ${law}: ${text}`);
     if (this.findings.length < FINDINGS_MAX)
@@ -92,11 +93,17 @@ export class Witness {
     return this.#world.nodes.flatMap((seat) => [seat, ...seat.doubles]);
   }
 
+  /** A bad day's ids are in no plan. */
+  get #knownIds(): ReadonlySet<string> {
+    const planned = this.#world.plan.transactions.map(({ txId }) => txId);
+    return new Set([...planned, ...this.tally.transactions.keys()]);
+  }
+
   /** The one exception: its client had it vote against another honest trustee, and it lost. */
   #banned({ peerId, reason }: BanEntry, where: string): void {
     const seat = this.#seats.find(({ identity }) => identity.peerId === peerId);
     if (seat === undefined) return;
-    const dissents = this.#world.plan.transactions.some(({ txId }) => {
+    const dissents = [...this.#knownIds].some((txId) => {
       const valuesOf = (seats: World["nodes"]) =>
         new Set(seats.flatMap(({ disk }) => disk.votes.get(txIdOf(txId))?.value ?? []));
       return valuesOf([seat, ...seat.doubles]).size > 0 && valuesOf(this.#seats).size > 1;
@@ -141,8 +148,9 @@ export class Witness {
   }
 
   /** What a process logged. Of a bug it tells by an assertion that did not hold, or by what no server's failure explains. */
-  logged(processName: string, level: string, message: string, { error }: LogFields): void {
-    const cause = error instanceof Error ? `: ${error.name}: ${error.message}` : "";
+  logged(processName: string, level: string, message: string, { error, reason }: LogFields): void {
+    const why = typeof reason === "string" ? `: ${reason}` : "";
+    const cause = error instanceof Error ? `: ${error.name}: ${error.message}` : why;
     this.#world.trace.note(`${processName} logs ${level} ${message}${cause}`);
     if (error instanceof Error && BUGS.test(error.name))
       this.accuse("bug", `${processName}: ${message}${cause}`);
@@ -196,8 +204,9 @@ export class Witness {
     const trustees = nodes.flatMap(({ now }) => now ?? []);
     for (const { service: node, name } of nodes)
       for (const ban of node?.view.banRecords.values() ?? []) this.#banned(ban, name);
-    const txIds = plan.transactions.map(({ txId }) => txId);
-    this.trust.look(trustees, txIds);
+    const aborted = [...this.tally.transactions].filter(([, tx]) => tx.decision?.kind === "ABORT");
+    const txIds = [...plan.transactions.map(({ txId }) => txId), ...aborted.map(([txId]) => txId)];
+    this.trust.look(trustees, [...new Set(txIds)]);
   }
 
   /** What was promised and is not there. */

@@ -21,6 +21,7 @@ import {
 } from "@quorate/testkit";
 import type { Client } from "./client.ts";
 import { Liar } from "./faults/liar.ts";
+import { LedgerServers } from "./ledger.ts";
 import type { Mutant } from "./mutants.ts";
 import type { NodeSeat } from "./node-seat.ts";
 import type { Plan } from "./plan.ts";
@@ -38,6 +39,8 @@ export interface WorldOptions {
   readonly mutant?: Mutant | null;
   /** False: a message reaches only those to whom its author sends it, and may do so twice. */
   readonly forwards?: boolean;
+  /** The submitters write a ledger, and the trustees cosign it. */
+  readonly hasLedger?: boolean;
 }
 
 /** The servers, the network and the time of one run. Processes are seated around it. */
@@ -56,6 +59,9 @@ export class World {
   readonly pg = new SimServer("postgres");
   readonly submissions: MemorySubmissionStore;
   readonly audit: MemoryAuditLog;
+  readonly ledger: LedgerServers | null;
+  /** How often the last laws have had something to check. */
+  readonly proofs = { audits: 0, exports: 0 };
   readonly retention = new MemoryRetentionStore(this.clock);
   /** While set, reopened ids stay in etcd, as behind a long backlog of the sweep. */
   isSweepHeld = false;
@@ -73,7 +79,8 @@ export class World {
   stopMining = (): void => {};
   readonly #streams = new Map<string, SeededRandom>();
 
-  constructor(plan: Plan, { onLine = null, mutant = null, forwards = true }: WorldOptions = {}) {
+  constructor(plan: Plan, options: WorldOptions = {}) {
+    const { onLine = null, mutant = null, forwards = true, hasLedger = false } = options;
     this.plan = plan;
     const { clock } = this;
     this.mutant = mutant;
@@ -97,7 +104,9 @@ export class World {
     this.submissions = witness.watchingSubmissions(
       createMemorySubmissionStore({ nowMs: () => clock.nowMs(), unfenced: !!mutant?.isUnfenced }),
     );
-    this.audit = witness.watchingAudit(createMemoryAuditLog());
+    this.ledger = hasLedger ? new LedgerServers(this) : null;
+    const history = createMemoryAuditLog();
+    this.audit = witness.watchingAudit(this.ledger?.beside(history) ?? history);
     this.chain = new MemoryChain(
       { cluster: this.cluster, onSend: (raw) => witness.sent(raw), finalizedDepth: 64 },
       { clock },

@@ -32,6 +32,8 @@ export const LAWS = {
   fenced: "fenced leaders change nothing",
   settles: "everything settles",
   calm: "a calm world confirms everything",
+  audit: "the audit passes",
+  evidence: "evidence exports",
   bug: "no assertion fails",
   ...TRUST_LAWS,
 } as const;

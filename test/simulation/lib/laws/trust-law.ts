@@ -30,6 +30,7 @@ export class TrustLaw {
   /** What each trustee has signed for, by trustee and transaction. */
   readonly #signed = new Map<string, Signed>();
   readonly #aborted = new Set<string>();
+  #isGraceOver = false;
   #recorded: ReadonlyMap<string, bigint> = new Map();
 
   constructor(accuse: Accuse) {
@@ -38,6 +39,12 @@ export class TrustLaw {
 
   inForce(charter: Charter): void {
     this.#charters.push(charter);
+    this.#isGraceOver = false;
+  }
+
+  /** A day has passed, so the charter before counts no more. */
+  endGrace(): void {
+    this.#isGraceOver = true;
   }
 
   asked(id: string, batch: Batch): void {
@@ -64,9 +71,9 @@ export class TrustLaw {
     }
   }
 
-  /** Whether a signed value can't be paid any more. (No run is as long as the day for which the charter before counts.) */
+  /** Whether a signed value can't be paid any more. */
   #isOver(txId: string, { charters }: Signed): boolean {
-    const counting = this.#charters.slice(-2);
+    const counting = this.#charters.slice(this.#isGraceOver ? -1 : -2);
     return (
       !this.#recorded.has(txId) && !counting.some(({ fingerprint }) => charters.has(fingerprint))
     );

@@ -1,0 +1,87 @@
+import { createMemoryLedgerStore } from "@quorate/ledger";
+import { overriding } from "@quorate/engine";
+import { type MemoryAuditLog, type SimLink, simVoteSigner } from "@quorate/testkit";
+import type { World } from "./world.ts";
+
+const NO_ANCHORS = { anchored: async () => ({ size: 0, root: `0x${"00".repeat(32)}` }) };
+
+/** A process's client of a server: each call goes over the link. */
+function over(link: SimLink, server) {
+  const entries = Object.entries(server).map(([name, member]) => [
+    name,
+    typeof member === "function"
+      ? (...call) => link.forward(name, call, async (sent) => member(...sent))
+      : member,
+  ]);
+  return Object.fromEntries(entries);
+}
+
+/** What etcd and PostgreSQL keep for the ledger. No anchor is sent. */
+export class LedgerServers {
+  readonly #world: World;
+  readonly #files = createMemoryLedgerStore();
+  /** Results that the ledger has decided, and does not call final. */
+  readonly #due = new Map();
+  #request: string | null = null;
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  /** The writer's entries are committed with history, or not at all. */
+  beside(history: MemoryAuditLog): MemoryAuditLog {
+    return overriding(history, {
+      append: async (expected, batch) => {
+        const { ledger } = batch;
+        const isStale = history.positionNow() !== expected;
+        if (isStale || (ledger && (await this.#files.append(ledger)) === "stale")) return "stale";
+        for (const { txId, value } of ledger?.decided ?? [])
+          this.#due.set(txId, { txId, value, submission: null });
+        for (const txId of ledger?.finalized ?? []) this.#due.delete(txId);
+        return history.append(expected, batch);
+      },
+    });
+  }
+
+  /** A trustee fetches from the submitter, which reads PostgreSQL. */
+  ofTrustee(files, links: Record<"etcd" | "pg", SimLink>) {
+    const sources = [over(links.pg, this.#files)];
+    return { files, sources, exchange: over(links.etcd, this.#exchange), anchors: NO_ANCHORS };
+  }
+
+  ofWriter(rollCall: string, links: Record<"etcd" | "pg", SimLink>) {
+    const due = (limit: number) => this.#due.values().take(limit).toArray();
+    return {
+      rollCall,
+      anchorMs: Infinity,
+      files: over(links.pg, { ...this.#files, due }),
+      sources: [],
+      exchange: over(links.etcd, this.#exchange),
+      past: over(links.etcd, this.#past),
+      logSigner: simVoteSigner(new Uint8Array(32)),
+      anchors: NO_ANCHORS,
+      sendAnchor: null,
+    };
+  }
+
+  head() {
+    return this.#files.head();
+  }
+
+  get #exchange() {
+    const publish = (nodeId, text) => this.#world.tally.publish([{ kind: "ledger", nodeId, text }]);
+    return {
+      request: (text: string) => publish(null, (this.#request = text)),
+      readRequest: () => this.#request,
+      reply: publish,
+    };
+  }
+
+  get #past() {
+    const { tally, etcdServer } = this.#world;
+    return {
+      isCompacted: (revision: number) => BigInt(revision) < tally.compacted,
+      votesAt: async (txId) => [...(await etcdServer.read(txId)).snapshot.votes.values()],
+    };
+  }
+}
