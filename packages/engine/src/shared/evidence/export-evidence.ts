@@ -58,6 +58,8 @@ export async function exportEvidence(
       votes = await archivedVotes(txId, evidence, set, dependencies, options);
   } catch (error) {
     if (error instanceof LedgerError) return err(`this node's ledger is damaged: ${error.message}`);
+    if (options.signal?.aborted === true)
+      return err("the id's votes were not found in this node's ledger in time: ask another node");
     throw error;
   }
   const tally = { snapshot: { ...snapshot, votes }, revision };
