@@ -17,7 +17,7 @@ test("one transaction can make a receipt too large to read, and its listing stan
     const events = { address, topic, finality: { kind: "finalized" }, rangeBlocksMax: 10 };
     return new LogEndpoint({ ...chain, ...events, listsInsteadOf }, { clock: new SimClock() });
   };
-  const hash = await world.call("eth_sendTransaction", { from, data: FLOOD, gas: "0x1900000" });
+  const hash = await world.rpc("eth_sendTransaction", { from, data: FLOOD, gas: "0x1900000" });
 
   const watching = endpointWith("oversized");
   await expect
