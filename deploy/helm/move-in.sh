@@ -9,8 +9,14 @@ fail() {
   exit 1
 }
 
+is_new=false
+if [ "${1-}" = --new ]; then
+  is_new=true
+  shift
+fi
 if [ $# -lt 2 ] || [[ $1 == -* || $2 == -* ]]; then
-  echo "Usage: move-in.sh DIRECTORY RELEASE [flags of kubectl, such as --namespace NAME]" >&2
+  echo "Usage: move-in.sh [--new] DIRECTORY RELEASE [flags of kubectl, such as --namespace NAME]" >&2
+  echo "  --new  with etcd: no node has ever run with this key, so it has no journals yet" >&2
   exit 2
 fi
 directory=$1
@@ -33,19 +39,30 @@ state() (
   done
 )
 
+refuse_running_node() {
+  [ ! -e "$directory/votes.journal-wal" ] ||
+    fail "a node runs in $directory, or has crashed there: stop it, or start and stop it"
+}
+
 [ -f "$directory/node.json" ] && [ -f "$directory/node.key" ] ||
   fail "$directory is no node's directory: it lacks node.json or node.key"
 if grep -Eq '"((journal|outcomes|accusations|charters|oldIds)File|directory)"' "$directory/node.json"; then
   fail "node.json names its own places for the state: move that to the default names, and remove those settings"
 fi
-[ ! -e "$directory/votes.journal-wal" ] ||
-  fail "a node runs in $directory, or has crashed there: stop it, or start and stop it"
+refuse_running_node
+# Keys alone may come from a backup, or from a node that keeps its state elsewhere.
+if [ ! -e "$directory/outcomes.journal" ] && [ ! -e "$directory/blocks/new" ] && ! $is_new; then
+  fail "$directory has no outcomes.journal. If a node has run with this key, stop it and bring its" \
+    "state here. With etcd, a key that has never run needs --new. $LOST"
+fi
 
 key=$(tr -cd '[:alnum:]' <"$directory/node.key" | tr '[:upper:]' '[:lower:]' | sed 's/^0x//' |
   { sha256sum 2>/dev/null || shasum -a 256; } | cut -c1-64)
-"${kubectl[@]}" wait "pod/$pod" --timeout=5m \
-  '--for=jsonpath={.status.initContainerStatuses[0].state.running.startedAt}' >/dev/null ||
-  fail "$pod does not wait for its state: see kubectl describe pod $pod"
+echo "waiting for $pod…" >&2
+for condition in create 'jsonpath={.status.initContainerStatuses[0].state.running.startedAt}'; do
+  "${kubectl[@]}" wait "pod/$pod" --timeout=5m "--for=$condition" >/dev/null ||
+    fail "$pod does not wait for its state, or has it already: see kubectl describe pod $pod"
+done
 pods_key=$(in_pod key </dev/null)
 [ "$pods_key" = "$key" ] || fail "the Secret of $pod has another node.key than $directory"
 
@@ -63,6 +80,7 @@ fi
 if [ -z "$copy" ]; then
   copy=$(state | tar -czh -f - -C "$directory" --null -T - | in_pod stage)
   [ -n "$copy" ] || fail "$pod did not confirm the copy: run this again"
+  refuse_running_node
   echo "$MOVED Copy $copy" >"$directory/moved"
   mv "$directory/moved" "$directory/outcomes.journal"
   sync -f "$directory" 2>/dev/null || sync

@@ -53,6 +53,7 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
   await bundleRelaunch(directory);
   await bundleConsumerKit(join(directory, "consumer"));
   await bundleClient(join(directory, "client"));
+  copyChartRules();
   for (const file of shippedFiles()) fs.cpSync(join(ROOT, file), join(directory, file));
   const { name, version, description, license, engines, peerDependencies, peerDependenciesMeta } =
     JSON.parse(read(join(ROOT, "package.json")));
@@ -71,6 +72,15 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
   fs.rmSync(release, { recursive: true, force: true });
   fs.renameSync(directory, release);
   return release;
+}
+
+/** The chart reads the alerts through a link, which npm leaves out of a package. */
+function copyChartRules() {
+  const rules = join(ROOT, "deploy/prometheus/rules");
+  const copies = join(ROOT, "deploy/helm/quorate-trustee/packed-rules");
+  fs.rmSync(copies, { recursive: true, force: true });
+  // An image is built without them.
+  if (fs.existsSync(rules)) fs.cpSync(rules, copies, { recursive: true });
 }
 
 /** Writes relaunch.cjs, which the launchers run on a Node that is too old for the programs. */

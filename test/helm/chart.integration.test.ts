@@ -3,8 +3,10 @@ import {
   chmodSync,
   cpSync,
   existsSync,
+  globSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -122,8 +124,8 @@ describe("four trustees from the chart", () => {
   const read = (...path: string[]) => readFileSync(home(...path), "utf8").trim();
   const clientOf = (i: number) =>
     createNodeClient({ url: pods[i].url, token: read(NAMES[i], "vote.token") });
-  const moveIn = (from: string, release: string) =>
-    run(join(ROOT, "deploy/helm/move-in.sh"), [from, release], { env: kubelet.env });
+  const moveIn = (...args: string[]) =>
+    run(join(ROOT, "deploy/helm/move-in.sh"), args, { env: kubelet.env, timeoutMs: SLOW_MS });
   const refusal = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
   const createSecret = (name: string, stringData: object) =>
     kubernetes.create({ apiVersion: "v1", kind: "Secret", metadata: { name }, stringData });
@@ -189,6 +191,15 @@ describe("four trustees from the chart", () => {
     expect(existsSync(home("trustee-2", "blocks/new"))).toBe(true);
   });
 
+  test("take no keys without their state", async () => {
+    for (const name of ["node.json", "node.key"])
+      cpSync(home("trustee-1", name), home("keys", name));
+    expect(await moveIn(home("keys"), "trustee-1")).toMatchObject(refusal("no outcomes.journal"));
+    // With etcd a new trustee has no more, and says so.
+    expect(await moveIn("--new", home("keys"), "trustee-2")).toMatchObject(refusal("another node"));
+    expect(readdirSync(kubelet.volumeOf("trustee-1-node"))).toEqual([]);
+  });
+
   test("confirm a vote once it is moved in, and write only to their volumes", async () => {
     const moves = await Promise.all(NAMES.map((name) => moveIn(home(name), name)));
     expect(moves).toMatchObject(NAMES.map(() => ({ code: 0 })));
@@ -219,12 +230,34 @@ describe("four trustees from the chart", () => {
     expect(stdout + stderr).toContain("outcomes.journal");
   });
 
+  test("take the whole state of a node that has run elsewhere, but only once it has stopped", async () => {
+    const state = join(kubelet.volumeOf("trustee-3-node"), "node");
+    const files = () => globSync("**", { cwd: state }).toSorted();
+    for (const name of ["node.json", "node.key"])
+      cpSync(home("trustee-3", name), join(state, name));
+    expect(await moveIn(state, "trustee-3")).toMatchObject(refusal("a node runs in"));
+    await pods[2].delete();
+    const before = files().filter((name) => !name.startsWith("node."));
+    const key = readFileSync(join(state, "key.sha256"), "utf8").slice(0, 16);
+    renameSync(state, home("elsewhere"));
+    await kubernetes.kubectl(["delete", `configmap/quorate-moved-in-${key}`]);
+
+    // As right after `helm install`, the pod does not exist yet.
+    const moving = moveIn(home("elsewhere"), "trustee-3");
+    pods[2] = await kubelet.createPod("trustee-3-node");
+    await pods[2].reportInit();
+    expect(await moving).toMatchObject({ code: 0 });
+    expect(before).toContain("blocks/log.db");
+    expect(files()).toEqual(before);
+  });
+
   test("confirm a vote after a restart of all, and remember their earlier one", async () => {
     await Promise.all(pods.map((pod) => pod.delete()));
     pods = await Promise.all(NAMES.map((name) => kubelet.createPod(`${name}-node`)));
     await Promise.all(pods.map(startNode));
     await confirm("second", [0, 1, 2, 3]);
-    await expect(clientOf(3).vote("first", "8")).rejects.toMatchObject({ code: "ALREADY_VOTED" });
+    for (const i of [2, 3])
+      await expect(clientOf(i).vote("first", "8")).rejects.toMatchObject({ code: "ALREADY_VOTED" });
   });
 
   test("start no second node when the StatefulSet is scaled", async () => {

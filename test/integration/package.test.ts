@@ -9,6 +9,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { VERSION } from "@quorate/settings/version";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { locate, whatIsMissing } from "../helm/kubernetes.ts";
 import { deadLinks } from "../lib/dead-links.ts";
 import { readTutorial, STEP_END } from "./tutorial.ts";
 
@@ -98,6 +99,25 @@ test("the manual is whole, and a message leads to its page", SLOW, async () => {
   for (const file of bundles)
     expect(readFileSync(file, "latin1").match(/\bdocs\/\w+\/[\w-]+\.md/g)).toBeNull();
 });
+
+test.skipIf(whatIsMissing())(
+  "the chart has its alerts, in the package and in dist/",
+  async () => {
+    const values = "order=etcd,image.repository=q,monitoring.monitors=true,monitoring.alerts=true";
+    const render = async (root: string) => {
+      const chart = join(root, "deploy/helm/quorate-trustee");
+      return (await run(locate("helm"), ["template", "frida", chart, `--set=${values}`])).stdout;
+    };
+    const installed = join(project, "node_modules/quorate");
+    const expected = await render(ROOT);
+    expect(expected).toContain("alert: QuorumLost");
+    for (const root of INSTALL_BY === "dist" ? [installed] : [installed, join(installed, "dist")]) {
+      expect(await render(root)).toBe(expected);
+      expect((await type(`"${root}/deploy/helm/move-in.sh" || echo $?`)).stdout).toBe("2\n");
+    }
+  },
+  SLOW.timeout,
+);
 
 test("the demo fetches the missing servers into the user's cache, and passes", SLOW, async () => {
   const { stdout, stderr } = await type("npx quorate demo");

@@ -23,7 +23,7 @@ const inBothOrders = (group: string): Suite[] => [
 
 /** Roughly by the time that they take, so that a failure shows early. */
 export const SUITES: readonly Suite[] = [
-  suite("observability", "etcd", "check:observability"),
+  suite("observability", null, "check:observability"),
   suite("trace", "etcd", `check:trace --demo ${NEW_FOLDER}`),
   suite("fuzz", null, "fuzz"),
   suite("planted", null, "check:planted"),

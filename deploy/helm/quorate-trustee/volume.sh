@@ -39,6 +39,8 @@ case $1 in
       said=$why
       sleep 1
     done
+    # This container's end would kill the step `commit`, which may still be syncing.
+    [ -z "$said" ] || flock "$VOLUME" sleep 1
     ;;
   # A container restarts without its pod's init containers.
   run)
@@ -63,6 +65,8 @@ case $1 in
     ;;
   commit)
     grep -sqxF "$2" "$staged/copy" || fail "the node's state is not on this volume. $LOST"
+    exec 9<"$VOLUME"
+    flock 9
     mv -T "$staged" "$state"
     sync -f "$state"
     ;;

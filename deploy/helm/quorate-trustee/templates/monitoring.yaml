@@ -21,19 +21,20 @@ spec:
 {{- end }}
 {{- if $monitoring.alerts }}
 {{- /* The older names of alerts need the routes of deploy/alertmanager. */}}
-{{- $without := list "rules/precharter.yml" }}
+{{- $without := list "precharter.yml" }}
 {{- /* Where another party runs the submitter, its alerts would say that none leads. */}}
 {{- if and (eq .Values.order "etcd") (not .Values.submitter.enabled) }}
-{{- $without = append $without "rules/submitter.yml" }}
+{{- $without = append $without "submitter.yml" }}
 {{- end }}
 {{- $groups := list }}
-{{- range $path, $_ := .Files.Glob "rules/*.yml" }}
-{{- if not (has $path $without) }}
+{{- /* npm packs no link, so the package has copies. */}}
+{{- range $path, $_ := .Files.Glob "rules/*.yml" | default (.Files.Glob "packed-rules/*.yml") }}
+{{- if not (has (base $path) $without) }}
 {{- $groups = concat $groups ($.Files.Get $path | fromYaml).groups }}
 {{- end }}
 {{- end }}
 {{- if not $groups }}
-{{- fail "monitoring.alerts: the chart's link `rules` is broken. Install from a checkout, or from `helm package`" }}
+{{- fail "monitoring.alerts: the chart's link `rules` is broken. Install from a checkout, from the npm package, or from `helm package`" }}
 {{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
