@@ -27,6 +27,20 @@ export type AlertmanagerServer = Awaited<ReturnType<typeof startAlertmanager>>;
 const HURRIED = { group_wait: "1s", group_interval: "1s" };
 
 /**
+ * Debian's build reads its templates from /usr/share, and no flag names another place. So one that
+ * was only unpacked runs as a copy in which that path is relative, and as long as before.
+ */
+async function relocate(command: string, directory: string) {
+  const cwd = join(ROOT, ".cache/prometheus");
+  if (!command.startsWith(cwd)) return { command };
+  const program = await readFile(command, "latin1");
+  const relocated = program.replaceAll("/usr/share/prometheus/", "usr//share/prometheus/");
+  const copy = join(directory, "alertmanager");
+  await writeFile(copy, relocated, { encoding: "latin1", mode: 0o755 });
+  return { command: copy, cwd };
+}
+
+/**
  * Starts an Alertmanager with the routes of this checkout, and a webhook on loopback for its receivers.
  * @throws Error when there is no Alertmanager, or it does not start
  */
@@ -59,7 +73,7 @@ export async function startAlertmanager(directory: string) {
   const host = `127.0.0.1:${await freePort()}`;
   const server = await spawnLogged({
     name: "alertmanager",
-    command,
+    ...(await relocate(command, directory)),
     args: [
       `--config.file=${join(directory, "alertmanager.yml")}`,
       `--storage.path=${join(directory, "data")}`,
