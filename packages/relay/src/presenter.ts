@@ -184,6 +184,13 @@ export class Presenter {
     const { sender, state, clock } = this.#deps;
     const atMs = clock.nowMs();
     if (entry.dueMs > atMs || this.#room() <= 0) return;
+    if (entry.failures > 0 && !this.#hasGasFor(payment.gasLimit + this.#reservedGas)) {
+      const parkedUntilMs = atMs + this.#settings.sender.parkMs;
+      const detail = "it has failed before, and half of sender.dailyGasMax is used";
+      const changes = { parkedUntilMs };
+      this.#store(entry, { stage: "parked", changes, untilMs: parkedUntilMs, detail });
+      return;
+    }
     this.#withheldGas = this.#hasGasFor(payment.gasLimit) ? null : payment.gasLimit;
     if (this.#withheldGas !== null) return;
     const call = { to: this.#settings.destination.consumer, data: payment.data };
@@ -197,6 +204,11 @@ export class Presenter {
     }
     const sent = this.#store(entry, { stage: "sent" });
     if (sent !== null) this.#sent.set(call, { entry: sent, payment, atMs });
+  }
+
+  /** The part of the day's gas that only first tries may use, so that failing payments can't hold them up. */
+  get #reservedGas(): bigint {
+    return BigInt(this.#settings.sender.dailyGasMax) / 2n;
   }
 
   #hasGasFor(gasLimit: bigint): boolean {

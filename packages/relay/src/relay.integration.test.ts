@@ -76,6 +76,21 @@ describe("a relay", () => {
     await again.until(() => isPaid(sly));
   });
 
+  test("keeps half of the day's gas from a recipient that fails again and again", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n, { code: BURNS_ON_CHAIN });
+    const sender = { paymentGasMax: 200_000, dailyGasMax: 800_000, parkMs: 1_000 };
+    const relay = await startRelay({ sender });
+    await relay.until(async () => (await relay.count("latest")) >= 2);
+    for (let steps = 0; steps < 30; steps++) {
+      relay.skip(HOUR_MS / 10);
+      await relay.step();
+    }
+    expect(relay.state.gasOfDay(Date.now())).toBeLessThanOrEqual(400_000n);
+    const honest = await deposit(7n);
+    await relay.until(() => isPaid(honest));
+  });
+
   test("stops at the day's gas, also after a restart, and goes on the next day", async () => {
     const { deposit, startRelay } = await setStage();
     const deposits = [await deposit(1n), await deposit(2n)];
