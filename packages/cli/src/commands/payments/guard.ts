@@ -56,7 +56,7 @@ function printing<Inputs extends object>(
   return command({
     about: `print the owner's call that ${about}`,
     inputs: { ...inputs, ...GUARD },
-    examples: [`quorate guard ${example} --config relay.json`],
+    examples: [`${example} --config relay.json`],
     run: async (values, out) => {
       const access = await openGuard(values as ValuesOf<typeof GUARD>);
       printCalls(access, await callsOf(values as ValuesOf<Inputs>, access), out);
@@ -64,14 +64,14 @@ function printing<Inputs extends object>(
   });
 }
 
-const resume = printing("ends a pause", "resume", {}, async (_values, access) => {
+const resume = printing("ends a pause", "quorate guard resume", {}, async (_values, access) => {
   if (!access.status.isPaused) throw new CliError("the guard is not paused");
   return [atOnce(access, guardCalls.resume())];
 });
 
 const rearm = printing(
   "lets guardians pause again",
-  "rearm",
+  "quorate guard rearm",
   { named: argument("[guardians...]", "their addresses; else all that have paused", addresses) },
   async ({ named }, access) => {
     const guardians = await access.history.guard.guardians(access.block);
@@ -86,7 +86,7 @@ const rearm = printing(
 
 const cancel = printing(
   "cancels a hold",
-  "cancel 0x…",
+  "quorate guard cancel 0x…",
   {
     logHash: argument("<hash>", "the held log's hash, as `status` shows it", hashOf("log's hash")),
   },
@@ -99,7 +99,7 @@ const cancel = printing(
 
 const revoke = printing(
   "takes an announcement back",
-  "revoke 0x…",
+  "quorate guard revoke 0x…",
   { callHash: argument("<hash>", "the call's hash, as `status` shows it", hashOf("call's hash")) },
   async ({ callHash }, access) => {
     if ((await access.history.guard.readyAtOf(callHash, access.block)) === null)
@@ -110,7 +110,7 @@ const revoke = printing(
 
 const setAllowance = printing(
   "sets an asset's allowance",
-  "set-allowance native --capacity 50000000000000000000 --refill 24h",
+  "quorate guard set-allowance native --capacity 50000000000000000000 --refill 24h",
   {
     asset: argument("<asset>", "a token's address, or native", (text) =>
       text === "native" ? NATIVE_ASSET : address(text),
@@ -130,7 +130,7 @@ const setAllowance = printing(
 
 const setDelay = printing(
   "sets the delay",
-  "set-delay 24h",
+  "quorate guard set-delay 24h",
   { seconds: argument("<duration>", "such as 24h", secondsUpTo(DELAY_SECONDS_MAX)) },
   async ({ seconds }, access) => {
     const data = guardCalls.setDelay(seconds);
@@ -141,7 +141,7 @@ const setDelay = printing(
 
 const setGuardians = printing(
   "replaces all guardians",
-  "set-guardians 0x… 0x… 0x…",
+  "quorate guard set-guardians 0x… 0x… 0x…",
   { guardians: argument("<guardians...>", "the addresses of all that may pause", addresses) },
   async ({ guardians }, access) => {
     if (new Set(guardians).size < guardians.length || guardians.some((one) => BigInt(one) === 0n))
@@ -152,7 +152,7 @@ const setGuardians = printing(
 
 const setOwner = printing(
   "hands the guard to another owner",
-  "set-owner 0x…",
+  "quorate guard set-owner 0x…",
   { owner: argument("<owner>", "the new owner, which makes the second call", address) },
   ({ owner }, access) => announced(access, guardCalls.takeOwnership(owner), owner),
 );
