@@ -16,10 +16,8 @@ export interface Router extends GossipSub {
   readonly score: { rejectInvalidMessage(from: string, topic: string): void };
   /** Opens a stream to the peer, unless there is one. */
   onPeerConnected(peer: Libp2pPeerId, connection: Connection): void;
-  pipePeerReadStream(
-    from: Libp2pPeerId,
-    rpcs: { readonly source: AsyncIterable<Uint8Array> },
-  ): Promise<void>;
+  /** @param rpcs made by `asInboundStream` */
+  pipePeerReadStream(from: Libp2pPeerId, rpcs: AsyncIterable<Uint8Array>): Promise<void>;
   handleReceivedRpc(from: Libp2pPeerId, rpc: RPC): Promise<void>;
   reportMessageValidationResult(id: string, from: string, result: TopicValidatorResult): void;
 }
@@ -151,10 +149,16 @@ function costOf({ messages, control }: RPC, seen: { has(id: string): boolean }):
   return workMs;
 }
 
+/** GossipSub reads a stream's RPCs from its `source`. */
+export function asInboundStream(rpcs: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  return Object.assign(rpcs, { source: rpcs });
+}
+
 function takeOverStreams(router: Router & Internals, rules: GuardRules): void {
   router.createInboundStream = (from, stream) => {
     const peer = toPeerId(from);
-    if (peer !== null) void router.pipePeerReadStream(from, { source: rules.read(peer, stream) });
+    if (peer !== null)
+      void router.pipePeerReadStream(from, asInboundStream(rules.read(peer, stream)));
   };
   // GossipSub opens streams one after the other: a peer that never answers would hold up all.
   const open = router.createOutboundStream.bind(router);

@@ -5,7 +5,7 @@ import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId } from "../identity.
 import { quietLogger } from "../libp2p-node.ts";
 import { messageOf } from "../router/envelope.ts";
 import { trustFirstHand } from "../router/first-hand.ts";
-import { type GuardRules, hardenRouter } from "../router/router-guard.ts";
+import { asInboundStream, type GuardRules, hardenRouter } from "../router/router-guard.ts";
 import { routerOptions } from "../router/router-options.ts";
 
 /**
@@ -57,7 +57,7 @@ export function offlineRouter(
       async function* stream(): AsyncIterable<Uint8Array> {
         yield rpc;
       }
-      await router.pipePeerReadStream(toLibp2pPeerId(forwarder), { source: stream() });
+      await router.pipePeerReadStream(toLibp2pPeerId(forwarder), asInboundStream(stream()));
       const [failure] = failures.splice(0);
       if (failure !== undefined) throw failure;
       return heard;
