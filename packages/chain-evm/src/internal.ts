@@ -53,3 +53,4 @@ export {
 export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
 export { openWallet } from "./bridge/wallet.ts";
 export { DevNode } from "./client/dev-node.ts";
+export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";

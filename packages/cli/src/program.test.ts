@@ -84,6 +84,7 @@ describe("the command line", () => {
     ["status --node http://a:b@c", "takes no password"],
     ["demo --etcd 2", "must be 1 or 3"],
     ["demo --only consensus,peace", 'no scenario is called "peace"'],
+    ["demo --theft --bridge", "leave out --bridge"],
     ["dev attack", "name an attack"],
     ["doctor", "--config FILE"],
     ["cluster create --threshold 2", "--out"],

@@ -3,7 +3,7 @@ import { attemptIdOf, FIRST_ATTEMPT, logKeyOf } from "@quorate/chain-evm";
 import { assert } from "@quorate/core";
 import { type BridgeStage, setBridgeStage } from "../lib/bridge/bridge-stage.ts";
 import type { ObserverProcess } from "../lib/bridge/observer-process.ts";
-import { settle } from "../lib/bridge/settle.ts";
+import { presentRecorded, settle } from "../lib/bridge/settle.ts";
 import type { Scenario } from "../lib/scenario.ts";
 
 const DEPOSITS = 1_000;
@@ -12,13 +12,13 @@ const DEPOSITS_SHORT = 40;
 export const scenario: Scenario = {
   name: "bridge",
   summary:
-    "each deposit is paid once, despite a reorg, killed and lagging observers, a lost cursor and a wrong endpoint",
+    "each deposit is paid once and no watch pauses, despite a reorg, killed and lagging observers, a lost cursor and a wrong endpoint",
   short: true,
   settings: { deposits: DEPOSITS },
   play: async (context) => {
-    const stage = await setBridgeStage(context);
-    const { source, observers, cluster } = stage;
     const deposits = context.short ? DEPOSITS_SHORT : (context.settings["deposits"] ?? DEPOSITS);
+    const stage = await setBridgeStage(context, deposits);
+    const { source, observers, cluster } = stage;
     const share = Math.floor(deposits / 5);
     const forgetful = observers[2];
     assert(forgetful !== undefined, "there are five observers");
@@ -27,6 +27,7 @@ export const scenario: Scenario = {
     await source.deposit(share);
     await killWhileVoting(stage, share);
     const aborted = await lagPastDeadline(stage, share);
+    await presentRecorded(stage);
     context.say(`the ${forgetful.name} loses its cursor`);
     await forgetful.restart({ loseState: true });
     await source.deposit(deposits - source.owed.size);
@@ -44,8 +45,8 @@ export const scenario: Scenario = {
 
 async function reorg({ source, providers, until }: BridgeStage): Promise<void> {
   await source.reorg(async () => {
-    // The second poll begins after the observer has acted on the first.
-    const marks = providers.map(({ polls }) => ({ polls, least: polls() + 2 }));
+    // The second poll begins after the observer has acted on the first. Its watch polls as often.
+    const marks = providers.map(({ polls }) => ({ polls, least: polls() + 4 }));
     await until("each observer to see the blocks that a reorg removes", () =>
       marks.every(({ polls, least }) => polls() >= least),
     );
@@ -64,6 +65,8 @@ async function killWhileVoting(stage: BridgeStage, count: number): Promise<void>
 async function lagPastDeadline(stage: BridgeStage, count: number): Promise<string> {
   const { source, node, observers, until } = stage;
   const lagging = observers.slice(-2);
+  // So the watches meet payments while they are frozen, killed and without their files.
+  await until("a first record", async () => (await presentRecorded(stage)).size > 0);
   for (const observer of lagging) await observer.process().pause();
   await source.deposit(count);
   const txId = await firstAttemptOf(stage, -1);

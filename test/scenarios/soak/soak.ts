@@ -6,6 +6,7 @@ import { LogSoak } from "../lib/soak/log-soak.ts";
 import { Offers } from "../lib/soak/offers.ts";
 import { startPrunedChain } from "../lib/soak/pruned-chain.ts";
 import { SoakRun } from "../lib/soak/soak-run.ts";
+import { WatchedGuard } from "../lib/soak/watched-guard.ts";
 
 const FINALITY_BLOCKS = 64;
 
@@ -30,7 +31,7 @@ const SHORT = {
 export const scenario: Scenario = {
   name: "soak",
   summary:
-    "ids pass through their whole life under restarts, an absent trustee and a chain outage: etcd grows only by aborts, stored blocks and memory stay level, nothing is lost or recorded twice",
+    "ids pass through their whole life under restarts, an absent trustee and a chain outage: etcd grows only by aborts, stored blocks and memory stay level, nothing is lost or recorded twice, and no watch pauses",
   short: true,
   settings: { minutes: 45, rate: 50 },
   // `--set minutes` may ask for hours, and each wait of the run has its own limit.
@@ -65,7 +66,8 @@ async function soak(context: ScenarioContext): Promise<ScenarioOutcome> {
   const { logs } = scene.cluster.places;
   const order =
     logs === null ? new EtcdSoak(scene, offers, recordsMs) : new LogSoak(scene, offers, logs);
-  await new SoakRun(scene, plan, offers, order).play();
+  const watched = await WatchedGuard.start(scene);
+  await watched.during(new SoakRun(scene, plan, offers, order).play());
   const { problems, notRun, figures, recovery } = scene;
   return { problems, notRun, detail: { ...figures, "after, ms": recovery } };
 }

@@ -10,14 +10,18 @@ export const SOURCE_CONFIRMATIONS = 3;
 const POLL_MS = 250;
 const READY_TIMEOUT_MS = 60_000;
 
+export type DemoObserver = LoggedProcess & { readonly url: string };
+
 /** Starts `quorate observe` for a trustee, with its files beside the node's, and waits until it is ready. */
 export async function startObserver(
   node: LocalNode,
   route: Route,
   sourceUrl: string,
   signal: AbortSignal,
-): Promise<LoggedProcess> {
+  moreSettings: object = {},
+): Promise<DemoObserver> {
   const port = await freePort({ signal });
+  const url = `http://127.0.0.1:${port}`;
   const config = {
     node: { url: node.url, tokenFile: "vote.token" },
     source: {
@@ -32,6 +36,7 @@ export async function startObserver(
     destination: { chainId: route.destinationChainId, consumer: route.consumer },
     stateFile: "observer.db",
     api: { port },
+    ...moreSettings,
   };
   const configFile = join(dirname(node.configFile), "observer.json");
   await writeFile(configFile, `${JSON.stringify(config, null, 2)}\n`);
@@ -43,12 +48,12 @@ export async function startObserver(
     logFile: join(dirname(node.logFile), `${name}.log`),
   });
   const isReady = async (asking: AbortSignal): Promise<boolean> =>
-    (await readReadiness(`http://127.0.0.1:${port}`, { signal: asking })).ready;
+    (await readReadiness(url, { signal: asking })).ready;
   await waitReady(observer, isReady, {
     name,
     timeoutMs: READY_TIMEOUT_MS,
     pollMs: POLL_MS,
     signal,
   });
-  return observer;
+  return Object.assign(observer, { url });
 }

@@ -5,7 +5,7 @@ import { formatValue, parseClusterId, unwrap } from "@quorate/core";
 import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
 import { COMMAND } from "../command-name.ts";
 import { ensureServersOf, withPlayground } from "../dev/playground.ts";
-import { CliError, exitCodeIf, usageError } from "../failure.ts";
+import { CliError, EXIT, exitCodeIf, usageError } from "../failure.ts";
 import { shellWord } from "../render/shell-word.ts";
 import { table } from "../render/table.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
@@ -16,12 +16,14 @@ import { canonical } from "./judge.ts";
 import type { ScenarioResult } from "./play.ts";
 import { playAll } from "./play-all.ts";
 import { type ClusterNeeds, SCENARIOS, type Scenario, THRESHOLD, TRUSTEES } from "./scenarios.ts";
+import { describeTheft, playTheft } from "./theft/theft.ts";
 
 export interface DemoOptions {
   readonly etcd: 1 | 3;
   readonly order?: LocalServers["order"];
   readonly only?: string | undefined;
   readonly bridge?: true | undefined;
+  readonly theft?: true | undefined;
   readonly keep?: true | undefined;
   readonly json?: boolean;
   /** No option of the command: `check:trace --demo` runs the apps through a recording entry. */
@@ -45,6 +47,8 @@ export function chooseScenarios(only: string | undefined): readonly Scenario[] {
 export async function runDemo(options: DemoOptions, terminal: Terminal): Promise<number> {
   if (options.bridge && options.only !== undefined)
     throw usageError("--bridge plays one scenario of its own: leave out --only");
+  if (options.theft && (options.bridge || options.only !== undefined))
+    throw usageError("--theft plays a story of its own: leave out --bridge and --only");
   const scenarios = chooseScenarios(options.only);
   const out = outputOf(terminal, options.json === true);
   const { say, style } = out.json
@@ -91,6 +95,12 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
               say(`  ${name}: ${app.name} ended by itself (${end.code ?? end.signal})`),
           });
         const theatre = { servers, signal, say, style, awaitsLedger: options.keep || !hasEtcd };
+        if (options.theft) {
+          const theft = await playTheft(build, theatre);
+          out.answer({ components, theft, ok: true }, `\n${style.good(describeTheft(theft))}`);
+          say("How to choose the limits, and to recover: docs/operate/theft.md");
+          return EXIT.ok;
+        }
         const results = options.bridge
           ? [await playBridge(build, theatre)]
           : await playAll(scenarios, build, theatre);

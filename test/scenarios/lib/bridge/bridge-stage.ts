@@ -1,18 +1,18 @@
 import { join } from "node:path";
 import { createNodeClient, type NodeClient } from "@quorate/api";
-import { type Bridge, deployBridge } from "@quorate/chain-evm";
+import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal";
 import { assert } from "@quorate/core";
 import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
-import type { Cluster } from "../cluster/cluster.ts";
+import { type Cluster, withChain } from "../cluster/cluster.ts";
 import type { Hex } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { type ObserverProcess, startObserver } from "./observer-process.ts";
 import { type Provider, startLimitedProvider, startWrongProvider } from "./providers.ts";
-import { SourceChain } from "./source-chain.ts";
+import { DEPOSIT_WEI, SourceChain } from "./source-chain.ts";
 
 export interface BridgeStage {
   readonly cluster: Cluster;
-  readonly bridge: Bridge;
+  readonly bridge: GuardedBridge;
   readonly source: SourceChain;
   /** The first trustee's node. */
   readonly node: NodeClient;
@@ -26,10 +26,27 @@ export interface BridgeStage {
 /** So short that a lost cursor meets archived aborts and retired results. */
 const RETENTION = { intervalMs: 5_000, earlyAfterMs: 20_000, votesMs: 20_000, recordsMs: 30_000 };
 
-/** Two chains, and five trustees with t = 4. Each observer has three endpoints, of which one is wrong. */
-export async function setBridgeStage(context: ScenarioContext): Promise<BridgeStage> {
+export const DELAY_SECONDS = 7_200;
+
+/**
+ * Two chains, a guard, and five trustees with t = 4. Each observer has a watch, and three endpoints of
+ * each chain, of which one is wrong. The allowance covers half of the deposits, and the others are held.
+ */
+export async function setBridgeStage(
+  context: ScenarioContext,
+  deposits: number,
+): Promise<BridgeStage> {
   const { short, signal } = context;
+  const startChain = async (name: string, options: object): Promise<AnvilServer> => {
+    const logFile = join(context.directory, `${name}.log`);
+    const chain = await startAnvil({ ...options, logFile, signal });
+    context.atEnd(() => chain.stop());
+    return chain;
+  };
+  // Its clock is moved, so the run's chain can't be used.
+  const destination = await startChain("destination", { blockTimeSeconds: 1 });
   const cluster = await context.cluster({
+    servers: withChain(await context.servers(), destination),
     threshold: 4,
     valueBits: 256,
     confirmations: 1,
@@ -38,31 +55,36 @@ export async function setBridgeStage(context: ScenarioContext): Promise<BridgeSt
     nodeSettings: { consensus: { turnMs: 10_000 } },
     stepsDirectory: null,
   });
-  const anvil = await startAnvil({
-    chainId: 31_338,
-    logFile: join(context.directory, "source.log"),
-    signal,
-  });
-  context.atEnd(() => anvil.stop());
-  const bridge = await deployBridge({
+  const anvil = await startChain("source", { chainId: 31_338 });
+  const guardians = destination.accounts.slice(1, 1 + cluster.nodes.length);
+  const bridge = await deployGuardedBridge({
     source: walletOn(anvil),
-    destination: walletOn(cluster.servers.anvil),
+    destination: walletOn(destination),
     recorder: cluster.recorder.address,
     clusterId: cluster.clusterId,
     fundsWei: 10n ** 20n,
+    owner: destination.accounts[0].address,
+    guardians: guardians.map(({ address }) => address),
+    delaySeconds: DELAY_SECONDS,
+    allowanceWei: (BigInt(deposits) * DEPOSIT_WEI) / 2n,
+    refillSeconds: 30 * 86_400,
   });
-  const wrong = await startWrongProvider(anvil.rpcUrl);
-  context.atEnd(wrong.stop);
+  const shared = await Promise.all([
+    startWrongProvider(anvil.rpcUrl),
+    startWrongProvider(destination.rpcUrl),
+    startLimitedProvider(destination.rpcUrl),
+  ]);
+  for (const { stop } of shared) context.atEnd(stop);
+  const [wrong, ...ofDestination] = shared.map(({ url }) => url);
   const providers: Provider[] = [];
   const observers: ObserverProcess[] = [];
   for (const node of cluster.nodes) {
     const provider = await startLimitedProvider(anvil.rpcUrl);
     context.atEnd(provider.stop);
-    const observer = await startObserver(node, bridge.route, [
-      wrong.url,
-      provider.url,
-      anvil.rpcUrl,
-    ]);
+    const observer = await startObserver(node, bridge.route, [wrong, provider.url, anvil.rpcUrl], {
+      rpcUrls: [...ofDestination, destination.rpcUrl],
+      privateKey: guardians[observers.length].privateKey,
+    });
     context.atEnd(() => observer.process().kill());
     providers.push(provider);
     observers.push(observer);

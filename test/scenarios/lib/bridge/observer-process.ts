@@ -1,4 +1,4 @@
-import { rm, writeFile } from "node:fs/promises";
+import { readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
 import { freePort, type LoggedProcess } from "@quorate/devkit";
@@ -18,11 +18,19 @@ export interface ObserverProcess {
   readonly metric: (name: string, labels?: Readonly<Record<string, string>>) => Promise<number>;
 }
 
+export interface WatchPlace {
+  /** Of the guard's chain. */
+  readonly rpcUrls: readonly string[];
+  /** The guardian's. */
+  readonly privateKey: string;
+}
+
 /** `quorate observe` beside a trustee's node. */
 export async function startObserver(
   node: LocalNode,
   route: Route,
   rpcUrls: readonly string[],
+  watch?: WatchPlace,
 ): Promise<ObserverProcess> {
   const name = `observer of ${node.name}`;
   const fileOf = (file: string): string => join(dirname(node.configFile), file);
@@ -42,7 +50,10 @@ export async function startObserver(
     },
     destination: { chainId: route.destinationChainId, consumer: route.consumer },
     api: { port },
+    // Without a margin, nothing but the source's own answers stands against a false pause.
+    ...(watch && { watch: { rpcUrls: watch.rpcUrls, startBlock: 0, marginMs: 0, pollMs: 1_000 } }),
   };
+  if (watch) await writeFile(fileOf("guardian.key"), watch.privateKey, { mode: 0o600 });
   await writeFile(configFile, JSON.stringify(settings, null, 2));
   const program = [...appCommand("@quorate/cli"), "observe"];
   const start = (): Promise<LoggedProcess> =>
@@ -54,8 +65,8 @@ export async function startObserver(
     process: () => current,
     restart: async (options) => {
       await current.kill();
-      const lost = options?.loseState ? ["observer.db", "observer.db-wal"] : [];
-      for (const file of lost) await rm(fileOf(file));
+      const files = options?.loseState ? await readdir(fileOf(".")) : [];
+      for (const file of files) if (/^observer\..*db(-wal)?$/.test(file)) await rm(fileOf(file));
       current = await start();
     },
     metric: (metric, labels) =>

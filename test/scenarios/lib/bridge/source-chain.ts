@@ -5,6 +5,8 @@ import { type Hex, jsonRpc, quantity } from "../json-rpc.ts";
 import { FINALITY } from "./observer-process.ts";
 
 const DEPOSITS_A_BLOCK = 10;
+/** Each deposit is this and its serial number. */
+export const DEPOSIT_WEI = 10n ** 15n;
 
 /** The recipient of the n-th deposit that is sent. */
 export const recipientOf = (serial: number): Hex => `0xd0${serial.toString(16).padStart(38, "0")}`;
@@ -45,7 +47,7 @@ export class SourceChain {
     while (made.size < count) {
       const serial = ++this.#sent;
       const to = recipientOf(serial);
-      const wei = 10n ** 15n + BigInt(serial);
+      const wei = DEPOSIT_WEI + BigInt(serial);
       await this.#call("eth_sendTransaction", {
         from: this.#anvil.accounts[1]?.address,
         to: this.#vault,

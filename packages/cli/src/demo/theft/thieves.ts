@@ -1,0 +1,101 @@
+import { dirname, join } from "node:path";
+import {
+  attemptIdOf,
+  createCertificateSigner,
+  logHashOf,
+  logKeyOf,
+  type ObservedLog,
+  readKeyFile,
+  sendCall,
+} from "@quorate/chain-evm";
+import { encodeDelivery, guardCalls } from "@quorate/chain-evm/internal";
+import {
+  batchIdOf,
+  type Bytes32,
+  type Charter,
+  parseTxId,
+  parseWideValue,
+  type Signature,
+  signingDigest,
+  unwrap,
+} from "@quorate/core";
+import type { LocalCluster } from "@quorate/localcluster";
+import type { CertificateSigner, Hex } from "@quorate/ports";
+import { toolDependencies } from "@quorate/provision";
+import { accountOf, type GuardedStage } from "./guarded-stage.ts";
+
+/** A number or an address as one word of a log. */
+export const wordOf = (value: bigint | number | string): Hex =>
+  `0x${BigInt(value).toString(16).padStart(64, "0")}`;
+
+/** Plays those who hold the EVM keys of t trustees of a local cluster. */
+export class Thieves {
+  /** It begins with no ether and pays no gas, so its balance is exactly the loss. */
+  static readonly RECIPIENT = `0x${"bad0".repeat(10)}`;
+  /** The charter that they sign under, and its keys. */
+  charter: Charter;
+  signers: readonly CertificateSigner[];
+  readonly #stage: GuardedStage;
+  readonly #cluster: LocalCluster;
+  #invented = 0;
+
+  /** Takes the keys of the first t trustees from their folders. */
+  constructor(stage: GuardedStage, cluster: LocalCluster) {
+    this.#stage = stage;
+    this.#cluster = cluster;
+    this.charter = cluster.set;
+    this.signers = cluster.nodes
+      .slice(0, cluster.set.threshold)
+      .map(({ configFile }) => readKeyFile(join(dirname(configFile), "evm.key")))
+      .map((privateKey) => createCertificateSigner({ privateKey }));
+  }
+
+  /** A true deposit, changed to pay this amount to the thieves. It keeps its KEY. */
+  swap(deposit: ObservedLog, amountWei: bigint): ObservedLog {
+    const { transactionHash, ordinal, topics } = deposit;
+    const own = [...topics.slice(0, 1), wordOf(Thieves.RECIPIENT)];
+    return { transactionHash, ordinal, topics: own, data: wordOf(amountWei) };
+  }
+
+  /** A deposit like that one, in a transaction that the source never had. */
+  invent(like: ObservedLog, amountWei: bigint): ObservedLog {
+    return this.swap({ ...like, transactionHash: wordOf(++this.#invented) }, amountWei);
+  }
+
+  /** Puts the logs' hashes into the recorder, without any vote. */
+  async record(logs: readonly ObservedLog[], attempt: number): Promise<void> {
+    const { charter } = this;
+    const { route } = this.#stage.bridge;
+    const items = logs.map((log) => ({
+      txId: unwrap(parseTxId(attemptIdOf(logKeyOf(route, log), attempt))),
+      value: unwrap(parseWideValue(BigInt(logHashOf(route, log)))),
+    }));
+    const batch = { kind: "results", charter: charter.fingerprint, items } as const;
+    const signatures = this.sign(batchIdOf(batch, charter.clusterId));
+    await this.callRecorder(encodeDelivery({ charter, certificate: { batch, signatures } }));
+  }
+
+  /** @returns `paid`, `held`, or the name of the guard's error */
+  async present(log: ObservedLog, attempt: number): Promise<string> {
+    const { bridge, destination } = this.#stage;
+    const { privateKey } = accountOf(destination, "thieves");
+    const outcome = await bridge.send(guardCalls.present(log, attempt), privateKey);
+    return outcome.kind === "refused" ? outcome.error : (outcome.events[0]?.kind ?? "no event");
+  }
+
+  /** In the order of their addresses, as the recorder wants them. */
+  sign(document: Bytes32): Signature[] {
+    const domain = { chainId: this.charter.chainId, contract: this.#cluster.recorder.address };
+    return this.signers
+      .toSorted((a, b) => (a.address < b.address ? -1 : 1))
+      .map((signer) => signer.sign(signingDigest(document, domain)));
+  }
+
+  async callRecorder(data: Hex): Promise<void> {
+    const { destination, signal } = this.#stage;
+    const { privateKey } = accountOf(destination, "thieves");
+    const payer = { rpcUrls: [destination.rpcUrl], chainId: destination.chainId, privateKey };
+    const call = { to: this.#cluster.recorder.address, data };
+    await sendCall(payer, call, toolDependencies(), { signal });
+  }
+}
