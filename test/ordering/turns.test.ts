@@ -150,3 +150,24 @@ test("an abort ends the wait for a result, though no change takes its claim back
   deliverer.onChanges([{ kind: "decision", txId: "tx", decision: { kind: "ABORT" } }]);
   expect(deliverer.undelivered).toBe(0);
 });
+
+test("a start that reads a backlog leaves nine tenths of the time to the votes", async () => {
+  const PAGE_MS = 20;
+  const rests = [];
+  let read = 0;
+  const clock = {
+    monotonicMs: () => (read / 1_000) * PAGE_MS,
+    sleep: async (ms) => rests.push(ms),
+  };
+  const pageAfter = (_which, _day, _id, limit) =>
+    Array.from({ length: Math.min(limit, 2_500 - read) }, () => ({
+      clocks: { day: 1 },
+      snapshot: { txId: `tx-${read++}`, status: "SUBMITTED" },
+    }));
+  const store = { blocks: { notes: () => [] }, state: { withStatus: () => [], pageAfter } };
+  const deliverer = new Deliverer({ clock, store });
+  const stop = new AbortController();
+  await deliverer.run(stop, (txId) => txId === "tx-2499" && stop.abort());
+  expect(deliverer.undelivered).toBe(2_500);
+  expect(rests).toEqual([9 * PAGE_MS, 9 * PAGE_MS]);
+});

@@ -15,6 +15,8 @@ export interface DelivererDependencies extends TurnsDependencies {
 
 /** Open ids that a start reads in one turn. */
 const PAGE = 1_000;
+/** The pause after a page, as a multiple of the time that it took. Else each step of a vote would wait for a page. */
+const REST = { factor: 9, msMax: 1_000 } as const;
 
 /** Keeps the log's outcomes until they are delivered, and offers each when this trustee's turn comes. */
 export class Deliverer {
@@ -52,6 +54,7 @@ export class Deliverer {
     const { store, clock } = this.#deps;
     let last: Tx | undefined;
     while (!signal.aborted) {
+      const beganMs = clock.monotonicMs();
       const day = last?.clocks.day ?? 0;
       const page = store.state.pageAfter("open", day, last?.snapshot.txId ?? "", PAGE);
       for (const { snapshot } of page) {
@@ -61,7 +64,10 @@ export class Deliverer {
       }
       last = page[PAGE - 1];
       if (last === undefined) break;
-      await clock.sleep(0);
+      this.#onDecided();
+      const restMs = Math.min(REST.factor * (clock.monotonicMs() - beganMs), REST.msMax);
+      // An abort ends the sleep early, and then the loop.
+      await clock.sleep(restMs, { signal }).catch(() => {});
     }
     this.#onDecided();
   }

@@ -17,7 +17,7 @@ import { journalBacklog, madeIds, makeBacklog } from "./made-backlog.ts";
 
 /** A wait ends when nothing has moved for so long. */
 const STALL_MS = 180_000;
-const COUNT_MS = 2_000;
+const COUNT_MS = 5_000;
 const REPORT_MS = 30_000;
 
 export interface Start {
@@ -87,7 +87,10 @@ export class BacklogRun {
     for (const node of nodes) this.#launch(node);
     for (const node of nodes) await this.#until(`${node.name} is ready`, () => isReady(node));
     const last = nodes[nodes.length - 1];
-    return [{ name: "node", ...(await this.#restarts(last, rounds, () => isReady(last))) }, ...starts];
+    return [
+      { name: "node", ...(await this.#restarts(last, rounds, () => isReady(last))) },
+      ...starts,
+    ];
   }
 
   /** At the limit, each node must come to refuse new ids. */
@@ -119,7 +122,7 @@ export class BacklogRun {
     await sender.kill();
     this.#launch(sender);
     await this.#count("results are recorded", results, countRecorded);
-    await this.#count("results are confirmed", results, () => this.#countConfirmed());
+    await this.#count("results are confirmed", results, () => this.#countConfirmed(results));
     const deliverySeconds = (performance.now() - beganMs) / 1_000;
     await countRecorded();
     this.#judge(events, results);
@@ -146,13 +149,15 @@ export class BacklogRun {
       this.problems.push(`${duplicates} results were sent twice`);
   }
 
-  async #countConfirmed(): Promise<number> {
+  async #countConfirmed(results: number): Promise<number> {
     const { logs } = this.cluster.places;
     const confirmed = "status = 'CONFIRMED'";
     if (logs === null)
       return this.#rows(`transaction_history WHERE ${confirmed} AND tx_id <> 'before'`);
     const sql = `SELECT count(*) AS n FROM tx WHERE ${confirmed}`;
-    return Math.min(...logs.map((log) => readFile(log, "state", (rows) => Number(rows(sql)[0].n))));
+    // Each count scans a whole table, so a node is asked only when those before it are done.
+    const counts = logs.values().map((log) => readFile(log, "state", (rows) => rows(sql)[0].n));
+    return counts.map(Number).find((count) => count < results) ?? results;
   }
 
   async #rows(from: string): Promise<number> {
@@ -160,7 +165,11 @@ export class BacklogRun {
     return Number(n);
   }
 
-  async #restarts(app: LocalApp, rounds: number, hasStarted: () => Promise<boolean>): Promise<Omit<Start, "name">> {
+  async #restarts(
+    app: LocalApp,
+    rounds: number,
+    hasStarted: () => Promise<boolean>,
+  ): Promise<Omit<Start, "name">> {
     const ms: number[] = [];
     const cpuMs: number[] = [];
     while (ms.length < rounds) {
