@@ -82,3 +82,19 @@ test("entries that release 0.1.0 leaves behind are pruned, and an unreviewed abo
   await tally.pass(60_000);
   expect([...tally.shared.openIndex]).toEqual(["aborted", "open"]);
 });
+
+test.each([
+  ["COLLECTING", 9],
+  ["THRESHOLD_REACHED", 9],
+  ["SUBMITTED", 2],
+])("the sweep rests longer after a page of claimed results (%s)", async (status, pages) => {
+  const tally = new Tally();
+  const listOpen = async () => {
+    await tally.clock.sleep(50);
+    return { transactions: [{ txId: tx("one"), status }], orphans: [], next: "more" };
+  };
+  const onPage = vi.fn(async () => {});
+  sweep(tally, { onPage }, { listOpen });
+  await tally.pass(900);
+  expect(onPage).toHaveBeenCalledTimes(pages);
+});

@@ -36,7 +36,7 @@ export interface SweepDependencies extends JobDependencies {
 }
 
 /** The pause after a page, as a multiple of the time that the page took. */
-const REST_FACTOR = { urgent: 1, slow: 19 };
+const REST_FACTOR = { urgent: 1, backlog: 9, slow: 19 };
 /** One slow answer of the store must not suspend the sweep for minutes. */
 const REST_MS_MAX = 2_000;
 
@@ -89,10 +89,17 @@ export class Sweep implements Running {
       const page = await (isStored ? this.#sweepPage(options) : this.#prunePage(options));
       this.#after = page.next;
       if (page.next === null) return;
-      const isUrgent = isStored ? !this.#plan.isIndexFilled() : this.#phase === "open";
-      const restMs = (clock.monotonicMs() - beganMs) * REST_FACTOR[isUrgent ? "urgent" : "slow"];
+      const restMs = (clock.monotonicMs() - beganMs) * REST_FACTOR[this.#paceAfter(page)];
       await clock.sleep(Math.min(restMs, REST_MS_MAX), options);
     }
+  }
+
+  /** Claimed results only wait for the chain. Reading them must not take half of a process that has just started. */
+  #paceAfter({ transactions }: TransactionsPage): keyof typeof REST_FACTOR {
+    if (this.#phase === "pruning") return "slow";
+    if (this.#phase === "stored") return this.#plan.isIndexFilled() ? "slow" : "urgent";
+    const claimed = transactions.filter(({ status }) => status === "SUBMITTED");
+    return claimed.length > transactions.length / 2 ? "backlog" : "urgent";
   }
 
   async #sweepPage(options: Options): Promise<TransactionsPage> {
