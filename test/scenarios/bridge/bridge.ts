@@ -15,6 +15,7 @@ export const scenario: Scenario = {
     "each deposit is paid once and no watch pauses, despite a reorg, killed and lagging observers, a lost cursor and a wrong endpoint",
   short: true,
   settings: { deposits: DEPOSITS },
+  minutesMax: 20,
   play: async (context) => {
     const deposits = context.short ? DEPOSITS_SHORT : (context.settings["deposits"] ?? DEPOSITS);
     const stage = await setBridgeStage(context, deposits);
