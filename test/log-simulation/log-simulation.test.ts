@@ -22,6 +22,7 @@ test.for([
   ["late newcomers", 1, "installed snapshots"],
   ["restart", 6, "restarts with loss"],
   ["new charter", 10, "exported violations"],
+  ["return", 3, "exported violations"],
 ])("a bad day breaks no law: %s", async ([incident, seed, seen]) => {
   expectClean([await runBadDay(seed, { incident })], [seen]);
 });
@@ -31,7 +32,7 @@ test("former keys forge no snapshot for trustees that have lost their blocks", a
 });
 
 test("evidence exports after a ban that ends on an open id", async () => {
-  expectClean([await runBadDay(1, { incident: "ended ban" })], ["bans", "exported violations"]);
+  expectClean([await runBadDay(3, { incident: "ended ban" })], ["bans", "exported violations"]);
 });
 
 test("evidence exports after the votes are archived", async () => {

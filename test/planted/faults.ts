@@ -10,6 +10,7 @@ export interface Fault extends Defence {
 
 const REPLICA = "packages/consensus/src/replica.test.ts";
 const TALLY = "packages/ordering/src/replicated/tally.test.ts";
+const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 
@@ -175,7 +176,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "ordering/src/replicated/tally-state.ts",
       text: 'isMisplaced ? "WRONG_EPOCH" : "EARLY"',
       instead: '"EARLY"',
-      test: ["test/log-simulation/log-simulation.test.ts", "a bad day breaks no law"],
+      test: [LOG_SIMULATION, "new charter"],
     },
     {
       name: "dropped-snapshot-believed",
@@ -191,7 +192,23 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "ordering/src/snapshots/snapshot-sync.ts",
       text: "return isCertifiedForHandover(",
       instead: "return false && isCertifiedForHandover(",
-      test: ["test/ordering/bad-day.test.ts", "lets three newcomers of four join"],
+      test: [LOG_SIMULATION, "late newcomers"],
+    },
+    {
+      name: "result-waits-for-newcomers",
+      rule: "a result is certified under its own charter while that counts",
+      module: "engine/src/delivery/certifying/certifier.ts",
+      text: 'previous === undefined || !this.#areEnoughPresent("results", previous)',
+      instead: "true",
+      test: [LOG_SIMULATION, "late newcomers"],
+    },
+    {
+      name: "snapshot-reorders-evidence",
+      rule: "evidence from a snapshot exports",
+      module: "ordering/src/storage/evidence-order.ts",
+      text: "inOrder(violation.evidence)",
+      instead: "violation.evidence",
+      test: [LOG_SIMULATION, "return"],
     },
     {
       name: "quorum-hands-over",
@@ -199,7 +216,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "ordering/src/snapshots/signatures.ts",
       text: "!unsigned.every((peer) => peer === self || isEmpty(peer))",
       instead: "unsigned.filter((peer) => peer !== self && !isEmpty(peer)).length > 1",
-      test: ["test/log-simulation/log-simulation.test.ts", "former keys forge no snapshot"],
+      test: [LOG_SIMULATION, "former keys forge no snapshot"],
     },
     {
       name: "excused-silence-listed",
@@ -207,7 +224,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "ordering/src/log-files.ts",
       text: "return !isExcusedSilence(violation, record);",
       instead: "return true;",
-      test: ["test/log-simulation/log-simulation.test.ts", "a ban that ends on an open id"],
+      test: [LOG_SIMULATION, "a ban that ends on an open id"],
     },
   ],
   trustee: [

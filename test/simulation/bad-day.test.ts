@@ -12,7 +12,7 @@ test.for(["outage", "late newcomers"] as const)(
 );
 
 test("the audit passes and evidence exports after a ban that ends on an open id", async () => {
-  const { findings, proofs } = await runPlan(badDayPlan(1, ["new charter"]));
+  const { findings, proofs } = await runPlan(badDayPlan(8, ["new charter"]));
   expect(findings).toEqual([]);
   expect(proofs.audits).toBe(1);
   expect(proofs.exports).toBeGreaterThan(0);
