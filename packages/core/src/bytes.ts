@@ -39,8 +39,10 @@ function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint
 export const hash: Hash = fastest(createBLAKE3(), blake3);
 /** The EVM's hash, of the parts joined. */
 export const keccak256: Hash = fastest(createKeccak(256), keccak_256);
+
+const sha256Of: Hash = fastest(createSHA256(), plainSha256);
 /** SHA-256 of the parts joined. */
-export const sha256: Hash = fastest(createSHA256(), plainSha256);
+export const sha256: Hash = (...parts) => sha256Of(...parts);
 
 /**
  * Resolves once all hashes run as WebAssembly, or never will. A start must wait for it: its reads of
