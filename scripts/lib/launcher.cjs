@@ -101,10 +101,10 @@ function start() {
 
 // The system's loader is the judge, so a command that needs no addon runs on any system, and no start pays for a check.
 function explainAddonFailures() {
-  const { dlopen } = process;
+  const dlopen = process.dlopen.bind(process);
   process.dlopen = (...args) => {
     try {
-      return dlopen.apply(process, args);
+      return dlopen(...args);
     } catch (error) {
       const problem = process.platform === "linux" ? libcProblem(String(error)) : null;
       if (problem === null) throw error;

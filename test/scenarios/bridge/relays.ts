@@ -131,7 +131,7 @@ async function judge(stage: RelayStage, removed: number): Promise<ScenarioOutcom
   await until(`the relays to close all payments, after ${CONFIRMATIONS} confirmations`, () =>
     all(relays, async ({ metric }) => {
       const stuck = ["refused", "parked"].map((one) => metric("open_logs", { stage: one }));
-      const [open = 0, refused = 0, parked = 0] = await Promise.all([
+      const [open, refused, parked] = await Promise.all([
         metric("open_logs"),
         ...stuck,
       ]);

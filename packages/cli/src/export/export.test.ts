@@ -29,7 +29,9 @@ function serveSubmitter(): Promise<string> {
   const rest = { key: "", epoch: 1, decisionRevision: "1", tries: 0, confirmedAt: null };
   const times = { queuedAt: new Date(0).toISOString(), archivedAt: null };
   const all = Array.from({ length: 1_100 }, (_, i) => ({
-    ...{ ...empty, ...rest, ...times },
+    ...empty,
+    ...rest,
+    ...times,
     txId: `tx-${i}`,
     value: String(i),
     state: stateOf(i),
