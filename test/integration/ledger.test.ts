@@ -20,7 +20,6 @@ const world = await startWorld("ledger", {
   submitters: 2,
   rules: { deadlineMs: 600_000, settleMs: 100 },
   ledger: { anchorMs: 3_000 },
-  placeOf: (name) => ({ settings: [name.startsWith("sub") ? { leaseTtlSeconds: 3 } : {}] }),
 });
 const { directory, servers, cluster, database, nodeAt } = world;
 const { submitter, submitters } = cluster;
@@ -145,6 +144,10 @@ test("forged keys in etcd get no entry, and stop nothing", async () => {
 test("writers that are killed or stopped under load leave one tree without a gap", async () => {
   const projects = async ({ url }: { url: string }) =>
     (await (await fetch(`${url}/ready`)).text()).includes("at revision");
+  // Only here, for a writer that a busy machine holds up for so long ends.
+  const shortLease = { env: { QUORATE_LEASE_TTL_SECONDS: "5" } };
+  await Promise.all(submitters.map((app) => app.stop()));
+  await Promise.all(submitters.map((app) => app.start(shortLease)));
   const ids: string[] = [];
   for (const how of ["kill", "pause", "kill"] as const) {
     await soon(async () => (await Promise.all(submitters.map(projects))).includes(true)).toBe(true);
@@ -158,7 +161,7 @@ test("writers that are killed or stopped under load leave one tree without a gap
     // It wakes as a second writer, and must end.
     if (how === "pause") await writer.resume();
     await writer.ended();
-    await writer.start();
+    await writer.start(shortLease);
   }
   const { ids: count, remarks } = await passes();
   expect([count, remarks.filter((text) => text.includes("gap"))]).toEqual([35, []]);

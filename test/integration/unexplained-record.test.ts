@@ -50,7 +50,7 @@ async function audit(url, rpcUrl) {
   return { code: await run(["audit", url, "--rpc", rpcUrl], terminal), said: data.join("") };
 }
 
-test.concurrent.each([
+test.each([
   ["etcd", world.cluster, world.servers.anvil.rpcUrl, 42n],
   ["the trustees' order", ordering, servers.anvil.rpcUrl, 2n ** 200n],
 ])(
