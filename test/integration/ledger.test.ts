@@ -9,7 +9,7 @@ import type { AuditReport } from "@quorate/ledger";
 import { startMisbehavingPeer } from "@quorate/localcluster";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
-import { expect, test } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
 import { quorate, soon, startWorld } from "./world.ts";
 
@@ -27,6 +27,12 @@ const honest = cluster.nodes.slice(0, 3);
 const backup = join(directory, "backup");
 const policy = join(directory, "policy");
 let copies = 0;
+
+afterEach(async ({ task }) => {
+  if (task.result?.state !== "fail") return;
+  for (const app of submitters)
+    console.error(`${app.name}, ${app.running ? "running" : "ended"}:\n${await app.logTail()}`);
+});
 
 async function vote(...txIds: readonly string[]): Promise<void> {
   for (const txId of txIds)
