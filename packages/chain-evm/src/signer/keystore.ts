@@ -1,7 +1,9 @@
+import { pbkdf2Sync, scryptSync } from "node:crypto";
+import { setFlagsFromString } from "node:v8";
 import { isRecord } from "@quorate/core";
 import { parseSavedJson } from "@quorate/files";
 import type { Hex } from "@quorate/ports";
-import { pad } from "viem";
+import { pad, toHex } from "viem";
 import { z } from "zod";
 import { readSecretFile } from "./key-file.ts";
 import { KeyError, toAccount } from "./local-signer.ts";
@@ -12,6 +14,8 @@ import * as Keystore from "ox/Keystore";
 
 const KEYSTORE_BYTES_MAX = 16_384;
 const PASSWORD_BYTES_MAX = 1_024;
+/** Of the derived key, only these first bytes are used. */
+const KEY_BYTES = 32;
 // Twice geth's memory (128 × n × r bytes) and four times its work. More would hang the process or
 // take the machine's memory.
 const SCRYPT_NR_MAX = 2 ** 22;
@@ -58,15 +62,14 @@ const keystoreSchema = z.object({
 });
 
 /**
- * Opens a version 3 keystore (scrypt or pbkdf2). Blocks the thread for seconds, so call it at start-up.
+ * Opens a version 3 keystore (scrypt or pbkdf2). Blocks the thread for up to seconds, so call it at start-up.
  * @throws KeyError KEYSTORE_*; none holds the key or the password.
  */
 export function decryptKeystore(text: string, password: string): Hex {
   const keystore = parseKeystore(text);
   let privateKey: Hex;
   try {
-    // Not toKeyAsync: in ox 0.14 it ignores the file's r and p, and so can't open geth's files.
-    privateKey = pad(Keystore.decrypt(keystore, Keystore.toKey(keystore, { password })));
+    privateKey = pad(Keystore.decrypt(keystore, deriveKey(keystore, password)));
   } catch {
     throw new KeyError(
       "KEYSTORE_PASSWORD_WRONG",
@@ -81,6 +84,20 @@ export function decryptKeystore(text: string, password: string): Hex {
     );
   }
   return privateKey;
+}
+
+/** By OpenSSL where it can. A start runs without V8's optimizers, so JavaScript would take minutes. */
+function deriveKey(keystore: z.infer<typeof keystoreSchema>, password: string): Keystore.Key {
+  const { kdf, kdfparams } = keystore.crypto;
+  const salt = Buffer.from(kdfparams.salt, "hex");
+  if (kdf === "pbkdf2") return toHex(pbkdf2Sync(password, salt, kdfparams.c, KEY_BYTES, "sha256"));
+  const { n, r, p } = kdfparams;
+  // OpenSSL insists on this bound of RFC 7914, which keystores with r = 1 often exceed.
+  if (n < 2 ** (16 * r))
+    return toHex(scryptSync(password, salt, KEY_BYTES, { N: n, r, p, maxmem: 2 ** 32 }));
+  setFlagsFromString("--maglev --turbofan");
+  // Not toKeyAsync: in ox 0.14 it ignores the file's r and p.
+  return Keystore.toKey(keystore, { password });
 }
 
 /**
