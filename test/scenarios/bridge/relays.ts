@@ -131,10 +131,7 @@ async function judge(stage: RelayStage, removed: number): Promise<ScenarioOutcom
   await until(`the relays to close all payments, after ${CONFIRMATIONS} confirmations`, () =>
     all(relays, async ({ metric }) => {
       const stuck = ["refused", "parked"].map((one) => metric("open_logs", { stage: one }));
-      const [open, refused, parked] = await Promise.all([
-        metric("open_logs"),
-        ...stuck,
-      ]);
+      const [open, refused, parked] = await Promise.all([metric("open_logs"), ...stuck]);
       return open === HOSTILE.length && refused + parked === open;
     }),
   );
