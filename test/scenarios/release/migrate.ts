@@ -15,6 +15,7 @@ import {
   readJsonFile,
   startPrecharterWorld,
 } from "../../release/lib/precharter-world.ts";
+import { underWatches } from "../lib/bridge/watched-guard.ts";
 import { jsonRpc, quantity, readQuantity } from "../lib/json-rpc.ts";
 import type { Order } from "../lib/release/old-cluster.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
@@ -64,6 +65,18 @@ async function migrate(context: ScenarioContext, order: Order): Promise<Scenario
   const apps = [...nodes, ...submitters];
   for (const app of apps) context.atEnd(() => app.stop());
   await Promise.all(apps.map((app) => app.start({ signal })));
+  const place = { context, anvil: world.servers.anvil, nodes };
+  const [records, payments] = await underWatches(place, () => useNewCluster(context, world, nodes));
+  return { problems: [], detail: { oldIds: OLD_IDS.length, records, payments } };
+}
+
+/** @returns the number of records in the new contract */
+async function useNewCluster(
+  context: ScenarioContext,
+  world: PrecharterWorld,
+  nodes: readonly LocalApp[],
+): Promise<number> {
+  const { signal } = context;
   for (const node of nodes) await expectOldIdsRefused(node);
   await expectResult(nodes, "new-1");
   await expectInheritance(world, nodes[0]);
@@ -92,7 +105,7 @@ async function migrate(context: ScenarioContext, order: Order): Promise<Scenario
   // An imported vote that was cast again would have opened its id. This node has run throughout.
   const { transactions } = await createNodeClient(nodes[1]).transactions();
   assert.deepEqual(transactions.map(({ txId }) => txId).toSorted(), ["new-1", "new-2"]);
-  return { problems: [], detail: { oldIds: OLD_IDS.length, records: records.length } };
+  return records.length;
 }
 
 /** The steps of docs/operate/migrate.md. @returns the new processes, which do not run yet */

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import type { LocalNode } from "@quorate/localcluster";
 import { CURRENT, FIRST, type Release, SECOND, type Tag } from "../../release/lib/releases.ts";
+import { underWatches } from "../lib/bridge/watched-guard.ts";
 import type { ClusterOptions } from "../lib/cluster/cluster.ts";
 import type { Addition, AdditionSteps } from "../lib/release/addition.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";
 import { observers } from "../lib/release/observers.ts";
 import { copyKeys, restoreOldBackup } from "../lib/release/old-backup.ts";
-import { type Order, startOldCluster } from "../lib/release/old-cluster.ts";
+import { type OldCluster, type Order, startOldCluster } from "../lib/release/old-cluster.ts";
 import {
   expectBound,
   expectOldReadersRefuse,
@@ -91,7 +92,17 @@ async function upgrade(context: ScenarioContext, origin: Origin): Promise<Scenar
   // Bundling blocks this process, so it must not fall into the load.
   for (const app of ["node", "submitter", "cli"] as const) CURRENT.programOf(`@quorate/${app}`);
   const drill = await startOldCluster(context, order, tag, origin.options);
+  // An observer needs a node of the second release at least.
+  if (context.short || tag === FIRST) return await playOn(drill, origin);
+  const place = { context, anvil: drill.cluster.servers.anvil, nodes: drill.nodes };
+  const [outcome, payments] = await underWatches(place, () => playOn(drill, origin));
+  return { ...outcome, detail: { ...outcome.detail, "payments and holds of the guard": payments } };
+}
+
+async function playOn(drill: OldCluster, origin: Origin): Promise<ScenarioOutcome> {
+  const { tag, order } = origin;
   const { old, stage, cluster, nodes } = drill;
+  const { context } = stage;
   await makeHistory(drill);
   const additions: AdditionSteps[] = [];
   for (const add of origin.additions ?? []) additions.push(await add(drill));

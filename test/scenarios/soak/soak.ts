@@ -1,3 +1,4 @@
+import { underWatches } from "../lib/bridge/watched-guard.ts";
 import { withChain } from "../lib/cluster/cluster.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
 import { Scene } from "../lib/scene.ts";
@@ -6,7 +7,6 @@ import { LogSoak } from "../lib/soak/log-soak.ts";
 import { Offers } from "../lib/soak/offers.ts";
 import { startPrunedChain } from "../lib/soak/pruned-chain.ts";
 import { SoakRun } from "../lib/soak/soak-run.ts";
-import { WatchedGuard } from "../lib/soak/watched-guard.ts";
 
 const FINALITY_BLOCKS = 64;
 
@@ -66,8 +66,11 @@ async function soak(context: ScenarioContext): Promise<ScenarioOutcome> {
   const { logs } = scene.cluster.places;
   const order =
     logs === null ? new EtcdSoak(scene, offers, recordsMs) : new LogSoak(scene, offers, logs);
-  const watched = await WatchedGuard.start(scene);
-  await watched.during(new SoakRun(scene, plan, offers, order).play());
+  const { servers, nodes } = scene.cluster;
+  const [, payments] = await underWatches({ context, anvil: servers.anvil, nodes }, () =>
+    new SoakRun(scene, plan, offers, order).play(),
+  );
+  scene.figures["payments and holds of the guard"] = payments;
   const { problems, notRun, figures, recovery } = scene;
   return { problems, notRun, detail: { ...figures, "after, ms": recovery } };
 }

@@ -27,7 +27,7 @@ export interface WatchPlace {
 
 /** `quorate observe` beside a trustee's node. */
 export async function startObserver(
-  node: LocalNode,
+  node: Pick<LocalNode, "name" | "url" | "configFile">,
   route: Route,
   rpcUrls: readonly string[],
   watch?: WatchPlace,
