@@ -59,6 +59,7 @@ export const scenarios: readonly Scenario[] = [
     short: true,
     needs: "etcd",
     settings: LOAD,
+    minutesMax: 20,
     play: (context) =>
       upgrade(context, {
         tag: SECOND,
@@ -72,6 +73,7 @@ export const scenarios: readonly Scenario[] = [
     summary: `a cluster of ${SECOND.version} without servers, with observers and a snapshot, is upgraded under load, and a node and an observer rolled back: nothing is lost, old programs work, a node rejoins without its blocks`,
     short: false,
     settings: LOAD,
+    minutesMax: 20,
     play: (context) =>
       upgrade(context, {
         tag: SECOND,
