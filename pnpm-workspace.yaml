@@ -8,6 +8,11 @@ ignoredBuiltDependencies:
   - protobufjs
   - esbuild
   - msgpackr-extract
+  - secp256k1
+# Only its prebuilt addon is used: neither its fallback in JavaScript, nor the headers for a build.
+overrides:
+  secp256k1>elliptic: "-"
+  secp256k1>node-addon-api: "-"
 # The tools and test libraries of the checkout's root. They are not in package.json, because
 # `npm install git+URL` would install them from there: without the lock file, and with all
 # their install scripts. npm also refuses `workspace:`.

@@ -10,7 +10,7 @@ import { shippedFiles } from "./package-files.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
 const RELEASE = { node: "node", submitter: "submitter", quorate: "cli" };
-/** A release has libsodium's addon for each, so that it can be packed on one and installed on another. */
+/** A release has the addons for each, so that it can be packed on one and installed on another. */
 const PLATFORMS = ["linux-x64", "linux-arm64", "darwin-x64", "darwin-arm64"];
 const BUNDLES = join(CACHE, "bundles");
 /** A cached bundle is removed when no process has asked for it for this long. */
@@ -223,12 +223,26 @@ export function adaptSource(file, readSource, place) {
 
 /** Patches libraries that load files from their own folders, or waste CPU. Null for all others. */
 function adaptLibrary(file, directory, installed) {
+  const platforms = installed ? PLATFORMS : [`${process.platform}-${process.arch}`];
   if (file.endsWith("/sodium-native/binding.js")) {
-    for (const platform of installed ? PLATFORMS : [`${process.platform}-${process.arch}`]) {
+    for (const platform of platforms) {
       const addon = join(dirname(file), "prebuilds", platform, "sodium-native.node");
       fs.copyFileSync(addon, join(directory, `sodium-${platform}.node`));
     }
     return "module.exports = require(`${__dirname}/sodium-${process.platform}-${process.arch}.node`);";
+  }
+  if (file.endsWith("/secp256k1/bindings.js")) {
+    // Some platforms have no addon. There the `require` throws, and chain-evm signs in JavaScript.
+    for (const platform of platforms) {
+      const name = platform.startsWith("linux") ? "secp256k1.glibc.node" : "secp256k1.node";
+      const addon = join(dirname(file), "prebuilds", platform, name);
+      if (fs.existsSync(addon))
+        fs.copyFileSync(addon, join(directory, `secp256k1-${platform}.node`));
+    }
+    return read(file).replace(
+      "require('node-gyp-build')(__dirname)",
+      "require(`${__dirname}/secp256k1-${process.platform}-${process.arch}.node`)",
+    );
   }
   if (file.endsWith("/etcd3/lib/connection-pool.js"))
     return read(file).replace(

@@ -106,6 +106,8 @@ function explainAddonFailures() {
     try {
       return dlopen(...args);
     } catch (error) {
+      // The programs do without this addon.
+      if (/secp256k1[^/]*$/.test(args[1])) throw error;
       const problem = process.platform === "linux" ? libcProblem(String(error)) : null;
       if (problem === null) throw error;
       fs.writeSync(2, `quorate: ${problem}. Use a newer system, such as Debian 12 or Ubuntu 22.04, or the container image: see quorate docs start/install#systems\n`);

@@ -83,3 +83,16 @@ test.runIf(process.platform === "linux")("a glibc that is too old for libsodium 
     stderr: expect.stringMatching(/^quorate: libsodium needs glibc 9\.33 .* has 2\.\d+\. .*\n$/),
   });
 });
+
+test.runIf(process.platform === "linux")("a program goes on without libsecp256k1's addon", () => {
+  const { directory, program } = install();
+  const pattern = `node_modules/.pnpm/secp256k1@*/*/secp256k1/prebuilds/linux-x64/*.glibc.node`;
+  const addon = readFileSync(join(REPOSITORY, globSync(pattern, { cwd: REPOSITORY })[0]), "latin1");
+  const tooNew = addon.replaceAll("GLIBC_2.14", "GLIBC_9.14");
+  writeFileSync(join(directory, "secp256k1-linux-x64.node"), tooNew, "latin1");
+  writeFileSync(
+    join(directory, "app.bundle.js"),
+    '((_, require) => { try { require("./secp256k1-linux-x64.node") } catch { console.log("without") } })',
+  );
+  expect(execFileSync(process.execPath, [program], { encoding: "utf8" })).toBe("without\n");
+});

@@ -1,5 +1,6 @@
 import { tmpdir } from "node:os";
 import { AssertionError } from "@quorate/core";
+import fc from "fast-check";
 import { bytesToHex, keccak256, parseTransaction, recoverTransactionAddress } from "viem";
 import { describe, expect, test } from "vitest";
 import {
@@ -11,7 +12,7 @@ import {
   transaction,
 } from "../testing/test-world.ts";
 import { loadKeyFile } from "./key-file.ts";
-import { createLocalSigner, KeyError } from "./local-signer.ts";
+import { createLocalSigner, KeyError, toAccount } from "./local-signer.ts";
 
 const failure = failureAs(KeyError);
 const INVALID = { code: "KEY_INVALID" } as const;
@@ -38,6 +39,27 @@ describe("a local signer", () => {
     });
     expect([sender.toLowerCase(), signer.address]).toEqual([ADDRESS, ADDRESS]);
     expect(await createLocalSigner({ privateKey: KEY }).sign(transaction)).toEqual({ hash, raw });
+  });
+
+  test("signs the same bytes as viem", async () => {
+    const account = toAccount(KEY);
+    const amounts = fc.bigInt({ min: 0n, max: 2n ** 64n });
+    await fc.assert(
+      fc.asyncProperty(fc.nat(), amounts, fc.uint8Array(), async (nonce, gas, bytes) => {
+        const data = bytesToHex(bytes);
+        const { raw } = await signer.sign({
+          ...transaction,
+          nonce: BigInt(nonce),
+          gasLimit: gas,
+          data,
+        });
+        const { chainId, to, valueWei: value } = transaction;
+        const fees = { maxFeePerGas: 30n, maxPriorityFeePerGas: 2n };
+        const fields = { chainId, to, value, nonce, gas, data, ...fees };
+        expect(bytesToHex(raw)).toBe(await account.signTransaction(fields));
+      }),
+      { numRuns: 30 },
+    );
   });
 
   test("reads what it has signed, and nothing else", async () => {

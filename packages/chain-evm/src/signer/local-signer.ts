@@ -6,10 +6,12 @@ import {
   hexToBytes,
   parseTransaction,
   recoverTransactionAddress,
+  serializeTransaction,
   type TransactionSerializedEIP1559,
 } from "viem";
 import { type PrivateKeyAccount, privateKeyToAccount } from "viem/accounts";
-import { addressHex, keccakOfHex, parseHex, toEvmAddress } from "../rpc/hex.ts";
+import { addressHex, keccakOfHex, parseHex } from "../rpc/hex.ts";
+import { addressOfPrivateKey, curve } from "./curve.ts";
 
 /**
  * A key could not be used: its file can't be read, is open to others, holds no key, or the keystore does
@@ -58,14 +60,14 @@ export function toAccount(privateKey: string): PrivateKeyAccount {
  * @throws KeyError KEY_INVALID.
  */
 export function createLocalSigner(options: { readonly privateKey: string }): ChainSigner {
-  const account = toAccount(options.privateKey);
-  const address = toEvmAddress(account.address);
+  const key = hexToBytes(parsePrivateKey(options.privateKey));
+  const address = addressOfPrivateKey(key);
   return {
     address,
     kind: "local",
     sign: async (transaction, { signal } = {}) => {
       signal?.throwIfAborted();
-      const serialized = await account.signTransaction({
+      const fields = {
         type: "eip1559",
         chainId: transaction.chainId,
         nonce: safeNonceOf(transaction),
@@ -75,8 +77,12 @@ export function createLocalSigner(options: { readonly privateKey: string }): Cha
         gas: transaction.gasLimit,
         maxFeePerGas: transaction.fees.maxFeePerGasWei,
         maxPriorityFeePerGas: transaction.fees.maxPriorityFeePerGasWei,
-      });
-      signal?.throwIfAborted();
+      } as const;
+      const digest = hexToBytes(keccakOfHex(serializeTransaction(fields)));
+      const { rs, recovery: yParity } = curve().sign(digest, key);
+      const r = bytesToHex(rs.subarray(0, 32));
+      const s = bytesToHex(rs.subarray(32));
+      const serialized = serializeTransaction(fields, { r, s, yParity });
       return { hash: keccakOfHex(serialized), raw: hexToBytes(serialized) };
     },
     termsOf: (raw) => signedTermsOf(raw, addressHex(address)),

@@ -215,7 +215,7 @@ export class BatchCertifier implements Running {
     const asked = this.#asked.get(id);
     if (asked === undefined || asked.signatures.has(signer)) return;
     if (asked.charter?.signers.includes(signer) !== true) return;
-    // A recovery takes 4 ms. A surplus signature is not stored: it only ends the wait for its trustee.
+    // A recovery may take 4 ms. A surplus signature is not stored: it only ends the wait for its trustee.
     const isSurplus = asked.batch.kind === "results" && isSigned(asked);
     if (!isSurplus && recover(signingDigest(id, chain.domain), signature) !== signer) {
       logger.warn("a signature in etcd is not by the trustee in whose name it stands", { signer });
