@@ -102,7 +102,7 @@ const program = new Command("bench")
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; growth: 50; order: 20)",
+    "transactions a second (default for rates: 20, 50, 100; growth: 50; order: 20; whole: as many as it takes)",
     wholeNumberFrom(1),
   )
   .option(
@@ -144,6 +144,7 @@ const program = new Command("bench")
   )
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
   .option("--alone", "whole: only this checkout, without delay, baseline and bare sender")
+  .option("--no-delay", "whole: without the cluster whose links are delayed")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
   .option("--json", "one JSON document on standard output; a part that did not run is null")

@@ -87,8 +87,6 @@ export async function buildRelease(tag: Tag, say: (text: string) => void): Promi
   };
 }
 
-export const buildFirstRelease = (say: (text: string) => void) => buildRelease(FIRST, say);
-
 /** The same for the pre-charter release, which runs from its source. */
 export async function buildPrecharter(say: (text: string) => void): Promise<Release> {
   const root = await buildOnce(PRECHARTER, say, install);

@@ -15,6 +15,7 @@ export interface BenchOptions {
   readonly order?: "etcd" | "trustees";
   readonly rounds?: number;
   readonly alone?: boolean;
+  readonly delay?: boolean;
   readonly startsOnly?: boolean;
 }
 

@@ -5,6 +5,8 @@ export const SURGE_VALUE = "7";
 const BATCH = 250;
 /** Batches under way that keep a cluster busy. */
 const CLOSED_LOOP_BATCHES = 4;
+/** A steady client sends what it has gathered this often. */
+const PACE_MS = 100;
 const POLL_MS = 50;
 const REQUEST_TIMEOUT_MS = 60_000;
 
@@ -24,6 +26,8 @@ export class Surge {
   readonly accepted = new Map<string, string>();
   /** Answers that an overloaded node must not give, and requests that failed. */
   readonly faults = new Set<string>();
+  /** By transaction, `performance.now()` when it was due. */
+  readonly dueMs = new Map<string, number>();
   offered = 0;
   #hasEnded = false;
   readonly #ballots: readonly Ballot[];
@@ -55,13 +59,27 @@ export class Surge {
     this.#hasEnded = true;
   }
 
+  /** An open loop at a rate that the cluster should carry. Nothing is withdrawn. */
+  async pace(perSecond: number, ms: number): Promise<void> {
+    const startedMs = performance.now();
+    const before = this.offered;
+    for (let dueMs = PACE_MS; dueMs <= ms; dueMs += PACE_MS) {
+      const leftMs = startedMs + dueMs - performance.now();
+      if (leftMs > 0) await sleep(leftMs, undefined, { signal: this.#signal });
+      const due = Math.floor((perSecond * dueMs) / 1_000) - (this.offered - before);
+      if (due > 0) this.#batches.push(this.#offer(true, Math.min(due, BATCH), startedMs + dueMs));
+    }
+    await this.answered();
+  }
+
   async answered(): Promise<void> {
     await Promise.all(this.#batches);
   }
 
   /** @param insists whether nothing is withdrawn */
-  async #offer(insists: boolean): Promise<void> {
-    const live = new Set(Array.from({ length: BATCH }, () => `surge-${this.offered++}`));
+  async #offer(insists: boolean, size = BATCH, dueMs = performance.now()): Promise<void> {
+    const live = new Set(Array.from({ length: size }, () => `surge-${this.offered++}`));
+    for (const txId of live) this.dueMs.set(txId, dueMs);
     let asking = 0;
     const client = async (ballot: Ballot): Promise<void> => {
       for (let left = [...live]; left.length > 0 && !this.#signal.aborted; ) {

@@ -16,6 +16,8 @@ const WRITTEN_ROWS = `
 /** Totals since the start, by name. */
 export type Totals = Record<string, number>;
 
+export type CpuMs = Readonly<Record<"nodes" | "servers" | "around", Totals>>;
+
 /** Counts what a cluster does from outside, so that every release is measured alike. */
 export class Meters {
   /** The cluster must reach the chain through this URL. */
@@ -63,18 +65,20 @@ export class Meters {
     });
   }
 
-  /** CPU time in ms, by kind of process. */
-  cpuMs({ nodes, submitters, servers }: Cluster): Totals {
+  /** CPU time in ms: of each process of the cluster, and of what only surrounds it. */
+  cpuMs({ nodes, submitters, servers }: Cluster): CpuMs {
     const { user, system } = process.cpuUsage();
     return {
-      nodes: sum(nodes.map(cpuMsOf)),
-      ...(servers.order === "etcd" && {
-        submitter: sum(submitters.map(cpuMsOf)),
-        etcd: sum(servers.etcd.members.map(cpuMsOf)),
-        PostgreSQL: familyCpuMsOf(servers.postgres),
-      }),
-      Anvil: cpuMsOf(servers.anvil),
-      benchmark: (user + system) / 1_000,
+      nodes: Object.fromEntries(nodes.map((node) => [node.name, cpuMsOf(node)])),
+      servers:
+        servers.order !== "etcd"
+          ? {}
+          : {
+              submitter: sum(submitters.map(cpuMsOf)),
+              etcd: sum(servers.etcd.members.map(cpuMsOf)),
+              PostgreSQL: familyCpuMsOf(servers.postgres),
+            },
+      around: { Anvil: cpuMsOf(servers.anvil), benchmark: (user + system) / 1_000 },
     };
   }
 

@@ -3,6 +3,8 @@ import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 
 /** Counts a contract's records by its events. Each block is read once. */
 export class Records {
+  /** By key, `performance.now()` when its record was first read. */
+  readonly seenMs = new Map<string, number>();
   count = 0;
   /** Results that were delivered again, which costs gas. */
   duplicates = 0;
@@ -22,8 +24,10 @@ export class Records {
     const range = { fromBlock: quantity(this.#nextBlock), toBlock: quantity(head) };
     const filter = { ...range, address: this.#address };
     for (const { topics } of await jsonRpc(this.#rpcUrl, "eth_getLogs", [filter])) {
-      if (topics[0] === RECORDED) this.count++;
       if (topics[0] === DUPLICATE) this.duplicates++;
+      if (topics[0] !== RECORDED) continue;
+      this.count++;
+      this.seenMs.set(topics[1], performance.now());
     }
     this.#nextBlock = head + 1n;
     return this.count;

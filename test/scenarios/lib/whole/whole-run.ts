@@ -4,14 +4,17 @@ import { type LocalServers, startLocalServers } from "@quorate/localcluster";
 import type { Release } from "../../../release/lib/releases.ts";
 import { thresholdOf } from "../bench/part.ts";
 import { delayedPlaces } from "../bench/relay.ts";
+import { recordKey } from "../check/judge.ts";
 import { type Cluster, trusteesUpTo, withChain } from "../cluster/cluster.ts";
 import { watchPeakMemory } from "../cluster/peak-memory.ts";
+import { quantile } from "../load/quantile.ts";
 import { Surge } from "../load/surge.ts";
 import { sampleYardstick } from "../machine.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { within } from "../within.ts";
+import { costsBetween, type Mark } from "./costs.ts";
 import { IDLE_IDS, measureIdleLatency } from "./latency.ts";
-import { Meters, type Totals } from "./meters.ts";
+import { Meters } from "./meters.ts";
 import { Records } from "./records.ts";
 
 export interface WholePlan {
@@ -20,6 +23,8 @@ export interface WholePlan {
   /** Each way, from a node to its peers and to etcd. */
   readonly delayMs: number;
   readonly nodes: number;
+  /** Ids a second. Without it the cluster is saturated. */
+  readonly rate?: number | undefined;
   readonly warm: number;
   readonly seconds: number;
   /** Where the first two nodes and the submitter write a CPU profile of their whole run. */
@@ -29,13 +34,13 @@ export interface WholePlan {
 /** Figures by their label. */
 export type WholeFigures = Record<string, number>;
 
-export const RATE = "results on the chain a second";
+export const IDLE_TO_POOL = "idle, ms to the chain's pool";
 /** The load waits while so many offered ids are not on the chain. */
 const BACKLOG_MAX = 6_000;
 const DRAIN_MS = 180_000;
-const POLL_MS = 250;
+const POLL_MS = 100;
 
-/** Starts servers and a cluster, measures it idle and then saturated, and stops them. */
+/** Starts servers and a cluster, measures it idle and then under load, and stops them. */
 export async function runWhole(context: ScenarioContext, plan: WholePlan, name: string) {
   const { signal } = context;
   const directory = join(context.directory, name);
@@ -51,14 +56,30 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   const latencies = await measureIdleLatency(cluster.nodes, rpcUrl, signal);
   const surge = new Surge(cluster.nodes, signal);
   const missing = () => surge.offered + IDLE_IDS - records.count;
-  const [saturated] = await Promise.all([
-    measureSaturated({ cluster, meters, records, signal }, plan),
-    surge.saturate((plan.warm + plan.seconds) * 1_000, () => missing() > BACKLOG_MAX),
+  const instruments = { cluster, meters, records, signal };
+  const loadMs = (plan.warm + plan.seconds) * 1_000;
+  let isOffering = true;
+  const load =
+    plan.rate === undefined
+      ? surge.saturate(loadMs, () => missing() > BACKLOG_MAX)
+      : surge.pace(plan.rate, loadMs);
+  const isDrained = () => records.refresh().then(() => !isOffering && missing() === 0);
+  const measureAndDrain = async () => {
+    const loaded = await measureLoaded(instruments, plan);
+    await within(DRAIN_MS, isDrained, { pollMs: POLL_MS, signal });
+    return loaded;
+  };
+  const [{ fromMs, costs }] = await Promise.all([
+    measureAndDrain(),
+    load.then(() => (isOffering = false)),
   ]);
-  const isDrained = () => records.refresh().then(() => missing() === 0);
-  await within(DRAIN_MS, isDrained, { pollMs: POLL_MS, signal });
 
-  const figures: WholeFigures = { ...saturated };
+  const waits = waitsOf(instruments, surge, fromMs);
+  const figures: WholeFigures = {
+    ...costs,
+    "under load, ms to a block: p50": quantile(waits, 0.5),
+    "under load, ms to a block: p99": quantile(waits, 0.99),
+  };
   for (const { name, peakMiB } of endWatch()) {
     const label = `peak MiB: ${name.startsWith("trustee") ? "largest node" : "submitter"}`;
     figures[label] = Math.max(figures[label] ?? 0, peakMiB);
@@ -115,28 +136,37 @@ interface Instruments {
   readonly signal: AbortSignal;
 }
 
-async function measureSaturated(
-  { cluster, meters, records, signal }: Instruments,
-  { warm, seconds }: WholePlan,
-): Promise<WholeFigures> {
-  const markAfter = async (span: number) => {
-    for (const endMs = performance.now() + span * 1_000; performance.now() < endMs; ) {
-      await sleep(POLL_MS, undefined, { signal });
-      await records.refresh();
-    }
+/** Reads the chain for so long. */
+async function follow({ records, signal }: Instruments, seconds: number): Promise<void> {
+  for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs; ) {
+    await sleep(POLL_MS, undefined, { signal });
+    await records.refresh();
+  }
+}
+
+async function measureLoaded(instruments: Instruments, { warm, seconds }: WholePlan) {
+  const { cluster, meters, records } = instruments;
+  const mark = async (): Promise<Mark> => {
     const now = { atMs: performance.now(), ids: records.count, cpuMs: meters.cpuMs(cluster) };
     return { ...now, work: await meters.work(cluster) };
   };
-  const from = await markAfter(warm);
+  await follow(instruments, warm);
+  const from = await mark();
   const endYardstick = sampleYardstick();
-  const to = await markAfter(seconds);
-  const ids = to.ids - from.ids;
-  const perId = (label: string, before: Totals, after: Totals) =>
-    Object.keys(after).map((key) => [`${label}: ${key}`, (after[key] - before[key]) / ids]);
-  return Object.fromEntries([
-    [RATE, (1_000 * ids) / (to.atMs - from.atMs)],
-    ["reference time, µs", endYardstick()],
-    ...perId("CPU ms an id", from.cpuMs, to.cpuMs),
-    ...perId("an id", from.work, to.work),
-  ]);
+  await follow(instruments, seconds);
+  const to = await mark();
+  return {
+    fromMs: from.atMs,
+    costs: { ...costsBetween(from, to), "reference time, µs": endYardstick() },
+  };
+}
+
+/** For each id that was due after the warm-up, the time until its record was read. */
+function waitsOf({ cluster, records }: Instruments, surge: Surge, fromMs: number): number[] {
+  return [...surge.dueMs]
+    .filter(([, dueMs]) => dueMs >= fromMs)
+    .map(([txId, dueMs]) => {
+      const seenMs = records.seenMs.get(recordKey(cluster.places.clusterId, txId));
+      return (seenMs ?? Number.POSITIVE_INFINITY) - dueMs;
+    });
 }

@@ -1,8 +1,9 @@
-import { buildFirstRelease, CURRENT } from "../../../release/lib/releases.ts";
+import { buildRelease, CURRENT, SECOND } from "../../../release/lib/releases.ts";
 import { type Part, rounded, table } from "../bench/part.ts";
 import { quantile } from "../load/quantile.ts";
 import { measureBareSender } from "./bare-sender.ts";
-import { RATE, runWhole, type WholeFigures, type WholePlan } from "./whole-run.ts";
+import { RATE } from "./costs.ts";
+import { IDLE_TO_POOL, runWhole, type WholeFigures, type WholePlan } from "./whole-run.ts";
 
 const DELAY_MS = 50;
 
@@ -26,18 +27,19 @@ export const whole: Part = {
   rowsMax: 18,
   minutesMax: 60,
   measure: async (context, options) => {
-    const { nodes = 5, warm = 20, seconds = 30, rounds = 3, alone = false, profile } = options;
+    const { nodes = 5, warm = 20, seconds = 30, rounds = 3, alone = false } = options;
+    const { delay = true, rate, profile } = options;
     const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
     const current = { release: CURRENT, delayMs: 0 };
     const columns = alone
       ? [current]
       : [
-          { release: await buildFirstRelease(context.say), delayMs: 0 },
+          { release: await buildRelease(SECOND, context.say), delayMs: 0 },
           current,
-          { release: CURRENT, delayMs: DELAY_MS },
+          ...(delay ? [{ release: CURRENT, delayMs: DELAY_MS }] : []),
         ];
     const plans = orders.flatMap((order) =>
-      columns.map((column) => ({ order, ...column, nodes, warm, seconds, profile })),
+      columns.map((column) => ({ order, ...column, nodes, rate, warm, seconds, profile })),
     );
     const runs = plans.map((): WholeFigures[] => []);
     const bareRates: number[] = [];
@@ -69,11 +71,19 @@ export const whole: Part = {
         })),
       );
     };
+    const comparisonOf = (order: string): string[] => {
+      if (alone) return [];
+      const [before, now] = rows.filter((row) => row.order === order);
+      const times = (label: string) => rounded(now.medians[label] / before.medians[label]);
+      return [
+        `Beside ${before.name}: ${times(RATE)} times the rate, and ${times(IDLE_TO_POOL)} times the idle way to the chain's pool.`,
+      ];
+    };
     const bareSender = alone ? null : quantile(bareRates, 0.5);
     return {
       figures: { whole: { rows, bareSender } },
       lines: [
-        ...orders.flatMap((order) => [...tableOf(order), ""]),
+        ...orders.flatMap((order) => [...tableOf(order), ...comparisonOf(order), ""]),
         ...(bareSender === null
           ? []
           : [`A bare sender of ready certificates puts ${rounded(bareSender)} ${RATE}.`]),
