@@ -8,7 +8,7 @@ groups:
           label_replace(up{job="quorate-relay"} == 0, "cause", "down", "", "")
             or label_replace(relay_lag_seconds > 120, "cause", "behind", "", "")
             or label_replace(relay_blocked > 0, "cause", "blocked", "", "")
-            or label_replace(relay_oldest_seconds{stage=~"new|unrecorded|payable|sent"} > 3600, "cause", "waiting", "", "")
+            or label_replace(relay_oldest_seconds{stage=~"new|unrecorded|recorded|sent"} > 3600, "cause", "waiting", "", "")
             or label_replace(increase(relay_steps_total{stage=~"refused|parked"}[1h]) > 0, "cause", "failing", "", "")
             or label_replace(relay_open_logs{stage="displaced"} > 0, "cause", "displaced", "", "")
         for: 5m

@@ -4,10 +4,11 @@ import type { Hex } from "@quorate/ports";
 /**
  * Where an open log stands. Each look at the destination may lead to any stage.
  *
- *     new ─► unrecorded ─► payable ─► sent ─► paid ─► closed, once that is final
- *                           ▲   │       │
- *                           └───┴───────┴──── held, paused, refused, parked, displaced
+ *     new ─► unrecorded ─► recorded ─► sent ─► paid ─► closed, once that is final
+ *                           ▲   │        │
+ *                           └───┴────────┴──── held, paused, refused, parked, displaced
  *
+ * - `recorded`: it can be sent now. A name that `quorate deposit` also has means the same there.
  * - `refused`: its simulation reverts, or needs too much gas. That has cost nothing.
  * - `parked`: its transaction has failed on the chain, and is not sent again for a long time.
  * - `displaced`: a guard has paid its KEY for another log. It is paid if a move makes the KEY unspent.
@@ -15,7 +16,7 @@ import type { Hex } from "@quorate/ports";
 export const STAGES = [
   "new",
   "unrecorded",
-  "payable",
+  "recorded",
   "sent",
   "held",
   "paused",
@@ -41,7 +42,7 @@ export interface Entry {
   readonly attempt: number | null;
   /** How often its transaction has failed on the chain. */
   readonly failures: number;
-  /** How often its nonce was used with no receipt to say how, and it stayed payable. */
+  /** How often its nonce was used with no receipt to say how, and it stayed unpaid. */
   readonly losses: number;
   readonly parkedUntilMs: number;
   /** The destination's block at which it was first seen paid. */
@@ -60,7 +61,7 @@ export interface Finding {
   readonly untilMs?: number;
   /** This relay's transaction that has led to the stage. */
   readonly presentedIn?: Hex;
-  /** For a payable log, unless another transaction in the pool is about to pay it. */
+  /** For a recorded log, unless another transaction in the pool is about to pay it. */
   readonly payment?: Payment;
 }
 

@@ -104,9 +104,9 @@ export class Examiner {
     const simulation = await sender.simulate({ to: destination.consumer, data }, this.#options);
     if (simulation.kind === "refused")
       return { stage: "refused", changes, detail: simulation.reason };
-    if (simulation.kind === "preempted") return { stage: "payable", changes };
+    if (simulation.kind === "preempted") return { stage: "recorded", changes };
     const payment = { data, gasLimit: simulation.gasLimit, isRelease };
-    return { stage: "payable", changes, payment };
+    return { stage: "recorded", changes, payment };
   }
 
   /** Why a transaction has left its log unpaid. Null if a reorg or an earlier process may be the cause. */

@@ -2,7 +2,7 @@
 export const RELAY_LIMITS = {
   /** Logs of one stage that a round looks at. Each stage has its own share, so a backlog in one delays no other. */
   pageEntriesMax: 16,
-  /** While nothing can be sent, payable logs are still looked at this often, since another relay may pay them, in ms. */
+  /** While nothing can be sent, recorded logs are still looked at this often, since another relay may pay them, in ms. */
   blockedLookMs: 60_000,
   /** With no open log the destination is read only this often, in ms. So is the payer's balance. */
   idleMs: 30_000,

@@ -36,7 +36,7 @@ interface Look {
 }
 
 /** A backlog in these may last for ever, or ends no sooner for being looked at. It gets one page a poll. */
-const UNHURRIED: readonly Stage[] = ["payable", "refused", "parked", "displaced"];
+const UNHURRIED: readonly Stage[] = ["recorded", "refused", "parked", "displaced"];
 
 /** Looks at the open logs that are due, and presents those that the consumer would pay or hold. */
 export class Presenter {
@@ -59,7 +59,7 @@ export class Presenter {
     return this.#deps.state.isEmpty && this.#deps.sender.unmined === 0;
   }
 
-  /** Why payable logs wait. Null if they don't. */
+  /** Why recorded logs wait. Null if they don't. */
   get problem(): string | null {
     if (!this.#isOutOfGas()) return this.#deps.sender.problem;
     return `the last day's payments have used up sender.dailyGasMax, ${this.#settings.sender.dailyGasMax} gas: wait, or raise it`;
@@ -121,20 +121,20 @@ export class Presenter {
     }
   }
 
-  /** Payable logs come first, since they have waited for room in the window. */
+  /** Recorded logs come first, since they have waited for room in the window. */
   #duePages(): readonly (readonly Entry[])[] {
     const { state, clock } = this.#deps;
     const { pageEntriesMax, blockedLookMs } = RELAY_LIMITS;
     const nowMs = clock.nowMs();
     const room = this.#room();
-    const payable =
+    const recorded =
       room > 0
-        ? state.due("payable", nowMs, room)
-        : state.due("payable", nowMs - blockedLookMs, pageEntriesMax);
-    const others = STAGES.filter((stage) => stage !== "payable" && stage !== "sent");
+        ? state.due("recorded", nowMs, room)
+        : state.due("recorded", nowMs - blockedLookMs, pageEntriesMax);
+    const others = STAGES.filter((stage) => stage !== "recorded" && stage !== "sent");
     const pages = others.map((stage) => state.due(stage, nowMs, pageEntriesMax));
     // After a lost file all old deposits are new too, and today's must not wait for them.
-    return [payable, ...pages, state.newest(nowMs, pageEntriesMax)];
+    return [recorded, ...pages, state.newest(nowMs, pageEntriesMax)];
   }
 
   #room(): number {

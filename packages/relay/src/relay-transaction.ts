@@ -28,7 +28,7 @@ export interface TransactionRequest {
   readonly signal: AbortSignal;
 }
 
-const UNDER_WAY: readonly Finding["stage"][] = ["new", "payable", "sent"];
+const UNDER_WAY: readonly Finding["stage"][] = ["new", "recorded", "sent"];
 /** Rounds in a row that may fail or be blocked. The first offer is often refused, and then raised. */
 const BAD_ROUNDS_MAX = 5;
 

@@ -95,7 +95,7 @@ describe("a relay", () => {
     const { deposit, startRelay } = await setStage();
     const deposits = [await deposit(1n), await deposit(2n)];
     const relay = await startRelay({ sender: { paymentGasMax: 200_000, dailyGasMax: 250_000 } });
-    await relay.until(() => relay.inStage("payable") === 1 && relay.inStage("sent") === 0);
+    await relay.until(() => relay.inStage("recorded") === 1 && relay.inStage("sent") === 0);
     relay.kill();
     const again = openRelay(relay);
     await again.until(() => again.problem("sending").includes("sender.dailyGasMax"));
@@ -161,7 +161,7 @@ describe("a relay", () => {
     relay.kill();
     const settings = { ...relay.settings, stateFile: scratchFile("new.db") };
     const again = openRelay({ ...relay, settings });
-    await again.until(() => again.inStage("payable") === 2);
+    await again.until(() => again.inStage("recorded") === 2);
     await mine();
     await again.until(() => again.state.isEmpty);
     expect(await isPaid(...deposits)).toBe(true);
@@ -199,7 +199,7 @@ describe("a relay", () => {
     await rpc("evm_setAutomine", false);
     const racing = [await startRelay(), await startRelay()];
     const standby = await startRelay({ sender: { standbyMs: 600_000 } });
-    await standby.until(() => standby.inStage("payable") === 1);
+    await standby.until(() => standby.inStage("recorded") === 1);
     // Neither sees the other's transaction, until both send theirs again.
     for (const relay of racing) {
       await relay.until(() => relay.inStage("sent") === 1);

@@ -41,7 +41,7 @@ test("relay says why a transaction is not paid, and exits with 1", async () => {
   const relay = (...words) => quorate("relay", "--config", saveConfig(), ...words);
   expect(await relay(transactionHash)).toMatchObject({
     code: 1,
-    stdout: expect.stringMatching(/^log 0: not recorded yet/),
+    stdout: expect.stringMatching(/^log 0: unrecorded: /),
   });
   const upperCase = `0x${transactionHash.slice(2).toUpperCase()}`;
   expect(JSON.parse((await relay(upperCase, "--json")).stdout)).toMatchObject({

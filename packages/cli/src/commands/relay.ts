@@ -13,18 +13,19 @@ import { hashOf } from "./payments/words.ts";
 /** Observers try again at most an hour after an abort, so these cover an outage of weeks. */
 const ATTEMPTS_DEFAULT = 1_000;
 
+/** Each begins with the name of the stage, which `quorate deposit` uses too. */
 const WORDS: Readonly<Record<LogReport["stage"], string>> = {
-  new: "not looked at",
-  unrecorded: "not recorded yet: the trustees' observers must vote on it first",
-  payable: "payable",
+  new: "new: not looked at",
+  unrecorded: "unrecorded: the trustees' observers must vote on it first",
+  recorded: "recorded",
   sent: "sent, waiting for a block",
-  held: "held by the guard",
-  paused: "not paid: the guard is paused",
-  refused: "not sent",
-  parked: "not paid",
-  displaced: "not paid: the guard has paid its KEY for a log with other content. Tell its owner",
+  held: "held",
+  paused: "paused: it waits until the guard's owner resumes",
+  refused: "refused",
+  parked: "parked",
+  displaced: "displaced: the guard has paid its KEY for a log with other content. Tell its owner",
   paid: "paid",
-  excluded: "never payable",
+  excluded: "excluded",
 };
 
 const relay = command({

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { createEvmChain } from "@quorate/chain-evm";
 import {
   type ClusterId,
@@ -27,6 +26,7 @@ import { fields } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
 import { type Finality, finalityFrom } from "./cluster/chain-choice.ts";
 import { chainIdAt } from "./cluster/chain-id.ts";
+import { waitFor } from "./wait-for.ts";
 
 const TIMEOUT_MS = 10_000;
 const POLL_MS = 1_000;
@@ -150,29 +150,18 @@ function explainerOf(chain: FullChain): () => Promise<string> {
 }
 
 /** Resolves to the last reading if the time runs out. Endpoints may fail or differ meanwhile. */
-async function untilFinal(
+function untilFinal(
   read: () => Promise<Reading>,
   whyNotFinal: () => Promise<string>,
   timeoutMs: number,
   out: Output,
 ): Promise<Reading> {
-  const deadlineMs = performance.now() + timeoutMs;
-  let told = "";
-  while (performance.now() < deadlineMs) {
-    let progress: string;
-    try {
-      const reading = await read();
-      if (reading.final !== false) return reading;
-      progress = reading.record === null ? "waiting for a result…" : await whyNotFinal();
-    } catch (error) {
-      if (!(error instanceof ChainError) || !error.retryable) throw error;
-      progress = `retrying: ${error.message}`;
-    }
-    if (progress !== told) out.note(progress);
-    told = progress;
-    await sleep(POLL_MS);
-  }
-  return await read();
+  const progressOf = async ({ record, final }: Reading): Promise<string | null> => {
+    if (final !== false) return null;
+    return record === null ? "waiting for a result…" : await whyNotFinal();
+  };
+  const mayPass = (error: unknown): boolean => error instanceof ChainError && error.retryable;
+  return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
 }
 
 async function readResult(chain: FullChain, place: Place, txId: TxId): Promise<Reading> {

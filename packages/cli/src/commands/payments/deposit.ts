@@ -1,13 +1,12 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { Doubt } from "@quorate/observer/internal";
 import { isRetryable } from "@quorate/ports";
 import { argument, command, flagOr, toggle } from "../../command.ts";
 import { timeoutSeconds } from "../../duration-flags.ts";
-import { CliError, exitCodeIf, messageOf } from "../../failure.ts";
+import { CliError, exitCodeIf } from "../../failure.ts";
 import { wholeNumber } from "../../options.ts";
 import { fields } from "../../render/table.ts";
 import { interruptible } from "../../signals.ts";
-import type { Output } from "../../terminal.ts";
+import { waitFor } from "../wait-for.ts";
 import {
   type Deposit,
   DepositLookUp,
@@ -23,7 +22,7 @@ const POLL_MS = 2_000;
 const NEXT: Readonly<Record<Stage, string | null>> = {
   "not final": "the observers vote once its block is final",
   excluded: "it is older than the guard's first source block, so this consumer never pays it",
-  "awaiting votes": "`quorate tx` with this id shows the votes. Without any, check the observers",
+  unrecorded: "`quorate tx` with this id shows the votes. Without any, check the observers",
   recorded: "a relay presents it, or you do: `quorate relay` with the same hash",
   held: "it exceeds the guard's allowance. A relay presents it again after that time",
   matured: "a relay presents it again, or you do: `quorate relay` with the same hash",
@@ -60,7 +59,7 @@ const deposit = command({
     "quorate deposit 0x5e1f… --json | jq -r '.logs[].stage'",
   ],
   notes: `It reads only the two chains, and needs no node, token or key.
-A log's stage is: not final, awaiting votes, recorded, held, matured, paused, paid, displaced or excluded.
+A log's stage is: not final, unrecorded, recorded, held, matured, paused, paid, displaced or excluded.
 Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
   run: async ({ hash, attemptsMax, wait, timeout, ...given }, out) => {
     const lookUp = new DepositLookUp(loadRoute(given), attemptsMax);
@@ -68,7 +67,9 @@ Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
       (name) => new CliError(`stopped by ${name}`),
       (signal) => {
         const read = (): Promise<Deposit> => lookUp.find(hash, signal);
-        return wait ? untilPaid(read, timeout * 1_000, out) : read();
+        if (!wait) return read();
+        const timeoutMs = timeout * 1_000;
+        return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
       },
     );
     out.answer(found, render(found));
@@ -78,31 +79,14 @@ Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
 
 export const COMMANDS = { deposit };
 
-/** Resolves to the last reading if the time runs out. Endpoints may fail or differ meanwhile. */
-async function untilPaid(
-  read: () => Promise<Deposit>,
-  timeoutMs: number,
-  out: Output,
-): Promise<Deposit> {
-  const deadlineMs = performance.now() + timeoutMs;
-  let told = "";
-  while (performance.now() < deadlineMs) {
-    let progress: string;
-    try {
-      const found = await read();
-      const open = found.logs.find(({ stage }) => stage !== "paid" && stage !== "excluded");
-      if (open === undefined) return found;
-      progress = `log ${open.ordinal}: ${describeStage(open)}…`;
-    } catch (error) {
-      const mayPass = error instanceof UnknownTransaction || error instanceof Doubt;
-      if (!mayPass && !isRetryable(error)) throw error;
-      progress = `retrying: ${messageOf(error)}`;
-    }
-    if (progress !== told) out.note(progress);
-    told = progress;
-    await sleep(POLL_MS);
-  }
-  return await read();
+function progressOf({ logs }: Deposit): string | null {
+  const open = logs.find(({ stage }) => stage !== "paid" && stage !== "excluded");
+  return open === undefined ? null : `log ${open.ordinal}: ${describeStage(open)}…`;
+}
+
+/** The source may yet mine the transaction, and endpoints may fail or differ for a while. */
+function mayPass(error: unknown): boolean {
+  return error instanceof UnknownTransaction || error instanceof Doubt || isRetryable(error);
 }
 
 function render(found: Deposit): string {

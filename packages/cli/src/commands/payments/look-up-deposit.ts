@@ -17,7 +17,7 @@ import { timeOf } from "./words.ts";
 export type Stage =
   | "not final"
   | "excluded"
-  | "awaiting votes"
+  | "unrecorded"
   | "recorded"
   | "held"
   | "matured"
@@ -110,7 +110,7 @@ export class DepositLookUp {
     const { consumer } = reads;
     const spending = await consumer.spendingOf(log);
     const attempt = await consumer.findAttempt(log, this.#attempts);
-    const unseen = this.#unseen(log, "awaiting votes");
+    const unseen = this.#unseen(log, "unrecorded");
     const known = { ...unseen, attempt, id: attemptIdOf(unseen.key, attempt ?? 1) };
     if (spending.kind === "paid" || spending.kind === "displaced") {
       const payment = await this.#paymentOf(known.key, log, reads);

@@ -146,7 +146,7 @@ describe("quorate deposit", () => {
     const said = async () => (await bridge.ask("deposit", log.transactionHash)).stdout;
     expect(await said()).toMatch(/^log 0 +not final$/m);
     await mine(source);
-    expect(await said()).toMatch(/^log 0 +awaiting votes$/m);
+    expect(await said()).toMatch(/^log 0 +unrecorded$/m);
     await cluster.record(bridge.route, log, 777);
     const id = attemptIdOf(logKeyOf(bridge.route, log), 777);
     expect(await bridge.standingOf(log)).toMatchObject({ stage: "recorded", attempt: 777, id });
@@ -178,7 +178,7 @@ describe("quorate deposit", () => {
     const bridge = await stage(deployBridge);
     const [first, second] = [await bridge.finalDeposit(1n), await bridge.finalDeposit(2n)];
     const { hash } = await bridge.recordAndPresent(first);
-    expect(await bridge.standingOf(second)).toMatchObject({ stage: "awaiting votes" });
+    expect(await bridge.standingOf(second)).toMatchObject({ stage: "unrecorded" });
     await bridge.recordAndPresent(second);
     await mine(destination, 20);
     const paid = { stage: "paid", payment: { transactionHash: hash } };
@@ -214,9 +214,7 @@ describe("quorate deposit", () => {
     const { transactionHash } = await bridge.finalDeposit(1n);
     const words = ["deposit", transactionHash, "--config", save("observer.json", bridge.config)];
     expect(await quorate(...words)).toEqual(failure(2, "give --rpc"));
-    expect((await quorate(...words, "--rpc", destination.rpcUrl)).stdout).toContain(
-      "awaiting votes",
-    );
+    expect((await quorate(...words, "--rpc", destination.rpcUrl)).stdout).toContain("unrecorded");
   });
 
   test("tx and result lead to it from a transaction's hash", async () => {

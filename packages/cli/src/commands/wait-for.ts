@@ -1,0 +1,34 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "../failure.ts";
+import type { Output } from "../terminal.ts";
+
+export interface Wait<T> {
+  readonly read: () => Promise<T>;
+  /** What a reading still waits for, for a person. Null ends the wait. */
+  readonly progressOf: (reading: T) => Promise<string | null> | string | null;
+  /** Whether a later try may succeed. Any other error ends the wait. */
+  readonly mayPass: (error: unknown) => boolean;
+  readonly pollMs: number;
+  readonly timeoutMs: number;
+}
+
+/** Reads until nothing is awaited, and notes each change. If the time runs out, it reads once more. */
+export async function waitFor<T>(wait: Wait<T>, out: Output): Promise<T> {
+  const deadlineMs = performance.now() + wait.timeoutMs;
+  let told = "";
+  while (performance.now() < deadlineMs) {
+    let progress: string | null;
+    try {
+      const reading = await wait.read();
+      progress = await wait.progressOf(reading);
+      if (progress === null) return reading;
+    } catch (error) {
+      if (!wait.mayPass(error)) throw error;
+      progress = `retrying: ${messageOf(error)}`;
+    }
+    if (progress !== told) out.note(progress);
+    told = progress;
+    await sleep(wait.pollMs);
+  }
+  return await wait.read();
+}
