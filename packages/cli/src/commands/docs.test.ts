@@ -10,10 +10,10 @@ test("the manual's pages are listed, and found by each spelling", async () => {
 test("a section comes with its subsections, and without the next one", async () => {
   const text = await done("docs", "build/clients#a-file-of-votes");
   expect(text).toMatch(/^### A file of votes\n[^]*#### Repeat a file/);
-  expect(text).not.toContain("### What awaits");
+  expect(text).not.toContain("### Export results");
 });
 
 test("an unknown page or section is answered with those that exist", async () => {
   expect(await quorate("docs", "../README")).toEqual(failure(2, "start/install"));
-  expect(await quorate("docs", "install#gone")).toEqual(failure(2, "shell-completion"));
+  expect(await quorate("docs", "install#gone")).toEqual(failure(2, "your-own-chain"));
 });
