@@ -85,12 +85,13 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 /** All that core takes from the runtime. `Uint8Array.prototype.toBase64` replaces it from Node 25 on. */
 declare const Buffer: {
   alloc(size: number): Uint8Array & {
-    toString(as: "base64" | "hex", from: number, to: number): string;
+    toString(as: "base64" | "hex" | "latin1", from: number, to: number): string;
     write(text: string, as: "base64"): number;
   };
   compare(a: Uint8Array, b: Uint8Array): number;
-  from(text: string, as: "base64" | "utf8"): Uint8Array;
+  from(text: string, as: "base64" | "latin1" | "utf8"): Uint8Array;
 };
+declare function btoa(binary: string): string;
 /** Enough for a vote's leaf or path. */
 const scratch = Buffer.alloc(1_024);
 
@@ -124,5 +125,22 @@ export function peekCanonicalBase64(text: string): Uint8Array | null {
 }
 
 /** Reads a short base64 text in any spelling, and allocates nothing for it. The bytes last until the next call of this file. */
-export const peekBase64 = (text: string): Uint8Array =>
-  scratch.subarray(0, scratch.write(text, "base64"));
+const peekBase64 = (text: string): Uint8Array => scratch.subarray(0, scratch.write(text, "base64"));
+
+/** Bytes as a string, one character each. A short one takes a quarter of a typed array's memory. */
+export type Binary = string;
+
+/** @param bytes up to 1,024 */
+export function toBinary(bytes: Uint8Array, from = 0): Binary {
+  scratch.set(bytes);
+  return scratch.toString("latin1", from, bytes.length);
+}
+
+export const fromBinary = (binary: Binary): Uint8Array =>
+  new Uint8Array(Buffer.from(binary, "latin1"));
+
+/** Reads up to 1,024 bytes of base64 in any spelling. */
+export const binaryOfBase64 = (text: string): Binary =>
+  scratch.toString("latin1", 0, scratch.write(text, "base64"));
+
+export const binaryToBase64 = (binary: Binary): string => btoa(binary);

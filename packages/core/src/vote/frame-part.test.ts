@@ -14,6 +14,7 @@ import {
   verifyPart,
   votesOfPart,
 } from "./frame-part.ts";
+import { isSameVote } from "./stored-votes.ts";
 import {
   encodeVote,
   openFrame,
@@ -114,11 +115,26 @@ test("the votes of an opened part verify together only if its signature is genui
   expect(sizes).toEqual([5, 0]);
 });
 
+test("an opened vote has the verdict of its plain copy, also beside another's proof", () => {
+  forAll(100, someVotes, fc.nat(), fc.nat(), fc.boolean(), (votes, a, b, isForged) => {
+    const [part] = framePartsOf(votes, verify);
+    const said = isForged ? part.votes.with(0, { ...part.votes[0], value: 999n }) : part.votes;
+    const opened = votesOfPart({ ...part, votes: said });
+    const [one, other] = [opened[a % opened.length], opened[b % opened.length]];
+    for (const signed of [one, { vote: one.vote, proof: other.proof }]) {
+      const copy = structuredClone(signed);
+      expect(Object.keys(copy.proof)).toEqual(["leaf", "index", "size", "path", "signature"]);
+      expect(verifyVote(signed, set, verify)).toEqual(verifyVote(copy, set, verify));
+      for (const heard of votes.slice(0, 3))
+        expect(isSameVote(signed, heard)).toBe(isSameVote(copy, heard));
+    }
+    expect(verifyVote(one, set, verify).ok).toBe(!isForged);
+  });
+});
+
 test("a vote that is kept does not keep the others of its part", async () => {
   const [part] = framePartsOf(frameOf(200), verify);
-  const open = () => votesOfPart({ ...part, signature: part.signature.slice() });
-  const [kept, other] = open().map((one, i) => (i === 0 ? one : new WeakRef(one)));
-  for (let i = 0; i < 20; i++) open();
+  const [kept, other] = votesOfPart(part).map((one, i) => (i === 0 ? one : new WeakRef(one.proof)));
   await setImmediate();
   // It collects all garbage first.
   queryObjects(WeakRef);

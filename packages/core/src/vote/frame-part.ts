@@ -1,21 +1,23 @@
-import { equalBytes, fromBase64, peekBase64, toBase64 } from "../bytes.ts";
+import { binaryToBase64, equalBytes, fromBase64, toBase64 } from "../bytes.ts";
 import type { Charter, Charters } from "../charter/charter.ts";
 import { LIMITS } from "../limits.ts";
 import { assert } from "../result.ts";
-import { leafHash, multiproofPlaces, partialTree } from "./merkle.ts";
+import { leafHash, type LinkedTree, multiproofPlaces, partialTree, pathOf } from "./merkle.ts";
 import { isSameVote } from "./stored-votes.ts";
 import {
+  binaryPathOf,
   encodeVotes,
   isVerified,
   isVerifiedBy,
+  knownRootOf,
   type OpenedFrame,
-  pathText,
   rootSigningBytes,
   type SignedVote,
   type VerifiedVote,
   type Verify,
   verifyUnderRoot,
   type Vote,
+  withProofs,
 } from "./vote.ts";
 import { allFitValueBits, valueBitsOf } from "./value.ts";
 
@@ -38,25 +40,6 @@ export interface FramePart {
 /** What is known of a part already: its root, or the function that has verified each of its votes. */
 const known = new WeakMap<FramePart, Uint8Array | Verify>();
 
-/**
- * What `votesOfPart` has hashed lately, by the signature's array. `verifyByFrame` need not hash that
- * again. It is no WeakMap, for then one vote that is kept would keep all others of its part.
- */
-const openedWith = new Map<Uint8Array, OpenedFrame>();
-let openedVotes = 0;
-/** More than one commit holds. */
-const OPENED_VOTES_MAX = 2_048;
-
-function noteOpened(opened: OpenedFrame): void {
-  openedVotes += opened.votes.length - (openedWith.get(opened.signature)?.votes.length ?? 0);
-  openedWith.set(opened.signature, opened);
-  for (const [signature, oldest] of openedWith) {
-    if (openedVotes <= OPENED_VOTES_MAX) return;
-    openedWith.delete(signature);
-    openedVotes -= oldest.votes.length;
-  }
-}
-
 const hashesIn = (text: string): Uint8Array[] | null => {
   const bytes = fromBase64(text);
   if (bytes === null || bytes.length % 32 !== 0) return null;
@@ -65,49 +48,60 @@ const hashesIn = (text: string): Uint8Array[] | null => {
   return hashes;
 };
 
-function treeOf({ votes, indexes, size, path }: FramePart) {
-  const [others, leaves] = [hashesIn(path), encodeVotes(votes)];
+function treeOf({ votes, indexes, size, path }: FramePart): LinkedTree | null {
+  const others = hashesIn(path);
   if (others === null || size > LIMITS.votesPerFrameMax) return null;
-  const tree = partialTree(size, indexes, leaves.map(leafHash), others);
-  return tree && { ...tree, leaves };
+  return partialTree(size, indexes, encodeVotes(votes).map(leafHash), others);
 }
-
-const pathTexts = (paths: readonly Uint8Array[][]): string[] =>
-  paths.map((path, i) => pathText(path, paths[i - 1] ?? []));
-
-const joined = new Uint8Array(32 * LIMITS.votesPerFrameMax);
 
 /** Picks a multiproof from the votes' own paths, unchecked. @param signed of one signature, by index */
 function partOf(signed: readonly SignedVote[]): FramePart | null {
-  const [first, ...rest] = signed;
+  const [first] = signed;
   assert(first !== undefined, "a part has a vote");
   const { size, signature } = first.proof;
   const indexes = signed.map(({ proof }) => proof.index);
   const places = size > LIMITS.votesPerFrameMax ? null : multiproofPlaces(size, indexes);
   if (places === null) return null;
-  let own: Uint8Array = joined;
-  for (const [i, { leaf, depth }] of places.entries()) {
-    if (leaf !== places[i - 1]?.leaf) own = peekBase64(signed[leaf]?.proof.path ?? "");
-    const at = own.length - 32 * depth;
+  let own = { leaf: -1, path: "" };
+  let others = "";
+  for (const { leaf, depth } of places) {
+    if (leaf !== own.leaf) own = { leaf, path: binaryPathOf((signed[leaf] ?? first).proof) };
+    const at = own.path.length - 32 * depth;
     if (at < 0) return null;
-    joined.set(own.subarray(at, at + 32), 32 * i);
+    others += own.path.slice(at, at + 32);
   }
-  const path = toBase64(joined.subarray(0, 32 * places.length));
-  const votes = [first.vote, ...rest.map(({ vote }) => vote)] as const;
-  return { votes, indexes, size, path, signature };
+  const votes = signed.map(({ vote }) => vote) as [Vote, ...Vote[]];
+  return { votes, indexes, size, path: binaryToBase64(others), signature };
+}
+
+/** The root up to which all these votes were hashed when they were opened, if there is one. */
+function sharedRootOf(signed: readonly SignedVote[]): Uint8Array | null {
+  const root = signed[0] ? knownRootOf(signed[0]) : null;
+  const leadsToRoot = (one: SignedVote): boolean => {
+    const own = knownRootOf(one);
+    return own !== null && root !== null && equalBytes(own, root);
+  };
+  return signed.every(leadsToRoot) ? root : null;
+}
+
+/** Hashes the part. Null unless each vote's own path leads to that root. */
+function hashedRootOf(part: FramePart, signed: readonly SignedVote[]): Uint8Array | null {
+  const tree = treeOf(part);
+  const fits = tree?.leaves.every(
+    (leaf, i) => binaryToBase64(pathOf(leaf)) === signed[i]?.proof.path,
+  );
+  return tree !== null && fits === true ? tree.root : null;
 }
 
 /** Null unless each vote's own path leads to the same root. */
 function join(signed: readonly SignedVote[], verify: Verify): FramePart | null {
   const part = partOf(signed);
   if (part === null) return null;
-  if (signed.every((one) => isVerifiedBy(one, verify))) known.set(part, verify);
-  else {
-    const tree = treeOf(part);
-    if (!tree || pathTexts(tree.paths).some((text, i) => text !== signed[i]?.proof.path))
-      return null;
-    known.set(part, tree.root);
-  }
+  const basis = signed.every((one) => isVerifiedBy(one, verify))
+    ? verify
+    : (sharedRootOf(signed) ?? hashedRootOf(part, signed));
+  if (basis === null) return null;
+  known.set(part, basis);
   return part;
 }
 
@@ -165,25 +159,25 @@ export function verifyByFrame(
   verify: Verify,
 ): ReadonlyMap<SignedVote, VerifiedVote> {
   const verified = new Map<SignedVote, VerifiedVote>();
-  const take = (frame: readonly SignedVote[], opened: OpenedFrame | null): void => {
+  for (const frame of groupByFrame(signed)) {
     const [first] = frame;
     const set = first && charters.get(first.vote.epoch);
+    const opened = set && areAlike(frame) ? openTogether(frame, first) : null;
     const genuine = opened && set && verifyUnderRoot(opened, first.proof.size, set, verify);
     for (const [i, vote] of genuine?.ok ? genuine.value.entries() : []) {
       const stored = frame[i];
       if (stored !== undefined && isSameVote(stored, vote)) verified.set(stored, vote);
     }
-  };
-  const unopened: SignedVote[] = [];
-  for (const [opened, votes] of Map.groupBy(signed, ({ proof }) => openedWith.get(proof.signature)))
-    if (opened?.votes.length === votes.length && votes.every((one) => opened.votes.includes(one)))
-      take(opened.votes, areAlike(opened.votes) ? opened : null);
-    else for (const vote of votes) unopened.push(vote);
-  for (const frame of groupByFrame(unopened)) {
-    const part = areAlike(frame) ? partOf(frame) : null;
-    take(frame, part && openPart(part));
   }
   return verified;
+}
+
+/** @param votes of one signature, by index */
+function openTogether(votes: readonly SignedVote[], { proof }: SignedVote): OpenedFrame | null {
+  const root = sharedRootOf(votes);
+  if (root !== null) return { signature: proof.signature, root, votes };
+  const part = partOf(votes);
+  return part && openPart(part);
 }
 
 /** Whether the trustee that the votes name has signed them under this charter. */
@@ -200,9 +194,7 @@ export function isGenuinePart(part: FramePart, set: Charter, verify: Verify): bo
 
 /** Each vote with a proof of its own. None if the path does not fit. They are not verified. */
 export function votesOfPart(part: FramePart): SignedVote[] {
-  const opened = openPart(part);
-  if (opened !== null) noteOpened(opened);
-  return [...(opened?.votes ?? [])];
+  return [...(openPart(part)?.votes ?? [])];
 }
 
 /** The same votes, verified together. Null unless all are genuine under this charter. */
@@ -217,14 +209,7 @@ export function verifyPart(
   return verified.ok ? verified.value : null;
 }
 
-function openPart(part: FramePart): (OpenedFrame & { readonly votes: SignedVote[] }) | null {
-  const { indexes, size, signature } = part;
+function openPart(part: FramePart): OpenedFrame | null {
   const tree = treeOf(part);
-  if (tree === null) return null;
-  const votes = pathTexts(tree.paths).map((path, i) => {
-    const [vote, index, leaf] = [part.votes[i], indexes[i], tree.leaves[i]];
-    assert(vote !== undefined && index !== undefined && leaf !== undefined, "each vote has a path");
-    return { vote, proof: { leaf: toBase64(leaf), index, size, path, signature } };
-  });
-  return { signature, root: tree.root, votes };
+  return tree && withProofs(part.votes, tree, part.signature, part);
 }

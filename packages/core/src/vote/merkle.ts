@@ -1,14 +1,17 @@
-import { hash } from "../bytes.ts";
+import { type Binary, fromBinary, hash, toBinary } from "../bytes.ts";
 import { assert } from "../result.ts";
 
 // Leaves and inner nodes are hashed with different first bytes, so that an inner
 // node can never pass for a leaf (the second-preimage trick on plain Merkle trees).
 const LEAF = Uint8Array.of(0);
-const NODE = Uint8Array.of(1);
+/** What the last inner node has hashed: the byte 1, and its children. */
+const pair = new Uint8Array(1 + 2 * 32).fill(1);
 
 function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   assert(left.length === 32 && right.length === 32, "children are hashes");
-  return hash(NODE, left, right);
+  pair.set(left, 1);
+  pair.set(right, 1 + 32);
+  return hash(pair);
 }
 
 /** Hash of one leaf. */
@@ -24,6 +27,36 @@ interface Tree {
 
 /** Split as in RFC 6962: the left part is the largest power of two below the size. */
 export function merkleTree(leafHashes: readonly Uint8Array[]): Tree {
+  const { root, leaves } = wholeTree(leafHashes);
+  const paths = leaves.map((leaf) => {
+    const path = fromBinary(pathOf(leaf));
+    return Array.from({ length: path.length / 32 }, (_, i) => path.slice(32 * i, 32 * i + 32));
+  });
+  return { root, paths };
+}
+
+/** A leaf or an inner node. It links only upwards, so a leaf that is kept keeps no more than its path. */
+export interface TreeNode {
+  parent: TreeNode | null;
+  isLeft: boolean;
+  /** The hashes of both children. Empty for a leaf. */
+  readonly children: Binary;
+}
+
+export interface LinkedTree {
+  readonly root: Uint8Array;
+  readonly leaves: readonly TreeNode[];
+}
+
+/** A leaf's siblings joined, bottom up. */
+export function pathOf(leaf: TreeNode): Binary {
+  let path = "";
+  for (let node = leaf; node.parent !== null; node = node.parent)
+    path += node.isLeft ? node.parent.children.slice(32) : node.parent.children.slice(0, 32);
+  return path;
+}
+
+export function wholeTree(leafHashes: readonly Uint8Array[]): LinkedTree {
   const tree = partialTree(leafHashes.length, [...leafHashes.keys()], leafHashes, []);
   assert(tree !== null, "a Merkle tree has at least one leaf");
   return tree;
@@ -50,22 +83,38 @@ export function partialTree(
   indexes: readonly number[],
   leafHashes: readonly Uint8Array[],
   others: readonly Uint8Array[],
-): Tree | null {
+): LinkedTree | null {
   if (!arePlaces(size, indexes)) return null;
-  const paths = indexes.map((): Uint8Array[] => []);
+  const leaves: TreeNode[] = [];
   let taken = 0;
-  const rootOf = (from: number, to: number, low: number, high: number): Uint8Array | undefined => {
-    if (low === high) return others[taken++];
-    if (to - from === 1) return leafHashes[low];
+  const subtree = (from: number, to: number, low: number, high: number): Subtree | null => {
+    if (low === high || to - from === 1) {
+      const top: TreeNode = { parent: null, isLeft: false, children: "" };
+      const root = low === high ? others[taken++] : leafHashes[low];
+      if (low < high) leaves.push(top);
+      return root === undefined ? null : { root, top };
+    }
     const split = from + splitOf(to - from);
     const middle = firstFrom(indexes, low, split);
-    const [left, right] = [rootOf(from, split, low, middle), rootOf(split, to, middle, high)];
-    if (left === undefined || right === undefined) return undefined;
-    for (let at = low; at < high; at++) paths[at]?.push(at < middle ? right : left);
-    return nodeHash(left, right);
+    const left = subtree(from, split, low, middle);
+    const right = subtree(split, to, middle, high);
+    return left && right && joinSubtrees(left, right);
   };
-  const root = rootOf(0, size, 0, indexes.length);
-  return root !== undefined && taken === others.length ? { root, paths } : null;
+  const root = subtree(0, size, 0, indexes.length)?.root;
+  return root !== undefined && taken === others.length ? { root, leaves } : null;
+}
+
+interface Subtree {
+  readonly root: Uint8Array;
+  readonly top: TreeNode;
+}
+
+function joinSubtrees(left: Subtree, right: Subtree): Subtree {
+  const root = nodeHash(left.root, right.root);
+  const top: TreeNode = { parent: null, isLeft: false, children: toBinary(pair, 1) };
+  left.top.isLeft = true;
+  left.top.parent = right.top.parent = top;
+  return { root, top };
 }
 
 /**

@@ -1,19 +1,18 @@
 import { equalBytes } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
-import { type SignedVote, type Verify, verifyVote } from "./vote.ts";
+import { knownRootOf, type SignedVote, type Verify, verifyVote } from "./vote.ts";
 
 /** Whether two votes are the same, proof included. */
 export function isSameVote(one: SignedVote, other: SignedVote): boolean {
   const [a, b] = [one.proof, other.proof];
   if (one.vote.value !== other.vote.value) return false;
   if (a === b) return true;
-  return (
-    a.index === b.index &&
-    a.size === b.size &&
-    equalBytes(a.signature, b.signature) &&
-    a.leaf === b.leaf &&
-    a.path === b.path
-  );
+  if (a.index !== b.index || a.size !== b.size || !equalBytes(a.signature, b.signature))
+    return false;
+  const [root, otherRoot] = [knownRootOf(one), knownRootOf(other)];
+  // A root has one leaf and one path for each place.
+  if (root !== null && otherRoot !== null) return equalBytes(root, otherRoot);
+  return a.leaf === b.leaf && a.path === b.path;
 }
 
 /** Whether the trustee that a stored vote names has signed what it says, under this charter. */

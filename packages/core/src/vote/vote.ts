@@ -1,4 +1,15 @@
-import { concatBytes, fromBase64, lengthPrefixed, toBase64, u16, u64, utf8 } from "../bytes.ts";
+import {
+  type Binary,
+  binaryOfBase64,
+  binaryToBase64,
+  concatBytes,
+  fromBase64,
+  lengthPrefixed,
+  toBase64,
+  u16,
+  u64,
+  utf8,
+} from "../bytes.ts";
 import type { Charter, Trustee } from "../charter/charter.ts";
 import {
   type Bytes32,
@@ -13,7 +24,14 @@ import {
   type Value,
 } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
-import { leafHash, merkleTree, rootFromPath } from "./merkle.ts";
+import {
+  leafHash,
+  type LinkedTree,
+  pathOf,
+  rootFromPath,
+  type TreeNode,
+  wholeTree,
+} from "./merkle.ts";
 import { assert, err, ok, type Result } from "../result.ts";
 import { bytes32Of, wordOfHash, wordOfNumber } from "../typed-data.ts";
 import { fitsValueBits, valueBitsOf } from "./value.ts";
@@ -34,7 +52,7 @@ export interface Vote {
  * Stands alone: the exact bytes that were signed for, the way up to the signed
  * root, and the signature. A vote signed alone has size 1 and an empty path.
  *
- * Leaf and path are base64, as they are stored. A node keeps 100,000 proofs, and typed arrays would make ten objects of each.
+ * Leaf and path are base64, as they are stored. Those of an opened frame are computed at each read.
  */
 export interface VoteProof {
   readonly leaf: string;
@@ -277,7 +295,7 @@ export function signFrame(
 ): VoteFrame {
   assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
   const leaves = encodeVotes(votes);
-  const { root } = merkleTree(leaves.map(leafHash));
+  const { root } = wholeTree(leaves.map(leafHash));
   const signature = sign(rootSigningBytes(leaves.length, root));
   assert(signature.length === SIGNATURE_BYTES, "an Ed25519 signature is 64 bytes");
   return { signature, leaves };
@@ -338,30 +356,86 @@ export function openFrame(
   read: Result<readonly Vote[], VoteError> = readFrame(frame),
 ): Result<OpenedFrame, VoteError> {
   if (!read.ok) return read;
-  return ok(withProofs(read.value, frame.leaves, () => frame.signature));
+  const tree = wholeTree(frame.leaves.map(leafHash));
+  return ok(withProofs(read.value, tree, frame.signature));
 }
 
-const joined = new Uint8Array(32 * Math.log2(LIMITS.votesPerFrameMax));
+/**
+ * A proof that points into its frame's tree. Hardly any vote is asked for its own leaf or path, so
+ * they are made on demand. They are own fields, so that a copy by spreading or cloning has them.
+ */
+class TreeProof implements VoteProof {
+  declare readonly leaf: string;
+  declare readonly index: number;
+  declare readonly size: number;
+  declare readonly path: string;
+  declare readonly signature: Uint8Array;
+  readonly #vote: Vote;
+  readonly #node: TreeNode;
+  readonly #root: Uint8Array;
 
-/** @param before the path that `joined` holds. Neighbours share most of theirs. */
-export function pathText(path: readonly Uint8Array[], before: readonly Uint8Array[]): string {
-  for (let level = 0; level < path.length; level++)
-    if (path[level] !== before[level]) joined.set(path[level] as Uint8Array, 32 * level);
-  return toBase64(joined, 32 * path.length);
+  constructor(vote: Vote, node: TreeNode, index: number, frame: SignedRoot) {
+    this.#vote = vote;
+    this.#node = node;
+    this.#root = frame.root;
+    Object.defineProperty(this, "leaf", TreeProof.#LEAF);
+    this.index = index;
+    this.size = frame.size;
+    Object.defineProperty(this, "path", TreeProof.#PATH);
+    this.signature = frame.signature;
+  }
+
+  static readonly #LEAF = {
+    enumerable: true,
+    get(this: TreeProof): string {
+      return toBase64(encodeVote(this.#vote));
+    },
+  };
+
+  static readonly #PATH = {
+    enumerable: true,
+    get(this: TreeProof): string {
+      return binaryToBase64(pathOf(this.#node));
+    },
+  };
+
+  static readonly rootOf = ({ vote, proof }: SignedVote): Uint8Array | null =>
+    #vote in proof && proof.#vote === vote ? proof.#root : null;
+
+  static readonly pathOf = (proof: VoteProof): Binary =>
+    #node in proof ? pathOf(proof.#node) : binaryOfBase64(proof.path);
 }
 
-function withProofs(
+/**
+ * The root up to which this very vote was hashed when its frame or part was opened, else null. Votes
+ * of one opening have the same array. It says nothing about the signature.
+ */
+export const knownRootOf = TreeProof.rootOf;
+
+/** A proof's siblings joined, bottom up. */
+export const binaryPathOf = TreeProof.pathOf;
+
+interface SignedRoot {
+  readonly root: Uint8Array;
+  readonly size: number;
+  readonly signature: Uint8Array;
+}
+
+/**
+ * @param tree whose leaves are the hashes of these votes
+ * @param part their places, if they are not the whole frame
+ */
+export function withProofs(
   read: readonly Vote[],
-  leaves: readonly Uint8Array[],
-  signatureOver: (root: Uint8Array) => Uint8Array,
+  { root, leaves }: LinkedTree,
+  signature: Uint8Array,
+  part?: { readonly indexes: readonly number[]; readonly size: number },
 ): OpenedFrame {
-  const { root, paths } = merkleTree(leaves.map(leafHash));
-  const [signature, size] = [signatureOver(root), leaves.length];
-  const votes = leaves.map((leaf, index) => {
-    const vote = read[index];
+  const frame = { root, size: part?.size ?? leaves.length, signature };
+  const votes = leaves.map((node, i) => {
+    const vote = read[i];
     assert(vote !== undefined, "each leaf was read");
-    const path = pathText(paths[index] ?? [], index === 0 ? [] : (paths[index - 1] ?? []));
-    return { vote, proof: { leaf: toBase64(leaf), index, size, path, signature } };
+    return { vote, proof: new TreeProof(vote, node, part?.indexes[i] ?? i, frame) };
   });
   return { signature, root, votes };
 }
@@ -382,7 +456,8 @@ export function signOwnVotes(
     "a frame is one trustee's",
   );
   const leaves = encodeVotes(votes);
-  const opened = withProofs(votes, leaves, (root) => sign(rootSigningBytes(leaves.length, root)));
+  const tree = wholeTree(leaves.map(leafHash));
+  const opened = withProofs(votes, tree, sign(rootSigningBytes(leaves.length, tree.root)));
   const verified = verifyOpenedFrame(opened, set, verify);
   return verified.ok
     ? ok({ signature: opened.signature, leaves, votes: verified.value })
@@ -440,6 +515,12 @@ export function verifyVote(
   if (isVerifiedBy(signed, verify)) {
     const known = checkMembership(signed.vote, set);
     if (known.ok && known.value.peerId === signed.peerId) return ok(signed);
+  }
+  const knownRoot = knownRootOf(signed);
+  if (knownRoot !== null) {
+    const opened = { signature: signed.proof.signature, root: knownRoot, votes: [signed] };
+    const read = verifyUnderRoot(opened, signed.proof.size, set, verify);
+    return read.ok ? ok(read.value[0] as VerifiedVote) : read;
   }
   // The fields are read from the signed bytes again: what was decoded elsewhere proves nothing.
   const [leaf, siblings] = [fromBase64(signed.proof.leaf), fromBase64(signed.proof.path)];
