@@ -3,4 +3,5 @@ export { hashesCompiled } from "./bytes.ts";
 export { newerCharterError } from "./charter/newer-charter.ts";
 export { conflictOf } from "./tally/conflict.ts";
 export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement.ts";
+export { RecentCache } from "./recent-cache.ts";
 export { isExcusedSilence } from "./tally/silence.ts";

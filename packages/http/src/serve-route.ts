@@ -29,7 +29,9 @@ export function serve<R extends Route>(
     config: { access, ...(costly ? COSTLY : {}) },
     ...(bodyBytesMax === undefined ? {} : { bodyLimit: bodyBytesMax }),
     handler: async (request, reply) => {
-      const checked = checkRequest(route, request);
+      // A copy: V8 keeps the whole URL for a part of it, and caches keep thousands of ids.
+      const params = structuredClone(request.params);
+      const checked = checkRequest(route, { params, query: request.query, body: request.body });
       if (checked instanceof Refusal) return sendRefusal(reply, checked);
       const outcome = await Promise.try(handle, checked, reply).catch(refusalOf);
       if (outcome instanceof Refusal) return sendRefusal(reply, outcome);

@@ -11,6 +11,7 @@ import {
   type Value,
 } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
+import { RecentCache } from "../recent-cache.ts";
 import { err, ok, type Result } from "../result.ts";
 import { checkSignatures, parseSignature, type Recover, type Signature } from "../signature.ts";
 import {
@@ -37,12 +38,17 @@ import { allFitValueBits, valueBitsOf } from "../vote/value.ts";
 const RECORD_DOMAIN = keccak256(utf8("quorate/record/v1"));
 const encoded = new Uint8Array(7 * 32 + LIMITS.clusterIdCharsMax + LIMITS.txIdCharsMax);
 
-/** keccak256(abi.encode(DOMAIN, clusterId, txId)): the contract's once-for-ever key. Two pairs can't share an encoding. */
-export const recordKeyOf = (clusterId: ClusterId, txId: TxId): Bytes32 =>
-  bytes32Of(recordKeyWord(clusterId, txId));
+/** A process needs an id's key at each step of its way. No result depends on what is kept. */
+let recent = { clusterId: "", keys: new RecentCache<TxId, Bytes32>() };
 
-/** Every process computes it for every id. Ids are ASCII and short, so each offset and length is one byte. */
-function recordKeyWord(clusterId: ClusterId, txId: TxId): Uint8Array {
+/** keccak256(abi.encode(DOMAIN, clusterId, txId)): the contract's once-for-ever key. Two pairs can't share an encoding. */
+export function recordKeyOf(clusterId: ClusterId, txId: TxId): Bytes32 {
+  if (recent.clusterId !== clusterId) recent = { clusterId, keys: new RecentCache() };
+  return recent.keys.get(txId) ?? recent.keys.set(txId, bytes32Of(hashKey(clusterId, txId)));
+}
+
+/** Ids are ASCII and short, so each offset and length is one byte. */
+function hashKey(clusterId: ClusterId, txId: TxId): Uint8Array {
   encoded.fill(0).set(RECORD_DOMAIN);
   let at = 3 * 32;
   for (const [field, id] of [clusterId, txId].entries()) {
@@ -101,7 +107,7 @@ export function valuesTypeOf({ items }: ResultBatch): "uint64[]" | "uint256[]" {
 
 /** Names a batch: the hash of its struct by EIP-712. The same items in another order are another batch. */
 export function batchIdOf(batch: Batch, clusterId: ClusterId): Bytes32 {
-  const keys = hashOfWords(txIdsOf(batch).map((id) => recordKeyWord(clusterId, id)));
+  const keys = hashOfWords(txIdsOf(batch).map((id) => wordOfHash(recordKeyOf(clusterId, id))));
   return batch.kind === "results"
     ? structHash(
         typeHash(`Results(bytes32 charter,bytes32[] keys,${valuesTypeOf(batch)} values)`),

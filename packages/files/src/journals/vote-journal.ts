@@ -1,6 +1,7 @@
 import { appendFile, type FileHandle, open } from "node:fs/promises";
-import { assert, type Bytes32, parseEpoch, parseWideValue, unwrap } from "@quorate/core";
-import type { VoteJournal } from "@quorate/ports";
+import { assert, type Bytes32, parseEpoch, parseWideValue, type TxId, unwrap } from "@quorate/core";
+import { RecentCache } from "@quorate/core/internal";
+import type { JournalEntry, VoteJournal } from "@quorate/ports";
 import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
 const SCHEMA = `
@@ -50,6 +51,13 @@ export function createVoteJournal(
       throw new SqliteFileError(path, VOTE_JOURNAL, cause);
     }
   };
+  const read = (txId: TxId): JournalEntry | null => {
+    const { select } = opened();
+    const row = query(() => select.get(txId));
+    if (row === undefined) return null;
+    const { value, epoch } = row;
+    return { txId, value: unwrap(parseWideValue(value)), epoch: unwrap(parseEpoch(epoch)) };
+  };
   return {
     open: async () => {
       if (file !== null) return;
@@ -57,15 +65,10 @@ export function createVoteJournal(
       const parts = openDatabase(path, owner, hasRunBefore);
       file = { ...parts, log: await open(`${parts.database.location()}-wal`, "r+") };
     },
-    get: (txId) => {
-      const { select } = opened();
-      const row = query(() => select.get(txId));
-      if (row === undefined) return undefined;
-      const { value, epoch } = row;
-      return { txId, value: unwrap(parseWideValue(value)), epoch: unwrap(parseEpoch(epoch)) };
-    },
+    get: (txId) => opened().recent.memo(txId, read) ?? undefined,
     append: async (entries) => {
-      const { insert, log } = opened();
+      const { insert, log, recent } = opened();
+      for (const { txId } of entries) recent.delete(txId);
       const rows = JSON.stringify(entries.map((e) => [e.txId, `${e.value}`, e.epoch]));
       query(() => insert.run(rows));
       await log.datasync();
@@ -99,6 +102,8 @@ function openDatabase(path: string, { cluster }: JournalOwner, hasRunBefore: boo
       hasGaps: own["has_gaps"] === 1,
       select: database.prepare("SELECT value, epoch FROM vote WHERE tx_id = ?"),
       insert: database.prepare(INSERT),
+      // Answers, misses too: under overload a client asks about the same ids each second.
+      recent: new RecentCache<TxId, JournalEntry | null>(),
     };
   } catch (cause) {
     database.close();

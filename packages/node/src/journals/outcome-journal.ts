@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import type { TxId } from "@quorate/core";
+import { RecentCache } from "@quorate/core/internal";
 import type { JournalOwner } from "@quorate/files/internal";
 import type { OutcomeLine } from "@quorate/files/journals";
 import type { Outcome } from "@quorate/ports";
@@ -15,17 +16,27 @@ export async function beginJournal(path: string, { cluster }: JournalOwner): Pro
   if (!existsSync(path)) await replaceFile(path, `${cluster}\n`);
 }
 
-/** An outcome journal in a text file with an index beside it. Only unwritten changes are in memory. */
+/** An outcome journal in a text file with an index beside it. Only unwritten changes and recent answers are in memory. */
 export function createOutcomeJournal(path: string, owner: JournalOwner): FullOutcomeJournal {
   let files: OutcomeFiles | null = null;
   /** They stay here after a failed write, and go with the next one. */
   const unwritten = new Map<TxId, Change>();
+  /** A node asks about an id at each step of its way. Only this process changes the index. */
+  let recent = new RecentCache<TxId, Outcome | null>();
   let recordedAt = 0n;
   let lastWrite: Promise<unknown> = Promise.resolve();
 
+  const readIndex = (txId: TxId): Outcome | null => files?.index.get(txId) ?? null;
+
   const get = (txId: TxId): Outcome | undefined => {
-    const change = unwritten.get(txId);
-    return change === undefined ? files?.index.get(txId) : (change.outcome ?? undefined);
+    const waiting = unwritten.get(txId);
+    if (waiting !== undefined) return waiting.outcome ?? undefined;
+    return files === null ? undefined : (recent.memo(txId, readIndex) ?? undefined);
+  };
+
+  const note = (txId: TxId, outcome: Outcome | null): void => {
+    unwritten.set(txId, { txId, outcome });
+    recent.set(txId, outcome);
   };
 
   const write = async (target: OutcomeFiles): Promise<void> => {
@@ -49,6 +60,7 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): FullOut
     open: async () => {
       if (files !== null) return;
       files = await OutcomeFiles.open(path, owner.cluster);
+      recent = new RecentCache();
       recordedAt = files.recordedAt;
     },
     get,
@@ -78,12 +90,11 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): FullOut
       return recordedAt;
     },
     put: (entries) => {
-      for (const { txId, outcome } of entries) unwritten.set(txId, { txId, outcome });
+      for (const { txId, outcome } of entries) note(txId, outcome);
       return inTurn(write);
     },
     remove: (txIds, block) => {
-      for (const txId of txIds)
-        if (get(txId) !== undefined) unwritten.set(txId, { txId, outcome: null });
+      for (const txId of txIds) if (get(txId) !== undefined) note(txId, null);
       if (block > recordedAt) recordedAt = block;
       // When it fails, the next `put` writes it.
       inTurn(write).catch(() => {});

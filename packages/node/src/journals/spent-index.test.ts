@@ -20,7 +20,9 @@ test.each([
 ])("%s: keys keep their first value, and everything outlasts a restart", (_, create) => {
   const index = opened(create());
   expect([index.coverage(), index.hasSeenRetirement()]).toEqual([null, false]);
+  expect(index.get(A)).toBeUndefined();
   index.add([{ key: A, value: 0n }], COVERAGE);
+  expect(index.get(A)).toBe(0n);
   index.add([A, B].map((key) => ({ key, value: 2n ** 64n - 1n })));
   index.noteRetirement();
   expect(index.lineage()).toBeNull();

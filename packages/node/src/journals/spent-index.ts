@@ -1,6 +1,7 @@
 import { appendFileSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { assert, parseWideValue, unwrap } from "@quorate/core";
+import { assert, parseWideValue, unwrap, type Value } from "@quorate/core";
+import { RecentCache } from "@quorate/core/internal";
 import type { JournalOwner } from "@quorate/files/internal";
 import { SPENT_INDEX } from "@quorate/files/journals";
 import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
@@ -11,6 +12,8 @@ interface OpenFile {
   readonly select: StatementSync;
   readonly insert: StatementSync;
   readonly cover: StatementSync;
+  /** Answers, misses too. The exclusive lock keeps other writers out. */
+  readonly recent: RecentCache<Hex, Value | null>;
   coverage: SpentCoverage | null;
   hasSeenRetirement: boolean;
   lineage: string | null;
@@ -25,22 +28,24 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
     assert(file !== null, "the index of spent keys is open");
     return file;
   };
+  const read = (key: Hex): Value | null => {
+    const { select } = opened();
+    try {
+      const row = select.get(bytesOf(key));
+      return row === undefined ? null : unwrap(parseWideValue(row["value"]));
+    } catch (cause) {
+      throw new SqliteFileError(path, SPENT_INDEX, cause);
+    }
+  };
   return {
     open: () => {
       file ??= openFile(path, owner);
     },
-    get: (key) => {
-      const { select } = opened();
-      try {
-        const row = select.get(bytesOf(key));
-        return row === undefined ? undefined : unwrap(parseWideValue(row["value"]));
-      } catch (cause) {
-        throw new SqliteFileError(path, SPENT_INDEX, cause);
-      }
-    },
+    get: (key) => opened().recent.memo(key, read) ?? undefined,
     coverage: () => opened().coverage,
     add: (keys, coverage) => {
-      const { database, insert, cover } = opened();
+      const { database, insert, cover, recent } = opened();
+      for (const { key } of keys) recent.delete(key);
       try {
         atomically(database, () => {
           for (const { key, value } of keys) insert.run(bytesOf(key), value.toString());
@@ -87,6 +92,7 @@ function openFile(path: string, { cluster }: JournalOwner): OpenFile {
       cover: database.prepare(
         "UPDATE state SET from_block = ?, through_block = ?, current_at_ms = ?",
       ),
+      recent: new RecentCache(),
       coverage: isCovered
         ? { fromBlock: BigInt(from), throughBlock: BigInt(through), currentAtMs: Number(atMs) }
         : null,

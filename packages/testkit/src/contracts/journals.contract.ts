@@ -46,6 +46,7 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
     ]);
     expect(first.get(one)).toEqual(result);
     await putting;
+    expect([first.get(one), first.get(three)]).toEqual([result, result]);
     const certified: Outcome = { kind: "abort", final: false, certifiedUnder: epoch };
     await first.put([
       { txId: two, outcome: final },
@@ -55,6 +56,8 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
     first.remove([three, txIdOf("unknown")], 17n);
     first.remove([three], 16n);
     expect(first.get(three)).toBeUndefined();
+    await first.put([]);
+    expect([first.get(two), first.get(three)]).toEqual([final, undefined]);
     await first.close();
     for (let run = 0; run < 2; run++) {
       const next = open();
@@ -81,8 +84,10 @@ export function voteJournalContract(name: string, open: () => VoteJournal): void
     await first.open();
     expect([first.get(largest.txId), first.hasGaps]).toEqual([undefined, false]);
     await first.append([largest, entry("7", 0n, 1)]);
+    expect([first.get(largest.txId), first.get(again.txId)?.epoch]).toEqual([largest, 1]);
     first.noteGaps();
     await first.append([entry("007", 8n, 2), again]);
+    expect([first.get(largest.txId), first.get(again.txId)]).toEqual([largest, again]);
     await first.close();
     const next = open();
     await next.open();
