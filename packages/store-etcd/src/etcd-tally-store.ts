@@ -146,10 +146,7 @@ export function createEtcdTallyStore(
       const lostProofs = new LostProofs(keys);
       return untilStopped(options, (signal) =>
         watchRevisions(etcd, { target: keys.root, after, signal, lineage }, async (next) => {
-          const changes = changesOfEvents(keys, next.events, options)
-            // A change of the charter writes many keys and is one change.
-            .filter(({ kind }, at, all) => kind !== "config" || all[at - 1]?.kind !== "config");
-          changes.push(...lostProofs.follow(next.events));
+          const changes = changesOfEvents(keys, next.events, options, lostProofs);
           await onChanges({ revision: next.revision, changes });
           return "go on";
         }),

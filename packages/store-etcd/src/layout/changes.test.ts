@@ -1,8 +1,9 @@
 import { testCluster, vote, votes } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { changeOfEvent, changesOfEvents } from "./changes.ts";
+import { changeOf, changeOfEvent, changesOfEvents } from "./changes.ts";
 import { keysOf } from "./keys.ts";
-import { writeProofs } from "./proofs.ts";
+import { LostProofs } from "./lost-proofs.ts";
+import { Proofs, writeProofs } from "./proofs.ts";
 import { writeSharingVote, writeVote } from "./vote-value.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
@@ -62,6 +63,53 @@ test("votes that share a proof are the expected ones only when exactly that proo
   for (const other of [...padded, null, "", "[]", "{", text.replace('"size":5', '"size":500')])
     expect(read(other)).toEqual(unreadable);
   expect(read(text, (one) => one.replace('"7"', '"8"'))).toEqual(unreadable);
+});
+
+/** One revision in which three votes share proofs. */
+function sharingPuts(name, txIds = ["a", "b", "c"]) {
+  const frame = votes(
+    cluster,
+    1,
+    txIds.map((txId, i) => ({ txId, value: 70 + i })),
+  );
+  return [
+    ...frame.map((one) => [keys.vote(one.vote.txId, one.vote.nodeId), writeSharingVote(one, name)]),
+    [keys.proofs(name), writeProofs(frame)],
+  ].map(([key, value]) => ({ key, value: Buffer.from(value), version: 1, isDelete: false }));
+}
+
+test("a watch and a read make the same of a vote that shares a proof, however it is spoilt", () => {
+  const [first, second, third, proofs] = sharingPuts("0".repeat(24));
+  const text = second.value.toString();
+  const proofsOf = (name) => (proofs.key.endsWith(name) ? new Proofs(proofs.value) : undefined);
+  for (let at = 0; at <= text.length; at++)
+    for (const [cut, put] of [
+      [1, ""],
+      [1, "1"],
+      [0, '"'],
+      [0, " "],
+      [0, '","value":"72'],
+    ]) {
+      const value = Buffer.from(text.slice(0, at) + put + text.slice(at + cut));
+      const [, watched] = changesOfEvents(keys, [first, { ...second, value }, third, proofs], {});
+      const read = changeOf(keys, { key: Buffer.from(second.key), value, version: "1" }, proofsOf);
+      expect(JSON.stringify(watched, bigints)).toBe(JSON.stringify(read, bigints));
+    }
+});
+
+const bigints = (_, value) => (typeof value === "bigint" ? String(value) : value);
+
+test("deleted proofs are reported with the votes that still name them", () => {
+  const lost = new LostProofs(keys);
+  const reported = (events) =>
+    changesOfEvents(keys, events, {}, lost).flatMap(({ lostVotes }) => lostVotes ?? []);
+  const removal = (event) => ({ ...event, isDelete: true, version: 0 });
+  const [first, second, third, proofs] = sharingPuts("0".repeat(24));
+  expect(reported([first, second, third, proofs])).toEqual([]);
+  expect(reported([removal(proofs)])).toEqual([3]);
+  const overwritten = { ...second, value: Buffer.from("{}"), version: 2 };
+  expect(reported([removal(proofs), removal(first), overwritten])).toEqual([1]);
+  expect(reported([removal(proofs), removal(third)])).toEqual([]);
 });
 
 test("proofs that are written again are reported", () => {

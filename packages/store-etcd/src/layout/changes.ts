@@ -5,7 +5,8 @@ import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
 import type { WatchEvent } from "../client/watch-response.ts";
 import { type Keys, parseKey } from "./keys.ts";
-import { Proofs } from "./proofs.ts";
+import type { LostProofs } from "./lost-proofs.ts";
+import { RevisionProofs } from "./revision-proofs.ts";
 import * as values from "./values.ts";
 import { isWritten } from "./vote-value.ts";
 
@@ -26,24 +27,23 @@ export function changeOf(keys: Keys, kv: IKeyValue, proofsOf?: values.ProofsOf):
   return putOf(parseKey(keys, path), path, textOf(kv.value), kv.version === "1", proofsOf);
 }
 
-/** What the events of one revision mean. */
+/** What the events of one revision mean. @param lost of the watch that has brought them */
 export function changesOfEvents(
   keys: Keys,
   events: readonly WatchEvent[],
   options: WatchOptions,
+  lost?: LostProofs,
 ): Change[] {
-  const puts = events.filter(({ key, isDelete }) => !isDelete && key.startsWith(keys.allProofs));
-  const stored = new Map(puts.map(({ key, value }) => [key, value]));
-  const parsed = new Map<string, Proofs>();
-  const parse = (name: string): Proofs | undefined => {
-    const value = stored.get(keys.proofs(name));
-    if (value && !parsed.has(name)) parsed.set(name, new Proofs(value, options.expected));
-    return parsed.get(name);
-  };
-  const proofsOf = stored.size === 0 ? undefined : parse;
-  return events
-    .map((event) => changeOfEvent(keys, event, options, proofsOf))
-    .filter((change) => change !== null);
+  const deletedProofs = lost?.follow(events) ?? [];
+  const proofs = new RevisionProofs(keys, events, options, lost);
+  const changes: Change[] = [];
+  for (const event of events) {
+    const change = changeOfEvent(keys, event, options, proofs.isEmpty ? undefined : proofs);
+    // A change of the charter writes many keys and is one change.
+    const isRepeated = change?.kind === "config" && changes.at(-1)?.kind === "config";
+    if (change !== null && !isRepeated) changes.push(change);
+  }
+  return changes.concat(deletedProofs);
 }
 
 /** What an event of the watch means; null where it concerns only the store. */
@@ -51,7 +51,7 @@ export function changeOfEvent(
   keys: Keys,
   { key, value, isDelete, version }: WatchEvent,
   { expected }: WatchOptions,
-  proofsOf?: values.ProofsOf,
+  proofs?: RevisionProofs,
 ): Change | null {
   if (isDelete) return deletionOf(keys, key);
   const named = parseKey(keys, key);
@@ -60,12 +60,14 @@ export function changeOfEvent(
     return version === 1
       ? null
       : { kind: "unreadable", key, problem: "it is written again, so its votes no longer count" };
-  if (named.kind === "vote" && proofsOf === undefined) {
+  if (named.kind === "vote" && proofs === undefined) {
     const vote = expected?.(named.txId, named.nodeId);
     if (vote !== undefined && isWritten(vote, value))
       return { kind: "vote", txId: named.txId, vote, peerId: vote.peerId };
   }
-  return putOf(named, key, value.toString(), version === 1, proofsOf);
+  const text = value.toString();
+  const sharing = named.kind === "vote" ? proofs?.readVote(named.txId, named.nodeId, text) : null;
+  return sharing ?? putOf(named, key, text, version === 1, proofs?.named);
 }
 
 function putOf(
@@ -89,13 +91,13 @@ function putOf(
     case "record":
       return change(values.readRecord(text), (record) => ({ kind, txId: key.txId, record }));
     case "claim":
-      return change(values.readClaim(text), (value) => ({ ...key, value }));
+      return change(values.readClaim(text), (value) => ({ kind, txId: key.txId, value }));
     case "batch":
       return change(values.readBatch(text), (batch) => ({ ...key, batch }));
     case "signature":
       return change(values.readSignature(text), (signature) => ({ ...key, signature }));
     case "decision":
-      return change(values.readDecision(text), (decision) => ({ ...key, decision }));
+      return change(values.readDecision(text), (decision) => ({ kind, txId: key.txId, decision }));
     case "vote":
       return change(values.readVote(text, key, proofsOf), (read) => ({
         kind,

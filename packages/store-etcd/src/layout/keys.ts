@@ -18,6 +18,7 @@ import {
   VIOLATION_TYPES,
   type ViolationType,
 } from "@quorate/core";
+import { RecentCache } from "@quorate/core/internal";
 import { PROOFS_NAME } from "./proofs.ts";
 
 export type Keys = Readonly<ReturnType<typeof keysOf>>;
@@ -123,13 +124,19 @@ export function parseKey(keys: Keys, key: string) {
 
 const valueOr = <T>(result: Result<T, unknown>): T | null => (result.ok ? result.value : null);
 
-let lastTxId = parseTxId("");
+const txIds = new RecentCache<string, TxId>();
+let lastTxId: TxId | null = null;
 
-/** The keys of a commit name one id. As one string it is checked and hashed once, and maps compare it by identity. */
+/** All keys of an id give the same string. It is checked and hashed once, and maps compare it by identity. */
 function txIdOf(part = ""): TxId | null {
+  if (part !== lastTxId) lastTxId = txIds.get(part) ?? newTxId(part);
+  return lastTxId;
+}
+
+function newTxId(part: string): TxId | null {
   // A copy: V8 keeps the whole key for a part of it, and a forged key may be huge.
-  if (!lastTxId.ok || lastTxId.value !== part) lastTxId = parseTxId(String(Buffer.from(part)));
-  return valueOr(lastTxId);
+  const txId = valueOr(parseTxId(String(Buffer.from(part))));
+  return txId && txIds.set(txId, txId);
 }
 
 /** How many parts follow a section, where it is not one. */

@@ -108,13 +108,35 @@ export function writeRecord(record: TxRecord): string {
   return JSON.stringify(recordToJson(record));
 }
 
-let lastRecord: { readonly text: string; readonly read: Read<TxRecord> } | undefined;
+/** The last record that was spelled as `writeRecord` does it, and its text around the value's digits. */
+let lastRecord: { before: string; digits: string; after: string; record: TxRecord } | undefined;
 
-/** The ids of one commit mostly have equal records, and then share one object. */
+/** The records of one commit mostly differ in their values alone. Equal ones share one object. */
 export function readRecord(text: string): Read<TxRecord> {
-  if (lastRecord?.text !== text)
-    lastRecord = { text, read: parseJson(text, "record", recordFromJson) };
-  return lastRecord.read;
+  const like = likeLastRecord(text);
+  if (like !== null) return ok(like);
+  const read = parseJson(text, "record", recordFromJson);
+  if (read.ok && writeRecord(read.value) === text) {
+    const digits = read.value.value?.toString() ?? "";
+    const at = text.indexOf(VALUE_FIELD) + VALUE_FIELD.length + 1;
+    const [before, after] = [text.slice(0, at), text.slice(at + digits.length)];
+    lastRecord = { before, digits, after, record: read.value };
+  }
+  return read;
+}
+
+const VALUE_FIELD = '"value":';
+
+function likeLastRecord(text: string): TxRecord | null {
+  if (lastRecord === undefined) return null;
+  const { before, after, record } = lastRecord;
+  const end = text.length - after.length;
+  if (end < before.length || text.slice(0, before.length) !== before || text.slice(end) !== after)
+    return null;
+  const digits = text.slice(before.length, end);
+  if (digits === lastRecord.digits) return record;
+  const value = parseWideValue(digits);
+  return value.ok && record.value !== null ? { ...record, value: value.value } : null;
 }
 
 /** A stored vote that belongs where it lies: its signed bytes name the same transaction and node as its key. */

@@ -1,4 +1,11 @@
-import { isoTime, type PeerId, type SignedVote, toBase64, type VerifiedVote } from "@quorate/core";
+import {
+  isoTime,
+  parsePeerId,
+  type PeerId,
+  type SignedVote,
+  toBase64,
+  type VerifiedVote,
+} from "@quorate/core";
 
 /** What the votes of one frame share, by its signature. */
 const shared = new WeakMap<Uint8Array, { ms: number; peerId: PeerId; text: string }>();
@@ -17,6 +24,25 @@ export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
 export function writeSharingVote({ vote, proof, peerId }: VerifiedVote, name: string): string {
   const frame = sharedText(vote.issuedAtMs, proof.signature, peerId);
   return `{"value":"${vote.value}${frame}"proofs":"${name}"}`;
+}
+
+export const VALUE_START = '{"value":"';
+const SHARED_END =
+  /^","timestamp":"[\w:.-]+","signature":"[\w+/=]+","peer_id":"(\w+)","proofs":"([0-9a-f]{24})"\}$/;
+
+/** All that `writeSharingVote` writes after the value's digits. */
+export interface SharedEnd {
+  readonly text: string;
+  readonly peerId: PeerId;
+  readonly name: string;
+}
+
+/** Null for any other spelling. */
+export function readSharedEnd(text: string): SharedEnd | null {
+  const [, peer, name] = SHARED_END.exec(text) ?? [];
+  if (name === undefined) return null;
+  const peerId = parsePeerId(peer);
+  return peerId.ok ? { text, peerId: peerId.value, name } : null;
 }
 
 /** Null for a vote with a proof of its own. */
