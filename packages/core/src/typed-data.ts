@@ -44,7 +44,7 @@ export function wordOfHash(hash: Bytes32): Uint8Array {
 
 /** A list inside a struct: the hash of its words joined. */
 export function hashOfWords(words: readonly Uint8Array[]): Uint8Array {
-  return keccak256(...words);
+  return keccak256(concatBytes(...words));
 }
 
 /** A struct's hash: it names the document, whatever contract it is signed for. */

@@ -18,12 +18,14 @@ export function validVotes(
   charter: Charter,
   verify: Verify,
 ): readonly VerifiedVote[] {
-  return [...votes].flatMap(([nodeId, stored]) => {
+  const valid: VerifiedVote[] = [];
+  for (const [nodeId, stored] of votes) {
     const read = verifyVote(stored, charter, verify);
     // From here on only what was read from the signed bytes: the stored reading of them proves nothing.
-    const own = read.ok && read.value.vote.txId === txId && read.value.vote.nodeId === nodeId;
-    return own ? [read.value] : [];
-  });
+    if (read.ok && read.value.vote.txId === txId && read.value.vote.nodeId === nodeId)
+      valid.push(read.value);
+  }
+  return valid;
 }
 
 /**

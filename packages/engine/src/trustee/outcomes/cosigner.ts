@@ -151,7 +151,7 @@ export class Cosigner implements BatchListener {
 
   /** Tells of a revision that is in the view. With etcd the batches are among its changes. */
   onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
-    this.seen.onView(touched);
+    if (!this.#deps.isOwnTally) this.seen.onView(touched);
     for (const change of set.changes) {
       if (change.kind === "signature")
         this.onSignature(change.batchId, change.signer, change.signature);
