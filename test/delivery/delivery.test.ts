@@ -1,4 +1,4 @@
-import { txIdsOf } from "@quorate/core";
+import { LIMITS, txIdsOf } from "@quorate/core";
 import { SignerError } from "@quorate/ports";
 import { memoryChainSigner } from "@quorate/testkit";
 import { expect, test } from "vitest";
@@ -145,12 +145,26 @@ test("a store that can't be opened is reported, and used once it can", async () 
   expect([await world.paid(), world.problems()]).toEqual([ONCE_BY_THE_FIRST, ""]);
 });
 
-test("a trustee that does not deliver still has aborts signed, and watches every open result", async () => {
+test("a trustee that does not deliver still has aborts signed, and watches open results", async () => {
   const world = await new DeliveryWorld().start({ delivers: false });
   world.decide(["a"], "ABORT");
-  world.decide(ids(21_000));
+  world.decide(ids(100));
   await world.pass(55);
-  expect([world.abortSigners.size, world.watched.size, world.chain.sent]).toEqual([3, 21_000, []]);
+  expect([world.abortSigners.size, world.watched.size, world.chain.sent]).toEqual([3, 100, []]);
+});
+
+// If the watch moved on, its results would be pushed out before they are final, and none would be confirmed.
+test("a backlog's oldest results stay watched until they are confirmed, and then the next ones", async () => {
+  const world = await new DeliveryWorld().start({ delivers: false });
+  const backlog = ids(2 * LIMITS.viewTransactionsMax);
+  world.decide(backlog);
+  for (let at = 0; at < backlog.length; at += LIMITS.watchedResultsMax) {
+    const oldest = backlog.slice(at, at + LIMITS.watchedResultsMax);
+    world.watched.clear();
+    await world.pass(25);
+    expect([...world.watched].join()).toBe(oldest.join());
+    world.confirm(oldest);
+  }
 });
 
 test("a program's own `send` gets the results that the trustees sign", async () => {

@@ -56,6 +56,7 @@ export class DeliveryWorld {
   seats = [];
   /** Those who have said that they can't deliver. */
   #unable = new Set();
+  #seen = new Set();
   #snapshots = new Map();
 
   /** @param send runs the default courier with this callback, in place of the node's */
@@ -77,6 +78,11 @@ export class DeliveryWorld {
       this.#snapshots.set(id, { decision, claim: decision.value, record: { epoch: 1 } });
     const changes = ids.map((id) => ({ kind: "decision", txId: txIdOf(id), decision }));
     for (const { deliverer } of this.seats) deliverer.onChanges(changes);
+  }
+
+  /** The first trustee has seen them at a final block. The log has not confirmed them yet. */
+  confirm(ids) {
+    for (const id of ids) this.#seen.add(id);
   }
 
   expire(id) {
@@ -163,7 +169,13 @@ export class DeliveryWorld {
       onWithdrawn: () => {},
       onSignature: (_, signer) => index === 3 && this.abortSigners.add(signer),
     });
-    const delivery = { ...shared, exchange, send, turnMs: 30_000, isDone: () => false };
+    const delivery = {
+      ...shared,
+      exchange,
+      send,
+      turnMs: 30_000,
+      isDone: (id) => index === 0 && this.#seen.has(id),
+    };
     const deliverer = withCourier(new Deliverer(delivery), delivery);
     const parts = {
       ...shared,

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
 import { type Replica, restore } from "@quorate/consensus";
-import { assert, type Charter, type PeerId, type TxId, type Value } from "@quorate/core";
+import { assert, type Charter, LIMITS, type PeerId, type TxId, type Value } from "@quorate/core";
 import type { Check, LogStatus, Ordering, OrderingHost, RecorderHooks } from "@quorate/ports";
 import type { LogPorts } from "@quorate/ports/internal";
 import { checkOf, type Options, Problems, runTogether } from "@quorate/runtime";
@@ -232,7 +232,11 @@ export class LogOrdering implements Ordering {
     );
     this.#network.refresh(store);
     const withoutWaiting = { signal: AbortSignal.abort() };
-    const watch = (txId: TxId): void => void this.#wired.node.lookAtContract(txId, withoutWaiting);
+    const watch = (txId: TxId): void => {
+      // The courier has later ones watched once these are confirmed.
+      if (this.deliverer.undelivered <= LIMITS.watchedResultsMax)
+        void this.#wired.node.lookAtContract(txId, withoutWaiting);
+    };
     const delivering = { run: (until: Options) => this.deliverer.run(until, watch) };
     const { reporter, stranded, poll } = this.#wired;
     const background = runTogether([delivering, reporter, stranded, poll], options);

@@ -1,4 +1,4 @@
-import type { ClusterId, PeerId, TxId } from "@quorate/core";
+import { type ClusterId, LIMITS, type PeerId, type TxId } from "@quorate/core";
 import {
   type Courier,
   type CourierCheck,
@@ -67,8 +67,6 @@ export interface NodeCourierDependencies
 /** Between two looks for due outcomes, while any is open. */
 const TURN_POLL_MS = 250;
 const CHECK_MS = 10_000;
-/** Open results given back to the node's watch at each check. It holds four times as many. */
-const WATCH_PAGE = 5_000;
 const WEI_PER_ETHER = 1e18;
 const CHECKS = ["delivery", "chain endpoint", "account"] as const;
 
@@ -127,9 +125,11 @@ export class NodeCourier implements Courier {
       this.#job("checking the endpoints", (call) => this.#checkEndpoints(call)),
       // This also finds the endpoints that lag, which all reads then avoid.
       this.#job("watching heads", (call) => chain.watchHeads(onHead, call)),
-      // The node's watch is bounded. It drops the oldest results during a long outage of the chain.
+      // The node's watch is bounded, and drops the oldest results in a backlog. Those are delivered first.
       this.#job("watching open results", async () => {
-        for (const txId of outcomes.nextUnconfirmed(WATCH_PAGE)) watchResult(txId);
+        const limit = LIMITS.watchedResultsMax;
+        const oldest = outcomes.oldestUnconfirmed?.(limit) ?? outcomes.nextUnconfirmed(limit);
+        for (const txId of oldest) watchResult(txId);
       }),
     ];
     await runTogether(parts, options);

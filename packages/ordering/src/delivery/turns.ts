@@ -109,6 +109,11 @@ export class Turns implements OpenOutcomes {
     return page;
   }
 
+  oldestUnconfirmed(limit: number): readonly TxId[] {
+    const unconfirmed = this.#open.results.keys().filter((txId) => !this.#deps.isDone(txId));
+    return unconfirmed.take(limit).toArray();
+  }
+
   #holdUntil(txIds: readonly TxId[], notBeforeMs: number): void {
     for (const txId of txIds) {
       const open = this.#open.results.get(txId) ?? this.#open.aborts.get(txId);

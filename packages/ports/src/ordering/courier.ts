@@ -32,6 +32,8 @@ export interface OpenOutcomes {
   noteAbility(canDeliver: boolean): void;
   /** The next page of open results, whoever delivers them. After the last page it begins again. */
   nextUnconfirmed(limit: number): readonly TxId[];
+  /** The oldest open results that this node has not seen at a final block, whoever delivers them. */
+  oldestUnconfirmed?(limit: number): readonly TxId[];
 }
 
 /** Exactly as many verified signatures as a batch needs. */

@@ -49,8 +49,8 @@ export async function newestRecords(
 export class RecentRecords {
   readonly #chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly #near: bigint;
-  /** The block at which each record was seen first, oldest first. */
-  readonly #seen = growingLru<TxId, BlockRef>(LIMITS.viewTransactionsMax);
+  /** The block at which each record was seen first. It outlasts a reading of all that a node watches, or none would become final. */
+  readonly #seen = growingLru<TxId, BlockRef>(2 * LIMITS.viewTransactionsMax);
 
   constructor(chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">, near = 0n) {
     this.#chain = chain;
@@ -83,7 +83,7 @@ export class RecentRecords {
     const seen: (ChainRecord | null)[] = [];
     for (const [i, txId] of txIds.entries()) {
       const record = records[i] ?? null;
-      const first = record === null ? undefined : this.#seen.peek(txId);
+      const first = record === null ? undefined : this.#seen.get(txId);
       if (first !== undefined && first.number <= final.number && !standing.has(first.number))
         standing.set(first.number, await this.#chain.blockAt(first.number, agreed));
       seen.push(record && { ...record, blockNumber: this.#seenAt(txId, block, final, standing) });
