@@ -51,8 +51,9 @@ export class SenderFile {
     return result;
   }
 
-  run(sql: string, ...values: SQLInputValue[]): void {
-    this.#prepared(sql).run(...values);
+  /** @returns how many rows it has changed */
+  run(sql: string, ...values: SQLInputValue[]): number {
+    return Number(this.#prepared(sql).run(...values).changes);
   }
 
   /** The tables are strict, and only this store writes them, so the rows have the declared type. */

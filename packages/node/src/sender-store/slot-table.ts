@@ -10,10 +10,11 @@ import {
 import { IS_LIVE } from "@quorate/files/journals";
 import type { Attempt, Hex, NewAttempt, SenderStore, Slot, TakeRequest } from "@quorate/ports";
 import { refused, type SenderFile } from "./sender-file.ts";
-import type { SubmissionTable } from "./submission-table.ts";
+import type { MovingRow, SubmissionTable } from "./submission-table.ts";
 
 type Inclusion = Parameters<SenderStore["markIncluded"]>[2];
 type Final = Parameters<SenderStore["markFinalized"]>[2];
+type FinalItem = Final["items"][number];
 
 interface SlotRow {
   readonly nonce: bigint;
@@ -85,8 +86,8 @@ export class SlotTable {
 
   reserve(nonce: bigint, { batch, gasLimit }: TakeRequest): void {
     this.#insert(nonce, "RESERVED", gasLimit, batch);
-    for (const row of this.#submissions.certifiedBy(batch))
-      this.#submissions.move(row, "ASSIGNED", { account: this.#account, nonce });
+    const rows = this.#submissions.certifiedBy(batch);
+    this.#submissions.move(rows, "ASSIGNED", { account: this.#account, nonce });
   }
 
   /** Makes a slot for a skipped nonce, unless it has one. */
@@ -132,17 +133,15 @@ export class SlotTable {
     this.#file.run(sql, hash, blockNumber, blockHash, this.#account, nonce);
     const hasDelivered = carriesBatch(mined.kind) && status === "success";
     const place = { tx_hash: hash, block_number: blockNumber };
-    for (const row of this.#submissions.assignedTo(this.#account, nonce))
-      if (hasDelivered) this.#submissions.move(row, "INCLUDED", place);
-      else this.#submissions.move(row, "ASSIGNED");
+    if (hasDelivered) this.#submissions.move(this.#resultsOf(slot), "INCLUDED", place);
+    else this.#submissions.move(this.#resultsOf(slot), "ASSIGNED");
   }
 
   reorg(nonce: bigint): void {
     const slot = this.#require(nonce);
     if (slot.state === "RESERVED" || slot.state === "SIGNED") return;
     this.#move(slot, "SIGNED");
-    for (const row of this.#submissions.assignedTo(this.#account, nonce))
-      this.#submissions.move(row, "ASSIGNED");
+    this.#submissions.move(this.#resultsOf(slot), "ASSIGNED");
   }
 
   /** Also drops the signed bytes: a final nonce is never sent again. */
@@ -153,29 +152,46 @@ export class SlotTable {
     const stranger = final.items.find(({ txId }) => !inBatch.has(txId));
     if (stranger) throw refused(`submission ${stranger.txId} is not in the batch of ${nonce}`);
     this.#move(slot, final.state);
-    this.#settleResults(nonce, final);
+    this.#settleResults(slot, final);
     this.#file.run(`DELETE FROM attempt WHERE ${OF_SLOT}`, this.#account, nonce);
   }
 
-  #settleResults(nonce: bigint, { state, blockNumber, items, requeuesMax }: Final): void {
-    const submissions = this.#submissions;
-    const byId = new Map(items.map((item) => [item.txId, item]));
-    const ended = `nonce ${nonce} became ${state}`;
-    for (const row of submissions.assignedTo(this.#account, nonce)) {
+  /** Results that end alike move together. Mostly that is the whole batch. */
+  #settleResults(slot: SlotRow, final: Final): void {
+    const byId = new Map(final.items.map((item) => [item.txId, item]));
+    const groups = new Map<
+      string,
+      { readonly item: FinalItem; rows: [MovingRow, ...MovingRow[]] }
+    >();
+    for (const row of this.#resultsOf(slot)) {
       const item = byId.get(row.tx_id);
-      if (item === undefined) throw refused(`nothing is said of ${row.tx_id} in nonce ${nonce}`);
+      if (item === undefined)
+        throw refused(`nothing is said of ${row.tx_id} in nonce ${slot.nonce}`);
+      const key = `${item.outcome} ${item.outcome === "finalized" ? item.txHash : row.tries}`;
+      const group = groups.get(key);
+      if (group === undefined) groups.set(key, { item, rows: [row] });
+      else group.rows.push(row);
+    }
+    const { state, blockNumber, requeuesMax } = final;
+    const submissions = this.#submissions;
+    const ended = `nonce ${slot.nonce} became ${state}`;
+    for (const { item, rows } of groups.values()) {
+      const [{ tries }] = rows;
       if (item.outcome === "finalized")
-        submissions.move(row, "FINALIZED", { tx_hash: item.txHash, block_number: blockNumber });
+        submissions.move(rows, "FINALIZED", { tx_hash: item.txHash, block_number: blockNumber });
       else if (item.outcome === "quarantine")
-        submissions.move(row, "QUARANTINED", { reason: `found when ${ended}` });
-      else if (requeuesMax === null) submissions.move(row, "CERTIFIED");
-      else if (row.tries < requeuesMax)
-        submissions.move(row, "CERTIFIED", { tries: row.tries + 1n });
+        submissions.move(rows, "QUARANTINED", { reason: `found when ${ended}` });
+      else if (requeuesMax === null) submissions.move(rows, "CERTIFIED");
+      else if (tries < requeuesMax) submissions.move(rows, "CERTIFIED", { tries: tries + 1n });
       else {
-        const reason = `${ended} without recording it, after ${row.tries} earlier tries`;
-        submissions.move(row, "QUARANTINED", { reason });
+        const reason = `${ended} without recording it, after ${tries} earlier tries`;
+        submissions.move(rows, "QUARANTINED", { reason });
       }
     }
+  }
+
+  #resultsOf({ nonce, certificate }: SlotRow): MovingRow[] {
+    return this.#submissions.assignedTo(this.#account, nonce, certificate);
   }
 
   #insert(nonce: bigint, state: SlotState, gasLimit: bigint, certificate: Bytes32 | null): void {

@@ -101,18 +101,12 @@ export function openSenderStore(
     peekCertified: (sender, limit, call) =>
       run(call, () => submissions.peekCertified(sender, limit)),
     uncertify: (lease, id, call) =>
-      underLease(lease, call, () => {
-        for (const row of submissions.certifiedBy(id)) submissions.move(row, "QUEUED");
-      }),
+      underLease(lease, call, () => submissions.move(submissions.certifiedBy(id), "QUEUED")),
     markAlreadyRecorded: (lease, txId, block, call) =>
       underLease(lease, call, () => submissions.end(txId, "FINALIZED", { block_number: block })),
     quarantine: (lease, txId, reason, call) =>
       underLease(lease, call, () => submissions.end(txId, "QUARANTINED", { reason })),
-    abortQueued: (txIds, reason, call) =>
-      run(call, () => {
-        for (const row of txIds.map((txId) => submissions.find(txId)))
-          if (row?.state === "QUEUED") submissions.move(row, "ABORTED", { reason });
-      }),
+    abortQueued: (txIds, reason, call) => run(call, () => submissions.abortQueued(txIds, reason)),
     list: (page, call) => run(call, () => submissions.list(page)),
     get: (txId, call) =>
       run(call, () => {
@@ -145,9 +139,9 @@ export function openSenderStore(
       run(call, () => slotsOf(sender).gaps(from, accounts.get(sender)?.nextNonce ?? 0n, limit)),
     liveSlots: (sender, call) => run(call, () => slotsOf(sender).live()),
     noteSent: (hash, _outcome, call) =>
-      run(call, () =>
-        file.run("UPDATE attempt SET sent_count = sent_count + 1 WHERE hash = ?", hash),
-      ),
+      run(call, () => {
+        file.run("UPDATE attempt SET sent_count = sent_count + 1 WHERE hash = ?", hash);
+      }),
     markIncluded: (lease, nonce, inclusion, call) =>
       underLease(lease, call, () => slotsOf(lease).include(nonce, inclusion)),
     markReorged: (lease, nonce, _reason, call) =>

@@ -39,23 +39,38 @@ interface Progress {
   readonly reason: string | null;
 }
 
-export interface SubmissionRow extends Progress {
+/** What a move must know of a row. Reading a whole row costs more than moving it. */
+export interface MovingRow {
   readonly seq: bigint;
   readonly tx_id: TxId;
+  readonly state: SubmissionState;
+  readonly tries: bigint;
+}
+
+interface ItemRow {
+  readonly tx_id: TxId;
+  readonly value: string;
+}
+
+export interface SubmissionRow extends Progress, MovingRow, ItemRow {
   readonly key: Hex;
   readonly chain_id: bigint;
-  readonly value: string;
   readonly epoch: bigint;
   readonly decision_revision: bigint;
   readonly queued_at_ms: bigint;
-  readonly state: SubmissionState;
   readonly finalized_at_ms: bigint | null;
 }
 
 /** Full ones take 5 MB. */
 const BATCHES_KEPT_MAX = 256;
 
-/** The queued results and their certificates. Every method runs inside the caller's transaction. */
+/** The members of a JSON list. Beside it, `+state` keeps SQLite from scanning all rows of a state. */
+const LISTED = "(SELECT value FROM json_each(?))";
+
+/**
+ * The queued results and their certificates. One statement moves a whole batch.
+ * Every method runs inside the caller's transaction.
+ */
 export class SubmissionTable {
   readonly #file: SenderFile;
   readonly #nowMs: () => number;
@@ -73,18 +88,9 @@ export class SubmissionTable {
 
   enqueue(item: NewSubmission, { chainId }: Sender): EnqueueOutcome {
     const { txId, key, value } = item;
-    const row = this.find(txId);
-    if (row?.value === value.toString()) return { kind: "exists", state: row.state };
-    if (row !== undefined) {
-      if (isOpenSubmission(row.state))
-        this.move(row, "QUARANTINED", { reason: `decided again, with value ${value}` });
-      return { kind: "conflict", storedValue: itemOf(row).value };
-    }
-    if (this.#select("key = ?", key).length > 0)
-      throw refused(`key ${key} belongs to another transaction id than ${txId}`);
-    this.#file.run(
+    const inserted = this.#file.run(
       `INSERT INTO submission (tx_id, key, chain_id, value, epoch, decision_revision, queued_at_ms)
-       VALUES (?, ?, ?, ?, ?, ?, ?)`,
+       VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`,
       txId,
       key,
       chainId,
@@ -93,28 +99,36 @@ export class SubmissionTable {
       item.decisionRevision,
       this.#nowMs(),
     );
-    return { kind: "queued" };
+    if (inserted > 0) return { kind: "queued" };
+    const row = this.find(txId);
+    if (row === undefined)
+      throw refused(`key ${key} belongs to another transaction id than ${txId}`);
+    if (row.value === value.toString()) return { kind: "exists", state: row.state };
+    if (isOpenSubmission(row.state))
+      this.move([row], "QUARANTINED", { reason: `decided again, with value ${value}` });
+    return { kind: "conflict", storedValue: itemOf(row).value };
   }
 
-  /** The only way in which a row changes. It clears the columns that the new state has no use for. */
-  move(row: SubmissionRow, state: SubmissionState, changes: Partial<Progress> = {}): void {
-    if (state !== row.state && !SUBMISSION_MOVES[row.state].includes(state))
-      throw refused(`submission ${row.tx_id} is ${row.state} and can't become ${state}`);
-    const next = { ...row, tx_hash: null, block_number: null, reason: null, ...changes };
-    const keepsNonce = state !== "QUEUED" && state !== "CERTIFIED";
-    this.#file.run(
-      `UPDATE submission SET state = ?, certificate = ?, account = ?, nonce = ?, tx_hash = ?,
-         block_number = ?, tries = ?, reason = ?, finalized_at_ms = ? WHERE seq = ?`,
+  /** The only way in which rows change. It clears the columns that the new state has no use for. */
+  move(rows: readonly MovingRow[], state: SubmissionState, changes: Partial<Progress> = {}): void {
+    for (const row of rows)
+      if (state !== row.state && !SUBMISSION_MOVES[row.state].includes(state))
+        throw refused(`submission ${row.tx_id} is ${row.state} and can't become ${state}`);
+    const columns = {
       state,
-      state === "QUEUED" ? null : next.certificate,
-      keepsNonce ? next.account : null,
-      keepsNonce ? next.nonce : null,
-      next.tx_hash,
-      next.block_number,
-      next.tries,
-      next.reason,
-      state === "FINALIZED" ? this.#nowMs() : null,
-      row.seq,
+      tx_hash: null,
+      block_number: null,
+      reason: null,
+      finalized_at_ms: state === "FINALIZED" ? this.#nowMs() : null,
+      ...changes,
+      ...(state === "QUEUED" && { certificate: null }),
+      ...((state === "QUEUED" || state === "CERTIFIED") && { account: null, nonce: null }),
+    };
+    const assignments = Object.keys(columns).map((name) => `${name} = ?`);
+    this.#file.run(
+      `UPDATE submission SET ${assignments.join(", ")} WHERE seq IN ${LISTED}`,
+      ...Object.values(columns),
+      `[${rows.map(({ seq }) => seq).join()}]`,
     );
   }
 
@@ -122,19 +136,19 @@ export class SubmissionTable {
   end(txId: TxId, state: "FINALIZED" | "QUARANTINED", changes: Partial<Progress>): void {
     const row = this.find(txId);
     if (row === undefined) throw refused(`there is no submission ${txId}`);
-    if (row.state !== state) this.move(row, state, changes);
+    if (row.state !== state) this.move([row], state, changes);
   }
 
   /** Frees the results under nonces of other accounts on the sender's chain. */
   takeOver(sender: Sender): void {
     const condition = "state IN ('ASSIGNED', 'INCLUDED') AND chain_id = ? AND account <> ?";
-    for (const row of this.#select(condition, sender.chainId, accountIdOf(sender)))
-      this.move(row, "CERTIFIED");
+    this.move(this.#moving(condition, sender.chainId, accountIdOf(sender)), "CERTIFIED");
   }
 
   peekQueued({ chainId }: Sender, limit: number): ResultItem[] {
-    const condition = "state = 'QUEUED' AND chain_id = ? ORDER BY seq LIMIT ?";
-    return this.#select(condition, chainId, limit).map(itemOf);
+    const sql = `SELECT tx_id, value FROM submission WHERE state = 'QUEUED' AND chain_id = ?
+      ORDER BY seq LIMIT ?`;
+    return this.#file.all<ItemRow>(sql, chainId, limit).map(itemOf);
   }
 
   certify({ chainId }: Sender, certificate: Certificate): void {
@@ -142,12 +156,17 @@ export class SubmissionTable {
     const id = certificateIdOf(certificate);
     const json = JSON.stringify(certificateToJson(certificate));
     this.#file.run("REPLACE INTO certificate VALUES (?, ?)", id, json);
-    for (const { txId, value } of certificate.batch.items) {
-      const row = this.find(txId);
-      const isQueued = row?.state === "QUEUED" && row.chain_id === BigInt(chainId);
-      if (isQueued && row.value === value.toString())
-        this.move(row, "CERTIFIED", { certificate: id });
-    }
+    const items = certificate.batch.items.map(({ txId, value }) => [txId, String(value)]);
+    const condition = `+state = 'QUEUED' AND chain_id = ?
+      AND (tx_id, value) IN (SELECT value ->> 0, value ->> 1 FROM json_each(?))`;
+    const rows = this.#moving(condition, chainId, JSON.stringify(items));
+    this.move(rows, "CERTIFIED", { certificate: id });
+  }
+
+  /** Aborts those of these results that have no certificate. */
+  abortQueued(txIds: readonly TxId[], reason: string): void {
+    const rows = this.#moving(`+state = 'QUEUED' AND tx_id IN ${LISTED}`, JSON.stringify(txIds));
+    this.move(rows, "ABORTED", { reason });
   }
 
   batch(id: Bytes32): CertifiedBatch | UnreadableBatch {
@@ -171,14 +190,21 @@ export class SubmissionTable {
   }
 
   /** The results that wait for a nonce with this certificate. */
-  certifiedBy(id: Bytes32): SubmissionRow[] {
-    return this.#select("state = 'CERTIFIED' AND certificate = ?", id);
+  certifiedBy(id: Bytes32): MovingRow[] {
+    return this.#moving("state = 'CERTIFIED' AND certificate = ?", id);
   }
 
-  /** The open results under a nonce. */
-  assignedTo(account: string, nonce: bigint): SubmissionRow[] {
+  /**
+   * The open results under a nonce. Its certificate names them, so that the many results which wait
+   * for finality are not scanned. Only an unreadable one needs that.
+   */
+  assignedTo(account: string, nonce: bigint, certificate: Bytes32 | null): MovingRow[] {
+    if (certificate === null) return [];
     const condition = "state IN ('ASSIGNED', 'INCLUDED') AND account = ? AND nonce = ?";
-    return this.#select(condition, account, nonce);
+    const txIds = this.batch(certificate).certificate?.batch.items.map(({ txId }) => txId);
+    if (txIds === undefined) return this.#moving(condition, account, nonce);
+    const listed = JSON.stringify(txIds);
+    return this.#moving(`+${condition} AND tx_id IN ${LISTED}`, account, nonce, listed);
   }
 
   list(page: Parameters<SenderStore["list"]>[0]): SubmissionsPage {
@@ -198,9 +224,14 @@ export class SubmissionTable {
   #select(condition: string, ...values: (string | number | bigint)[]): SubmissionRow[] {
     return this.#file.all(`SELECT * FROM submission WHERE ${condition}`, ...values);
   }
+
+  #moving(condition: string, ...values: (string | number | bigint)[]): MovingRow[] {
+    const sql = `SELECT seq, tx_id, state, tries FROM submission WHERE ${condition}`;
+    return this.#file.all(sql, ...values);
+  }
 }
 
-function itemOf(row: SubmissionRow): ResultItem {
+function itemOf(row: ItemRow): ResultItem {
   return { txId: row.tx_id, value: unwrap(parseWideValue(row.value)) };
 }
 
