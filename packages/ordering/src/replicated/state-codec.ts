@@ -1,6 +1,7 @@
 import {
   charterToJson,
   decodeVote,
+  type FinalDecision,
   type NodeId,
   parseTxId,
   readCharter,
@@ -9,6 +10,7 @@ import {
   type TxId,
   type TxRecord,
   unwrap,
+  type Value,
 } from "@quorate/core";
 import type { Head, Tx, Violation, VotePlace } from "./state.ts";
 import { fromCanonical, toCanonical } from "./canonical.ts";
@@ -17,19 +19,35 @@ import { fromCanonical, toCanonical } from "./canonical.ts";
 // The decoders check no shape: they read only this node's own text, or text that a quorum has signed the hash of.
 
 /** An id without its votes and violations. Fields that every id has go by place, and optional ones by name. */
-function txFields({ snapshot, clocks, opener, seenBy, ...optional }: Tx) {
+function txFields({ snapshot, clocks, opener, seenBy, expiredBy, expiredVotes, seenIn }: Tx) {
   const { txId, status, record, claim, decision } = snapshot;
   return [
     txId,
     status,
     record && recordFields(record),
-    toCanonical(claim),
-    toCanonical(decision),
+    valueJson(claim),
+    decision && decisionJson(decision),
     [clocks.settle, clocks.deadline, clocks.day],
     opener,
     seenBy,
-    toCanonical({ ...optional, places: undefined }),
+    { expiredBy, expiredVotes: toCanonical(expiredVotes), seenIn: placeJson(seenIn) },
   ] as const;
+}
+
+// These three give what `toCanonical` would, without sorting keys for each row of each block.
+
+function valueJson(value: Value | null) {
+  return value === null ? null : { $n: String(value) };
+}
+
+function decisionJson(decision: FinalDecision) {
+  return decision.kind === "SUBMIT"
+    ? { kind: decision.kind, value: valueJson(decision.value) }
+    : { kind: decision.kind, reason: decision.reason };
+}
+
+function placeJson(place: TxRecord["chain"] | undefined) {
+  return place && { blockNumber: place.blockNumber, txHash: place.txHash };
 }
 
 function txFrom(fields: ReturnType<typeof txFields>): Tx {
@@ -58,13 +76,13 @@ function recordFields(record: TxRecord) {
     record.excluded,
     record.openedAtMs,
     record.deadlineAtMs,
-    toCanonical(record.value),
+    valueJson(record.value),
     record.unanimous,
     record.thresholdAtMs,
     record.reason,
     record.offenders,
     record.absent,
-    toCanonical(record.chain),
+    placeJson(record.chain),
   ] as const;
 }
 
@@ -108,10 +126,10 @@ const isPlace = (vote: VotePlace | VoteFields): vote is VotePlace => typeof vote
 
 /** An id without its violations, as JSON. Votes keep the order in which they were recorded. */
 export function encodeRow(tx: Tx): string {
-  const votes = Array.from(
-    tx.snapshot.votes,
-    ([nodeId, vote]) => tx.places?.get(nodeId) ?? voteFields(vote),
-  );
+  const votes: (VotePlace | VoteFields)[] = [];
+  tx.snapshot.votes.forEach((vote, nodeId) => {
+    votes.push(tx.places?.get(nodeId) ?? voteFields(vote));
+  });
   return JSON.stringify([txFields(tx), votes] satisfies Row);
 }
 
