@@ -7,6 +7,7 @@ import type { Mempool } from "./mempool/mempool.ts";
 import type { LocalLog } from "./peers/local-log.ts";
 import { Roster, type RosterDependencies } from "./peers/roster.ts";
 import type { LogStorage } from "./storage/log-storage.ts";
+import type { HeardVotes } from "./replicated/heard-votes.ts";
 import type { Head } from "./replicated/state.ts";
 import { ReplicatedTally } from "./replicated/tally.ts";
 import type { TallyDependencies } from "./replicated/tally-state.ts";
@@ -35,7 +36,8 @@ export class LogStore extends LogFiles implements LocalLog, OrderedTally {
   constructor(directory: string, first: Charter, dependencies: LogStoreDependencies) {
     super(dependencies.storage ?? directory, true);
     this.#deps = dependencies;
-    this.tally = new ReplicatedTally(first, this.state, dependencies);
+    const heard: HeardVotes = (vote) => dependencies.mempool()?.waitingLike(vote);
+    this.tally = new ReplicatedTally(first, this.state, { ...dependencies, heard });
     if (this.tally.head.charters[0]?.charter.fingerprint !== first.fingerprint)
       throw refused(
         `${directory} holds another cluster's log: correct the setting "consensus.directory"`,

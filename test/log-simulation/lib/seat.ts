@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { NodeCourier, overriding, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { NodeCourier, overriding, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryGossip,
@@ -176,7 +176,8 @@ export class Seat {
       clock,
       chain,
       signer,
-      verify: simVerify,
+      // One function for node and log, as in the product. Only then do blocks reuse heard votes.
+      verify: verifyOnce(simVerify),
       recover: world.keys.recover,
       logger: this.#logger(),
       metrics: quietMetrics,

@@ -7,6 +7,7 @@ import {
   type TxId,
   type VerifiedVote,
   type Verify,
+  type Vote,
 } from "@quorate/core";
 import { conflictOf } from "@quorate/core/internal";
 import {
@@ -119,6 +120,13 @@ export class Mempool implements VoteRecorder {
 
   isPending(txId: TxId): boolean {
     return this.#byId.has(txId);
+  }
+
+  /** The waiting vote of the same trustee for the same id and value. */
+  waitingLike({ txId, nodeId, value }: Vote): VerifiedVote | undefined {
+    const isLike = ({ vote: { vote } }: Waiting): boolean =>
+      vote.nodeId === nodeId && vote.value === value;
+    return this.#byId.get(txId)?.find(isLike)?.vote;
   }
 
   record(vote: VerifiedVote): Promise<CastOutcome> {

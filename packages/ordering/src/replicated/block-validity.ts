@@ -1,7 +1,8 @@
 import type { Block } from "@quorate/consensus";
-import { type Charter, type VerifiedVote, verifyPart } from "@quorate/core";
+import type { Charter, VerifiedVote } from "@quorate/core";
 import type { StandaloneViolation } from "@quorate/ports";
 import { areChartersValid } from "./charter-change.ts";
+import { verifyBlockPart } from "./heard-votes.ts";
 import { CLOCKS, formatPayload, parsePayload, type Payload, PAYLOAD_MAX } from "./payload.ts";
 import { areReportsValid } from "./reports.ts";
 import type { VotePlace } from "./state.ts";
@@ -20,7 +21,7 @@ export function openBlock(
   tally: TallyState,
   dependencies: TallyDependencies,
 ): Opened | null {
-  const { verify } = dependencies;
+  const { verify, heard } = dependencies;
   const read = parsePayload(block.payload, tally.charter.rules.version);
   const charters = tally.charters();
   // No padding, and no more work than an honest leader causes.
@@ -28,17 +29,21 @@ export function openBlock(
   const { parts, evidence, timeMs } = read.value;
   if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
   if (!areReportsValid(read.value, block.proposer, charters, verify)) return null;
+  const votes: VerifiedVote[] = [];
   const places = new Map<VerifiedVote, VotePlace>();
   for (const [at, { part }] of parts.entries()) {
     const set = charters.get(part.votes[0].epoch);
-    const genuine = set && verifyPart(part, set, verify);
+    const genuine = set && verifyBlockPart(part, set, verify, heard);
     if (!genuine) return null;
-    for (const [index, vote] of genuine.entries()) places.set(vote, [block.height, at, index]);
+    votes.push(...genuine);
+    // A heard vote that stands twice in a block is one object. `decide` takes the first.
+    for (const [index, vote] of genuine.entries())
+      if (!places.has(vote)) places.set(vote, [block.height, at, index]);
   }
   const offences = evidence.flatMap((one) => tally.offenceOf(one, timeMs) ?? []);
   const follows = areChartersValid(tally.charter, read.value, block, dependencies);
   return follows && offences.length === evidence.length
-    ? { ...read.value, votes: [...places.keys()], places, offences }
+    ? { ...read.value, votes, places, offences }
     : null;
 }
 

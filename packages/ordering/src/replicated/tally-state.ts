@@ -20,6 +20,7 @@ import {
 import type { StandaloneViolation } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { awaitsExpiry } from "./expiry.ts";
+import type { HeardVotes } from "./heard-votes.ts";
 import { type Clock, NO_MARKS } from "./payload.ts";
 import type { Head, Tx, Violation } from "./state.ts";
 import type { StateTables } from "./state-tables.ts";
@@ -28,6 +29,7 @@ export interface TallyDependencies {
   readonly verify: Verify;
   readonly recover: Recover;
   readonly domain: SigningDomain;
+  readonly heard?: HeardVotes;
 }
 
 /** NEW: a block may hold the vote. EARLY: the log lacks its charter so far. */

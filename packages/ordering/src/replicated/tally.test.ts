@@ -202,6 +202,14 @@ describe("one lying proposer", () => {
   });
 });
 
+test("a block that has a vote twice is invalid, whether or not a trustee has heard that vote", async () => {
+  const { hear, propose, at, clock } = await begin();
+  const fresh = cast("1");
+  hear(fresh, [0]);
+  const block = propose(LIAR, { parts: [...partsOf(fresh), ...partsOf(fresh)] });
+  expect([0, 1].map((i) => at(i).tally.isValid(block, clock.nowMs()))).toEqual([false, false]);
+});
+
 test("a full block says nothing of clocks that ran out after the first vote that it leaves out", async () => {
   const { hear, run, propose, finalize, clock, tx } = await begin();
   hear(cast("1111"));

@@ -15,6 +15,7 @@ import {
 } from "@quorate/testkit";
 import { expect, onTestFinished } from "vitest";
 import { applyBlock } from "../replicated/apply-block.ts";
+import type { HeardVotes } from "../replicated/heard-votes.ts";
 import { LogLedger } from "../reports/log-ledger.ts";
 import { Mempool } from "../mempool/mempool.ts";
 import { formatPayload, type Payload, parsePayload } from "../replicated/payload.ts";
@@ -48,10 +49,11 @@ export async function openBench(cluster: TestCluster, clock = new SimClock()) {
   const open = async (index: number, state: StateStore) => {
     const { peerId: self, signer } = nodeAt(cluster, index);
     const shared = { ...cluster, self, clock, domain: DOMAIN };
-    const tally = new ReplicatedTally(cluster.set, state, shared);
+    const heard: HeardVotes = (vote) => mempool.waitingLike(vote);
+    const tally = new ReplicatedTally(cluster.set, state, { ...shared, heard });
     const hooks = { onConflict: () => {}, onRefused: () => {}, onWork: () => {} };
     const metrics = voteQueueMetrics();
-    const mempool = new Mempool({
+    const mempool: Mempool = new Mempool({
       ...shared,
       ...hooks,
       metrics,
