@@ -62,7 +62,6 @@ export async function openStateMachine({ load, version }: Release, directory: st
     return `${root} ${signatures[0].signature}`;
   };
 
-  state.db.begin();
   return {
     state,
     tally,
@@ -73,8 +72,11 @@ export async function openStateMachine({ load, version }: Release, directory: st
      */
     judge: async (block): Promise<string> => {
       if (!tally.isValid(block, JSON.parse(block.payload).timeMs)) return "invalid";
+      state.db.begin();
       apply(block, machine);
       ledger.save();
+      // Only then do the tables have all rows.
+      state.db.commit();
       const head = { ...tally.head, charters: tally.charter.fingerprint };
       const ids = state.db.column("SELECT value FROM tx ORDER BY id");
       const votes = state.db.column("SELECT tx || node FROM vote ORDER BY tx, rowid");

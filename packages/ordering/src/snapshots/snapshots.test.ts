@@ -166,6 +166,7 @@ test.each(["DELETE FROM part", "UPDATE part SET value = '{}'", "UPDATE tx SET va
     log.hear(cast("11", "a"));
     log.run();
     const { state } = log.at(0);
+    state.db.commit();
     state.db.run(sql);
     expect(() => state.tx(txIdOf("a"))).toThrow(/state\.db .*(missing|damaged).*move it/);
   },

@@ -40,10 +40,8 @@ export async function takeSnapshot(
   if (last === null) snapshots.markAllChanged();
   for (;;) {
     const txIds = snapshots.takeChanged(IDS_PER_TURN);
-    for (const txId of txIds) {
-      const id = state.storedId(txId);
+    for (const id of state.storedIds(txIds))
       layers.addLine(id.isArchived ? "archived" : "live", encodeId(id));
-    }
     if (txIds.length < IDS_PER_TURN) break;
     await yieldTurn();
   }

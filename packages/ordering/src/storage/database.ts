@@ -8,12 +8,22 @@ import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite"
 /** SQLite's result code for a damaged file. */
 const CORRUPT = 11;
 
+/** Writes of the open transaction that wait in memory. */
+export interface HeldWrites {
+  /** Hands them to SQLite. */
+  write(): void;
+  /** The transaction is rolled back. */
+  forget(): void;
+}
+
 /** One SQLite file. A commit is atomic, and durable only after a sync of the write-ahead log. */
 export class Database {
   readonly #db: DatabaseSync;
   readonly #file: string;
   readonly #format: SqliteFormat;
   readonly #statements = new Map<string, StatementSync>();
+  readonly #held = new Set<HeldWrites>();
+  #isBegun = false;
 
   /** @param isOwner false opens the file of a node, for a command beside it */
   constructor(file: string, format: SqliteFormat, isOwner: boolean) {
@@ -24,14 +34,28 @@ export class Database {
   }
 
   #prepared(sql: string): StatementSync {
-    const statement = this.#statements.get(sql) ?? this.#db.prepare(sql);
+    const known = this.#statements.get(sql);
+    if (known !== undefined) return known;
+    const statement = this.#db.prepare(sql);
+    statement.setReturnArrays(true);
     this.#statements.set(sql, statement);
     return statement;
   }
 
   run(sql: string, ...values: SQLInputValue[]): void {
+    this.#checkTransaction();
     try {
       this.#prepared(sql).run(...values);
+    } catch (cause) {
+      throw this.#named(cause);
+    }
+  }
+
+  /** Each row as a list of its columns. Blobs are not decoded. */
+  rows<Row extends readonly unknown[]>(sql: string, ...values: SQLInputValue[]): Row[] {
+    try {
+      const rows: unknown[] = this.#prepared(sql).all(...values);
+      return rows as Row[];
     } catch (cause) {
       throw this.#named(cause);
     }
@@ -47,11 +71,9 @@ export class Database {
 
   /** The same for blobs of another encoding. */
   decodedColumn<T>(decode: (blob: Uint8Array) => T, sql: string, ...values: SQLInputValue[]): T[] {
+    const rows = this.rows<[unknown]>(sql, ...values);
     try {
-      const firsts = this.#prepared(sql)
-        .all(...values)
-        .map((row) => Object.values(row)[0]);
-      return firsts.map((value) =>
+      return rows.map(([value]) =>
         value instanceof Uint8Array ? decoded(value, decode) : (value as T),
       );
     } catch (cause) {
@@ -71,15 +93,44 @@ export class Database {
   }
 
   begin(): void {
-    if (!this.#db.isTransaction) this.#db.exec("BEGIN");
+    this.#checkTransaction();
+    if (!this.#isBegun) this.#db.exec("BEGIN");
+    this.#isBegun = true;
+  }
+
+  /** The commit will write them. Outside a transaction they are written at once. */
+  hold(writes: HeldWrites): void {
+    if (this.#isBegun) this.#held.add(writes);
+    else writes.write();
+  }
+
+  /** Call it before a query that must see the held writes. */
+  writeHeld(): void {
+    for (const writes of this.#held) writes.write();
+    this.#held.clear();
   }
 
   commit(): void {
-    if (this.#db.isTransaction) this.#db.exec("COMMIT");
+    this.#checkTransaction();
+    this.writeHeld();
+    if (this.#isBegun) this.#db.exec("COMMIT");
+    this.#isBegun = false;
   }
 
   rollback(): void {
+    for (const writes of this.#held) writes.forget();
+    this.#held.clear();
     if (this.#db.isTransaction) this.#db.exec("ROLLBACK");
+    this.#isBegun = false;
+  }
+
+  /**
+   * After some errors, such as a full disk, SQLite rolls back. If only a reader has seen that error,
+   * the next commit would store a state that lacks the earlier writes.
+   */
+  #checkTransaction(): void {
+    if (this.#isBegun && !this.#db.isTransaction)
+      throw new Error(`a write to ${this.#file} has failed: check its disk, and restart the node`);
   }
 
   /** Syncs the write-ahead log with this write, and so all commits before it. Not within a transaction. */

@@ -10,7 +10,7 @@ import {
   sha256Hex,
   SNAPSHOT_LIMITS,
 } from "./snapshot-format.ts";
-import { type Database, pack } from "./database.ts";
+import { type Database, type HeldWrites, pack } from "./database.ts";
 
 export const SNAPSHOT_SCHEMA = `
   CREATE TABLE snapshot (height INTEGER PRIMARY KEY, value BLOB NOT NULL);
@@ -20,6 +20,16 @@ export const SNAPSHOT_SCHEMA = `
 /** Snapshots, their chunks, and the ids that the next one must hold. They share the state's transactions. */
 export class SnapshotStore {
   readonly #db: Database;
+  /** Changed ids that the table has yet to get, in the order of their first change. */
+  readonly #marked = new Set<TxId>();
+  readonly #marks: HeldWrites = {
+    write: () => {
+      const sql = "INSERT OR IGNORE INTO changed (id) SELECT value FROM json_each(?) ORDER BY key";
+      this.#db.run(sql, JSON.stringify([...this.#marked]));
+      this.#marked.clear();
+    },
+    forget: () => this.#marked.clear(),
+  };
 
   constructor(db: Database) {
     this.#db = db;
@@ -43,7 +53,8 @@ export class SnapshotStore {
   }
 
   markChanged(txId: TxId): void {
-    this.#db.run("INSERT OR IGNORE INTO changed (id) VALUES (?)", txId);
+    this.#marked.add(txId);
+    this.#db.hold(this.#marks);
   }
 
   /** By age, so that votes of one frame lie together and compress well. */
@@ -53,11 +64,13 @@ export class SnapshotStore {
   }
 
   forgetChanged(): void {
+    this.#db.writeHeld();
     this.#db.run("DELETE FROM changed");
   }
 
   /** Removes and returns the ids that were marked first. */
   takeChanged(limit: number): TxId[] {
+    this.#db.writeHeld();
     const first = "FROM changed ORDER BY place LIMIT ?";
     const txIds = this.#db.column<TxId>(`SELECT id ${first}`, limit);
     this.#db.run(`DELETE FROM changed WHERE place IN (SELECT place ${first})`, limit);

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import type { SQLInputValue } from "node:sqlite";
 import {
   addViolation,
   emptySnapshot,
@@ -16,6 +17,7 @@ import { SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
 import { withEvidenceInOrder } from "./evidence-order.ts";
+import { HeldRows, REPLACE_TX } from "./held-rows.ts";
 import { PART_SCHEMA, PartStore } from "./part-store.ts";
 import { SNAPSHOT_SCHEMA, SnapshotStore } from "./snapshot-store.ts";
 import { CLOCKS, type Clock } from "../replicated/payload.ts";
@@ -56,6 +58,7 @@ export class StateStore implements StateTables {
   readonly db: Database;
   readonly parts: PartStore;
   readonly snapshots: SnapshotStore;
+  readonly #held: HeldRows;
 
   /** @param directory null keeps the state in memory */
   constructor(directory: string | null, isOwner = true) {
@@ -63,6 +66,7 @@ export class StateStore implements StateTables {
     this.db = new Database(file, FORMAT, isOwner);
     this.parts = new PartStore(this.db);
     this.snapshots = new SnapshotStore(this.db);
+    this.#held = new HeldRows(this.db);
   }
 
   /** Makes all commits durable. */
@@ -116,7 +120,14 @@ export class StateStore implements StateTables {
   }
 
   #row(txId: TxId): Tx | string | undefined {
-    return this.db.column<Tx | string>("SELECT value FROM tx WHERE id = ?", txId)[0];
+    const sql = "SELECT value FROM tx WHERE id = ?";
+    return this.#held.textOf(txId) ?? this.db.column<Tx | string>(sql, txId)[0];
+  }
+
+  /** For a query of `tx` that does not go by id. */
+  #search<T>(sql: string, ...values: SQLInputValue[]): T[] {
+    this.#held.write();
+    return this.db.column(sql, ...values);
   }
 
   #decoded(row: string, decode: (row: string) => Tx): Tx {
@@ -135,50 +146,52 @@ export class StateStore implements StateTables {
   }
 
   putTx(tx: Tx, before: TxSnapshot["votes"]): void {
-    const { txId, votes } = tx.snapshot;
-    this.#replace(tx, pack({ ...tx, snapshot: { ...tx.snapshot, votes: null, violations: null } }));
+    const { txId, status, votes } = tx.snapshot;
+    const row = pack({ ...tx, snapshot: { ...tx.snapshot, votes: null, violations: null } });
+    this.#held.write();
+    this.db.run(REPLACE_TX, txId, status, ...CLOCKS.map((clock) => tx.clocks[clock]), row);
     if (votes.size < before.size) this.db.run("DELETE FROM vote WHERE tx = ?", txId);
-    for (const [nodeId, { vote, proof }] of votes)
+    for (const [nodeId, vote] of votes)
       if (!before.has(nodeId))
-        this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
+        this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, packVote(vote));
   }
 
   putRow(tx: Tx, row: string): void {
-    this.#replace(tx, row);
-    this.db.run("DELETE FROM vote WHERE tx = ?", tx.snapshot.txId);
-  }
-
-  #replace({ snapshot: { txId, status }, clocks }: Tx, row: Uint8Array | string): void {
-    const started = CLOCKS.map((clock) => clocks[clock]);
-    this.db.run("REPLACE INTO tx VALUES (?, ?, ?, ?, ?, ?)", txId, status, ...started, row);
+    this.#held.put(tx, row);
   }
 
   /** For a snapshot. */
-  storedId(txId: TxId): StoredId & { readonly isArchived: boolean } {
-    const row = this.#row(txId);
-    const sql = "SELECT day IS NULL FROM tx WHERE id = ?";
-    return {
-      row: typeof row === "string" ? row : encodeRow(this.tx(txId)),
-      violations: this.violationsOf(txId),
-      isArchived: this.db.column(sql, txId)[0] === 1,
-    };
+  storedIds(txIds: readonly TxId[]): (StoredId & { readonly isArchived: boolean })[] {
+    const sql = `
+      SELECT wanted.value, tx.value, tx.id NOT NULL AND tx.day IS NULL, EXISTS (
+        SELECT 1 FROM violation
+        WHERE violation.id > wanted.value || '/' AND violation.id < wanted.value || '0')
+      FROM json_each(?) AS wanted LEFT JOIN tx ON tx.id = wanted.value ORDER BY wanted.key`;
+    this.#held.write();
+    return this.db
+      .rows<[TxId, unknown, 0 | 1, 0 | 1]>(sql, JSON.stringify(txIds))
+      .map(([txId, row, isArchived, hasViolations]) => ({
+        row: typeof row === "string" ? row : encodeRow(this.tx(txId)),
+        violations: hasViolations === 1 ? this.violationsOf(txId) : [],
+        isArchived: isArchived === 1,
+      }));
   }
 
   /** Each write of an id has a higher number than all before it. 0 before the first. */
   lastWrite(): number {
-    return this.db.column<number | null>("SELECT max(rowid) FROM tx")[0] ?? 0;
+    return this.#search<number | null>("SELECT max(rowid) FROM tx")[0] ?? 0;
   }
 
   /** The number of this id's last write, or 0. */
   lastWriteOf(txId: TxId): number {
+    if (this.#held.has(txId)) this.#held.write();
     return this.db.column<number>("SELECT rowid FROM tx WHERE id = ?", txId)[0] ?? 0;
   }
 
   /** The height at which the oldest running day began. */
   oldestDay(): number | null {
     return (
-      this.db.column<number>("SELECT day FROM tx WHERE day NOT NULL ORDER BY day LIMIT 1")[0] ??
-      null
+      this.#search<number>("SELECT day FROM tx WHERE day NOT NULL ORDER BY day LIMIT 1")[0] ?? null
     );
   }
 
@@ -199,7 +212,13 @@ export class StateStore implements StateTables {
 
   running(clock: Clock, after: number, through: number, limit: number): TxId[] {
     const sql = `SELECT id FROM tx WHERE ${clock} > ? AND ${clock} <= ? ORDER BY ${clock}, id LIMIT ?`;
-    return this.db.column(sql, after, through, limit);
+    // Each block asks, so the other rows stay held. What SQLite has of those is outdated.
+    this.#held.writeRunning(clock, after, through);
+    const isCurrent = (txId: TxId): boolean => !this.#held.has(txId);
+    const found = this.db.column<TxId>(sql, after, through, limit);
+    if (found.every(isCurrent)) return found;
+    const more = this.db.column<TxId>(sql, after, through, limit + this.#held.size);
+    return more.filter(isCurrent).slice(0, limit);
   }
 
   /** The ids that are not archived, oldest first. Their votes and violations are left out. */
@@ -207,18 +226,18 @@ export class StateStore implements StateTables {
     const day = after === null ? 0 : this.tx(after).clocks.day;
     const sql =
       "SELECT value FROM tx WHERE day NOT NULL AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?";
-    return this.#withoutVotes(this.db.column(sql, day, after ?? "", limit));
+    return this.#withoutVotes(this.#search(sql, day, after ?? "", limit));
   }
 
   /** Like `page`, from a place that holds even if its id is archived meanwhile. */
   pageAfter(which: "open" | "stored", day: number, id: string, limit: number): Tx[] {
     const condition = which === "open" ? IS_OPEN : "day NOT NULL";
     const sql = `SELECT value FROM tx WHERE ${condition} AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?`;
-    return this.#withoutVotes(this.db.column(sql, day, id, limit));
+    return this.#withoutVotes(this.#search(sql, day, id, limit));
   }
 
   idsAfter(id: string, limit: number): TxId[] {
-    return this.db.column("SELECT id FROM tx WHERE id > ? ORDER BY id LIMIT ?", id, limit);
+    return this.#search("SELECT id FROM tx WHERE id > ? ORDER BY id LIMIT ?", id, limit);
   }
 
   #withoutVotes(rows: readonly (Tx | string)[]): Tx[] {
@@ -228,7 +247,7 @@ export class StateStore implements StateTables {
   /** Of those that are not archived. */
   withStatus(status: TxStatus): TxId[] {
     const sql = "SELECT id FROM tx WHERE day NOT NULL AND status = ? ORDER BY day";
-    return this.db.column(sql, status);
+    return this.#search(sql, status);
   }
 
   /** @param path of a document, or of a full tile. That stands for the tile's widest form so far */
@@ -272,4 +291,9 @@ export class StateStore implements StateTables {
       return "appended";
     },
   };
+}
+
+/** Field by field, because V8 would leave out those that a proof computes on demand. */
+function packVote({ vote, proof: { leaf, index, size, path, signature } }: SignedVote): Uint8Array {
+  return pack({ vote, proof: { leaf, index, size, path, signature } });
 }

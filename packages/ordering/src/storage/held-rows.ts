@@ -1,0 +1,76 @@
+import type { TxId, TxStatus } from "@quorate/core";
+import type { Clock } from "../replicated/payload.ts";
+import type { Tx } from "../replicated/state.ts";
+import type { Database, HeldWrites } from "./database.ts";
+
+export const REPLACE_TX = "REPLACE INTO tx VALUES (?, ?, ?, ?, ?, ?)";
+
+interface HeldRow {
+  readonly status: TxStatus | null;
+  readonly clocks: Tx["clocks"];
+  readonly text: string;
+}
+
+/** About 2 MB, and 100 ms of writing. A saturated log changes fewer ids between two commits. */
+const HELD_MAX = 4_000;
+
+/**
+ * Rows of the table `tx` that wait in memory for the commit. Several blocks in a row change an id,
+ * and SQLite gets only the last of these rows.
+ */
+export class HeldRows implements HeldWrites {
+  readonly #db: Database;
+  readonly #rows = new Map<TxId, HeldRow>();
+
+  constructor(db: Database) {
+    this.#db = db;
+  }
+
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  has(txId: TxId): boolean {
+    return this.#rows.has(txId);
+  }
+
+  textOf(txId: TxId): string | undefined {
+    return this.#rows.get(txId)?.text;
+  }
+
+  put({ snapshot: { txId, status }, clocks }: Tx, text: string): void {
+    this.#rows.set(txId, { status, clocks, text });
+    if (this.#rows.size >= HELD_MAX) this.write();
+    else this.#db.hold(this);
+  }
+
+  write(): void {
+    this.#write([...this.#rows]);
+  }
+
+  /** Writes those whose clock began after one height and not after another. */
+  writeRunning(clock: Clock, after: number, through: number): void {
+    const running: [TxId, HeldRow][] = [];
+    this.#rows.forEach((row, txId) => {
+      const began = row.clocks[clock];
+      if (began !== null && began > after && began <= through) running.push([txId, row]);
+    });
+    this.#write(running);
+  }
+
+  forget(): void {
+    this.#rows.clear();
+  }
+
+  /** A row stays held until it is written, so a failure loses none. */
+  #write(rows: readonly (readonly [TxId, HeldRow])[]): void {
+    if (rows.length === 0) return;
+    // Only ids from the time of version 1 of the rules have them.
+    const hasVoteRows = this.#db.column("SELECT 1 FROM vote LIMIT 1").length > 0;
+    for (const [txId, { status, clocks, text }] of rows) {
+      this.#db.run(REPLACE_TX, txId, status, clocks.settle, clocks.deadline, clocks.day, text);
+      if (hasVoteRows) this.#db.run("DELETE FROM vote WHERE tx = ?", txId);
+      this.#rows.delete(txId);
+    }
+  }
+}
