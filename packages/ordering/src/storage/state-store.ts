@@ -151,9 +151,9 @@ export class StateStore implements StateTables {
     this.#held.write();
     this.db.run(REPLACE_TX, txId, status, ...CLOCKS.map((clock) => tx.clocks[clock]), row);
     if (votes.size < before.size) this.db.run("DELETE FROM vote WHERE tx = ?", txId);
-    for (const [nodeId, vote] of votes)
+    for (const [nodeId, { vote, proof }] of votes)
       if (!before.has(nodeId))
-        this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, packVote(vote));
+        this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
   }
 
   putRow(tx: Tx, row: string): void {
@@ -291,9 +291,4 @@ export class StateStore implements StateTables {
       return "appended";
     },
   };
-}
-
-/** Field by field, because V8 would leave out those that a proof computes on demand. */
-function packVote({ vote, proof: { leaf, index, size, path, signature } }: SignedVote): Uint8Array {
-  return pack({ vote, proof: { leaf, index, size, path, signature } });
 }
