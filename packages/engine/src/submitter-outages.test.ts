@@ -10,7 +10,7 @@ import {
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { SubmitterService } from "./submitter-service.ts";
-import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS } from "./testing/fixtures.ts";
+import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS, queuedRow } from "./testing/fixtures.ts";
 import { asInFirstRelease } from "./testing/first-ports.ts";
 import { ETHER, GWEI } from "./testing/sender-world.ts";
 import { Tally } from "./testing/tally.ts";
@@ -70,10 +70,11 @@ async function start(tally = new Tally(), wrap = (port) => port) {
   const chain = wrap(overriding<Chain>(overriding<Chain>(real, broken), { watchHeads }));
   const store = wrap(tally.client());
   const fatal: unknown[] = [];
+  const submissions = createMemorySubmissionStore({ nowMs: () => clock.nowMs() });
   const service = new SubmitterService(OPTIONS, {
     store,
     election: store,
-    submissions: createMemorySubmissionStore({ nowMs: () => clock.nowMs() }),
+    submissions,
     audit: createMemoryAuditLog(),
     chain,
     charters: chartersOf(CLUSTER, { store, chain, clock }, { finality: OPTIONS.finality }),
@@ -100,7 +101,7 @@ async function start(tally = new Tally(), wrap = (port) => port) {
     const unrecorded = decided.length - (await real.recordedEvents(0n, real.tip.number)).length;
     return { unrecorded, unconfirmed: statuses.filter((status) => status !== "CONFIRMED").length };
   };
-  return { tally, real, service, broken, fatal, pass };
+  return { tally, submissions, real, service, broken, fatal, pass };
 }
 
 async function failureOf(method: string) {
@@ -139,6 +140,27 @@ test.each(["submitter", "projector"])(
     expect(fatal).toEqual([new Error(`the ${role}'s lease was lost`)]);
   },
 );
+
+test("an idle submitter claims and asks in one revision, unless PostgreSQL knows the id", async () => {
+  const { tally, submissions, real, pass } = await start();
+  const asks: string[][] = [];
+  tally.watch(({ changes }) => {
+    if (changes.some((change) => change.kind === "batch" && change.batch !== null))
+      asks.push(changes.flatMap((change) => (change.kind === "claim" ? change.txId : [])));
+  });
+  await pass(BLOCK_MS);
+  await tally.vote("new", "77777");
+  await pass(MINUTE_MS);
+  expect([asks, await tally.status("new")]).toEqual([[["new"]], "CONFIRMED"]);
+  const other = { ...queuedRow("known"), value: 8n };
+  await submissions.enqueue([other], { chainId: real.chainId, address: ADDRESS });
+  await tally.vote("known", "77777");
+  await pass(MINUTE_MS);
+  expect([asks.flat(), (await submissions.get(other.txId)).state]).toEqual([
+    ["new"],
+    "QUARANTINED",
+  ]);
+});
 
 test("a new leader pays what the index of open ids lacks, and leaves the index empty", async () => {
   const tally = new Tally();

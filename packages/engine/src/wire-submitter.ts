@@ -27,9 +27,9 @@ export interface WiringOptions {
 }
 
 /** What the parts need, without what they give each other. */
-type Dependencies = Omit<ClaimsDependencies, "lease" | "onQueued"> &
+type Dependencies = Omit<ClaimsDependencies, "lease" | "certifier" | "onQueued"> &
   Omit<AbortReviewDependencies, "lease" | "onAborted"> &
-  Omit<CertifierDependencies, "onCertified" | "onRecorded"> &
+  Omit<CertifierDependencies, "onAsking" | "onSigned" | "onCertified" | "onRecorded"> &
   Omit<SenderDependencies, "onSent" | "onPaused" | "onUncertified" | "onUnrecorded"> &
   ExpiredClaimsDependencies;
 
@@ -47,19 +47,22 @@ export type SubmitterParts = ReturnType<typeof wireSubmitter>;
  * the claims whose charter no longer counts.
  */
 export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: Dependencies) {
+  const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });
+  const certifier: BatchCertifier = new BatchCertifier(lease, options.certifier, {
+    ...deps,
+    onAsking: (call) => sender.noteAsking(call),
+    onSigned: (delivery, call) => sender.noteSigned(delivery, call),
+    onCertified: () => sender.resume(),
+    onRecorded: (txIds) => sender.noteRecorded(txIds),
+  });
   const claims = new SubmissionClaims(options.claims, {
     ...deps,
     lease,
+    certifier,
     onQueued: (txIds) => {
       sender.noteQueued(txIds);
       certifier.wake();
     },
-  });
-  const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });
-  const certifier: BatchCertifier = new BatchCertifier(lease, options.certifier, {
-    ...deps,
-    onCertified: () => sender.resume(),
-    onRecorded: (txIds) => sender.noteRecorded(txIds),
   });
   const sender = new SubmissionSender(lease, options.sender, {
     ...deps,

@@ -234,14 +234,15 @@ export interface Chain extends Lifecycle {
   encodeAdvance(current: Charter, next: SignedCharter): Hex;
   /**
    * Runs the batch against the newest state without sending it.
-   * @returns the gas it needs, with headroom.
+   * @returns the gas it needs, with headroom. `isNew` is true if every endpoint has just said that the
+   * contract holds none of its results. Otherwise it says nothing.
    * @throws ChainError BATCH_TOO_LARGE when a block or every endpoint allows less gas; REVERTED when the contract refuses it.
    */
   simulateDelivery(
     from: EvmAddress,
     delivery: Delivery,
     options?: AbortOptions,
-  ): Promise<{ readonly gasLimit: bigint }>;
+  ): Promise<{ readonly gasLimit: bigint; readonly isNew?: boolean }>;
   /** The gas limit for a transfer of nothing from the account to itself, as the chain estimates it. Never below 21,000. */
   emptyTransferGas(address: EvmAddress, options?: AbortOptions): Promise<bigint>;
   /** About the gas that one more new result adds to a batch, as the chain estimates it. Null if endpoints refuse to. */

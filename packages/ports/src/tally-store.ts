@@ -365,11 +365,13 @@ export interface TallyRecorder extends NodeReports {
    * Commits many transactions in as few round trips as the store allows, each
    * with its own guards and its own outcome, in order. Transactions must differ.
    * @param epochVersion from `readConfig`; when the epoch has moved on every commit is a conflict.
+   * @param options.ask a batch to put before the trustees in the same revision, if all the commits succeed.
+   * A store may leave it out, as when that takes several Txns. The change stream tells.
    */
   commit(
     commits: readonly TxCommit[],
     epochVersion: bigint,
-    options?: AbortOptions,
+    options?: AbortOptions & { readonly ask?: Batch | undefined },
   ): Promise<readonly CommitOutcome[]>;
   /**
    * Writes a ban and its violation over whatever stands in their places.

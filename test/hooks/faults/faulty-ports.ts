@@ -96,10 +96,14 @@ export function withFaultPoints(ports: SendingPorts, fault: FaultPoint): Sending
   const chain = around(ports.chain, CHAIN_OPERATIONS, fault, chainLoss);
   return {
     store: overriding(store, {
-      commit: (commits, epochVersion, options) =>
-        passing(commitName(commits), fault, storeLoss, () =>
-          ports.store.commit(commits, epochVersion, options),
-        ),
+      commit: (commits, epochVersion, options) => {
+        const commit = () =>
+          passing(commitName(commits), fault, storeLoss, () =>
+            ports.store.commit(commits, epochVersion, options),
+          );
+        // An idle submitter claims and asks in one Txn.
+        return options?.ask ? passing(STORE_OPERATIONS.ask, fault, storeLoss, commit) : commit();
+      },
     }),
     submissions: around(ports.submissions, SUBMISSION_OPERATIONS, fault, storeLoss),
     chain: overriding(chain, {

@@ -42,22 +42,34 @@ export class DeliveryGas {
   }
 
   /** @throws ChainError BATCH_TOO_LARGE; REVERTED when the contract refuses the delivery */
-  async limitFor(from: EvmAddress, delivery: Delivery, options: AbortOptions): Promise<bigint> {
+  async simulate(
+    from: EvmAddress,
+    delivery: Delivery,
+    options: AbortOptions,
+  ): Promise<{ readonly gasLimit: bigint; readonly isNew?: true }> {
     const data = encodeDelivery(delivery);
     const results = BigInt(delivery.certificate.batch.items.length);
+    let holdingNone = 0;
     const ask: Work<bigint> = async (call) => {
       // In this order: the reserve must cover every result that the estimate found recorded.
       const gas = await estimateGas(call, { from, to: this.#contract, data });
-      return gas + (await this.#reorgReserve(call, from, delivery));
+      const slots = await this.#heldSlots(call, delivery).catch(unlessFailed);
+      if (slots === 0n) holdingNone++;
+      return gas + (await reorgReserve(call, from, slots ?? 0n));
     };
     const [estimates, block] = await Promise.all([
       gatherEstimates(this.#pool, ask, options),
       blockGas(this.#pool, options),
     ]);
-    const room = block === null ? null : (block * BLOCK_SHARE_PERCENT) / 100n;
-    const estimate = chooseEstimate(estimates, room, this.#ceilingFor(results));
+    const estimate = chooseEstimate(estimates, roomIn(block), this.#ceilingFor(results));
     this.#estimateByCall.set(keccakOfHex(data), estimate);
+    const gasLimit = this.#limitFor(estimate, results, block);
+    return holdingNone === this.#pool.labels.length ? { gasLimit, isNew: true } : { gasLimit };
+  }
 
+  /** @param block the gas of a block, if known */
+  #limitFor(estimate: bigint, results: bigint, block: bigint | null): bigint {
+    const room = roomIn(block);
     const needed = (estimate * this.#correctionPercent) / 100n;
     // An estimate above the cap shows that the chain has none, and one result can't be halved.
     const mayBeCapped = estimate <= TRANSACTION_GAS_CAP && results > 1n;
@@ -109,26 +121,35 @@ export class DeliveryGas {
     return last === null ? null : (2n * last.gas * max(results, last.results)) / last.results;
   }
 
-  /**
-   * An estimate is low by the results that the contract holds already. A reorg may clear them, and the
-   * same signed bytes must then pay for them. Without the reserve that costs one failed transaction,
-   * so an endpoint that can't tell does not hold up the delivery.
-   */
-  async #reorgReserve(call: RpcCall, from: string, delivery: Delivery): Promise<bigint> {
+  /** The storage slots that the contract has already filled for this delivery's results. */
+  async #heldSlots(call: RpcCall, delivery: Delivery): Promise<bigint> {
     const { clusterId } = delivery.charter;
     const { items } = delivery.certificate.batch;
     const view = recordsView(items.map(({ txId }) => recordKeyOf(clusterId, txId)));
-    try {
-      const records = view.decode(await callContract(call, this.#contract, view.data, "latest"));
-      const held = items.filter((_, i) => records[i] !== null);
-      const slots = held.reduce((sum, { value }) => sum + slotsOf(value), 0n);
-      return slots === 0n ? 0n : slots * ((await estimateResultGas(call, from)) ?? 0n);
-    } catch (error) {
-      if (error instanceof RpcFailure) return 0n;
-      throw error;
-    }
+    const records = view.decode(await callContract(call, this.#contract, view.data, "latest"));
+    const held = items.filter((_, i) => records[i] !== null);
+    return held.reduce((sum, { value }) => sum + slotsOf(value), 0n);
   }
 }
+
+/**
+ * An estimate is low by the results that the contract holds already. A reorg may clear them, and the
+ * same signed bytes must then pay for them. Without the reserve that costs one failed transaction,
+ * so an endpoint that can't tell does not hold up the delivery.
+ */
+async function reorgReserve(call: RpcCall, from: string, slots: bigint): Promise<bigint> {
+  if (slots === 0n) return 0n;
+  return slots * ((await estimateResultGas(call, from).catch(unlessFailed)) ?? 0n);
+}
+
+function unlessFailed(error: unknown): null {
+  if (error instanceof RpcFailure) return null;
+  throw error;
+}
+
+/** The gas that a batch may take of a block. */
+const roomIn = (block: bigint | null): bigint | null =>
+  block === null ? null : (block * BLOCK_SHARE_PERCENT) / 100n;
 
 /** @throws ChainError BATCH_TOO_LARGE */
 function cappedLimitFor(needed: bigint): bigint {

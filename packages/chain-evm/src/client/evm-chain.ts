@@ -220,9 +220,7 @@ export function createEvmChain(
       return (await view("records", codec.recordsView(keys), at, how)) ?? txIds.map(() => null);
     },
 
-    simulateDelivery: async (from, delivery, how = {}) => ({
-      gasLimit: await deliveryGas.limitFor(from, delivery, how),
-    }),
+    simulateDelivery: (from, delivery, how = {}) => deliveryGas.simulate(from, delivery, how),
 
     watchHeads: async (onHead, { signal }) => {
       const ended = AbortSignal.any([stopped.signal, ...(signal === undefined ? [] : [signal])]);

@@ -74,6 +74,20 @@ describe("a gas estimate", () => {
     expect(await limitOf([script], delivery(items("g", 3)))).toBe(padded(200_000n + 2n * 113_000n));
   });
 
+  test("calls a batch new only when every endpoint says that the contract holds none of it", async () => {
+    const none = { ...says(HONEST), eth_call: on.recordsAnswer(null, null) };
+    const one = { ...none, eth_call: on.recordsAnswer(null, { value: 7n, blockNumber: 1n }) };
+    const mute = { ...none, eth_call: refusal("no", 1) };
+    const isNew = async (...scripts: Script[]) =>
+      (
+        await (
+          await chainOf(scripts, on.PATIENT)
+        ).simulateDelivery(CONTRACT, delivery(items("g", 2)))
+      ).isNew;
+    expect([await isNew(none), await isNew(none, none)]).toEqual([true, true]);
+    for (const other of [one, mute, dead]) expect(await isNew(none, other)).toBeUndefined();
+  });
+
   test("of one endpoint does not stand against two that call the batch too large", async () => {
     await failure(limitOf([says(HONEST), refuses("out of gas"), refuses("out of gas")]), TOO_LARGE);
   });

@@ -16,7 +16,8 @@ export interface DueResultsDependencies {
   readonly outcomes: OpenOutcomes;
   readonly chain: Pick<Chain, "recordsOf">;
   readonly submissions: Pick<SenderStore, "enqueue">;
-  readonly onQueued: (txIds: readonly TxId[]) => void;
+  /** @param readAtMs when the contract was seen to lack them, by the monotonic clock */
+  readonly onQueued: (txIds: readonly TxId[], readAtMs: number) => void;
 }
 
 /** Results that a trustee takes over before it waits for them. It doubles while no other trustee delivers. */
@@ -57,8 +58,9 @@ export class DueResults {
     this.#deps = dependencies;
   }
 
-  async queue(options: Options): Promise<void> {
-    const { outcomes, clock } = this.#deps;
+  /** @param before nothing is queued until this has resolved. The contract is read meanwhile */
+  async queue(options: Options, before?: Promise<void>): Promise<void> {
+    const { outcomes, clock, onQueued } = this.#deps;
     let recordedByOthers = 0;
     for (;;) {
       const isSteppingIn = outcomes.isSteppingIn?.() === true;
@@ -72,6 +74,7 @@ export class DueResults {
       const last = due.at(-1);
       if (last === undefined) return;
       const records = await this.#readRecords(idsOf(due), options);
+      const readAtMs = clock.monotonicMs();
       const missing = due.filter((_, i) => !records[i]);
       outcomes.postpone(idsOf(due.filter((_, i) => records[i])));
       recordedByOthers += this.#advanceTo(missing[0] ?? last);
@@ -80,7 +83,9 @@ export class DueResults {
         this.#shareMax = SHARE.least;
         return outcomes.restartTurns();
       }
+      await before;
       await this.#enqueue(missing, options);
+      onQueued(idsOf(missing), readAtMs);
       this.#reached = Math.max(this.#reached, (last.position ?? 0) + 1);
       this.#queuedAtMs = clock.monotonicMs();
       (isSteppingIn ? this.#share : this.#ahead).push(...idsOf(missing));
@@ -112,14 +117,13 @@ export class DueResults {
   }
 
   async #enqueue(results: readonly OpenResult[], options: Options): Promise<void> {
-    const { clusterId, outcomes, submissions, onQueued } = this.#deps;
+    const { clusterId, outcomes, submissions } = this.#deps;
     const rows = results.map(({ txId, value, epoch }) => {
       // Only etcd has revisions.
       return { txId, value, epoch, key: recordKeyOf(clusterId, txId), decisionRevision: 0n };
     });
     await submissions.enqueue(rows, this.#sender, options);
     outcomes.markHandled(idsOf(results));
-    onQueued(idsOf(results));
   }
 
   /** Begins the next share once less than a batch of this one is missing. Those few may be stuck for good. */

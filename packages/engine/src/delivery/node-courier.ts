@@ -188,6 +188,8 @@ export class NodeCourier implements Courier {
       ...shared,
       exchange,
       submissions: certifierQueue(submissions, outcomes),
+      onAsking: (call) => sender.noteAsking(call),
+      onSigned: (delivery, call) => sender.noteSigned(delivery, call),
       onCertified: () => sender.resume(),
       onRecorded: (txIds) => sender.noteRecorded(txIds),
     });
@@ -197,8 +199,9 @@ export class NodeCourier implements Courier {
       finality: new Finality(finality, lease.address, chain),
       onUncertified: wakeCertifier,
     });
-    const onQueued = (txIds: readonly TxId[]): void => {
+    const onQueued = (txIds: readonly TxId[], readAtMs: number): void => {
       sender.noteQueued(txIds);
+      certifier.noteLacking(txIds, readAtMs);
       wakeCertifier();
     };
     const dueResults = new DueResults(lease, { ...shared, onQueued });
@@ -206,8 +209,8 @@ export class NodeCourier implements Courier {
       if (outcomes.dueAborts(1).length > 0) wakeCertifier();
       if (!delivers || outcomes.dueResults(1).length === 0) return;
       // A command of the trustee may just have paid with this key. `account` reports a failure.
-      await refreshNonce(call).catch(() => {});
-      await dueResults.queue(call);
+      const refreshing = refreshNonce(call).catch(() => {});
+      await dueResults.queue(call, refreshing).finally(() => refreshing);
       // Each round asks the chain, so results that follow closely gather for the next.
       await this.#deps.clock.sleep(TURN_POLL_MS, call);
     };

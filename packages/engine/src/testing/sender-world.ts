@@ -128,6 +128,10 @@ export class SenderWorld {
     return lease;
   }
 
+  get newest(): SubmissionSender {
+    return this.#senders.at(-1) ?? expect.fail("no sender has started");
+  }
+
   resume(): void {
     for (const sender of this.#senders) sender.resume();
   }

@@ -1,10 +1,19 @@
-import { assert, guardedPeers, isUpgraded, LIMITS, type TxId } from "@quorate/core";
+import {
+  assert,
+  type Batch,
+  batchIdOf,
+  guardedPeers,
+  isUpgraded,
+  LIMITS,
+  type TxId,
+} from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
-import type { ICompare } from "etcd3";
+import type { ICompare, IRequestOp } from "etcd3";
 import { mapInFlight } from "../client/in-flight.ts";
 import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { readSnapshots } from "../layout/snapshot.ts";
+import { writeBatch } from "../layout/values.ts";
 import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
 import { type PlannedProofs, planProofs, removeProofs } from "./shared-proofs.ts";
 
@@ -34,7 +43,8 @@ export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
     commit: async (commits, epochVersion, options) => {
       const distinct = new Set(commits.map(({ writes }) => writes.txId));
       assert(distinct.size === commits.length, "the transactions of one call differ");
-      return await commitAll(etcd, { commits, epochVersion, banGuards: "shared" }, options);
+      const call = { commits, epochVersion, banGuards: "shared", ask: options?.ask } as const;
+      return await commitAll(etcd, call, options);
     },
   };
 }
@@ -43,6 +53,7 @@ interface Call {
   readonly commits: readonly TxCommit[];
   readonly epochVersion: bigint;
   readonly banGuards: BanGuards;
+  readonly ask: Batch | undefined;
 }
 
 /**
@@ -59,7 +70,8 @@ async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promis
   const batches = splitCommits(planned, LIMITS.etcdTxnOpsMax - proofs.length);
   const outcomes: CommitOutcome[] = [];
   await mapInFlight(batches, async (batch) => {
-    const own = { ...call, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
+    const ask = batches.length === 1 ? call.ask : undefined;
+    const own = { ...call, ask, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
     // Votes and their proofs must be in one Txn, so each batch of several plans its own.
     const ends =
       proofs.length > 0 && batches.length > 1
@@ -78,6 +90,26 @@ function sharedBanGuard({ keys }: Etcd, { commits, banGuards }: Call): ICompare[
   return [unchangedSince(keys.bans, seen)];
 }
 
+/**
+ * Puts the call's batch under the guards of all its commits, so trustees see no batch with an unclaimed id.
+ * Empty without a batch, or if that exceeds etcd's limit.
+ * @param siblings the other operations of the outer Txn
+ */
+function askWith(
+  { keys, clusterId }: Etcd,
+  { ask }: Call,
+  planned: readonly PlannedCommit[],
+  siblings: number,
+): IRequestOp[] {
+  if (ask === undefined) return [];
+  const compare = planned.flatMap(({ request }) => request.compare ?? []);
+  const deepest = Math.max(compare.length, ...planned.map(({ ops }) => ops));
+  if (siblings + 1 + deepest > LIMITS.etcdTxnOpsMax) return [];
+  return [
+    nested({ compare, success: [put(keys.batch(batchIdOf(ask, clusterId)), writeBatch(ask))] }),
+  ];
+}
+
 async function commitBatch(
   etcd: Etcd,
   batch: readonly PlannedCommit[],
@@ -91,6 +123,7 @@ async function commitBatch(
     success: [
       ...batch.map((commit) => nested(commit.request)),
       ...proofs.map(({ name, value }) => put(etcd.keys.proofs(name), value)),
+      ...askWith(etcd, call, batch, batch.length + proofs.length),
     ],
     // etcd holds against its quota only what an outer Txn puts itself, in either branch: one of nested Txns alone is
     // let in however full it is, until the disk is. The put is carried out only when a guard fails.

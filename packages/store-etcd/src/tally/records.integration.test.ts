@@ -307,3 +307,12 @@ describe("the version of what is in etcd", () => {
     expect(await store.readConfig()).toEqual({ ...whole, dataVersion: undefined });
   });
 });
+
+test("a batch is asked for in the revision of its commits", async () => {
+  const asked = aborts();
+  const txId = txIdOf("tx-1");
+  const commit = fixture.commitOn(await store.read(txId), [fixture.vote(0, txId, 7n)]);
+  const { epochVersion } = await store.readConfig();
+  const [{ revision }] = await store.commit([commit], epochVersion, { ask: asked.batch });
+  expect([await store.asked(), await store.revision()]).toEqual([[asked], revision]);
+});

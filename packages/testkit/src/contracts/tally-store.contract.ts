@@ -658,6 +658,18 @@ function signingLaws(): void {
     ]);
   });
 
+  test("are not asked for with claims of which one fails, and no number of claims is too many", async () => {
+    for (const count of [2, 31, 32, 128]) {
+      const txIds = idsOf(count).map((txId) => txIdOf(`${txId}-${count}`));
+      await commit(...(await prepareAll(txIds, ...QUORUM)));
+      const claims = await Promise.all(txIds.map(prepareClaim));
+      await expectCommitted(...claims.slice(-1));
+      const outcomes = await store.commit(claims, epochVersion, { ask: results(...txIds) });
+      expect(kindsOf(outcomes)).toEqual([...txIds.slice(1).map(() => "committed"), "conflict"]);
+    }
+    expect(await store.asked()).toEqual([]);
+  });
+
   test("that are withdrawn go with their signatures, and take no others", async () => {
     const [stays, late] = [results(A), results(B)];
     const batches = [stays, late, ...idsOf(68).map((txId) => results(txId))];

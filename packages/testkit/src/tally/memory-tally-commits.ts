@@ -1,4 +1,6 @@
 import {
+  type Batch,
+  type Bytes32,
   addViolation,
   claimOf,
   decisionOf,
@@ -37,6 +39,7 @@ export function commitAll(
   forgets: ReadonlySet<TallyGuard> | undefined,
   commits: readonly TxCommit[],
   epochVersion: bigint,
+  ask?: { readonly id: Bytes32; readonly batch: Batch },
 ): readonly CommitOutcome[] {
   // As in etcd: commits that write keys of several transactions go in Txns of their own.
   const alone = ({ writes }: TxCommit): boolean => writes.bans.length > 0;
@@ -45,6 +48,10 @@ export function commitAll(
   for (const txn of [together, ...commits.filter(alone).map((commit) => [commit])]) {
     const good = txn.filter((commit) => guardsHold(shared, forgets, commit, epochVersion));
     const changes = good.flatMap((commit) => apply(shared, commit));
+    if (ask && good.length > 0 && good.length === commits.length && !shared.batches.has(ask.id)) {
+      shared.batches.set(ask.id, { batch: ask.batch, signatures: new Map() });
+      changes.push({ kind: "batch", ...ask });
+    }
     if (good.length > 0) shared.publish(changes);
     const committed = { kind: "committed", revision: shared.revision } as const;
     for (const commit of txn)

@@ -175,9 +175,11 @@ export class MemoryTallyStore implements Port {
   commit: Port["commit"] = (commits, epochVersion, options) => {
     const distinct = new Set(commits.map(({ writes }) => writes.txId));
     assert(distinct.size === commits.length, "the transactions of one call differ");
-    return this.#call("commit", options, (shared) =>
-      commitAll(shared, this.#options.forgets, commits, epochVersion),
-    );
+    return this.#call("commit", options, (shared) => {
+      const batch = options?.ask;
+      const ask = batch && { id: batchIdOf(batch, configOf(shared).set.clusterId), batch };
+      return commitAll(shared, this.#options.forgets, commits, epochVersion, ask);
+    });
   };
 
   recordViolation: Port["recordViolation"] = (entry, options) =>

@@ -309,6 +309,20 @@ describe("queued results", () => {
     expect([trustees.asked, stage.recorded]).toEqual([[["b"]], ["a"]]);
   });
 
+  test("that the contract has just lacked are not looked up again, but others and later ones are", async () => {
+    const recordsOf = vi.spyOn(stage.chain, "recordsOf");
+    const lookUps = async (lacking, agoMs, queued) => {
+      await stage.pass(10_000);
+      leader.certifier.noteLacking(lacking.map(tx), stage.clock.monotonicMs() - agoMs);
+      await queue(queued);
+      return recordsOf.mock.calls.length;
+    };
+    vi.spyOn(stage.submissions, "peekCertified").mockResolvedValue([]);
+    expect(await lookUps(["a"], 0, ["a"])).toBe(0);
+    expect(await lookUps(["b"], 0, ["b", "c"])).toBe(1);
+    expect(await lookUps(["d"], 500, ["d"])).toBe(2);
+  });
+
   test("that the contract holds stay out of a new leader's batch, though the endpoint fails once and is slow", async () => {
     stage.chain.plant(tx("a"), SEVEN);
     const recordsOf = stage.chain.recordsOf.bind(stage.chain);
@@ -334,6 +348,71 @@ describe("queued results", () => {
     late.resolve();
     await stage.pass(100);
     expect([trustees.asked, stage.recorded]).toEqual([[["a"]], ["a"]]);
+  });
+});
+
+describe("an early batch", () => {
+  /** Puts it before the trustees, as the commit of its claims does. */
+  async function askEarly(...ids: readonly string[]): Promise<void> {
+    const items = ids.map((id) => ({ txId: tx(id), value: SEVEN }));
+    await stage.store.ask(leader.certifier.expectEarly(items));
+    await stage.pass(100);
+  }
+
+  beforeEach(() => stage.pass(1_000));
+
+  test("is stored only once its results are queued, and is not asked for again", async () => {
+    await askEarly("a", "b");
+    expect(stage.certified).toBe(0);
+    const ask = vi.spyOn(stage.store, "ask");
+    trustees.isRunning = false;
+    await queue(["a", "b"]);
+    await expectState("CERTIFIED", "a", "b");
+    expect([ask.mock.calls, await inEtcd()]).toEqual([[], []]);
+  });
+
+  test("that the store has left out is asked for as usual", async () => {
+    leader.certifier.expectEarly([{ txId: tx("a"), value: SEVEN }]);
+    await queue(["a"]);
+    await expectState("CERTIFIED", "a");
+  });
+
+  test("is withdrawn when the contract holds one of its results", async () => {
+    stage.chain.plant(tx("a"), SEVEN);
+    await askEarly("a", "b");
+    await queue(["a", "b"], 2_500);
+    expect([txIdsOf((await certificateOf("b")).batch), await inEtcd()]).toEqual([["b"], []]);
+    await expectState("QUEUED", "a");
+  });
+
+  test("is withdrawn when its results are never queued", async () => {
+    await askEarly("a");
+    await stage.pass(10_000);
+    expect([await inEtcd(), stage.certified, leader.certifier.isIdle]).toEqual([[], 0, true]);
+  });
+
+  test("gains nothing by forged signatures, and loses no genuine one", async () => {
+    trustees.isRunning = false;
+    await askEarly("a");
+    const [{ id }] = await stage.store.asked();
+    for (const by of [1, 0, 1]) await trustees.answer(id, 0, by);
+    for (const as of [1, 2]) await trustees.answer(id, as, 1);
+    await queue(["a"]);
+    await expectState("QUEUED", "a");
+    await trustees.answer(id, 3);
+    await stage.pass(100);
+    await expectState("CERTIFIED", "a");
+  });
+
+  test("is not made while results would wait for company, or may belong to two charters", async () => {
+    const items = names(BATCH_MAX + 1).map((id) => ({ txId: tx(id), value: SEVEN }));
+    expect(leader.certifier.expectEarly(items)).toBeUndefined();
+    await queue(["a"]);
+    expect(leader.certifier.expectEarly(items.slice(1))).toBeUndefined();
+    await stage.pass(1_000);
+    expect(leader.certifier.isIdle).toBe(true);
+    stage.counting = [next, cluster.set];
+    expect(leader.certifier.isIdle).toBe(false);
   });
 });
 

@@ -17,6 +17,7 @@ import {
 import type {
   Chain,
   ChangeSet,
+  Delivery,
   SenderLease,
   SignatureExchange,
   SubmissionStore,
@@ -25,6 +26,7 @@ import { Job, type Running, runTogether, throwIfFenced } from "@quorate/runtime"
 import type { SubmitterUses } from "../uses.ts";
 import type { Options } from "../../shared/uses.ts";
 import type { BatchSize } from "./batch-size.ts";
+import { EarlyBatch } from "./early-batch.ts";
 import { RecordedCheck } from "./recorded-check.ts";
 
 export interface CertifierOptions {
@@ -48,6 +50,10 @@ export interface CertifierDependencies
   readonly isPresent: (peerId: PeerId) => boolean;
   /** Whether this node is known to lack recent claims, or to be rejoining. */
   readonly isBehind?: ((peerId: PeerId) => boolean) | undefined;
+  /** Results are about to be signed. */
+  readonly onAsking?: (options: Options) => void;
+  /** Results are signed, and their certificate is about to be stored. */
+  readonly onSigned?: (delivery: Delivery, options: Options) => void;
   /** Results may have a nonce now. */
   readonly onCertified: () => void;
   /** The contract holds queued results already. */
@@ -87,6 +93,8 @@ const CATCH_UP_MS = 30_000;
 const REFUSED_MS = 60_000;
 /** How long results wait for company while others are being signed or just were, and while others wait for a nonce, in ms. */
 const GATHER_MS = { signing: 500, sending: 5_000 } as const;
+/** How long an early batch waits for its results to be queued, in ms. */
+const EARLY_MS = 2_000;
 /** Batches of one kind at once. */
 const ASKED_MAX = 8;
 /** How long a batch stays for those who have not signed once its certificate is stored, in ms, and how many do at once. */
@@ -114,6 +122,7 @@ export class BatchCertifier implements Running {
   readonly #putOff = new Map<TxId, { readonly untilMs: number; readonly isRefused: boolean }>();
   /** When each trustee last signed, and when that batch was asked for. */
   readonly #lastSigned = new Map<EvmAddress, { readonly atMs: number; readonly askedMs: number }>();
+  #early: EarlyBatch | null = null;
   /** False while etcd may hold batches that are not in `#asked`, or lack some that are. */
   #isInStep = false;
   /** Since when results wait for company. */
@@ -146,6 +155,37 @@ export class BatchCertifier implements Running {
     this.#jobs.ask.wake();
   }
 
+  /** The contract lacked these queued results at that time of the monotonic clock. */
+  noteLacking(txIds: readonly TxId[], atMs: number): void {
+    this.#recorded.noteLacking(txIds, atMs);
+  }
+
+  /** Whether the next results would be asked for at once, by themselves, and under the current charter. */
+  get isIdle(): boolean {
+    const { clock, charters } = this.#deps;
+    const isGathering =
+      this.#gatherSinceMs !== null || this.#options.batchWindowMs > PAUSE_COUNTS_MS;
+    const isSigning =
+      this.#early !== null || this.#asked.values().some(({ isStored }) => !isStored);
+    const hasRested = clock.monotonicMs() - this.#certifiedAtMs >= GATHER_MS.signing;
+    return hasRested && !isGathering && !isSigning && charters.counting().length === 1;
+  }
+
+  /**
+   * Lets trustees sign while these results are being queued. See `EarlyBatch`.
+   * @returns the batch that the caller may put before the trustees; none unless this is idle
+   */
+  expectEarly(items: readonly ResultItem[]): Batch | undefined {
+    const { charters, batchSize, clock } = this.#deps;
+    const [charter] = charters.counting();
+    const fits = items.length > 0 && items.length <= batchSize.max;
+    if (charter === undefined || !fits || !this.isIdle) return undefined;
+    const batch: Batch = { kind: "results", charter: charter.fingerprint, items };
+    const id = batchIdOf(batch, charter.clusterId);
+    this.#early = new EarlyBatch(id, clock.monotonicMs() + EARLY_MS);
+    return batch;
+  }
+
   /**
    * While the sender sends one batch after another, each allows one more to be asked for. Nodes take new
    * ids as fast as they sign results, so the votes keep the sender's pace. To stop asking would not do:
@@ -167,6 +207,8 @@ export class BatchCertifier implements Running {
       if (change.kind === "signature")
         this.#noteSignature(change.batchId, change.signer, change.signature);
       else if (change.kind === "presence") this.#jobs.ask.wake();
+      else if (change.kind === "batch" && change.id === this.#early?.id)
+        this.#early.isShown = change.batch !== null;
       // Somebody else took it back.
       else if (change.kind === "batch" && change.batch === null && this.#asked.delete(change.id))
         this.#jobs.ask.wake();
@@ -174,13 +216,14 @@ export class BatchCertifier implements Running {
   }
 
   /** Takes signatures that came by another way than the change stream. */
-  noteSignatures(id: Bytes32, signatures: ReadonlyMap<EvmAddress, Signature>): void {
+  noteSignatures(id: Bytes32, signatures: Iterable<readonly [EvmAddress, Signature]>): void {
     for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
   }
 
   #untilDueMs(): number {
     const nowMs = this.#deps.clock.monotonicMs();
     const dueMs = [...this.#asked.values()].map((asked) => asked.dueMs);
+    if (this.#early !== null) dueMs.push(this.#early.untilMs);
     // The long wait ends early when the sender has caught up, so it is reviewed.
     if (this.#gatherSinceMs !== null)
       dueMs.push(this.#gatherSinceMs + this.#gatherMs, nowMs + GATHER_MS.signing);
@@ -207,11 +250,17 @@ export class BatchCertifier implements Running {
       isStored: false,
     };
     this.#asked.set(id, asked);
+    const early = this.#early;
+    if (early?.id === id) {
+      this.#early = null;
+      this.noteSignatures(id, early.signatures);
+    }
     return asked;
   }
 
   #noteSignature(id: Bytes32, signer: EvmAddress, signature: Signature): void {
     const { chain, recover, logger, clock } = this.#deps;
+    if (id === this.#early?.id) this.#early.noteSignature(signer, signature);
     const asked = this.#asked.get(id);
     if (asked === undefined || asked.signatures.has(signer)) return;
     if (asked.charter?.signers.includes(signer) !== true) return;
@@ -227,7 +276,7 @@ export class BatchCertifier implements Running {
   }
 
   async #store(options: Options): Promise<void> {
-    const { submissions, metrics, clock, onCertified } = this.#deps;
+    const { submissions, metrics, clock, onSigned, onCertified } = this.#deps;
     const signed = [...this.#asked.values()].filter((asked) => !asked.isStored && isSigned(asked));
     for (const asked of signed) {
       const { batch, signatures, charter } = asked;
@@ -235,6 +284,8 @@ export class BatchCertifier implements Running {
       // No more than are needed: the contract is paid for each.
       const some = [...signatures].slice(0, signaturesNeeded(batch.kind, charter));
       const certificate = { batch, signatures: orderSignatures(new Map(some)) };
+      if (batch.kind === "results")
+        onSigned?.({ certificate: { ...certificate, batch }, charter }, options);
       throwIfFenced(await submissions.certify(this.#lease, certificate, options));
       asked.isStored = true;
       asked.isLate = false;
@@ -255,6 +306,14 @@ export class BatchCertifier implements Running {
       signatures.size === charter?.signers.length || dueMs <= nowMs;
     const surplus = stored.slice(0, Math.max(0, stored.length - STORED_MAX));
     await this.#withdraw([...new Set([...surplus, ...stored.filter(isOver)])], options);
+  }
+
+  /** Its claims have failed, or its results are in other batches, or the contract holds some. */
+  async #withdrawEarly(options: Options): Promise<void> {
+    const early = this.#early;
+    if (early === null || early.untilMs > this.#deps.clock.monotonicMs()) return;
+    await this.#deps.exchange.withdraw([early.id], options);
+    this.#early = null;
   }
 
   async #withdraw(asked: readonly Asked[], options: Options): Promise<void> {
@@ -280,6 +339,7 @@ export class BatchCertifier implements Running {
     await this.#reviewLate(options);
     await this.#askResults(charter, options);
     await this.#askAborts(charter, options);
+    await this.#withdrawEarly(options);
     for (const [txId, { untilMs }] of this.#putOff) if (untilMs <= nowMs) this.#putOff.delete(txId);
     this.#report();
   }
@@ -293,7 +353,7 @@ export class BatchCertifier implements Running {
     const ids = new Set(stored.map(({ id }) => id));
     for (const id of this.#asked.keys()) if (!ids.has(id)) this.#asked.delete(id);
     for (const { id, batch, signatures } of stored) {
-      if (!this.#asked.has(id)) this.#take(id, batch);
+      if (!this.#asked.has(id) && id !== this.#early?.id) this.#take(id, batch);
       this.noteSignatures(id, signatures);
     }
   }
@@ -430,7 +490,9 @@ export class BatchCertifier implements Running {
     options: Options,
   ): Promise<void> {
     const txIds = items.map(({ txId }) => txId);
-    const recorded = await this.#recorded.recordedAmong(txIds, options);
+    const checking = this.#recorded.recordedAmong(txIds, options);
+    this.#deps.onAsking?.(options);
+    const recorded = await checking;
     this.#putOffFor(REFUSED_MS, recorded, false);
     const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
     if (unrecorded.length === 0) return;
@@ -479,8 +541,10 @@ export class BatchCertifier implements Running {
       this.#jobs.store.wake();
       return;
     }
+    const isThere = this.#early?.id === id && this.#early.isShown;
     // Known before it is written: the first signature may be here before the answer.
     this.#take(id, batch);
+    if (isThere) return;
     try {
       await exchange.ask(batch, options);
     } catch (error) {

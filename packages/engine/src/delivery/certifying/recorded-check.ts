@@ -17,6 +17,8 @@ export interface RecordedCheckDependencies {
 const WAIT_MS = { usual: 250, whileLikely: 30_000 } as const;
 /** Recorded results are likely for so long after a start, which may follow a restore, and after a find. */
 const LIKELY_MS = 60_000;
+/** What the contract lacked so short a time ago is not asked for again. */
+const FRESH_MS = 500;
 
 /**
  * Finds queued results that the contract holds already. In a batch with new ones they would be paid
@@ -26,15 +28,23 @@ export class RecordedCheck {
   readonly #deps: RecordedCheckDependencies;
   #likelyUntilMs: number;
   #isAnswering = true;
+  #lacking = { txIds: new Set<TxId>(), atMs: Number.NEGATIVE_INFINITY };
 
   constructor(dependencies: RecordedCheckDependencies) {
     this.#deps = dependencies;
     this.#likelyUntilMs = dependencies.clock.monotonicMs() + LIKELY_MS;
   }
 
+  /** @param atMs when the contract lacked them, by the monotonic clock */
+  noteLacking(txIds: readonly TxId[], atMs: number): void {
+    this.#lacking = { txIds: new Set(txIds), atMs };
+  }
+
   /** @returns none if the endpoints fail or are late */
   async recordedAmong(txIds: readonly TxId[], options: Options): Promise<readonly TxId[]> {
     const { clock } = this.#deps;
+    const isFresh = clock.monotonicMs() - this.#lacking.atMs < FRESH_MS;
+    if (isFresh && txIds.every((txId) => this.#lacking.txIds.has(txId))) return [];
     const isWorthWaiting = this.#isAnswering && clock.monotonicMs() < this.#likelyUntilMs;
     const answer = Promise.withResolvers<readonly TxId[]>();
     const giveUp = (): void => answer.resolve([]);

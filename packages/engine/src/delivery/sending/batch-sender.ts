@@ -1,4 +1,11 @@
-import { type Bytes32, capFees, LIMITS, ordinaryCap, type TxId } from "@quorate/core";
+import {
+  type Bytes32,
+  capFees,
+  certificateIdOf,
+  LIMITS,
+  ordinaryCap,
+  type TxId,
+} from "@quorate/core";
 import {
   type CertifiedBatch,
   type Chain,
@@ -7,6 +14,7 @@ import {
   type Delivery,
   type Fees,
   type SenderLease,
+  type SenderState,
   type SenderStore,
   type Slot,
   type UnreadableBatch,
@@ -17,7 +25,8 @@ import type { Options } from "../../shared/uses.ts";
 import type { BatchSize } from "../certifying/batch-size.ts";
 import type { Broadcaster } from "./broadcaster.ts";
 import { deliveryOf } from "./deliveries.ts";
-import { checkFunds } from "./funds.ts";
+import { checkFunds, readBalance } from "./funds.ts";
+import { ReadAhead } from "./read-ahead.ts";
 import type { Finality } from "./finality.ts";
 import { newestRecords, recentBlock } from "../../shared/contract/recent-records.ts";
 import type { SlotSigning } from "./slot-signing.ts";
@@ -63,12 +72,20 @@ export interface BatchSenderDependencies
 /** A reorg may take a record back: the contract is asked again after so long, in ms. */
 const RECORDED_MS = 60_000;
 
+/** What gas costs, and what the account holds. */
+interface Market {
+  readonly fees: Fees;
+  readonly balanceWei: bigint | null;
+}
+
+type Simulation = Awaited<ReturnType<Chain["simulateDelivery"]>>;
+
 /** A batch that can go to the contract now, and the gas for it. */
 interface Sendable {
   readonly id: Bytes32;
   readonly delivery: Delivery;
   readonly gasLimit: bigint;
-  readonly market: Fees;
+  readonly market: Market;
 }
 
 /** Gives certified batches their nonce. The signed bytes are committed together with it, read back, and only then sent. */
@@ -80,6 +97,13 @@ export class BatchSender {
   #recorded: ReadonlySet<Bytes32> = new Set();
   #recordedUntilMs = 0;
   #hasSent = false;
+  /**
+   * No batch waits, and no transaction is in flight. Only then does it read ahead: the next batch
+   * needs the answers at once, and no transaction of its own can lower the balance meanwhile.
+   */
+  #isIdle = false;
+  readonly #market: ReadAhead<Market>;
+  readonly #simulation: ReadAhead<Simulation>;
 
   constructor(
     lease: SenderLease,
@@ -89,6 +113,20 @@ export class BatchSender {
     this.#lease = lease;
     this.#options = options;
     this.#deps = dependencies;
+    this.#market = new ReadAhead(dependencies.clock);
+    this.#simulation = new ReadAhead(dependencies.clock);
+  }
+
+  /** Reads fees and balance while trustees sign. */
+  noteAsking(options: Options): void {
+    if (this.#isIdle) this.#market.begin(() => this.#readMarket(options));
+  }
+
+  /** Estimates a certificate's gas while it is stored. Only the stored one is verified and sent. */
+  noteSigned(delivery: Delivery, options: Options): void {
+    if (!this.#isIdle) return;
+    const id = certificateIdOf(delivery.certificate);
+    this.#simulation.begin(() => this.#simulate(delivery, options), id);
   }
 
   /** Sends batches until none is left or the window is full. */
@@ -104,11 +142,16 @@ export class BatchSender {
   async #sendAll(options: Options): Promise<void> {
     const { submissions, broadcaster, stages, metrics } = this.#deps;
     for (;;) {
-      const live = await submissions.liveSlots(this.#lease, options);
-      const reserved = live.find(({ state }) => state === "RESERVED");
+      const [live, state] = await Promise.all([
+        submissions.liveSlots(this.#lease, options),
+        // Asked again under the lock.
+        submissions.senderState(this.#lease, options),
+      ]);
+      if (state?.frozen !== null || live.some(isUnmined)) this.#isIdle = false;
+      const reserved = live.find((slot) => slot.state === "RESERVED");
       const slot =
         reserved === undefined
-          ? await this.#takeNonce(live, options)
+          ? await this.#takeNonce(live, state, options)
           : await this.#signReserved(reserved, options);
       if (slot === null) return;
       // A remote signer is asked in the next turn, outside of any transaction.
@@ -122,26 +165,29 @@ export class BatchSender {
   }
 
   /** Null when nothing is to be sent now. */
-  async #takeNonce(live: readonly Slot[], options: Options): Promise<Slot | null> {
+  async #takeNonce(
+    live: readonly Slot[],
+    state: SenderState | null,
+    options: Options,
+  ): Promise<Slot | null> {
     const { submissions, chain, signer, signing } = this.#deps;
-    // Asked again under the lock.
-    const state = await submissions.senderState(this.#lease, options);
     if (state === null || state.frozen !== null) return null;
-    const unmined = live.filter(({ state: at }) => at !== "INCLUDED");
+    const unmined = live.filter(isUnmined);
     const waiting = await this.#withoutMined(unmined, options);
     if (waiting.length >= this.#options.windowMax) return null;
     // The database counts the others too.
     const windowMax = this.#options.windowMax + unmined.length - waiting.length;
     const next = await this.#nextSendable(options);
+    this.#isIdle = next === null && unmined.length === 0;
     if (next === null || (await this.#isOutOfReach(state.nextNonce, options))) return null;
     const { id: batch, delivery, gasLimit, market } = next;
-    const fees = capFees(market, ordinaryCap(this.#options.feeCapWei));
+    const fees = capFees(market.fees, ordinaryCap(this.#options.feeCapWei));
     const inFlightWei = waiting.reduce(
       (sum, slot) => sum + slot.gasLimit * (slot.attempts.at(-1)?.maxFeePerGasWei ?? 0n),
       0n,
     );
     const newWei = gasLimit * fees.maxFeePerGasWei;
-    await checkFunds(chain, signer.address, { newWei, inFlightWei }, options);
+    await checkFunds(chain, signer.address, { newWei, inFlightWei }, options, market.balanceWei);
     // The floor may rise meanwhile: only this nonce is known to be within reach.
     const request = { batch, windowMax, gasLimit, nonce: state.nextNonce };
     const sign = (nonce: bigint) => signing.batch(nonce, delivery, gasLimit, fees);
@@ -182,7 +228,7 @@ export class BatchSender {
 
   /** The batch that waits longest, of those that the contract takes and does not hold. */
   async #nextSendable(options: Options): Promise<Sendable | null> {
-    const { submissions, batchSize, charters, clock, chain } = this.#deps;
+    const { submissions, batchSize, charters, clock } = this.#deps;
     if (clock.monotonicMs() >= this.#recordedUntilMs) {
       this.#recorded = new Set();
       this.#recordedUntilMs = clock.monotonicMs() + RECORDED_MS;
@@ -194,6 +240,7 @@ export class BatchSender {
       this.#recorded = new Set([...this.#recorded].filter((id) => ids.has(id)));
       const next = certified.find(({ id }) => !this.#recorded.has(id));
       if (next === undefined) return null;
+      this.#isIdle = false;
       if (next.certificate === null) {
         await this.#signAnew(next, options);
         continue;
@@ -204,15 +251,15 @@ export class BatchSender {
         await this.#signAnew(next, options);
         continue;
       }
-      const prices = Promise.all([this.#estimate(delivery, options), chain.suggestFees(options)]);
+      const simulating = this.#estimate(next.id, delivery, options);
+      const prices = Promise.all([simulating, this.#market.take(() => this.#readMarket(options))]);
       // Their failure matters only if the batch is to be sent.
-      const [isRecorded] = await Promise.all([
-        this.#isRecorded(next, options),
-        prices.catch(() => {}),
-      ]);
-      if (isRecorded) continue;
-      const [gasLimit, market] = await prices;
-      if (gasLimit !== null) return { id: next.id, delivery, gasLimit, market };
+      prices.catch(() => {});
+      const isNew = (await simulating.catch(() => null))?.isNew === true;
+      if (!isNew && (await this.#isRecorded(next, options))) continue;
+      const [simulation, market] = await prices;
+      if (simulation !== null)
+        return { id: next.id, delivery, gasLimit: simulation.gasLimit, market };
       await this.#signAnew(next, options);
     }
   }
@@ -247,12 +294,26 @@ export class BatchSender {
     return true;
   }
 
+  async #readMarket(options: Options): Promise<Market> {
+    const { chain, signer } = this.#deps;
+    const [fees, balanceWei] = await Promise.all([
+      chain.suggestFees(options),
+      readBalance(chain, signer.address, options),
+    ]);
+    return { fees, balanceWei };
+  }
+
+  async #simulate(delivery: Delivery, options: Options): Promise<Simulation> {
+    const { chain, signer } = this.#deps;
+    return await chain.simulateDelivery(signer.address, delivery, options);
+  }
+
   /** Null when it is too large for a block or for every endpoint. */
-  async #estimate(delivery: Delivery, options: Options): Promise<bigint | null> {
-    const { chain, signer, batchSize } = this.#deps;
+  async #estimate(id: Bytes32, delivery: Delivery, options: Options): Promise<Simulation | null> {
+    const { batchSize } = this.#deps;
     const { length } = delivery.certificate.batch.items;
     try {
-      return (await chain.simulateDelivery(signer.address, delivery, options)).gasLimit;
+      return await this.#simulation.take(() => this.#simulate(delivery, options), id);
     } catch (error) {
       const isTooLarge = error instanceof ChainError && error.code === "BATCH_TOO_LARGE";
       if (!isTooLarge || length === 1) throw error;
@@ -286,3 +347,5 @@ export class BatchSender {
     return live.find((stored) => stored.nonce === nonce && stored.attempts.length > 0) ?? null;
   }
 }
+
+const isUnmined = ({ state }: Slot): boolean => state !== "INCLUDED";

@@ -4,9 +4,19 @@ import { FundsError } from "@quorate/runtime";
 
 export { FundsError };
 
+/** By one endpoint. Null if it can't be read. */
+export function readBalance(
+  chain: Pick<Chain, "balanceWei">,
+  address: EvmAddress,
+  options: { readonly signal: AbortSignal },
+): Promise<bigint | null> {
+  return chain.balanceWei(address, options).catch(() => null);
+}
+
 /**
  * Keeps from signing what the account can't pay for. That it is too poor is asked of two endpoints, where two agree. A balance that can't be read keeps from nothing: what endpoints
  * refuse for it is sent again.
+ * @param read the balance by `readBalance`, if the caller has it
  * @throws FundsError that says what is missing
  */
 export async function checkFunds(
@@ -14,10 +24,11 @@ export async function checkFunds(
   address: EvmAddress,
   cost: { readonly newWei: bigint; readonly inFlightWei: bigint },
   options: { readonly signal: AbortSignal },
+  read?: bigint | null,
 ): Promise<void> {
   const { newWei, inFlightWei } = cost;
   if (newWei === 0n) return;
-  const said = await chain.balanceWei(address, options).catch(() => null);
+  const said = read === undefined ? await readBalance(chain, address, options) : read;
   const balanceWei =
     said !== null && said < newWei + inFlightWei
       ? await chain.balanceWei(address, { ...options, agreed: true }).catch(() => said)

@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { BlockRef, SenderLease, SenderStore, Submission } from "@quorate/ports";
+import type { BlockRef, Delivery, SenderLease, SenderStore, Submission } from "@quorate/ports";
 import { Job, type Running, runTogether } from "@quorate/runtime";
 import type { SubmitterUses } from "../uses.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
@@ -55,6 +55,7 @@ export class SubmissionSender implements Running {
   readonly #deps: SenderDependencies;
   readonly #unfreezeAdvice: string;
   readonly #stages: StageClock;
+  readonly #batches: BatchSender;
   readonly #reconciler: SlotReconciler;
   readonly #settlement: Settlement;
   /** When the chain last showed that it goes on, or nothing waited for it. */
@@ -75,7 +76,7 @@ export class SubmissionSender implements Running {
     };
     this.#settlement = new Settlement(lease, shared);
     const broadcaster = new Broadcaster(lease, options, shared);
-    const batches = new BatchSender(lease, options, {
+    this.#batches = new BatchSender(lease, options, {
       ...shared,
       broadcaster,
       onRecorded: (txIds) => this.noteRecorded(txIds),
@@ -99,7 +100,7 @@ export class SubmissionSender implements Running {
       new Job({ name, everyMs: () => Math.min(everyMs, EVERY_MS), work }, dependencies);
     this.#jobs = {
       // The contract's records, a gas estimate, fees, the signer.
-      send: job("sending certified results", EVERY_MS, (o) => batches.sendCertified(o)),
+      send: job("sending certified results", EVERY_MS, (o) => this.#batches.sendCertified(o)),
       // The contract's records, the final block.
       settle: job("settling what the contract holds", EVERY_MS, (o) => this.#settlement.settle(o)),
       // Receipts and blocks.
@@ -125,6 +126,16 @@ export class SubmissionSender implements Running {
 
   noteQueued(txIds: readonly TxId[]): void {
     this.#stages.queued(txIds);
+  }
+
+  /** Trustees are asked to sign results. */
+  noteAsking(options: Options): void {
+    this.#batches.noteAsking(options);
+  }
+
+  /** Enough trustees have signed a batch, which is about to be stored. */
+  noteSigned(delivery: Delivery, options: Options): void {
+    this.#batches.noteSigned(delivery, options);
   }
 
   /** The contract holds these at its newest block. */

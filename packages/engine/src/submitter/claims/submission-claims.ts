@@ -1,10 +1,12 @@
 import {
+  type Batch,
   type Charter,
   type ClaimDecision,
   decideClaim,
   type Epoch,
   isArchived,
   recordKeyOf,
+  type ResultItem,
   type TxId,
   type TxRecord,
   type TxSnapshot,
@@ -53,6 +55,11 @@ export interface ClaimsDependencies
   readonly retiredAmong?:
     | ((txIds: readonly TxId[], options: Options) => Promise<ReadonlySet<TxId>>)
     | undefined;
+  /** While it is idle, the commit of the claims also asks the trustees to sign them. */
+  readonly certifier?: {
+    readonly isIdle: boolean;
+    expectEarly(items: readonly ResultItem[]): Batch | undefined;
+  };
   /** New rows are in the queue. */
   readonly onQueued: (txIds: readonly TxId[]) => void;
 }
@@ -201,9 +208,13 @@ export class SubmissionClaims {
   }
 
   async #claimOnce(options: Options): Promise<void> {
-    const { clock, store, view, spans } = this.#deps;
+    const { clock, store, view, spans, certifier } = this.#deps;
     const now = clock.monotonicMs();
-    const ready = await this.#ready(now, options);
+    const due = this.#states.due("settling", now, this.#options.batchMax);
+    const [ready, mayAsk] = await Promise.all([
+      this.#ready(due, now, options),
+      this.#mayAskEarly(due, options),
+    ]);
     if (ready.length === 0) return;
     const turns: { txId: TxId; base: VersionedSnapshot; writes: TxWrites; value: Value }[] = [];
     for (const seen of await this.#bases(ready, options)) {
@@ -226,11 +237,14 @@ export class SubmissionClaims {
       // With this status nobody has decided it: a decision that stands there would keep it from being claimed for ever.
       removes: base.snapshot.decision !== null,
     }));
+    const ask = mayAsk
+      ? certifier?.expectEarly(turns.map(({ txId, value }) => ({ txId, value })))
+      : undefined;
     const outcomes =
       commits.length === 0
         ? []
         : await store
-            .commit(commits, this.#deps.config().epochVersion, options)
+            .commit(commits, this.#deps.config().epochVersion, { ...options, ask })
             .catch((error: unknown) => {
               for (const { txId } of turns) spans?.locked(txId, now, "unknown");
               throw error;
@@ -255,9 +269,15 @@ export class SubmissionClaims {
     if (ready.length < this.#options.batchMax) this.#rest.end();
   }
 
+  /** PostgreSQL may have another value for an id that it knows, and trustees must then not be asked. */
+  async #mayAskEarly(txIds: readonly TxId[], options: Options): Promise<boolean> {
+    const { certifier, submissions } = this.#deps;
+    if (txIds.length === 0 || certifier?.isIdle !== true) return false;
+    return (await submissions.knownAmong(txIds, options)).size === 0;
+  }
+
   /** What is due, without what the database calls aborted or retired: that is looked at again later. */
-  async #ready(now: number, options: Options): Promise<readonly TxId[]> {
-    const some = this.#states.due("settling", now, this.#options.batchMax);
+  async #ready(some: readonly TxId[], now: number, options: Options): Promise<readonly TxId[]> {
     const isOpen = (txId: TxId): boolean => this.#states.get(txId)?.kind === "settling";
     const [aborted, retired = []] = await Promise.all([
       this.#barred.among(some, isOpen, options),
