@@ -68,7 +68,7 @@ export const LIMITS = {
   undeliveredResultsMax: 100_000,
   /** The oldest of those, which a node looks for in the contract. Its watch has room for `viewTransactionsMax`, so new results fit beside them. */
   watchedResultsMax: 15_000,
-  /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
+  /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 4 kB each with five votes, of the 512 MB a node has. */
   viewTransactionsMax: 20_000,
   /** Transactions that a node keeps in view though the contract holds them: more than its API lists. */
   finishedTransactionsMin: 500,

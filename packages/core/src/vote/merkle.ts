@@ -35,21 +35,24 @@ export function merkleTree(leafHashes: readonly Uint8Array[]): Tree {
   return { root, paths };
 }
 
-/** A leaf or an inner node. It links only upwards, so a leaf that is kept keeps no more than its path. */
-export interface TreeNode {
-  parent: TreeNode | null;
+/** Where a leaf or an inner node stands. It links only upwards, so a leaf that is kept keeps no more than its path. */
+export interface TreePlace {
+  parent: InnerNode | null;
   isLeft: boolean;
-  /** The hashes of both children. Empty for a leaf. */
+}
+
+interface InnerNode extends TreePlace {
+  /** The hashes of both children. */
   readonly children: Binary;
 }
 
 export interface LinkedTree {
   readonly root: Uint8Array;
-  readonly leaves: readonly TreeNode[];
+  readonly leaves: readonly TreePlace[];
 }
 
 /** A leaf's siblings joined, bottom up. */
-export function pathOf(leaf: TreeNode): Binary {
+export function pathOf(leaf: TreePlace): Binary {
   let path = "";
   for (let node = leaf; node.parent !== null; node = node.parent)
     path += node.isLeft ? node.parent.children.slice(32) : node.parent.children.slice(0, 32);
@@ -85,11 +88,11 @@ export function partialTree(
   others: readonly Uint8Array[],
 ): LinkedTree | null {
   if (!arePlaces(size, indexes)) return null;
-  const leaves: TreeNode[] = [];
+  const leaves: TreePlace[] = [];
   let taken = 0;
   const subtree = (from: number, to: number, low: number, high: number): Subtree | null => {
     if (low === high || to - from === 1) {
-      const top: TreeNode = { parent: null, isLeft: false, children: "" };
+      const top: TreePlace = { parent: null, isLeft: false };
       const root = low === high ? others[taken++] : leafHashes[low];
       if (low < high) leaves.push(top);
       return root === undefined ? null : { root, top };
@@ -106,12 +109,12 @@ export function partialTree(
 
 interface Subtree {
   readonly root: Uint8Array;
-  readonly top: TreeNode;
+  readonly top: TreePlace;
 }
 
 function joinSubtrees(left: Subtree, right: Subtree): Subtree {
   const root = nodeHash(left.root, right.root);
-  const top: TreeNode = { parent: null, isLeft: false, children: toBinary(pair, 1) };
+  const top: InnerNode = { parent: null, isLeft: false, children: toBinary(pair, 1) };
   left.top.isLeft = true;
   left.top.parent = right.top.parent = top;
   return { root, top };

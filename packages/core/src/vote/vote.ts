@@ -29,7 +29,7 @@ import {
   type LinkedTree,
   pathOf,
   rootFromPath,
-  type TreeNode,
+  type TreePlace,
   wholeTree,
 } from "./merkle.ts";
 import { assert, err, ok, type Result } from "../result.ts";
@@ -371,12 +371,15 @@ class TreeProof implements VoteProof {
   declare readonly path: string;
   declare readonly signature: Uint8Array;
   readonly #vote: Vote;
-  readonly #node: TreeNode;
+  // Its place, without an object of its own: a node keeps 100,000 proofs.
+  readonly #parent: TreePlace["parent"];
+  readonly #isLeft: boolean;
   readonly #root: Uint8Array;
 
-  constructor(vote: Vote, node: TreeNode, index: number, frame: SignedRoot) {
+  constructor(vote: Vote, place: TreePlace, index: number, frame: SignedRoot) {
     this.#vote = vote;
-    this.#node = node;
+    this.#parent = place.parent;
+    this.#isLeft = place.isLeft;
     this.#root = frame.root;
     Object.defineProperty(this, "leaf", TreeProof.#LEAF);
     this.index = index;
@@ -395,7 +398,7 @@ class TreeProof implements VoteProof {
   static readonly #PATH = {
     enumerable: true,
     get(this: TreeProof): string {
-      return binaryToBase64(pathOf(this.#node));
+      return binaryToBase64(TreeProof.pathOf(this));
     },
   };
 
@@ -403,7 +406,9 @@ class TreeProof implements VoteProof {
     #vote in proof && proof.#vote === vote ? proof.#root : null;
 
   static readonly pathOf = (proof: VoteProof): Binary =>
-    #node in proof ? pathOf(proof.#node) : binaryOfBase64(proof.path);
+    #parent in proof
+      ? pathOf({ parent: proof.#parent, isLeft: proof.#isLeft })
+      : binaryOfBase64(proof.path);
 }
 
 /**
@@ -432,10 +437,10 @@ export function withProofs(
   part?: { readonly indexes: readonly number[]; readonly size: number },
 ): OpenedFrame {
   const frame = { root, size: part?.size ?? leaves.length, signature };
-  const votes = leaves.map((node, i) => {
+  const votes = leaves.map((place, i) => {
     const vote = read[i];
     assert(vote !== undefined, "each leaf was read");
-    return { vote, proof: new TreeProof(vote, node, part?.indexes[i] ?? i, frame) };
+    return { vote, proof: new TreeProof(vote, place, part?.indexes[i] ?? i, frame) };
   });
   return { signature, root, votes };
 }
