@@ -498,7 +498,7 @@ export class TrusteeNode {
 
   #refreshAuthors(): void {
     const counting = this.#deps.charters.counting();
-    this.#authors.refresh(this.set, counting, this.#parts?.deadlines.openEpochs() ?? []);
+    this.#authors.refresh(this.set, counting, this.#membership(this.config).openEpochs);
     for (const presence of this.view.presence.values()) this.#authors.locate(presence);
   }
 

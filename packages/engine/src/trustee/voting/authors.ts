@@ -19,10 +19,13 @@ export class Authors {
     return this.#peers.has(peer);
   }
 
-  /** @param counting charters that count. An open transaction is only a claim in etcd, and brings no older one back. */
-  refresh(set: Charter, counting: readonly Charter[], openEpochs: Iterable<Epoch>): void {
-    const open = new Set(openEpochs);
-    const charters = [set, ...counting.filter(({ epoch }) => open.has(epoch))];
+  /**
+   * @param counting charters that count. An open transaction is only a claim in etcd, and brings no older one back.
+   * @param openEpochs reads the whole view, so it is called only while another charter counts
+   */
+  refresh(set: Charter, counting: readonly Charter[], openEpochs: () => ReadonlySet<Epoch>): void {
+    const others = counting.filter(({ fingerprint }) => fingerprint !== set.fingerprint);
+    const charters = [set, ...others.filter(({ epoch }) => openEpochs().has(epoch))];
     const peers = new Set(charters.flatMap(({ byPeerId }) => [...byPeerId.keys()]));
     if (peers.size === this.#peers.size && [...peers].every((peer) => this.#peers.has(peer)))
       return;
