@@ -223,10 +223,9 @@ export class Mempool implements VoteRecorder {
 
   #dropAttested(): void {
     const { tally, self } = this.#deps;
-    for (const txId of this.#confirmed)
-      if (!tally.awaitsWordOf(self, txId)) this.#confirmed.delete(txId);
-    for (const txId of this.#expired)
-      if (!tally.awaitsExpiryBy(self, txId)) this.#expired.delete(txId);
+    const awaitsWord = (txId: TxId): boolean => tally.awaitsWordOf(self, txId);
+    this.reports.dropPlaces(trimFront(this.#confirmed, PAYLOAD_MAX.confirmed, awaitsWord));
+    trimFront(this.#expired, PAYLOAD_MAX.expired, (txId) => tally.awaitsExpiryBy(self, txId));
     const next = this.#via[0] ?? this.#charter;
     if (next?.charter.previous === tally.charter.fingerprint) return;
     this.#charter = null;
@@ -374,4 +373,20 @@ export class Mempool implements VoteRecorder {
     this.#isStopped = true;
     for (const waiting of this.#waiting) this.#settle(waiting, "STOPPED");
   }
+}
+
+/**
+ * Removes ids that are not awaited, until the first `count` all are. A block takes no more, and
+ * each question reads the state, so a backlog behind them is not asked about.
+ * @returns the removed ids
+ */
+function trimFront(txIds: Set<TxId>, count: number, isAwaited: (txId: TxId) => boolean): TxId[] {
+  const removed: TxId[] = [];
+  let kept = 0;
+  for (const txId of txIds) {
+    if (!isAwaited(txId)) removed.push(txId);
+    else if (++kept === count) break;
+  }
+  for (const txId of removed) txIds.delete(txId);
+  return removed;
 }

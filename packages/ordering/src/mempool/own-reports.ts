@@ -55,6 +55,10 @@ export class OwnReports {
     for (const [txId, place] of found) this.#places.set(txId, place);
   }
 
+  dropPlaces(txIds: readonly TxId[]): void {
+    for (const txId of txIds) this.#places.delete(txId);
+  }
+
   /** @throws StoreError while too many wait */
   addReceipts(receipts: readonly Receipt[]): void {
     const { store, self, onWork } = this.#deps;
@@ -97,9 +101,7 @@ export class OwnReports {
   }
 
   onExecuted(changes: readonly Change[]): void {
-    const { store, self } = this.#deps;
-    for (const txId of this.#places.keys())
-      if (!store.tally.awaitsWordOf(self, txId)) this.#places.delete(txId);
+    const { self } = this.#deps;
     for (const change of changes) {
       if (change.kind !== "receipts" || change.receipts[0]?.peerId !== self) continue;
       this.#receiptsDueMs = this.#deps.clock.monotonicMs() + RECEIPTS_PAUSE_MS;
