@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { SQLInputValue } from "node:sqlite";
 import {
   addViolation,
+  assert,
   emptySnapshot,
   type NodeId,
   type SignedVote,
@@ -158,6 +159,12 @@ export class StateStore implements StateTables {
 
   putRow(tx: Tx, row: string): void {
     this.#held.put(tx, row);
+  }
+
+  storedId(txId: TxId): StoredId & { readonly isArchived: boolean } {
+    const [stored] = this.storedIds([txId]);
+    assert(stored !== undefined, "each id gets a row");
+    return stored;
   }
 
   /** For a snapshot. */
