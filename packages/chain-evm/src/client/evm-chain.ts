@@ -1,16 +1,13 @@
 import {
   assert,
-  type Bytes32,
   type ClusterId,
   type EvmAddress,
   LIMITS,
   LogPace,
   recordKeyOf,
-  type TxId,
 } from "@quorate/core";
 import { type BlockRef, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
 import type { FullChain } from "@quorate/ports/internal";
-import { LRUCache } from "lru-cache";
 import { bytesToHex } from "viem";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
@@ -81,12 +78,6 @@ export function createEvmChain(
   const pool = createEndpointPool(settings, { ...dependencies, logger });
   const readMarket = createMarketReader(pool);
   const deliveryGas = new DeliveryGas(pool, contract);
-  // An id is asked for every second until it is final.
-  const recordKeys = new LRUCache<TxId, Bytes32>({
-    maxSize: LIMITS.viewTransactionsMax,
-    sizeCalculation: () => 1,
-    memoMethod: (txId) => recordKeyOf(options.clusterId, txId),
-  });
   let started = false;
   /** Since when a start has found no contract, by the monotonic clock. */
   let missingSinceMs: number | null = null;
@@ -216,7 +207,7 @@ export function createEvmChain(
       assert(txIds.length <= LIMITS.chainBatchMax, "at most LIMITS.chainBatchMax are read at once");
       how?.signal?.throwIfAborted();
       if (txIds.length === 0) return [];
-      const keys = txIds.map((txId) => recordKeys.memo(txId));
+      const keys = txIds.map((txId) => recordKeyOf(options.clusterId, txId));
       return (await view("records", codec.recordsView(keys), at, how)) ?? txIds.map(() => null);
     },
 
