@@ -17,6 +17,8 @@ import { journalBacklog, madeIds, makeBacklog } from "./made-backlog.ts";
 
 /** A wait ends when nothing has moved for so long. */
 const STALL_MS = 180_000;
+/** With etcd a node that has just started counts the backlog by its sweep: 200 pages, with up to 2 s of rest after each. */
+const SWEEP_MS = 400_000;
 const COUNT_MS = 5_000;
 const REPORT_MS = 30_000;
 
@@ -96,10 +98,12 @@ export class BacklogRun {
   /** At the limit, each node must come to refuse new ids. */
   async expectRefusal(results: number): Promise<void> {
     if (results < LIMITS.undeliveredResultsMax) return;
-    for (const { name, url } of this.cluster.nodes)
-      await this.#until(`${name} refuses new ids`, async () =>
-        (await (await fetch(`${url}/ready`)).text()).includes("results wait for the chain"),
-      );
+    for (const { name, url } of this.cluster.nodes) {
+      const refuses = async (): Promise<boolean> =>
+        (await (await fetch(`${url}/ready`)).text()).includes("results wait for the chain");
+      await this.#until(`${name} refuses new ids`, refuses, COUNT_MS, STALL_MS + SWEEP_MS);
+      this.#context.say(`${name} refuses new ids`);
+    }
   }
 
   /** Waits for all results, and kills the sending process when half of them are recorded. */
@@ -210,14 +214,19 @@ export class BacklogRun {
     }
   }
 
-  async #until(what: string, holds: () => Promise<boolean>, pollMs = 250): Promise<void> {
+  async #until(
+    what: string,
+    holds: () => Promise<boolean>,
+    pollMs = 250,
+    timeoutMs = STALL_MS,
+  ): Promise<void> {
     const holdsOrThrows = async (): Promise<boolean> => {
       for (const app of this.cluster.deaths)
         throw new Error(`${app.name} died before ${what}: ${await app.logTail()}`);
       return await holds();
     };
-    if (!(await within(STALL_MS, holdsOrThrows, { pollMs, signal: this.#context.signal })))
-      throw new Error(`waited ${STALL_MS / 1_000} s in vain until ${what}`);
+    if (!(await within(timeoutMs, holdsOrThrows, { pollMs, signal: this.#context.signal })))
+      throw new Error(`waited ${timeoutMs / 1_000} s in vain until ${what}`);
   }
 }
 
