@@ -1,3 +1,4 @@
+import { deepStrictEqual } from "node:assert";
 import { setImmediate } from "node:timers/promises";
 import { queryObjects } from "node:v8";
 import fc from "fast-check";
@@ -130,6 +131,16 @@ test("an opened vote has the verdict of its plain copy, also beside another's pr
     }
     expect(verifyVote(one, set, verify).ok).toBe(!isForged);
   });
+});
+
+test("an opened vote is plain data: it equals each kind of copy", () => {
+  const opened = frameOf(5);
+  const [part] = framePartsOf(opened, verify);
+  for (const { vote, proof } of [...opened, ...votesOfPart(part)]) {
+    deepStrictEqual(proof, { ...proof });
+    deepStrictEqual({ vote, proof }, structuredClone({ vote, proof }));
+    expect(JSON.stringify(proof)).toBe(JSON.stringify({ ...proof }));
+  }
 });
 
 test("a vote that is kept does not keep the others of its part", async () => {

@@ -362,7 +362,8 @@ export function openFrame(
 
 /**
  * A proof that points into its frame's tree. Hardly any vote is asked for its own leaf or path, so
- * they are made on demand. They are own fields, so that a copy by spreading or cloning has them.
+ * they are made on demand. To programs it is a plain object with five own fields: it can be spread,
+ * cloned and compared with `deepStrictEqual`.
  */
 class TreeProof implements VoteProof {
   declare readonly leaf: string;
@@ -377,6 +378,7 @@ class TreeProof implements VoteProof {
   readonly #root: Uint8Array;
 
   constructor(vote: Vote, place: TreePlace, index: number, frame: SignedRoot) {
+    Object.setPrototypeOf(this, Object.prototype);
     this.#vote = vote;
     this.#parent = place.parent;
     this.#isLeft = place.isLeft;
