@@ -35,6 +35,15 @@ test.each([
   index.close();
 });
 
+test("a key that was missed is found once it is added, in whichever case either is spelled", () => {
+  const index = opened(createSpentIndex(scratchFile("spent"), OWNER));
+  const upper = (key) => `0x${key.slice(2).toUpperCase()}`;
+  expect([B, upper(C)].map(index.get)).toEqual([undefined, undefined]);
+  index.add([upper(B), C].map((key) => ({ key, value: 7n })));
+  expect([B, upper(C)].map(index.get)).toEqual([7n, 7n]);
+  index.close();
+});
+
 test("an index of version 1 keeps its keys", () => {
   const path = scratchFile("spent");
   const first = { ...SPENT_INDEX, migrations: SPENT_INDEX.migrations.slice(0, 1) };

@@ -20,6 +20,8 @@ interface OpenFile {
 }
 
 const bytesOf = (key: Hex): Buffer => Buffer.from(key.slice(2), "hex");
+/** The table goes by bytes, so the cache must not tell spellings apart. */
+const lowerCase = (key: Hex): Hex => key.toLowerCase() as Hex;
 
 /** The index of spent keys in an SQLite file. It needs no backup, because the chain holds the same. */
 export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex {
@@ -41,11 +43,11 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
     open: () => {
       file ??= openFile(path, owner);
     },
-    get: (key) => opened().recent.memo(key, read) ?? undefined,
+    get: (key) => opened().recent.memo(lowerCase(key), read) ?? undefined,
     coverage: () => opened().coverage,
     add: (keys, coverage) => {
       const { database, insert, cover, recent } = opened();
-      for (const { key } of keys) recent.delete(key);
+      for (const { key } of keys) recent.delete(lowerCase(key));
       try {
         atomically(database, () => {
           for (const { key, value } of keys) insert.run(bytesOf(key), value.toString());
