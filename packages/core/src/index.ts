@@ -270,17 +270,17 @@ export { fieldsOfPart, formatPart, PART_VOTES_MIN, readPart } from "./vote/part-
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export {
   decodeFrame,
-  decodeVote,
   encodeFrame,
-  encodeVote,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   type OpenedFrame,
   openFrame,
   readFrame,
   rootSigningBytes,
-  type SignedVote,
   signFrame,
+  type VoteFrame,
+} from "./vote/frame.ts";
+export {
   signOwnVotes,
   type VerifiedVote,
   type Verify,
@@ -288,9 +288,8 @@ export {
   verifyOpenedFrame,
   isVerifiedBy,
   verifyVote,
-  type Vote,
-  type VoteFrame,
-} from "./vote/vote.ts";
+} from "./vote/verify.ts";
+export { decodeVote, encodeVote, type SignedVote, type Vote } from "./vote/vote.ts";
 export { awaitsVotes, indexChangeOf } from "./tally/open-index.ts";
 export {
   DATA_VERSIONS,

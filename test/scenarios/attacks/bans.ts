@@ -296,7 +296,7 @@ export const scenarios = [
       },
       {
         rule: "a vote names its charter by the fingerprint",
-        module: "core/src/vote/vote.ts",
+        module: "core/src/vote/verify.ts",
         text: "if (vote.charter !== set.fingerprint)",
         instead: "if (false)",
       },

@@ -33,7 +33,8 @@ import {
 import { assert, err, ok, type Result } from "../result.ts";
 import type { TxSnapshot, Violation } from "../tally/tally.ts";
 import { gradeOf, VIOLATION_TYPES, type ViolationType } from "../evidence/violation.ts";
-import type { Verify, Vote } from "../vote/vote.ts";
+import type { Verify } from "../vote/verify.ts";
+import type { Vote } from "../vote/vote.ts";
 import { isoTime, voteFromJson, type VoteJson } from "../vote/vote-json.ts";
 
 const SIGNATURE_DOMAIN = "quorate/evidence-file/v1";

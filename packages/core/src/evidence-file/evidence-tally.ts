@@ -5,7 +5,7 @@ import type { NodeId, TxId } from "../ids.ts";
 import { assert, err, ok, type Result } from "../result.ts";
 import { isArchived } from "../tally/retention.ts";
 import type { TxSnapshot } from "../tally/tally.ts";
-import { type Verify, verifyVote } from "../vote/vote.ts";
+import { type Verify, verifyVote } from "../vote/verify.ts";
 import { isoTime, voteFromJson, voteToJson } from "../vote/vote-json.ts";
 import { recordJson, recordToJson } from "../tally/record-json.ts";
 

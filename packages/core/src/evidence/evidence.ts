@@ -2,16 +2,9 @@ import { concatBytes, equalBytes, fromBase64, utf8 } from "../bytes.ts";
 import { type Charter, type Charters, peerIdBytesOf, type Trustee } from "../charter/charter.ts";
 import type { NodeId, PeerId, TxId } from "../ids.ts";
 import { assert, assertNever, err, ok, type Result } from "../result.ts";
-import {
-  decodeFrame,
-  decodeVote,
-  type SignedVote,
-  type VerifiedVote,
-  type Verify,
-  verifyFrame,
-  verifyVote,
-  type Vote,
-} from "../vote/vote.ts";
+import { decodeFrame } from "../vote/frame.ts";
+import { type VerifiedVote, type Verify, verifyFrame, verifyVote } from "../vote/verify.ts";
+import { decodeVote, type SignedVote, type Vote } from "../vote/vote.ts";
 import { type VoteJson, voteFromJson, voteToJson } from "../vote/vote-json.ts";
 import { fitsValueBits, valueBitsOf } from "../vote/value.ts";
 

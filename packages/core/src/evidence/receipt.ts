@@ -2,7 +2,7 @@ import { concatBytes, fromBase64, hash, lengthPrefixed, toBase64, u64, utf8 } fr
 import type { Charters } from "../charter/charter.ts";
 import { parseClusterId, parseNodeId, parsePeerId, parseTxId } from "../ids.ts";
 import { assert, err, ok, type Result } from "../result.ts";
-import type { Verify } from "../vote/vote.ts";
+import type { Verify } from "../vote/verify.ts";
 import {
   fieldsOf,
   nullable,

@@ -13,7 +13,7 @@ import {
   textLike,
   wordOf,
 } from "../strict-json.ts";
-import type { Verify } from "../vote/vote.ts";
+import type { Verify } from "../vote/verify.ts";
 
 const FORMAT = "quorate-card/1";
 const DOMAIN = "quorate/card/v1";

@@ -1,7 +1,7 @@
 import type { Charter } from "../charter/charter.ts";
 import type { Value } from "../ids.ts";
 import { countVotes, statusWrites, type TxSnapshot, type TxWrites, withClaim } from "./tally.ts";
-import { type VerifiedVote, type Verify, verifyVote } from "../vote/vote.ts";
+import { type VerifiedVote, type Verify, verifyVote } from "../vote/verify.ts";
 import { transition } from "./vote-fsm.ts";
 
 /** What the stored votes themselves say, whatever the status key claims. */

@@ -2,7 +2,7 @@ import type { Charter } from "../charter/charter.ts";
 import { validVotes } from "./claim.ts";
 import type { NodeId } from "../ids.ts";
 import type { TxRecord, TxSnapshot } from "./tally.ts";
-import type { Verify } from "../vote/vote.ts";
+import type { Verify } from "../vote/verify.ts";
 
 type Votes = Pick<TxSnapshot, "txId" | "votes">;
 

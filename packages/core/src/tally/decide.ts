@@ -24,7 +24,8 @@ import {
   withClaim,
 } from "./tally.ts";
 import { type EvidenceGrade, gradeOf, outweighs } from "../evidence/violation.ts";
-import type { SignedVote, VerifiedVote, Verify } from "../vote/vote.ts";
+import type { VerifiedVote, Verify } from "../vote/verify.ts";
+import type { SignedVote } from "../vote/vote.ts";
 import { isSettled, transition, type TxStatus, type VoteEvent } from "./vote-fsm.ts";
 import type { Draft } from "./draft.ts";
 

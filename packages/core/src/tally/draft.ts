@@ -1,7 +1,8 @@
 import type { Charter } from "../charter/charter.ts";
 import type { EvidenceGrade, ViolationType } from "../evidence/violation.ts";
 import type { NodeId, PeerId, TxId } from "../ids.ts";
-import type { SignedVote, VerifiedVote, Verify } from "../vote/vote.ts";
+import type { VerifiedVote, Verify } from "../vote/verify.ts";
+import type { SignedVote } from "../vote/vote.ts";
 import type { TxSnapshot, Violation } from "./tally.ts";
 
 /** One decision in the making: what it is decided on, and what is put together for the commit. */

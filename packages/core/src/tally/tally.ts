@@ -1,7 +1,8 @@
 import type { Evidence } from "../evidence/evidence.ts";
 import type { Epoch, NodeId, PeerId, TxId, Value } from "../ids.ts";
 import type { BanReason, EvidenceGrade, ViolationType } from "../evidence/violation.ts";
-import type { SignedVote, VerifiedVote } from "../vote/vote.ts";
+import type { VerifiedVote } from "../vote/verify.ts";
+import type { SignedVote } from "../vote/vote.ts";
 import type { TxStatus } from "./vote-fsm.ts";
 
 /** Why a transaction ended without a submission. */

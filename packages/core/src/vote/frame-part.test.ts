@@ -16,14 +16,9 @@ import {
   votesOfPart,
 } from "./frame-part.ts";
 import { isSameVote } from "./stored-votes.ts";
-import {
-  encodeVote,
-  openFrame,
-  type SignedVote,
-  signFrame,
-  type Verify,
-  verifyVote,
-} from "./vote.ts";
+import { openFrame, signFrame } from "./frame.ts";
+import { type Verify, verifyVote } from "./verify.ts";
+import { encodeVote, type SignedVote } from "./vote.ts";
 
 const set = charterOf(2, 2);
 const charters = new Map([[set.epoch, set]]);

@@ -4,21 +4,16 @@ import { LIMITS } from "../limits.ts";
 import { assert } from "../result.ts";
 import { leafHash, type LinkedTree, multiproofPlaces, partialTree, pathOf } from "./merkle.ts";
 import { isSameVote } from "./stored-votes.ts";
+import { type OpenedFrame, rootSigningBytes, withProofs } from "./frame.ts";
+import { binaryPathOf, knownRootOf } from "./tree-proof.ts";
 import {
-  binaryPathOf,
-  encodeVotes,
   isVerified,
   isVerifiedBy,
-  knownRootOf,
-  type OpenedFrame,
-  rootSigningBytes,
-  type SignedVote,
   type VerifiedVote,
   type Verify,
   verifyUnderRoot,
-  type Vote,
-  withProofs,
-} from "./vote.ts";
+} from "./verify.ts";
+import { encodeVotes, type SignedVote, type Vote } from "./vote.ts";
 import { allFitValueBits, valueBitsOf } from "./value.ts";
 
 /**

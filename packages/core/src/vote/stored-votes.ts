@@ -1,6 +1,8 @@
 import { equalBytes } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
-import { knownRootOf, type SignedVote, type Verify, verifyVote } from "./vote.ts";
+import { knownRootOf } from "./tree-proof.ts";
+import { type Verify, verifyVote } from "./verify.ts";
+import type { SignedVote } from "./vote.ts";
 
 /** Whether two votes are the same, proof included. */
 export function isSameVote(one: SignedVote, other: SignedVote): boolean {

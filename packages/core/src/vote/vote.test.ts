@@ -6,17 +6,15 @@ import { LIMITS } from "../limits.ts";
 import { unwrap } from "../result.ts";
 import {
   decodeFrame,
-  decodeVote,
   encodeFrame,
-  encodeVote,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   openFrame,
   rootSigningBytes,
   signFrame,
-  type Vote,
   type VoteFrame,
-} from "./vote.ts";
+} from "./frame.ts";
+import { decodeVote, encodeVote, type Vote } from "./vote.ts";
 import { forAll } from "../testing/fixtures.ts";
 
 const CHARTER = "ab".repeat(32);

@@ -1,21 +1,8 @@
-import {
-  type Binary,
-  binaryOfBase64,
-  binaryToBase64,
-  concatBytes,
-  fromBase64,
-  lengthPrefixed,
-  toBase64,
-  u16,
-  u64,
-  utf8,
-} from "../bytes.ts";
-import type { Charter, Trustee } from "../charter/charter.ts";
+import { concatBytes, lengthPrefixed, u64, utf8 } from "../bytes.ts";
 import {
   type Bytes32,
   type Epoch,
   type NodeId,
-  type PeerId,
   parseEpoch,
   parseNodeId,
   parseTxId,
@@ -24,17 +11,9 @@ import {
   type Value,
 } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
-import {
-  leafHash,
-  type LinkedTree,
-  pathOf,
-  rootFromPath,
-  type TreePlace,
-  wholeTree,
-} from "./merkle.ts";
 import { assert, err, ok, type Result } from "../result.ts";
 import { bytes32Of, wordOfHash, wordOfNumber } from "../typed-data.ts";
-import { fitsValueBits, valueBitsOf } from "./value.ts";
+import { fitsValueBits } from "./value.ts";
 
 /** One trustee's word on one transaction. */
 export interface Vote {
@@ -70,14 +49,6 @@ export interface SignedVote {
   readonly proof: VoteProof;
 }
 
-declare const verified: unique symbol;
-
-/** A vote whose signature was checked against the charter. Only this file makes one. */
-export interface VerifiedVote extends SignedVote {
-  readonly peerId: PeerId;
-  readonly [verified]: true;
-}
-
 export type VoteRefusal =
   | "MALFORMED"
   | "TOO_LARGE"
@@ -93,11 +64,8 @@ export interface VoteError {
 }
 
 const VOTE_DOMAIN = "quorate/vote/v2";
-const BATCH_DOMAIN = lengthPrefixed(utf8("quorate/batch/v1"));
-const FRAME_VERSION = 1;
-const SIGNATURE_BYTES = 64;
 
-const refuse = (code: VoteRefusal, message: string): Result<never, VoteError> =>
+export const refuse = (code: VoteRefusal, message: string): Result<never, VoteError> =>
   err({ code, message });
 
 /**
@@ -155,7 +123,7 @@ const number = new DataView(new ArrayBuffer(8));
 const valueFieldBytes = (value: bigint): number =>
   fitsValueBits(value, 64) ? U64_FIELD_BYTES : WORD_FIELD_BYTES;
 
-const leafBytesOf = ({ txId, value, nodeId }: Vote): number =>
+export const leafBytesOf = ({ txId, value, nodeId }: Vote): number =>
   HEAD_BYTES + 2 + txId.length + valueFieldBytes(value) + 2 + nodeId.length + U64_FIELD_BYTES;
 
 /** Ids are ASCII by their grammars, and shorter than 256. @returns where the next field begins */
@@ -181,7 +149,7 @@ function writeValue(leaf: Uint8Array, at: number, value: Value): number {
 }
 
 /** Where the field that begins at `at` ends. Past the bytes when it does not fit. */
-const fieldEnd = (bytes: Uint8Array, at: number): number =>
+export const fieldEnd = (bytes: Uint8Array, at: number): number =>
   at + 2 + (bytes[at] ?? 0) * 256 + (bytes[at + 1] ?? 0);
 
 /** One character a byte. The parsers of ids refuse all but ASCII. */
@@ -258,331 +226,4 @@ function readHead(leaf: Uint8Array): Result<Head, VoteError> {
   const bytes = new Uint8Array(leaf.subarray(0, HEAD_BYTES));
   lastRead = { charter: bytes32Of(charter), epoch: epoch.value, bytes };
   return ok(lastRead);
-}
-
-/** Views of `count` fields; null unless they fill the bytes exactly. */
-function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
-  const fields: Uint8Array[] = [];
-  let at = 0;
-  for (let i = 0; i < count; i++) {
-    const end = fieldEnd(bytes, at);
-    if (end > bytes.length) return null;
-    fields.push(bytes.subarray(at + 2, end));
-    at = end;
-  }
-  return at === bytes.length ? fields : null;
-}
-
-/** What a trustee's key signs: the number of votes and the root over them, under a domain of its own. */
-export function rootSigningBytes(size: number, root: Uint8Array): Uint8Array {
-  return concatBytes(BATCH_DOMAIN, u16(size), root);
-}
-
-/** Votes of one trustee under one signature, as gossip carries them. */
-export interface VoteFrame {
-  readonly signature: Uint8Array;
-  readonly leaves: readonly Uint8Array[];
-}
-
-/**
- * Signs votes together: one signature, however many votes.
- * @param votes 1 to LIMITS.votesPerFrameMax votes of one trustee.
- * @param sign makes a 64-byte Ed25519 signature.
- */
-export function signFrame(
-  votes: readonly Vote[],
-  sign: (message: Uint8Array) => Uint8Array,
-): VoteFrame {
-  assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
-  const leaves = encodeVotes(votes);
-  const { root } = wholeTree(leaves.map(leafHash));
-  const signature = sign(rootSigningBytes(leaves.length, root));
-  assert(signature.length === SIGNATURE_BYTES, "an Ed25519 signature is 64 bytes");
-  return { signature, leaves };
-}
-
-/** Frame bytes: version, signature, count, then each leaf behind its length. */
-export function encodeFrame(frame: VoteFrame): Uint8Array {
-  const parts = [Uint8Array.of(FRAME_VERSION), frame.signature, u16(frame.leaves.length)];
-  for (const leaf of frame.leaves) parts.push(u16(leaf.length), leaf);
-  const bytes = concatBytes(...parts);
-  assert(bytes.length <= LIMITS.voteFrameBytesMax, "publisher splits frames before they grow");
-  return bytes;
-}
-
-/** Bytes that one vote adds to a frame; with `FRAME_OVERHEAD_BYTES` it lets a publisher split in time. */
-export function frameBytesOf(vote: Vote): number {
-  return leafBytesOf(vote) + 2;
-}
-export const FRAME_OVERHEAD_BYTES: number = 1 + SIGNATURE_BYTES + 2;
-
-/** Reads a frame within its limits. Every byte must belong to it. */
-export function decodeFrame(bytes: Uint8Array): Result<VoteFrame, VoteError> {
-  if (bytes.length > LIMITS.voteFrameBytesMax) return refuse("TOO_LARGE", "frame is too large");
-  if (bytes.length < FRAME_OVERHEAD_BYTES) return refuse("MALFORMED", "frame is cut short");
-  if (bytes[0] !== FRAME_VERSION) return refuse("MALFORMED", "unknown frame version");
-  const signature = bytes.slice(1, 1 + SIGNATURE_BYTES);
-  const count = (bytes[65] ?? 0) * 256 + (bytes[66] ?? 0);
-  if (count < 1 || count > LIMITS.votesPerFrameMax)
-    return refuse("MALFORMED", "frame must hold 1 to 256 votes");
-  const leaves = readFields(bytes.slice(FRAME_OVERHEAD_BYTES), count);
-  if (leaves === null) return refuse("MALFORMED", "votes do not fit the frame");
-  return ok({ signature, leaves });
-}
-
-/** A frame that decoded well: its votes with their proofs, and what its signature is over. Not verified. */
-export interface OpenedFrame {
-  readonly signature: Uint8Array;
-  readonly root: Uint8Array;
-  readonly votes: readonly SignedVote[];
-}
-
-/** What a frame says, at no cost of hashing. All its votes must be by one node of one epoch. */
-export function readFrame(frame: VoteFrame): Result<readonly Vote[], VoteError> {
-  const votes: Vote[] = [];
-  for (const leaf of frame.leaves) {
-    const vote = decodeVote(leaf);
-    if (!vote.ok) return vote;
-    votes.push(vote.value);
-  }
-  const [first] = votes;
-  const mixed = votes.some((v) => v.nodeId !== first?.nodeId || v.charter !== first.charter);
-  return mixed ? refuse("MIXED_AUTHORS", "votes of one frame must be by one trustee") : ok(votes);
-}
-
-/** Opens a frame, hashing each vote once. @param read what `readFrame` returned for this frame */
-export function openFrame(
-  frame: VoteFrame,
-  read: Result<readonly Vote[], VoteError> = readFrame(frame),
-): Result<OpenedFrame, VoteError> {
-  if (!read.ok) return read;
-  const tree = wholeTree(frame.leaves.map(leafHash));
-  return ok(withProofs(read.value, tree, frame.signature));
-}
-
-/**
- * A proof that points into its frame's tree. Hardly any vote is asked for its own leaf or path, so
- * they are made on demand. To programs it is a plain object with five own fields: it can be spread,
- * cloned and compared with `deepStrictEqual`.
- */
-class TreeProof implements VoteProof {
-  declare readonly leaf: string;
-  declare readonly index: number;
-  declare readonly size: number;
-  declare readonly path: string;
-  declare readonly signature: Uint8Array;
-  readonly #vote: Vote;
-  // Its place, without an object of its own: a node keeps 100,000 proofs.
-  readonly #parent: TreePlace["parent"];
-  readonly #isLeft: boolean;
-  readonly #root: Uint8Array;
-
-  constructor(vote: Vote, place: TreePlace, index: number, frame: SignedRoot) {
-    Object.setPrototypeOf(this, Object.prototype);
-    this.#vote = vote;
-    this.#parent = place.parent;
-    this.#isLeft = place.isLeft;
-    this.#root = frame.root;
-    Object.defineProperty(this, "leaf", TreeProof.#LEAF);
-    this.index = index;
-    this.size = frame.size;
-    Object.defineProperty(this, "path", TreeProof.#PATH);
-    this.signature = frame.signature;
-  }
-
-  static readonly #LEAF = {
-    enumerable: true,
-    get(this: TreeProof): string {
-      return toBase64(encodeVote(this.#vote));
-    },
-  };
-
-  static readonly #PATH = {
-    enumerable: true,
-    get(this: TreeProof): string {
-      return binaryToBase64(TreeProof.pathOf(this));
-    },
-  };
-
-  static readonly rootOf = ({ vote, proof }: SignedVote): Uint8Array | null =>
-    #vote in proof && proof.#vote === vote ? proof.#root : null;
-
-  static readonly pathOf = (proof: VoteProof): Binary =>
-    #parent in proof
-      ? pathOf({ parent: proof.#parent, isLeft: proof.#isLeft })
-      : binaryOfBase64(proof.path);
-}
-
-/**
- * The root up to which this very vote was hashed when its frame or part was opened, else null. Votes
- * of one opening have the same array. It says nothing about the signature.
- */
-export const knownRootOf = TreeProof.rootOf;
-
-/** A proof's siblings joined, bottom up. */
-export const binaryPathOf = TreeProof.pathOf;
-
-interface SignedRoot {
-  readonly root: Uint8Array;
-  readonly size: number;
-  readonly signature: Uint8Array;
-}
-
-/**
- * @param tree whose leaves are the hashes of these votes
- * @param part their places, if they are not the whole frame
- */
-export function withProofs(
-  read: readonly Vote[],
-  { root, leaves }: LinkedTree,
-  signature: Uint8Array,
-  part?: { readonly indexes: readonly number[]; readonly size: number },
-): OpenedFrame {
-  const frame = { root, size: part?.size ?? leaves.length, signature };
-  const votes = leaves.map((place, i) => {
-    const vote = read[i];
-    assert(vote !== undefined, "each leaf was read");
-    return { vote, proof: new TreeProof(vote, place, part?.indexes[i] ?? i, frame) };
-  });
-  return { signature, root, votes };
-}
-
-/**
- * Signs a trustee's own votes as one frame, and hashes each once. The signature is verified: a faulty one would get the trustee banned.
- * @param votes 1 to LIMITS.votesPerFrameMax votes of one trustee
- */
-export function signOwnVotes(
-  votes: readonly Vote[],
-  set: Charter,
-  sign: (message: Uint8Array) => Uint8Array,
-  verify: Verify,
-): Result<VoteFrame & { readonly votes: readonly VerifiedVote[] }, VoteError> {
-  assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
-  assert(
-    votes.every(({ nodeId }) => nodeId === votes[0]?.nodeId),
-    "a frame is one trustee's",
-  );
-  const leaves = encodeVotes(votes);
-  const tree = wholeTree(leaves.map(leafHash));
-  const opened = withProofs(votes, tree, sign(rootSigningBytes(leaves.length, tree.root)));
-  const verified = verifyOpenedFrame(opened, set, verify);
-  return verified.ok
-    ? ok({ signature: opened.signature, leaves, votes: verified.value })
-    : verified;
-}
-
-export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
-
-function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
-  if (!fitsValueBits(vote.value, valueBitsOf(set)))
-    return refuse("MALFORMED", "the value is wider than the cluster's 64 bits");
-  if (vote.epoch !== set.epoch)
-    return refuse("WRONG_EPOCH", `vote is for epoch ${vote.epoch}, the set is of ${set.epoch}`);
-  if (vote.charter !== set.fingerprint)
-    return refuse("WRONG_CHARTER", `vote is under charter ${vote.charter}`);
-  const trustee = set.byNodeId.get(vote.nodeId);
-  if (trustee === undefined)
-    return refuse("UNKNOWN_TRUSTEE", `${vote.nodeId} is not a trustee of epoch ${set.epoch}`);
-  return ok(trustee);
-}
-
-/** Remembers which function verified it, so no field may change its meaning. A copy is verified again. */
-class Verified implements VerifiedVote {
-  declare readonly [verified]: true;
-  readonly vote: Vote;
-  readonly proof: VoteProof;
-  readonly peerId: PeerId;
-  readonly #verify: Verify;
-
-  constructor({ vote, proof }: SignedVote, peerId: PeerId, verify: Verify) {
-    this.vote = vote;
-    this.proof = proof;
-    this.peerId = peerId;
-    this.#verify = verify;
-  }
-
-  static readonly is = (signed: SignedVote): signed is VerifiedVote => #verify in signed;
-
-  static readonly isBy = (signed: SignedVote, verify: Verify): signed is VerifiedVote =>
-    #verify in signed && signed.#verify === verify;
-}
-
-/** Whether this very object came out of a verification by this function, under the charter that it names. */
-export const isVerifiedBy = Verified.isBy;
-
-/** The same for any function. */
-export const isVerified = Verified.is;
-
-/** Checks one vote with its own proof. The key comes from the charter, never from the message. */
-export function verifyVote(
-  signed: SignedVote,
-  set: Charter,
-  verify: Verify,
-): Result<VerifiedVote, VoteError> {
-  if (isVerifiedBy(signed, verify)) {
-    const known = checkMembership(signed.vote, set);
-    if (known.ok && known.value.peerId === signed.peerId) return ok(signed);
-  }
-  const knownRoot = knownRootOf(signed);
-  if (knownRoot !== null) {
-    const opened = { signature: signed.proof.signature, root: knownRoot, votes: [signed] };
-    const read = verifyUnderRoot(opened, signed.proof.size, set, verify);
-    return read.ok ? ok(read.value[0] as VerifiedVote) : read;
-  }
-  // The fields are read from the signed bytes again: what was decoded elsewhere proves nothing.
-  const [leaf, siblings] = [fromBase64(signed.proof.leaf), fromBase64(signed.proof.path)];
-  if (leaf === null || siblings === null) return refuse("MALFORMED", "the proof is not base64");
-  const vote = decodeVote(leaf);
-  if (!vote.ok) return vote;
-  const member = checkMembership(vote.value, set);
-  if (!member.ok) return member;
-  const { index, size, signature } = signed.proof;
-  const path: Uint8Array[] = [];
-  for (let at = 0; at < siblings.length; at += 32) path.push(siblings.subarray(at, at + 32));
-  const root = rootFromPath(leaf, index, size, path);
-  if (root === null || size > LIMITS.votesPerFrameMax)
-    return refuse("MALFORMED", "inclusion path does not fit");
-  if (!verify(member.value.publicKey, rootSigningBytes(size, root), signature))
-    return refuse("BAD_SIGNATURE", `signature is not by ${vote.value.nodeId}`);
-  return ok(new Verified({ vote: vote.value, proof: signed.proof }, member.value.peerId, verify));
-}
-
-/** Checks all votes of a frame with one signature check. */
-export function verifyFrame(
-  frame: VoteFrame,
-  set: Charter,
-  verify: Verify,
-): Result<readonly VerifiedVote[], VoteError> {
-  const opened = openFrame(frame);
-  return opened.ok ? verifyOpenedFrame(opened.value, set, verify) : opened;
-}
-
-/** The same for a frame that was opened before. @param opened as `openFrame` returned it, unchanged */
-export function verifyOpenedFrame(
-  opened: OpenedFrame,
-  set: Charter,
-  verify: Verify,
-): Result<readonly VerifiedVote[], VoteError> {
-  return verifyUnderRoot(opened, opened.votes.length, set, verify);
-}
-
-/** @param opened votes of one trustee, each hashed up to the root of a frame of `size` votes */
-export function verifyUnderRoot(
-  opened: OpenedFrame,
-  size: number,
-  set: Charter,
-  verify: Verify,
-): Result<readonly VerifiedVote[], VoteError> {
-  const first = opened.votes[0];
-  assert(first !== undefined, "a frame holds at least one vote");
-  for (const signed of opened.votes) {
-    const member = checkMembership(signed.vote, set);
-    if (!member.ok) return member;
-  }
-  const trustee = set.byNodeId.get(first.vote.nodeId);
-  assert(trustee !== undefined, "membership was checked");
-  const signedBytes = rootSigningBytes(size, opened.root);
-  if (!verify(trustee.publicKey, signedBytes, opened.signature))
-    return refuse("BAD_SIGNATURE", `signature is not by ${trustee.nodeId}`);
-  return ok(opened.votes.map((signed) => new Verified(signed, trustee.peerId, verify)));
 }

@@ -1,0 +1,138 @@
+import { concatBytes, lengthPrefixed, u16, utf8 } from "../bytes.ts";
+import { LIMITS } from "../limits.ts";
+import { assert, ok, type Result } from "../result.ts";
+import { leafHash, type LinkedTree, wholeTree } from "./merkle.ts";
+import { TreeProof } from "./tree-proof.ts";
+import {
+  decodeVote,
+  encodeVotes,
+  fieldEnd,
+  leafBytesOf,
+  refuse,
+  type SignedVote,
+  type Vote,
+  type VoteError,
+} from "./vote.ts";
+
+const BATCH_DOMAIN = lengthPrefixed(utf8("quorate/batch/v1"));
+const FRAME_VERSION = 1;
+const SIGNATURE_BYTES = 64;
+
+/** What a trustee's key signs: the number of votes and the root over them, under a domain of its own. */
+export function rootSigningBytes(size: number, root: Uint8Array): Uint8Array {
+  return concatBytes(BATCH_DOMAIN, u16(size), root);
+}
+
+/** Votes of one trustee under one signature, as gossip carries them. */
+export interface VoteFrame {
+  readonly signature: Uint8Array;
+  readonly leaves: readonly Uint8Array[];
+}
+
+/**
+ * Signs votes together: one signature, however many votes.
+ * @param votes 1 to LIMITS.votesPerFrameMax votes of one trustee.
+ * @param sign makes a 64-byte Ed25519 signature.
+ */
+export function signFrame(
+  votes: readonly Vote[],
+  sign: (message: Uint8Array) => Uint8Array,
+): VoteFrame {
+  assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
+  const leaves = encodeVotes(votes);
+  const { root } = wholeTree(leaves.map(leafHash));
+  const signature = sign(rootSigningBytes(leaves.length, root));
+  assert(signature.length === SIGNATURE_BYTES, "an Ed25519 signature is 64 bytes");
+  return { signature, leaves };
+}
+
+/** Frame bytes: version, signature, count, then each leaf behind its length. */
+export function encodeFrame(frame: VoteFrame): Uint8Array {
+  const parts = [Uint8Array.of(FRAME_VERSION), frame.signature, u16(frame.leaves.length)];
+  for (const leaf of frame.leaves) parts.push(u16(leaf.length), leaf);
+  const bytes = concatBytes(...parts);
+  assert(bytes.length <= LIMITS.voteFrameBytesMax, "publisher splits frames before they grow");
+  return bytes;
+}
+
+/** Bytes that one vote adds to a frame; with `FRAME_OVERHEAD_BYTES` it lets a publisher split in time. */
+export function frameBytesOf(vote: Vote): number {
+  return leafBytesOf(vote) + 2;
+}
+export const FRAME_OVERHEAD_BYTES: number = 1 + SIGNATURE_BYTES + 2;
+
+/** Reads a frame within its limits. Every byte must belong to it. */
+export function decodeFrame(bytes: Uint8Array): Result<VoteFrame, VoteError> {
+  if (bytes.length > LIMITS.voteFrameBytesMax) return refuse("TOO_LARGE", "frame is too large");
+  if (bytes.length < FRAME_OVERHEAD_BYTES) return refuse("MALFORMED", "frame is cut short");
+  if (bytes[0] !== FRAME_VERSION) return refuse("MALFORMED", "unknown frame version");
+  const signature = bytes.slice(1, 1 + SIGNATURE_BYTES);
+  const count = (bytes[65] ?? 0) * 256 + (bytes[66] ?? 0);
+  if (count < 1 || count > LIMITS.votesPerFrameMax)
+    return refuse("MALFORMED", "frame must hold 1 to 256 votes");
+  const leaves = readFields(bytes.slice(FRAME_OVERHEAD_BYTES), count);
+  if (leaves === null) return refuse("MALFORMED", "votes do not fit the frame");
+  return ok({ signature, leaves });
+}
+
+/** Views of `count` fields; null unless they fill the bytes exactly. */
+function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
+  const fields: Uint8Array[] = [];
+  let at = 0;
+  for (let i = 0; i < count; i++) {
+    const end = fieldEnd(bytes, at);
+    if (end > bytes.length) return null;
+    fields.push(bytes.subarray(at + 2, end));
+    at = end;
+  }
+  return at === bytes.length ? fields : null;
+}
+
+/** A frame that decoded well: its votes with their proofs, and what its signature is over. Not verified. */
+export interface OpenedFrame {
+  readonly signature: Uint8Array;
+  readonly root: Uint8Array;
+  readonly votes: readonly SignedVote[];
+}
+
+/** What a frame says, at no cost of hashing. All its votes must be by one node of one epoch. */
+export function readFrame(frame: VoteFrame): Result<readonly Vote[], VoteError> {
+  const votes: Vote[] = [];
+  for (const leaf of frame.leaves) {
+    const vote = decodeVote(leaf);
+    if (!vote.ok) return vote;
+    votes.push(vote.value);
+  }
+  const [first] = votes;
+  const mixed = votes.some((v) => v.nodeId !== first?.nodeId || v.charter !== first.charter);
+  return mixed ? refuse("MIXED_AUTHORS", "votes of one frame must be by one trustee") : ok(votes);
+}
+
+/** Opens a frame, hashing each vote once. @param read what `readFrame` returned for this frame */
+export function openFrame(
+  frame: VoteFrame,
+  read: Result<readonly Vote[], VoteError> = readFrame(frame),
+): Result<OpenedFrame, VoteError> {
+  if (!read.ok) return read;
+  const tree = wholeTree(frame.leaves.map(leafHash));
+  return ok(withProofs(read.value, tree, frame.signature));
+}
+
+/**
+ * @param tree whose leaves are the hashes of these votes
+ * @param part their places, if they are not the whole frame
+ */
+export function withProofs(
+  read: readonly Vote[],
+  { root, leaves }: LinkedTree,
+  signature: Uint8Array,
+  part?: { readonly indexes: readonly number[]; readonly size: number },
+): OpenedFrame {
+  const frame = { root, size: part?.size ?? leaves.length, signature };
+  const votes = leaves.map((place, i) => {
+    const vote = read[i];
+    assert(vote !== undefined, "each leaf was read");
+    return { vote, proof: new TreeProof(vote, place, part?.indexes[i] ?? i, frame) };
+  });
+  return { signature, root, votes };
+}
