@@ -25,6 +25,7 @@ import type {
 import { Job, type Running, runTogether, throwIfFenced } from "@quorate/runtime";
 import type { SubmitterUses } from "../uses.ts";
 import type { Options } from "../../shared/uses.ts";
+import { AskingPace } from "./asking-pace.ts";
 import type { BatchSize } from "./batch-size.ts";
 import { EarlyBatch } from "./early-batch.ts";
 import { RecordedCheck } from "./recorded-check.ts";
@@ -83,16 +84,12 @@ interface Asked {
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;
 const SOON_MS = 50;
-/** So much of the time since the last round counts towards the window. By default an idle certifier thus asks at once. */
-const PAUSE_COUNTS_MS = 100;
 /** Trustees that run sign within so long, in ms. */
 const PATIENCE_MS = 10_000;
 /** A trustee that has returned must catch up before it signs. It gets this long, in ms. */
 const CATCH_UP_MS = 30_000;
 /** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
 const REFUSED_MS = 60_000;
-/** How long results wait for company while others are being signed or just were, and while others wait for a nonce, in ms. */
-const GATHER_MS = { signing: 500, sending: 5_000 } as const;
 /** How long an early batch waits for its results to be queued, in ms. */
 const EARLY_MS = 2_000;
 /** Batches of one kind at once. */
@@ -112,10 +109,10 @@ const STORED_MAX = 16;
  * results of that charter are certified under it, unless too few of its trustees run.
  */
 export class BatchCertifier implements Running {
-  readonly #options: CertifierOptions;
   readonly #deps: CertifierDependencies;
   readonly #lease: SenderLease;
   readonly #recorded: RecordedCheck;
+  readonly #pace: AskingPace;
   readonly #jobs: Readonly<Record<"ask" | "store", Job>>;
   readonly #asked = new Map<Bytes32, Asked>();
   /** What is not to be asked for before a time, and whether trustees did not sign it. */
@@ -125,19 +122,12 @@ export class BatchCertifier implements Running {
   #early: EarlyBatch | null = null;
   /** False while etcd may hold batches that are not in `#asked`, or lack some that are. */
   #isInStep = false;
-  /** Since when results wait for company. */
-  #gatherSinceMs: number | null = null;
-  #gatherMs = 0;
-  #roundAtMs = Number.NEGATIVE_INFINITY;
-  #certifiedAtMs = Number.NEGATIVE_INFINITY;
-  /** Batches of results that may be asked for. Unlimited unless the sender is at work. */
-  #allowance = Number.POSITIVE_INFINITY;
 
   constructor(lease: SenderLease, options: CertifierOptions, dependencies: CertifierDependencies) {
     this.#lease = lease;
-    this.#options = options;
     this.#deps = dependencies;
     this.#recorded = new RecordedCheck(dependencies);
+    this.#pace = new AskingPace(options.batchWindowMs, dependencies.clock);
     const ask = { name: "asking trustees for signatures", everyMs: () => this.#untilDueMs() };
     const store = { name: "storing certificates", everyMs: () => EVERY_MS };
     this.#jobs = {
@@ -162,13 +152,9 @@ export class BatchCertifier implements Running {
 
   /** Whether the next results would be asked for at once, by themselves, and under the current charter. */
   get isIdle(): boolean {
-    const { clock, charters } = this.#deps;
-    const isGathering =
-      this.#gatherSinceMs !== null || this.#options.batchWindowMs > PAUSE_COUNTS_MS;
     const isSigning =
       this.#early !== null || this.#asked.values().some(({ isStored }) => !isStored);
-    const hasRested = clock.monotonicMs() - this.#certifiedAtMs >= GATHER_MS.signing;
-    return hasRested && !isGathering && !isSigning && charters.counting().length === 1;
+    return this.#pace.isIdle && !isSigning && this.#deps.charters.counting().length === 1;
   }
 
   /**
@@ -186,19 +172,15 @@ export class BatchCertifier implements Running {
     return batch;
   }
 
-  /**
-   * While the sender sends one batch after another, each allows one more to be asked for. Nodes take new
-   * ids as fast as they sign results, so the votes keep the sender's pace. To stop asking would not do:
-   * nodes would soon take the submitter for absent, and take all votes.
-   */
+  /** The sender has sent a batch, and looks for the next. */
   noteSent(): void {
-    this.#allowance = Number.isFinite(this.#allowance) ? this.#allowance + 1 : 1;
+    this.#pace.noteSent();
     this.wake();
   }
 
-  /** The sender waits for batches or for the chain. Neither is a reason to hold signatures back. */
+  /** The sender waits for batches or for the chain. */
   notePaused(): void {
-    this.#allowance = Number.POSITIVE_INFINITY;
+    this.#pace.notePaused();
     this.wake();
   }
 
@@ -224,9 +206,7 @@ export class BatchCertifier implements Running {
     const nowMs = this.#deps.clock.monotonicMs();
     const dueMs = [...this.#asked.values()].map((asked) => asked.dueMs);
     if (this.#early !== null) dueMs.push(this.#early.untilMs);
-    // The long wait ends early when the sender has caught up, so it is reviewed.
-    if (this.#gatherSinceMs !== null)
-      dueMs.push(this.#gatherSinceMs + this.#gatherMs, nowMs + GATHER_MS.signing);
+    dueMs.push(this.#pace.dueMs);
     return Math.max(SOON_MS, Math.min(EVERY_MS, ...dueMs.map((ms) => ms - nowMs)));
   }
 
@@ -289,8 +269,8 @@ export class BatchCertifier implements Running {
       throwIfFenced(await submissions.certify(this.#lease, certificate, options));
       asked.isStored = true;
       asked.isLate = false;
-      this.#certifiedAtMs = clock.monotonicMs();
-      asked.dueMs = this.#certifiedAtMs + STORED_MS;
+      asked.dueMs = clock.monotonicMs() + STORED_MS;
+      this.#pace.noteCertified();
       metrics.certificates.inc({ kind: batch.kind });
       if (batch.kind === "results") onCertified();
     }
@@ -325,11 +305,10 @@ export class BatchCertifier implements Running {
 
   async #ask(options: Options): Promise<void> {
     const { clock, charters } = this.#deps;
-    const pausedMs = Math.min(clock.monotonicMs() - this.#roundAtMs, PAUSE_COUNTS_MS);
-    const windowMs = this.#options.batchWindowMs - pausedMs;
+    const { windowMs } = this.#pace;
     if (windowMs > 0) await clock.sleep(windowMs, options);
     const nowMs = clock.monotonicMs();
-    this.#roundAtMs = nowMs;
+    this.#pace.noteRound();
     // The stream may have brought a signature before its batch was known here.
     if ([...this.#asked.values()].some(({ dueMs }) => dueMs <= nowMs)) this.#isInStep = false;
     if (!this.#isInStep) await this.#readAsked(options);
@@ -456,11 +435,11 @@ export class BatchCertifier implements Running {
   }
 
   async #askResults(current: Charter, options: Options): Promise<void> {
-    const { submissions, batchSize, clock } = this.#deps;
+    const { submissions, batchSize } = this.#deps;
     const { asked, busy } = this.#busy("results");
-    const room = Math.min(ASKED_MAX - asked, this.#allowance);
+    const room = Math.min(ASKED_MAX - asked, this.#pace.allowance);
     if (room <= 0) {
-      this.#gatherSinceMs = null;
+      this.#pace.endGathering();
       return;
     }
     const limit = busy.size + room * batchSize.max;
@@ -470,16 +449,10 @@ export class BatchCertifier implements Running {
     for (; at + batchSize.max <= free.length && at < room * batchSize.max; at += batchSize.max)
       await this.#askUnrecorded(current, free.slice(at, at + batchSize.max), options);
     const rest = free.slice(at, at + batchSize.max);
-    if (rest.length === 0 || at > 0) this.#gatherSinceMs = null;
+    if (rest.length === 0 || at > 0) this.#pace.endGathering();
     if (rest.length === 0 || at >= room * batchSize.max) return;
-    // Each batch is a transaction of its own: small ones wait for company while there is no hurry.
     const isSending = (await submissions.peekCertified(this.#lease, 1, options)).length > 0;
-    const isBusy =
-      asked > 0 || at > 0 || clock.monotonicMs() - this.#certifiedAtMs < GATHER_MS.signing;
-    this.#gatherMs = isSending ? GATHER_MS.sending : isBusy ? GATHER_MS.signing : 0;
-    this.#gatherSinceMs ??= clock.monotonicMs();
-    if (clock.monotonicMs() - this.#gatherSinceMs < this.#gatherMs) return;
-    this.#gatherSinceMs = null;
+    if (this.#pace.gather({ isSending, isSigning: asked > 0 || at > 0 })) return;
     await this.#askUnrecorded(current, rest, options);
   }
 
@@ -496,7 +469,7 @@ export class BatchCertifier implements Running {
     this.#putOffFor(REFUSED_MS, recorded, false);
     const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
     if (unrecorded.length === 0) return;
-    this.#allowance = Math.max(0, this.#allowance - 1);
+    this.#pace.noteAsked();
     for (const [charter, some] of await this.#byCharter(current, unrecorded, options))
       await this.#askFor({ kind: "results", charter, items: some }, options);
   }
