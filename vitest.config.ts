@@ -47,6 +47,7 @@ export default defineConfig({
   resolve,
   ssr,
   test: {
+    tags: [{ name: "slow", description: "Only `npm run test:release` has the time for it." }],
     projects: [
       {
         resolve,

@@ -41,7 +41,7 @@ export async function runTests({ node, args, env, all }) {
     projects: (names, run) =>
       vitest(
         names.join("+"),
-        names.flatMap((name) => ["--project", name]),
+        [...names.flatMap((name) => ["--project", name]), "--tags-filter=!slow"],
         run,
       ),
     program: async (program) => add(await runProgram({ node, env, ...program })),

@@ -104,7 +104,7 @@ describe("fuzzing", () => {
     expect(report.corpus).toBeGreaterThan(20);
   });
 
-  test.each(PLANTED)("finds it when %s", async (_, sabotage, frames, law) => {
+  test.each(PLANTED)("finds it when %s", { tags: "slow" }, async (_, sabotage, frames, law) => {
     const { failure } = await fuzz({ frames, seed: 4, sabotage });
     expect(failure?.law).toBe(law);
   });

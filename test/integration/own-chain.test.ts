@@ -86,7 +86,9 @@ test("with etcd and the submitter on Hardhat, one vote confirms and a deposit on
     .toBe(all);
 });
 
-test("on Ganache a key can pay, a waiting command says why it waits, and --keep needs the contract", async () => {
+test("on Ganache a key can pay, a waiting command says why it waits, and --keep needs the contract", {
+  tags: "slow",
+}, async () => {
   const { cwd, quorate, up } = await inNewDirectory();
   const before = (await askRpc(ganache, "evm_snapshot", []))?.result;
   const flags = `--rpc=${ganache} --order=trustees --trustees=1 --threshold=1 --pay-with=pay.key`;

@@ -157,7 +157,10 @@ test("demo --bridge pays 25 ether once, and prints the demo's document", SLOW, a
   });
 });
 
-test("demo --theft loses 5 of 905 forged ether, and pays the honest deposits", SLOW, async () => {
+test("demo --theft loses 5 of 905 forged ether, and pays the honest deposits", {
+  ...SLOW,
+  tags: "slow",
+}, async () => {
   const { stdout } = await type("npx quorate demo --theft --order trustees --json");
   const ether = (amount: number) => `${amount}${"0".repeat(18)}`;
   expect(JSON.parse(stdout).theft).toMatchObject({

@@ -38,9 +38,10 @@ const CASES = Object.entries(METHODS).flatMap(([method, reaches]) =>
   Object.entries(HOW).map(([how, fail]) => ({ method, how, fail, reaches })),
 );
 
-test.each(CASES)(
-  "while $method fails ($how) for ten minutes what does not need it goes on, and a minute later all is confirmed",
-  async ({ method, fail, reaches }) => {
+for (const { method, how, fail, reaches } of CASES)
+  test(`while ${method} fails (${how}) for ten minutes what does not need it goes on, and a minute later all is confirmed`, {
+    tags: how === "HTTP 503" ? ["slow"] : [],
+  }, async () => {
     const methods = new Set([method, INSTEAD_OF[method] ?? method]);
     const missed = new Set<string>();
     const failing: Lie = (...call) =>
@@ -66,5 +67,4 @@ test.each(CASES)(
     expect(world.problems()).toEqual([]);
     // A method that nobody thought of here must get a case of its own.
     expect([...world.asked].filter((asked) => !Object.hasOwn(METHODS, asked))).toEqual([]);
-  },
-);
+  });

@@ -95,6 +95,7 @@ describe("an evidence file", () => {
 
   it.each(TYPES)(
     "of %s is good no more with any one bit of it flipped",
+    { tags: "slow", timeout: 120_000 },
     (type) => {
       const bytes = utf8(textOf(INPUTS[type]));
       const passed: string[] = [];
@@ -109,7 +110,6 @@ describe("an evidence file", () => {
       }
       expect(passed).toEqual([]);
     },
-    120_000,
   );
 
   it.each(TYPES)("of %s is good no more when cut, lengthened or reformatted", (type) => {

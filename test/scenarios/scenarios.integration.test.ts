@@ -11,16 +11,28 @@ import type { ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 
 const RUN_MS_MAX = 2_400_000;
-const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
+/** CI has a quicker test of each one's kind. `npm run test:release` plays them in full. */
+const LEFT_OUT = [
+  "alone-outsiders",
+  "alone-row",
+  "alone-threshold",
+  "frame-replay",
+  "malformed-frame",
+  "load-balanced",
+  "soak",
+];
+const short = (await findScenarios()).filter(
+  ({ scenario }) => scenario.short && !LEFT_OUT.includes(scenario.name),
+);
 /**
  * These run in the trustees' order instead. With etcd, split-equivocation and byzantine-nodes cover
- * a double vote, the soak covers crashes, and submitter-gauges.test.ts an empty account.
+ * a double vote, crash-points.test.ts crashes, and submitter-gauges.test.ts an empty account.
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
 /** These judge no speed, and get a process each. The longest come first, so that both lanes end together. */
-const APART = [["upgrade-0.2.0-etcd"], ["bridge"], ["arbitrum", "load-balanced"]];
+const APART = [["upgrade-0.2.0-etcd"], ["bridge"], ["arbitrum"]];
 /** These judge speed or depend on it, so they come last, with the machine to themselves. */
-const ALONE = ["baseline", "soak", "send-before-commit", "storm"];
+const ALONE = ["baseline", "send-before-commit", "storm"];
 
 /** Plays them in a process of its own, for a process has one order. */
 async function playApart(

@@ -9,7 +9,7 @@ import { fewest, shrink } from "./lib/shrink.ts";
 // The short version of `npm run sim`.
 
 /** Seeds that other tests do not use; their plans are as they come. */
-const SEEDS = Array.from({ length: 16 }, (_, i) => 900_001 + i);
+const SEEDS = Array.from({ length: 6 }, (_, i) => 900_002 + i);
 /** Each once found a fault around a change of charters. */
 const REGRESSIONS = [55, 423, 849];
 

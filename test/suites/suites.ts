@@ -45,6 +45,7 @@ export const SUITES: readonly Suite[] = [
   suite("load", "etcd", "scenarios load"),
   suite("costs", "etcd", "scenarios bench"),
   suite("costs", "trustees", "scenarios size"),
+  suite("slow", null, "test --tags-filter=slow"),
   suite("ci", null, "test:all"),
   ...inBothOrders("soak"),
   suite("bench", null, "bench"),

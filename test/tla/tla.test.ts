@@ -9,7 +9,6 @@ import { loadModule, parseCfg, TLA_DIRECTORY } from "./lib/source.ts";
 
 // All of them take minutes: npm run check:tla. Here are the ones that take seconds.
 const SMALL_INSTANCES = [
-  "Certificates-founder.cfg",
   "Certificates-half.cfg",
   "Certificates-trustee.cfg",
   "Charters-rivals.cfg",
@@ -23,7 +22,6 @@ const SMALL_INSTANCES = [
   "Retirement-outage.cfg",
   "Segments-restart.cfg",
   "Submission-crash.cfg",
-  "Submission-stranger.cfg",
   // The only one of these that has Liveness.
   "Voting-undecided.cfg",
 ];
@@ -33,8 +31,12 @@ const SLOW_DEFECTS = new Set([
   "abort-after-claim",
   "clock-from-first-vote",
   "equivocator-counts",
+  "foreign-at-head",
   "given-up-too-soon",
+  "guard-dropped",
   "judged-once-only",
+  "newcomer-signs",
+  "one-charter-aborts",
   "opinion-over-proof",
   "refused-unheeded",
   "settle-restarts",
@@ -71,15 +73,18 @@ describe("the model", () => {
   });
 
   // Agreement would also hold in an instance where no block becomes final.
-  it.each([
+  for (const [file, property] of [
     ["Consensus-five.cfg", "NeverFinalAtOnce"],
     ...["four", "four-lockstep", "five-lockstep"].flatMap((name) =>
       ["NeverFinalAgain", "NeverReplaced"].map((never) => [`Consensus-${name}.cfg`, never]),
     ),
-  ])("lets a block become final: %s breaks %s", (file, property) => {
-    const directory = changed(file, "INVARIANTS\n", `INVARIANTS\n  ${property}\n`);
-    expect(checkInstance(file, directory).verdict).toMatchObject({ kind: "broken", property });
-  });
+  ])
+    it(`lets a block become final: ${file} breaks ${property}`, {
+      tags: file === "Consensus-four.cfg" ? ["slow"] : [],
+    }, () => {
+      const directory = changed(file, "INVARIANTS\n", `INVARIANTS\n  ${property}\n`);
+      expect(checkInstance(file, directory).verdict).toMatchObject({ kind: "broken", property });
+    });
 
   it("has a mutant for every planted defect that its modules know, and no other", () => {
     const names = mutants().map(({ file }) => file.replace(/^broken\/|\.cfg$/g, ""));

@@ -30,7 +30,9 @@ describe("quorate node", () => {
 });
 
 describe("quorate dev", () => {
-  it("up --detach, vote, status and down: a cluster comes, works and leaves nothing behind", async () => {
+  it("up --detach, vote, status and down: a cluster comes, works and leaves nothing behind", {
+    tags: "slow",
+  }, async () => {
     const { summary, state } = await up("3", "2");
     expect([state.phase, state.components.length]).toEqual(["ready", 7]);
     expect(await quorate("dev", "up")).toEqual(failure(1, "runs in"));

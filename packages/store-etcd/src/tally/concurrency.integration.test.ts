@@ -44,71 +44,76 @@ async function settle(
   return conflicts;
 }
 
-test("five writers racing over 10,000 transactions lose no vote, count none twice, and agree on every status", async () => {
-  const seed = 20_260_101;
-  const dice = prng(seed);
-  const random = (): number => dice.next();
-  const shuffled = <T>(items: readonly T[]): T[] =>
-    items
-      .map((item) => ({ item, at: random() }))
-      .sort((a, b) => a.at - b.at)
-      .map(({ item }) => item);
-  const world = await openWriters();
-  const { stores, fixture, keys, raw } = world;
-  const startRevision = await world.store.revision();
-  const ids = Array.from({ length: 10_000 }, (_, i) => txIdOf(`tx-${i}`));
-  const signed = fixture.votesOn(ids, SEVEN);
-  // How many trustees voted on each: two stay below the threshold of three.
-  const voters = new Map(ids.map((txId) => [txId, 2 + Math.floor(random() * 3)]));
-  let conflicts = 0;
-  await Promise.all(
-    stores.map(async (store) => {
-      // Each writer has its own order, its own batches, and some votes twice.
-      const own = shuffled(ids);
-      for (let at = 0; at < own.length; at += 100) {
-        const batch = new Map<TxId, readonly VerifiedVote[]>();
-        for (const txId of own.slice(at, at + 100)) {
-          const votes = (signed.get(txId) ?? []).slice(0, voters.get(txId));
-          const doubled = random() < 0.2 ? [...votes, ...votes.slice(0, 2)] : votes;
-          batch.set(txId, shuffled(doubled));
+test(
+  "five writers racing over 10,000 transactions lose no vote, count none twice, and agree on every status",
+  { tags: "slow" },
+  async () => {
+    const seed = 20_260_101;
+    const dice = prng(seed);
+    const random = (): number => dice.next();
+    const shuffled = <T>(items: readonly T[]): T[] =>
+      items
+        .map((item) => ({ item, at: random() }))
+        .sort((a, b) => a.at - b.at)
+        .map(({ item }) => item);
+    const world = await openWriters();
+    const { stores, fixture, keys, raw } = world;
+    const startRevision = await world.store.revision();
+    const ids = Array.from({ length: 10_000 }, (_, i) => txIdOf(`tx-${i}`));
+    const signed = fixture.votesOn(ids, SEVEN);
+    // How many trustees voted on each: two stay below the threshold of three.
+    const voters = new Map(ids.map((txId) => [txId, 2 + Math.floor(random() * 3)]));
+    let conflicts = 0;
+    await Promise.all(
+      stores.map(async (store) => {
+        // Each writer has its own order, its own batches, and some votes twice.
+        const own = shuffled(ids);
+        for (let at = 0; at < own.length; at += 100) {
+          const batch = new Map<TxId, readonly VerifiedVote[]>();
+          for (const txId of own.slice(at, at + 100)) {
+            const votes = (signed.get(txId) ?? []).slice(0, voters.get(txId));
+            const doubled = random() < 0.2 ? [...votes, ...votes.slice(0, 2)] : votes;
+            batch.set(txId, shuffled(doubled));
+          }
+          conflicts += await settle(store, batch, world);
         }
-        conflicts += await settle(store, batch, world);
-      }
-    }),
-  );
-  // The whole history at once, 1,000 revisions a response and in fragments: whole, in order, once.
-  const [end, watched] = [await world.store.revision(), new Watched(world.store, startRevision)];
-  await expect.poll(() => watched.sets.at(-1)?.revision, { timeout: 60_000 }).toBe(end);
-  await watched.stop();
-  const revisions = [startRevision, ...watched.sets.map(({ revision }) => revision)];
-  expect(revisions.every((revision, at) => revision > (revisions[at - 1] ?? -1n))).toBe(true);
-  const seen = watched.changes.flatMap((c) =>
-    c.kind === "vote" ? [`${c.txId}/${c.vote.vote.nodeId}`] : [],
-  );
-  const expectedVotes = [...voters.values()].reduce((sum, count) => sum + count, 0);
-  expect([seen.length, new Set(seen).size]).toEqual([expectedVotes, expectedVotes]);
-  // Judged from the raw keys, with nothing of the store.
-  const [counts, votes, statuses] = await Promise.all([
-    raw.getAll().prefix(`${keys.root}vote_counts/`).strings(),
-    raw.getAll().prefix(`${keys.root}votes/`).keys(),
-    raw.getAll().prefix(`${keys.root}transaction_status/`).strings(),
-  ]);
-  const perTx = Map.groupBy(votes, (key) => key.slice(keys.root.length).split("/")[1]);
-  const wrong = ids.filter((txId) => {
-    const expected = voters.get(txId) ?? 0;
-    const status = expected >= 3 ? "THRESHOLD_REACHED" : "COLLECTING";
-    return (
-      perTx.get(txId)?.length !== expected ||
-      counts[`${keys.root}vote_counts/${txId}/7`] !== String(expected) ||
-      statuses[`${keys.root}transaction_status/${txId}`] !== status
+      }),
     );
-  });
-  expect(wrong, `seed ${seed}`).toEqual([]);
-  expect(Object.keys(counts)).toHaveLength(ids.length);
-  // Without contention this would have tested nothing.
-  expect(conflicts).toBeGreaterThan(1_000);
-  // 40 s on two idle cores; servers of other test files may run beside it.
-}, 300_000);
+    // The whole history at once, 1,000 revisions a response and in fragments: whole, in order, once.
+    const [end, watched] = [await world.store.revision(), new Watched(world.store, startRevision)];
+    await expect.poll(() => watched.sets.at(-1)?.revision, { timeout: 60_000 }).toBe(end);
+    await watched.stop();
+    const revisions = [startRevision, ...watched.sets.map(({ revision }) => revision)];
+    expect(revisions.every((revision, at) => revision > (revisions[at - 1] ?? -1n))).toBe(true);
+    const seen = watched.changes.flatMap((c) =>
+      c.kind === "vote" ? [`${c.txId}/${c.vote.vote.nodeId}`] : [],
+    );
+    const expectedVotes = [...voters.values()].reduce((sum, count) => sum + count, 0);
+    expect([seen.length, new Set(seen).size]).toEqual([expectedVotes, expectedVotes]);
+    // Judged from the raw keys, with nothing of the store.
+    const [counts, votes, statuses] = await Promise.all([
+      raw.getAll().prefix(`${keys.root}vote_counts/`).strings(),
+      raw.getAll().prefix(`${keys.root}votes/`).keys(),
+      raw.getAll().prefix(`${keys.root}transaction_status/`).strings(),
+    ]);
+    const perTx = Map.groupBy(votes, (key) => key.slice(keys.root.length).split("/")[1]);
+    const wrong = ids.filter((txId) => {
+      const expected = voters.get(txId) ?? 0;
+      const status = expected >= 3 ? "THRESHOLD_REACHED" : "COLLECTING";
+      return (
+        perTx.get(txId)?.length !== expected ||
+        counts[`${keys.root}vote_counts/${txId}/7`] !== String(expected) ||
+        statuses[`${keys.root}transaction_status/${txId}`] !== status
+      );
+    });
+    expect(wrong, `seed ${seed}`).toEqual([]);
+    expect(Object.keys(counts)).toHaveLength(ids.length);
+    // Without contention this would have tested nothing.
+    expect(conflicts).toBeGreaterThan(1_000);
+    // 40 s on two idle cores; servers of other test files may run beside it.
+  },
+  300_000,
+);
 
 test("one vote delivered to five writers in the same instant counts once, 300 of 300", async () => {
   const world = await openWriters();
