@@ -58,7 +58,7 @@ const METHODS = {
 } as const satisfies Partial<Record<keyof Chain | "sign", "confirmed" | "recorded" | "queued">>;
 
 /** A running submitter with its cluster, on a chain of which one method can fail. */
-async function start(tally = new Tally(), wrap = (port) => port) {
+async function start(tally = new Tally(), wrap = (port) => port, audit = createMemoryAuditLog()) {
   const { clock } = tally;
   const real = new MemoryChain({ cluster: CLUSTER }, tally);
   real.fund(ADDRESS, ETHER);
@@ -75,7 +75,7 @@ async function start(tally = new Tally(), wrap = (port) => port) {
     store,
     election: store,
     submissions,
-    audit: createMemoryAuditLog(),
+    audit,
     chain,
     charters: chartersOf(CLUSTER, { store, chain, clock }, { finality: OPTIONS.finality }),
     recover: CLUSTER.recover,
@@ -216,4 +216,30 @@ test("a submitter delivers on ports that a program of release 0.1.0 implements",
   await pass(3 * MINUTE_MS);
   const statuses = [await tally.status("before"), await tally.status("after")];
   expect([statuses, fatal]).toEqual([["CONFIRMED", "CONFIRMED"], []]);
+});
+
+test("leases that end while history catches up are taken again, and history goes on", async () => {
+  const tally = new Tally();
+  for (let i = 0; i < 1_100; i++) await tally.vote(`old-${i}`, "7....");
+  const real = createMemoryAuditLog();
+  const database = Promise.withResolvers();
+  const append = (...all) => database.promise.then(() => real.append(...all));
+  const { service, fatal, pass } = await start(tally, undefined, overriding(real, { append }));
+  const endLeases = () => {
+    for (const [leader] of tally.shared.queues.values()) tally.shared.endLease(leader.leaseId);
+  };
+  for (const _ of [1, 2]) {
+    await pass(BLOCK_MS);
+    endLeases();
+  }
+  await pass(MINUTE_MS, { deciding: true });
+  expect(await pass(MINUTE_MS)).toEqual({ unrecorded: 0, unconfirmed: 0 });
+  database.resolve();
+  await pass(MINUTE_MS);
+  expect(fatal).toEqual([]);
+  expect(service.projectedRevision).toBe(service.view.revision);
+
+  endLeases();
+  await pass(BLOCK_MS);
+  expect(fatal).toHaveLength(2);
 });

@@ -14,7 +14,7 @@ import type {
   TransactionLists,
 } from "@quorate/ports";
 import { Job, NEEDS, Problems, runTogether, untilDone } from "@quorate/runtime";
-import { Tasks } from "@quorate/runtime/internal";
+import { Tasks, untilAborted } from "@quorate/runtime/internal";
 import type { SubmitterUses } from "./delivery/uses.ts";
 import type { Options } from "./shared/uses.ts";
 import { BatchSize } from "./delivery/certifying/batch-size.ts";
@@ -89,8 +89,17 @@ export interface SubmitterDependencies
   readonly tracer?: Tracer | undefined;
 }
 
+interface Role {
+  /** Runs for one lease. */
+  readonly work: (signal: AbortSignal) => Promise<void>;
+  /** Ends what may outlast a lease, before the last one is given up. */
+  readonly end?: () => Promise<void>;
+}
+
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;
+/** etcd sends a watch so many revisions at once. For each such reply it reads all that the watch lacks. */
+const REPLY_REVISIONS = 1_000n;
 
 /** The submitter: one leader at a time writes decided values to the chain, and one projects history. Others stand by. */
 export class SubmitterService {
@@ -99,6 +108,8 @@ export class SubmitterService {
   readonly #deps: SubmitterDependencies & { readonly store: TransactionLists };
   readonly #metrics: SubmitterMetrics;
   readonly #tasks: Tasks;
+  /** The projector's work, which may outlast a lease. */
+  readonly #history: Tasks;
   readonly #projector: Projector;
   readonly #sharedWatch: SharedWatch;
   readonly #writer: LedgerWriter | undefined;
@@ -124,6 +135,7 @@ export class SubmitterService {
     this.#deps = { ...dependencies, store: withLists(dependencies.store), verify, recover };
     this.problems = dependencies.problems ?? new Problems(dependencies);
     this.#tasks = new Tasks(dependencies);
+    this.#history = new Tasks(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
     const { charters, audit, clock, logger } = dependencies;
     // Evidence is held against the trustees' keys, and who they are is not for etcd to say.
@@ -147,7 +159,13 @@ export class SubmitterService {
       new LedgerWriter({ ...options, ...ledger }, { ...this.#deps, ...own, ...ledger, store });
     this.#sharedWatch = new SharedWatch(store);
     const followed = overriding(store, { watch: this.#sharedWatch.watch });
-    this.#projector = new Projector({ ...shared, store: followed, verify, ledger: this.#writer });
+    this.#projector = new Projector({
+      ...shared,
+      store: followed,
+      verify,
+      ledger: this.#writer,
+      newestRevision: () => this.#newestRevision,
+    });
     this.#reputationKeeper = new ReputationKeeper(shared);
   }
 
@@ -176,17 +194,21 @@ export class SubmitterService {
     };
     tasks.start("charters", (until) => charters.run(adopt, until));
     tasks.start("probe", (until) => this.#probe.run(until));
-    this.#campaign("submitter", `submitter/${chain.chainId}/${signer.address}`, (signal) =>
-      this.#lead(signal),
-    );
-    this.#campaign("projector", "projector", (signal) => this.#project(signal));
+    this.#campaign("submitter", `submitter/${chain.chainId}/${signer.address}`, {
+      work: (signal) => this.#lead(signal),
+    });
+    this.#campaign("projector", "projector", {
+      work: (signal) => this.#project(signal),
+      end: () => this.#history.stop(new Error("the projector stops")),
+    });
     const { collector } = this.#deps;
     if (collector !== undefined) tasks.start("collector", (until) => collector.run(until));
     logger.info("submitter started", { address: signer.address, chainId: chain.chainId });
   }
 
   async stop(options: AbortOptions = {}): Promise<void> {
-    await this.#tasks.stop(new Error("the submitter stops"));
+    const reason = new Error("the submitter stops");
+    await Promise.all([this.#tasks.stop(reason), this.#history.stop(reason)]);
     await this.#deps.chain.stop(options);
     await this.#deps.store.stop(options);
   }
@@ -251,17 +273,36 @@ export class SubmitterService {
     this.#evictor.onChanges(set, this.#tasks.untilStopped);
   }
 
-  /** Does a role's work once elected. To lose its lease ends the process. */
-  #campaign(role: string, name: string, work: (signal: AbortSignal) => Promise<void>): void {
-    const { election } = this.#deps;
+  /**
+   * Does a role's work once elected. To lose its lease ends the process, unless history is catching
+   * up. That watch can stall etcd for longer than a lease lives, and so would each new process's.
+   */
+  #campaign(role: string, name: string, { work, end }: Role): void {
+    const { election, logger } = this.#deps;
     const { candidate, leaseTtlSeconds } = this.#options;
-    const lead = async (lost: AbortSignal): Promise<void> => {
-      await work(AbortSignal.any([lost, this.#tasks.untilStopped.signal]));
+    const { signal: stopped } = this.#tasks.untilStopped;
+    const lead = async (lost: AbortSignal): Promise<"stand again" | "done"> => {
+      await work(AbortSignal.any([lost, stopped])).catch((error: unknown) => {
+        if (!lost.aborted) throw error;
+      });
+      if (lost.aborted && this.#isCatchingUp) return "stand again";
+      await end?.();
       if (lost.aborted) throw new Error(`the ${role}'s lease was lost`);
+      return "done";
     };
-    this.#tasks.start(role, (until) =>
-      election.campaign(name, candidate, leaseTtlSeconds, lead, until),
-    );
+    this.#tasks.start(role, async (until) => {
+      while ((await election.campaign(name, candidate, leaseTtlSeconds, lead, until)) !== "done")
+        logger.warn("a lease was lost while history catches up, standing again", { role });
+    });
+  }
+
+  get #newestRevision(): bigint {
+    return this.view.revision > this.#startRevision ? this.view.revision : this.#startRevision;
+  }
+
+  get #isCatchingUp(): boolean {
+    const lacking = this.#newestRevision - (this.#projector.position ?? 0n);
+    return this.#projecting && lacking > REPLY_REVISIONS;
   }
 
   async #lead(signal: AbortSignal): Promise<void> {
@@ -353,6 +394,7 @@ export class SubmitterService {
       );
     } finally {
       this.#leading = false;
+      this.#parts = null;
       this.#metrics.leader.set({}, 0);
     }
   }
@@ -362,7 +404,7 @@ export class SubmitterService {
     const { view } = this;
     // A standby has also seen the ids that release 0.1.0 opened without an entry in the index.
     claims.onView([...view.withStatus("SUBMITTED"), ...view.withStatus("THRESHOLD_REACHED")]);
-    const leadRevision = view.revision > this.#startRevision ? view.revision : this.#startRevision;
+    const leadRevision = this.#newestRevision;
     return (page) => {
       const earlier = page.filter(({ created }) => created <= this.#startRevision);
       this.#muted.inherit(
@@ -381,12 +423,15 @@ export class SubmitterService {
     for (const [state, count] of Object.entries(counts)) this.#metrics.queue.set({ state }, count);
   }
 
+  /** Goes on between two leases. Of two projectors, PostgreSQL refuses one, and that process ends. */
   async #project(signal: AbortSignal): Promise<void> {
-    this.#projecting = true;
     const writer = this.#writer;
     const wake = (): void => this.#projector.wake();
     const writing = writer ? [{ run: (options: Options) => writer.run(wake, options) }] : [];
-    await runTogether([this.#projector, this.#reputationKeeper, ...writing], { signal });
+    const parts = [this.#projector, this.#reputationKeeper, ...writing];
+    if (!this.#projecting) this.#history.start("projector", (until) => runTogether(parts, until));
+    this.#projecting = true;
+    await untilAborted({ signal });
   }
 
   get ledger(): Pick<LedgerWriter, "recentTile" | "noteDamage"> | undefined {

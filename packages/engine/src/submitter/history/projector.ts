@@ -54,6 +54,8 @@ export interface ProjectorDependencies
   /** Checks the signatures behind violations, which anybody with access to etcd could have written. */
   readonly verify: Verify;
   readonly ledger?: LedgerFollower | undefined;
+  /** The newest revision that this process knows of. Without it, the lag counts only what the watch has brought. */
+  readonly newestRevision?: (() => bigint) | undefined;
 }
 
 /** As problems name it. */
@@ -266,7 +268,8 @@ export class Projector {
       this.#position = batch.revision;
       staged?.stored();
       this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));
-      this.#deps.metrics.projectorLag.set({}, this.#waiting.length);
+      const lacking = Number((this.#deps.newestRevision?.() ?? 0n) - batch.revision);
+      this.#deps.metrics.projectorLag.set({}, Math.max(this.#waiting.length, lacking));
       this.#room.tell();
     }
   }
