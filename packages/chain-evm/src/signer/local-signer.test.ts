@@ -62,6 +62,17 @@ describe("a local signer", () => {
     );
   });
 
+  // Endpoints refuse a number with a leading zero byte, and one signature in a hundred has such a number.
+  test.for(["r", "s"])("writes a short %s as viem does", async (field) => {
+    for (let nonce = 0n; ; nonce++) {
+      const raw = bytesToHex((await signer.sign({ ...transaction, nonce })).raw);
+      const parsed = parseTransaction(raw);
+      if (BigInt(parsed[field]) >= 2n ** 248n) continue;
+      const { r: _r, s: _s, v: _v, yParity: _yParity, ...fields } = parsed;
+      return expect(raw).toBe(await toAccount(KEY).signTransaction(fields));
+    }
+  });
+
   test("reads what it has signed, and nothing else", async () => {
     const { raw } = await signer.sign(transaction);
     const { chainId, nonce, gasLimit, fees } = transaction;

@@ -391,6 +391,16 @@ describe("an early batch", () => {
     expect([await inEtcd(), stage.certified, leader.certifier.isIdle]).toEqual([[], 0, true]);
   });
 
+  test("does not count when it is read back from the store", async () => {
+    await askEarly("a");
+    // After a failed request the certifier reads all batches again.
+    const asked = vi.spyOn(stage.store, "asked");
+    vi.spyOn(stage.store, "ask").mockRejectedValueOnce(new Error("reset"));
+    await queue(["b"], 1_000);
+    await expectState("CERTIFIED", "b");
+    expect([asked.mock.calls.length, stage.certified]).toEqual([1, 1]);
+  });
+
   test("gains nothing by forged signatures, and loses no genuine one", async () => {
     trustees.isRunning = false;
     await askEarly("a");
