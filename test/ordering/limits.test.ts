@@ -48,6 +48,10 @@ describe("in the trustees' order, through outages and restarts, each result is r
     ["the quota of lone ids", { LIMITS: { authorLoneTransactionsMax: HALF } }, "QUOTA"],
     ["the backlog of results", { LIMITS: { undeliveredResultsMax: HALF } }, "OVERLOADED"],
     ["the ids in memory", { LIMITS: { viewTransactionsMax: HALF }, TALLY_MAX: { cached: HALF } }],
+    [
+      "the results that a node watches",
+      { LIMITS: { viewTransactionsMax: 4, watchedResultsMax: 3 } },
+    ],
     ["a batch for the chain", { LIMITS: { chainBatchMax: 2 } }],
     [
       "what a block holds and ends",
