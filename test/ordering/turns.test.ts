@@ -156,18 +156,33 @@ test("a start that reads a backlog leaves nine tenths of the time to the votes",
   const rests = [];
   let read = 0;
   const clock = {
-    monotonicMs: () => (read / 1_000) * PAGE_MS,
+    monotonicMs: () => (read / 200) * PAGE_MS,
     sleep: async (ms) => rests.push(ms),
   };
   const pageAfter = (_which, _day, _id, limit) =>
-    Array.from({ length: Math.min(limit, 2_500 - read) }, () => ({
+    Array.from({ length: Math.min(limit, 500 - read) }, () => ({
       clocks: { day: 1 },
       snapshot: { txId: `tx-${read++}`, status: "SUBMITTED" },
     }));
   const store = { blocks: { notes: () => [] }, state: { withStatus: () => [], pageAfter } };
   const deliverer = new Deliverer({ clock, store });
   const stop = new AbortController();
-  await deliverer.run(stop, (txId) => txId === "tx-2499" && stop.abort());
-  expect(deliverer.undelivered).toBe(2_500);
+  await deliverer.run(stop, (txId) => txId === "tx-499" && stop.abort());
+  expect(deliverer.undelivered).toBe(500);
   expect(rests).toEqual([9 * PAGE_MS, 9 * PAGE_MS]);
+});
+
+test("a start looks for aborts only after its backlog, and then tells the courier", async () => {
+  const steps = [];
+  const claim = { clocks: { day: 1 }, snapshot: { txId: "paid", status: "SUBMITTED" } };
+  const state = {
+    pageAfter: (_which, day, _id, limit) => Array(day === 0 ? limit : 0).fill(claim),
+    withStatus: () => (steps.push("aborts"), ["aborted"]),
+  };
+  const clock = { monotonicMs: () => 0, sleep: async () => steps.push("rest") };
+  const deliverer = new Deliverer({ clock, store: { blocks: { notes: () => [] }, state } });
+  const stop = new AbortController();
+  deliverer.onDecided(() => steps.includes("aborts") && stop.abort());
+  await deliverer.run(stop);
+  expect(steps).toEqual(["rest", "aborts"]);
 });

@@ -59,8 +59,10 @@ export function listOf<T>(item: Reader<T>, countMax: number): Reader<readonly T[
     if (!Array.isArray(input)) return err(`${at} is not a list`);
     if (input.length > countMax) return err(`${at} has more than ${countMax} entries`);
     const read: T[] = [];
-    for (const [i, entry] of input.entries()) {
-      const value = item(entry, `${at}.${i}`);
+    for (const entry of input) {
+      // Only an error needs the entry's own place, and to spell that costs more than most readers.
+      const quick = item(entry, at);
+      const value = quick.ok ? quick : item(entry, `${at}.${read.length}`);
       if (!value.ok) return value;
       read.push(value.value);
     }

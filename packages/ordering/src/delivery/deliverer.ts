@@ -14,7 +14,7 @@ export interface DelivererDependencies extends TurnsDependencies {
 }
 
 /** Open ids that a start reads in one turn. */
-const PAGE = 1_000;
+const PAGE = 200;
 /** The pause after a page, as a multiple of the time that it took. Else each step of a vote would wait for a page. */
 const REST = { factor: 9, msMax: 1_000 } as const;
 
@@ -44,8 +44,11 @@ export class Deliverer {
   async run(options: Options, onFound?: (txId: TxId) => void): Promise<void> {
     const { state } = this.#deps.store;
     for (const txId of this.#unverified.all) this.#turns.add("results", txId);
-    for (const txId of state.withStatus("ABORTED_BYZANTINE")) this.#turns.add("aborts", txId);
     await this.#readClaims(options, onFound);
+    if (options.signal.aborted) return;
+    // It reads the row of each id that is not archived, so a start with a backlog does not wait for it.
+    for (const txId of state.withStatus("ABORTED_BYZANTINE")) this.#turns.add("aborts", txId);
+    this.#onDecided();
     await untilAborted(options);
   }
 
@@ -63,13 +66,12 @@ export class Deliverer {
         onFound?.(snapshot.txId);
       }
       last = page[PAGE - 1];
-      if (last === undefined) break;
+      if (last === undefined) return;
       this.#onDecided();
       const restMs = Math.min(REST.factor * (clock.monotonicMs() - beganMs), REST.msMax);
       // An abort ends the sleep early, and then the loop.
       await clock.sleep(restMs, { signal }).catch(() => {});
     }
-    this.#onDecided();
   }
 
   get undelivered(): number {
