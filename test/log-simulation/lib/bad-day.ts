@@ -256,7 +256,13 @@ export const INCIDENTS = {
     seat.tally.head.lone.set(seat.peerId, 5);
     for (let turn = 0; turn < 3; turn++) await vote(world, others, newIds(world, 1));
     const unnoticed = () => (mustMoveBlocks(seat) ? null : `${seat.name} has diverged unnoticed`);
-    await world.until(unnoticed);
+    // A snapshot may replace the wrong head first. The laws then compare this node like any other.
+    const isReplaced = () => seat.tally.head.lone.get(seat.peerId) !== 5 && unnoticed() !== null;
+    await world.until(() => (isReplaced() ? null : unnoticed()));
+    if (isReplaced()) {
+      seat.mayHaveDroppedBlocks = false;
+      return;
+    }
     await seat.stop();
     seat.start();
     await world.until(unnoticed);
