@@ -60,10 +60,14 @@ export class Surge {
   }
 
   /** An open loop at a rate that the cluster should carry. Nothing is withdrawn. */
-  async pace(perSecond: number, ms: number): Promise<void> {
+  async pace(perSecond: number, ms: number, isSwamped: () => boolean): Promise<void> {
     const startedMs = performance.now();
     const before = this.offered;
     for (let dueMs = PACE_MS; dueMs <= ms; dueMs += PACE_MS) {
+      if (isSwamped())
+        throw new Error(
+          `the cluster does not keep up with ${perSecond} ids a second, and was given up after ${Math.round(dueMs / 1_000)} s: choose a lower --rate`,
+        );
       const leftMs = startedMs + dueMs - performance.now();
       if (leftMs > 0) await sleep(leftMs, undefined, { signal: this.#signal });
       const due = Math.floor((perSecond * dueMs) / 1_000) - (this.offered - before);

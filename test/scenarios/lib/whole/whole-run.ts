@@ -35,7 +35,7 @@ export interface WholePlan {
 export type WholeFigures = Record<string, number>;
 
 export const IDLE_TO_POOL = "idle, ms to the chain's pool";
-/** The load waits while so many offered ids are not on the chain. */
+/** While so many offered ids are not on the chain, a saturating load waits, and a fixed one is given up. */
 const BACKLOG_MAX = 6_000;
 const DRAIN_MS = 180_000;
 const POLL_MS = 100;
@@ -59,10 +59,11 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   const instruments = { cluster, meters, records, signal };
   const loadMs = (plan.warm + plan.seconds) * 1_000;
   let isOffering = true;
+  const isSwamped = () => missing() > BACKLOG_MAX;
   const load =
     plan.rate === undefined
-      ? surge.saturate(loadMs, () => missing() > BACKLOG_MAX)
-      : surge.pace(plan.rate, loadMs);
+      ? surge.saturate(loadMs, isSwamped)
+      : surge.pace(plan.rate, loadMs, isSwamped);
   const isDrained = () => records.refresh().then(() => !isOffering && missing() === 0);
   const measureAndDrain = async () => {
     const loaded = await measureLoaded(instruments, plan);
