@@ -220,7 +220,7 @@ test("a submitter delivers on ports that a program of release 0.1.0 implements",
 
 test("leases that end while history catches up are taken again, and history goes on", async () => {
   const tally = new Tally();
-  for (let i = 0; i < 1_100; i++) await tally.vote(`old-${i}`, "7....");
+  for (let i = 0; i < 2_000; i++) await tally.vote(`old-${i}`, "7....");
   const real = createMemoryAuditLog();
   const database = Promise.withResolvers();
   const append = (...all) => database.promise.then(() => real.append(...all));
