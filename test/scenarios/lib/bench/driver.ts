@@ -1,7 +1,7 @@
 import type { RequestOptions } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Ballot } from "../load/open-load.ts";
-import { keepAliveAgent, post } from "../load/post.ts";
+import { keepAliveAgent, post, requestTo } from "../load/post.ts";
 
 /** Half of what a node allows one token. Further requests wait here, and their latency counts. */
 const CONNECTIONS_MAX = 500;
@@ -40,11 +40,9 @@ export class Driver {
 
   constructor(nodes: readonly Ballot[], prefix: string) {
     this.#prefix = prefix;
-    this.#targets = nodes.map(({ name, url, token }) => {
-      const { hostname: host, port } = new URL(url);
-      const headers = { "content-type": "application/json", authorization: `Bearer ${token}` };
-      const options = { host, port, headers, method: "POST", agent: this.#agent };
-      return { name, options, open: 0, waiting: [] };
+    this.#targets = nodes.map((node) => {
+      const options = requestTo(node, "/v1/votes", this.#agent);
+      return { name: node.name, options, open: 0, waiting: [] };
     });
   }
 
@@ -119,7 +117,7 @@ export class Driver {
       if (node.open++ >= CONNECTIONS_MAX) await new Promise<void>((go) => node.waiting.push(go));
       if (this.#stopped) return;
       const answer = await (open.length === 1
-        ? post({ ...node.options, path: "/v1/votes" }, open.join())
+        ? post(node.options, open.join())
         : post({ ...node.options, path: "/v1/votes/batch" }, `{"votes":[${open.join()}]}`));
       node.open--;
       node.waiting.shift()?.();

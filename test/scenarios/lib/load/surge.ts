@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Ballot } from "./open-load.ts";
+import { keepAliveAgent, post, requestTo } from "./post.ts";
 
 export const SURGE_VALUE = "7";
 const BATCH = 250;
@@ -32,6 +33,7 @@ export class Surge {
   #hasEnded = false;
   readonly #ballots: readonly Ballot[];
   readonly #signal: AbortSignal;
+  readonly #agent = keepAliveAgent();
   readonly #batches: Promise<unknown>[] = [];
 
   constructor(ballots: readonly Ballot[], signal: AbortSignal) {
@@ -101,16 +103,18 @@ export class Surge {
     await Promise.all(this.#ballots.map(client));
   }
 
-  async #ask({ name, url, token }: Ballot, txIds: readonly string[]) {
+  async #ask(ballot: Ballot, txIds: readonly string[]) {
+    const { name } = ballot;
     try {
-      const response = await fetch(`${url}/v1/votes/batch`, {
-        method: "POST",
-        headers: { "content-type": "application/json", authorization: `Bearer ${token}` },
-        body: JSON.stringify({ votes: txIds.map((txId) => ({ txId, value: SURGE_VALUE })) }),
+      const options = {
+        ...requestTo(ballot, "/v1/votes/batch", this.#agent),
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-      });
-      const body = (await response.json()) as Result & { readonly results?: readonly Result[] };
-      const pauseMs = 1_000 * Number(response.headers.get("retry-after"));
+      };
+      const votes = txIds.map((txId) => ({ txId, value: SURGE_VALUE }));
+      const answer = await post(options, JSON.stringify({ votes }));
+      if (answer.status === 0) throw new Error(answer.body);
+      const body = JSON.parse(answer.body) as Result & { readonly results?: readonly Result[] };
+      const pauseMs = 1_000 * (answer.retryAfterSeconds || 0);
       const again = txIds.filter((txId, i) => {
         const { outcome: told, error } = body.results?.[i] ?? body;
         // A vote on an aborted transaction is recorded too.
@@ -124,7 +128,7 @@ export class Surge {
       });
       return { again, pauseMs: Math.max(pauseMs, 1_000) };
     } catch (error) {
-      this.faults.add(`a request to ${name} failed: ${String(Object(error).cause ?? error)}`);
+      this.faults.add(`a request to ${name} failed: ${String(error)}`);
       for (const txId of txIds) this.taken.add(txId);
       return { again: txIds, pauseMs: 1_000 };
     }

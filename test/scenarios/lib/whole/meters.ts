@@ -1,14 +1,12 @@
-import { once } from "node:events";
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
-import { connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { cpuMsOf, familyCpuMsOf, sum } from "../bench/usage.ts";
 import { rowsOf } from "../check/ledger.ts";
 import { type Cluster, preloading } from "../cluster/cluster.ts";
 import { metricOf } from "../cluster/metrics.ts";
-import type { ScenarioContext } from "../scenario.ts";
 
-const HOST = "127.0.0.1";
+/** Anvil logs each call's method on a line of its own. A proxy that counted would hold calls up whenever this process is busy. */
+const RPC_CALL = /^eth_\w+$/gm;
 const WRITTEN_ROWS = `
   SELECT sum(n_tup_ins + n_tup_upd + n_tup_del) AS rows FROM pg_stat_user_tables
   WHERE schemaname = current_schema()`;
@@ -20,42 +18,11 @@ export type CpuMs = Readonly<Record<"nodes" | "servers" | "around", Totals>>;
 
 /** Counts what a cluster does from outside, so that every release is measured alike. */
 export class Meters {
-  /** The cluster must reach the chain through this URL. */
-  readonly rpcUrl: string;
-  readonly #rpc: { calls: number };
   readonly #hashesDirectory: string;
 
-  private constructor(rpcUrl: string, rpc: { calls: number }, hashesDirectory: string) {
-    this.rpcUrl = rpcUrl;
-    this.#rpc = rpc;
-    this.#hashesDirectory = hashesDirectory;
-  }
-
-  static async start(context: ScenarioContext, chainUrl: string): Promise<Meters> {
-    const rpc = { calls: 0 };
-    const sockets = new Set<Socket>();
-    const server = createServer({ noDelay: true }, (near) => {
-      const far = connect({ host: HOST, port: Number(new URL(chainUrl).port), noDelay: true });
-      near.on("data", (chunk) => {
-        rpc.calls += chunk.toString("latin1").split('"method"').length - 1;
-      });
-      near.pipe(far).pipe(near);
-      far.on("error", () => near.destroy());
-      near.on("error", () => {});
-      near.on("close", () => {
-        far.destroy();
-        sockets.delete(near);
-      });
-      sockets.add(near);
-    });
-    await once(server.listen(0, HOST), "listening");
-    context.atEnd(async () => {
-      server.close();
-      for (const socket of sockets) socket.destroy();
-    });
-    const hashesDirectory = join(context.directory, "hashes");
-    mkdirSync(hashesDirectory, { recursive: true });
-    return new Meters(`http://${HOST}:${server.address().port}`, rpc, hashesDirectory);
+  constructor(directory: string) {
+    this.#hashesDirectory = join(directory, "hashes");
+    mkdirSync(this.#hashesDirectory, { recursive: true });
   }
 
   /** For each node and submitter. */
@@ -82,11 +49,13 @@ export class Meters {
     };
   }
 
-  async work({ servers, places }: Cluster): Promise<Totals> {
+  /** @param ownCalls to the chain, which the benchmark has made */
+  async work({ servers, places }: Cluster, ownCalls: number): Promise<Totals> {
+    const calls = readFileSync(servers.anvil.logFile, "latin1").match(RPC_CALL)?.length ?? 0;
     const directory = this.#hashesDirectory;
     const hashesIn = (name: string) => Number(readFileSync(join(directory, name), "utf8"));
     const ofBoth = {
-      "RPC calls": this.#rpc.calls,
+      "RPC calls": calls - ownCalls,
       hashes: sum(readdirSync(directory).map(hashesIn)),
     };
     if (servers.order !== "etcd") return ofBoth;

@@ -8,6 +8,8 @@ export class Records {
   count = 0;
   /** Results that were delivered again, which costs gas. */
   duplicates = 0;
+  /** Its own calls to the chain. */
+  calls = 0;
   readonly #rpcUrl: string;
   readonly #address: string;
   #nextBlock = 0n;
@@ -20,6 +22,7 @@ export class Records {
   /** Reads the new blocks. @returns the count */
   async refresh(): Promise<number> {
     const head = await readQuantity(this.#rpcUrl, "eth_blockNumber", []);
+    this.calls++;
     if (head < this.#nextBlock) return this.count;
     const range = { fromBlock: quantity(this.#nextBlock), toBlock: quantity(head) };
     const filter = { ...range, address: this.#address };
@@ -29,6 +32,7 @@ export class Records {
       this.count++;
       this.seenMs.set(topics[1], performance.now());
     }
+    this.calls++;
     this.#nextBlock = head + 1n;
     return this.count;
   }

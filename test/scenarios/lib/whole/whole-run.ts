@@ -5,7 +5,7 @@ import type { Release } from "../../../release/lib/releases.ts";
 import { thresholdOf } from "../bench/part.ts";
 import { delayedPlaces } from "../bench/relay.ts";
 import { recordKey } from "../check/judge.ts";
-import { type Cluster, trusteesUpTo, withChain } from "../cluster/cluster.ts";
+import { type Cluster, trusteesUpTo } from "../cluster/cluster.ts";
 import { watchPeakMemory } from "../cluster/peak-memory.ts";
 import { quantile } from "../load/quantile.ts";
 import { Surge } from "../load/surge.ts";
@@ -48,12 +48,12 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   const servers = await startLocalServers({ directory, etcdMembers, signal });
   context.atEnd(() => servers.stop());
   const { rpcUrl } = servers.anvil;
-  const meters = await Meters.start({ ...context, directory }, rpcUrl);
+  const meters = new Meters(directory);
   const cluster = await startCluster(context, plan, servers, meters, name);
   const endWatch = watchPeakMemory(cluster);
   const records = new Records(rpcUrl, cluster.recorder.address);
 
-  const latencies = await measureIdleLatency(cluster.nodes, rpcUrl, signal);
+  const latencies = await measureIdleLatency(cluster.nodes, servers.anvil, signal);
   const surge = new Surge(cluster.nodes, signal);
   const missing = () => surge.offered + IDLE_IDS - records.count;
   const instruments = { cluster, meters, records, signal };
@@ -104,7 +104,6 @@ async function startCluster(
 ): Promise<Cluster> {
   const { startCluster: startOfRelease } = await release.load("localcluster/src/index.ts");
   const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
-  const metered = Object.create(servers.anvil, { rpcUrl: { value: meters.rpcUrl } });
   const envOf = (name: string) => {
     const env = { ...meters.env };
     if (profile !== undefined && ["trustee-1", "trustee-2", "submitter"].includes(name))
@@ -112,7 +111,7 @@ async function startCluster(
     return env;
   };
   return await context.cluster({
-    servers: withChain(servers, metered),
+    servers,
     trustees: nodes,
     threshold: thresholdOf(nodes),
     ledger: true,
@@ -149,7 +148,7 @@ async function measureLoaded(instruments: Instruments, { warm, seconds }: WholeP
   const { cluster, meters, records } = instruments;
   const mark = async (): Promise<Mark> => {
     const now = { atMs: performance.now(), ids: records.count, cpuMs: meters.cpuMs(cluster) };
-    return { ...now, work: await meters.work(cluster) };
+    return { ...now, work: await meters.work(cluster, records.calls) };
   };
   await follow(instruments, warm);
   const from = await mark();
