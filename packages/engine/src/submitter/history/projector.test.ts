@@ -312,3 +312,14 @@ test("the present state whose last reply was lost is adopted, though etcd has mo
   await world.pass(60_000);
   await expectCaughtUp(14);
 });
+
+test("the first votes after a pause wait, and go with those that follow them", async () => {
+  await start({ gatherMs: 400 });
+  const append = vi.spyOn(audit, "append");
+  await world.votes("lone", "7777");
+  await world.votes("lone", "....7");
+  expect(append).not.toHaveBeenCalled();
+  await world.pass(400);
+  expect(append).toHaveBeenCalledOnce();
+  await expectCaughtUp(5);
+});

@@ -56,6 +56,8 @@ export interface ProjectorDependencies
   readonly ledger?: LedgerFollower | undefined;
   /** The newest revision that this process knows of. Without it, the lag counts only what the watch has brought. */
   readonly newestRevision?: (() => bigint) | undefined;
+  /** How long the first votes after a pause wait, in ms. Default: 0. */
+  readonly gatherMs?: number;
 }
 
 /** As problems name it. */
@@ -228,15 +230,20 @@ export class Projector {
 
   async #drain(options: { readonly signal: AbortSignal }): Promise<void> {
     const rest = new Rest(this.#deps.clock);
+    let isAfterPause = false;
     while (!options.signal.aborted) {
       if (this.#isWoken && this.#waiting.length === 0 && this.#position !== null)
         this.#enqueue({ revision: this.#position, changes: [] });
       this.#isWoken = false;
       if (this.#waiting.length === 0) {
         await this.#news.next(options);
+        isAfterPause = true;
         continue;
       }
-      if (rest.leftMs() > 0) await this.#deps.clock.sleep(rest.leftMs(), options);
+      const gatherMs = isAfterPause && hasVotes(this.#waiting) ? this.#deps.gatherMs : 0;
+      const pauseMs = Math.max(rest.leftMs(), gatherMs ?? 0);
+      isAfterPause = false;
+      if (pauseMs > 0) await this.#deps.clock.sleep(pauseMs, options);
       rest.begin();
       const waiting = this.#waiting.length;
       const { batch, taken } = await this.#nextBatch(options);
@@ -379,3 +386,6 @@ function replacedBy(
     return `it ends at revision ${revision}, and history is at ${position}`;
   return null;
 }
+
+const hasVotes = (sets: readonly ChangeSet[]): boolean =>
+  sets.some(({ changes }) => changes.some(({ kind }) => kind === "vote"));
