@@ -15,7 +15,7 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { addSubmitterRoutes } from "./api.ts";
 
 const caller = createApiToken("test", "operate");
@@ -245,4 +245,15 @@ it("tells of a frozen sender and of a PostgreSQL that is away, before any check 
   expect(await alerts()).toEqual(["SubmissionsStuck"]);
   away.add("postgres");
   expect(await alerts()).toEqual(["PostgreSQLDown"]);
+});
+
+it("counts the backlog for its problems only while something is quarantined", async () => {
+  const { ask, store, lease } = await leader("a", "b", "c");
+  const counts = vi.spyOn(store, "counts");
+  expect((await ask("/v1/problems")).body.problems).toEqual([]);
+  expect(counts).not.toHaveBeenCalled();
+  for (const name of ["a", "c"]) await store.quarantine(lease, txIdOf(name), "another value");
+  expect((await ask("/v1/problems")).body.problems).toMatchObject([
+    { alert: "SubmissionsQuarantined", cause: "submissions are quarantined: 2" },
+  ]);
 });

@@ -21,6 +21,7 @@ import {
 } from "@quorate/core";
 import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/http";
 import {
+  type AbortOptions,
   type AuditLog,
   type Chain,
   ChainError,
@@ -116,16 +117,16 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
 async function problemsOf(context: SubmitterApiContext) {
   const { submissions, chain, address } = context;
   const soon = within(PART_TIMEOUT_MS);
-  const [counts, state] = await Promise.all([
-    submissions.counts(soon).catch(nullWhenAway),
+  const [quarantined, state] = await Promise.all([
+    countQuarantined(submissions, soon).catch(nullWhenAway),
     submissions.senderState({ chainId: chain.chainId, address }, soon).catch(nullWhenAway),
   ]);
   const problems = [...context.problems()];
   const away = { name: "postgres", ok: false, detail: "it does not answer" };
-  if (counts === null && !problems.some(({ alert }) => alert === "PostgreSQLDown"))
+  if (quarantined === null && !problems.some(({ alert }) => alert === "PostgreSQLDown"))
     problems.push(...problemsOfChecks("submitter", [away]));
-  if (counts !== null && counts.QUARANTINED > 0) {
-    const cause = `submissions are quarantined: ${counts.QUARANTINED}`;
+  if (quarantined !== null && quarantined > 0) {
+    const cause = `submissions are quarantined: ${quarantined}`;
     problems.push(problemOf("critical", "SubmissionsQuarantined", cause));
   }
   const { frozen = null } = state ?? {};
@@ -135,6 +136,15 @@ async function problemsOf(context: SubmitterApiContext) {
     problems.push(problemOf("critical", "SubmissionsStuck", cause, isoTime(frozen.sinceMs)));
   }
   return problems;
+}
+
+/** Every node asks every few seconds, and `counts` reads the whole backlog. Mostly one lookup is enough. */
+async function countQuarantined(
+  submissions: SubmitterApiContext["submissions"],
+  options: AbortOptions,
+): Promise<number> {
+  const page = await submissions.list({ states: ["QUARANTINED"], after: null, limit: 1 }, options);
+  return page.submissions.length === 0 ? 0 : (await submissions.counts(options)).QUARANTINED;
 }
 
 function addSubmissionRoutes(add: Add, { submissions }: SubmitterApiContext): void {
