@@ -86,3 +86,9 @@ test("the local server and our sessions use the one time zone that needs no tzda
   const gmt = { setting: "GMT", reset_val: "GMT" };
   expect((await first.query(text)).rows).toEqual([gmt, gmt]);
 });
+
+test("compiles no statement, whatever it is thought to cost", async () => {
+  const pool = server.pool(schema, { url: `${server.url}?options=-c%20jit=on` });
+  onTestFinished(() => pool.end());
+  expect((await pool.query("SHOW jit")).rows).toEqual([{ jit: "off" }]);
+});

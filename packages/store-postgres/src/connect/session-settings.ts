@@ -33,6 +33,8 @@ export function settingsStatement(schema: string, limits: SessionLimits): string
     statement_timeout: String(limits.statementTimeoutMs),
     lock_timeout: String(limits.lockTimeoutMs ?? 0),
     idle_in_transaction_session_timeout: String(limits.idleInTransactionTimeoutMs),
+    // Our statements look rows up by their keys. The planner overrates some, and would compile them at each call.
+    jit: "off",
     // These two came with PostgreSQL 14 and 17.
     idle_session_timeout: "0",
     transaction_timeout: "0",
