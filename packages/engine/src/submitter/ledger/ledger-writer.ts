@@ -310,6 +310,11 @@ export class LedgerWriter implements LedgerFollower {
     // A restored database has an old checkpoint, and a gap would seem due after it.
     for (const note of this.#rollCall.certified) await copy.publish(note, options);
     this.#certified = await readText(files, "checkpoint", options);
+    // The last writer may have ended before it told the trustees. An idle ledger has no next round that would.
+    const head = headIn(this.#certified ?? "");
+    const isNewest = head !== null && !isLonger(copy.head ?? head, head);
+    if (isNewest && this.#rollCall.certified.some((note) => isLonger(head, headIn(note ?? ""))))
+      this.#untold = new Round(copy, false, this.#deps);
     this.#open = { copy, appender: new Appender(copy, this.#feed, this.#deps) };
     this.#health.succeed();
     this.#wakeProjector();
