@@ -52,11 +52,12 @@ async function until({ clock, witness }: World, awaited: () => readonly string[]
   }
 }
 
-/** Lets a day pass at no cost: all processes stand still meanwhile, and the chain makes no block. */
+/** Lets a day pass at no cost: all processes and clients stand still meanwhile, and the chain makes no block. */
 async function skipDay(world: World) {
   const processes = [...world.nodes, ...world.submitters].flatMap(({ process }) => process ?? []);
   world.trace.note("25 hours pass");
   for (const process of processes) process.pause();
+  world.clientsRestUntilMs = world.clock.monotonicMs() + DAYS_MS + 1;
   world.stopMining();
   await world.clock.advance(DAYS_MS);
   world.mine();
@@ -106,7 +107,14 @@ export const INCIDENTS = {
       for (const away of members.slice(0, 2)) away.crash(2 * DEADLINE_MS, "an outage");
     });
     await voting;
-    if (random.next() < 0.3) await skipDay(world);
+    if (random.next() >= 0.3) return;
+    // Or for a day. Their restart must wait, or they would run through all of it.
+    for (const away of members.slice(0, 2)) away.retire();
+    await skipDay(world);
+    for (const away of members.slice(0, 2)) {
+      away.isRetired = false;
+      away.start();
+    }
   },
   "chain outage": awayWithBacklog("rpc"),
   "database outage": awayWithBacklog("pg"),

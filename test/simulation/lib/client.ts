@@ -35,6 +35,8 @@ export function startClient(world: World, seat: NodeSeat, cast: CastPlan): Clien
   const client: Client = { text: `${seat.name}'s vote on ${txId}`, outcome: null, setbacks: 0 };
   function ask(value: bigint): void {
     const { service: node, process } = seat;
+    const restMs = world.clientsRestUntilMs - clock.monotonicMs();
+    if (restMs > 0) return void clock.schedule(restMs, () => ask(value));
     if (seat.isRetired) return;
     if (node === null || process === null) return void clock.schedule(LOOK_MS, () => ask(value));
     let open = true;

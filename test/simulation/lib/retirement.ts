@@ -70,6 +70,12 @@ export async function playRetirement(world: World): Promise<void> {
   const restore = snapshotEtcd(world);
   await until(world, "every vote is answered", () => world.clients.every(({ outcome }) => outcome));
   await until(world, "only aborts are left in etcd", () => holdsOnlyAborts(world));
+  // The weather may have aborted every id, and the mishaps need a retired one.
+  for (let more = 0; retired.size === 0 && more < 10; more++) {
+    for (const node of VOTERS) vote(world, world.nodes[node], `tx-more-${more}`, PAID);
+    await clock.advance(10_000);
+    await until(world, "only aborts are left in etcd", () => holdsOnlyAborts(world));
+  }
 
   for (const mishap of world.plan.mishaps ?? []) {
     world.trace.note(`mishap: ${mishap}`);
@@ -145,13 +151,16 @@ function holdsOnlyAborts({ tally }: World): boolean {
 
 async function voteDuringOutage(world: World): Promise<void> {
   await world.clock.advance(10_000);
-  world.weather.on.add(faultOf("rpc-down", 0, 0));
+  const outage = faultOf("rpc-down", 0, 0);
+  world.weather.on.add(outage);
   await world.clock.advance(30_000);
   const running = world.nodes.filter(({ isRetired }) => !isRetired);
   const clients = running.map((seat) => vote(world, seat, "during-outage", PAID));
   await until(world, "votes are recorded while the chain is away", () =>
     clients.every(({ outcome }) => outcome === "RECORDED"),
   );
+  // A new disk's copy of the ledger needs the chain, and is audited next.
+  world.weather.on.delete(outage);
 }
 
 const vote = (world: World, seat: NodeSeat, txId: string, value: bigint) =>

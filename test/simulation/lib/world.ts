@@ -65,6 +65,8 @@ export class World {
   readonly retention = new MemoryRetentionStore(this.clock);
   /** While set, reopened ids stay in etcd, as behind a long backlog of the sweep. */
   isSweepHeld = false;
+  /** Clients ask nothing before this time of the monotonic clock. */
+  clientsRestUntilMs = 0;
   readonly rpc = new SimServer("rpc");
   readonly chain: MemoryChain;
   readonly network: MemoryNetwork;
