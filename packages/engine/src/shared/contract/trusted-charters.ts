@@ -193,11 +193,13 @@ export class TrustedCharters {
     options: { readonly signal: AbortSignal },
   ): Promise<void> {
     const { clock, problems = new Problems(this.#deps) } = this.#deps;
+    // Kept between turns: one may adopt a charter, and then fail to tell etcd.
+    let told = this.#known.at(-1);
     const work = async (call: { readonly signal: AbortSignal }): Promise<void> => {
-      const before = this.#known.at(-1);
       const version = this.#epochVersion;
       const config = await this.follow(call);
-      if (this.#known.at(-1) !== before || config.epochVersion !== version) onChange(config);
+      if (this.#known.at(-1) !== told || config.epochVersion !== version) onChange(config);
+      told = this.#known.at(-1);
       if (this.#unread !== null) throw this.#unread;
     };
     const everyMs = (): number => Math.max(0, this.#dueMs - clock.monotonicMs());
