@@ -234,6 +234,18 @@ describe("the next charter", () => {
     expect(epochVersion).toBe(truth.epochVersion);
   });
 
+  test("is reported though etcd did not answer in the turn that adopted it", async () => {
+    await world.propose(NEXT);
+    await charters.follow();
+    const told = run();
+    await world.pass(1);
+    world.putInForce(NEXT);
+    const lost = new StoreError("UNAVAILABLE", "the request is lost", { retryable: true });
+    vi.spyOn(world.store, "advanceCharter").mockRejectedValueOnce(lost).mockResolvedValue("stale");
+    await world.pass(20_000);
+    expect(told).toEqual([NEXT]);
+  });
+
   test("is followed though somebody took the proposal out of etcd before its block was final", async () => {
     await world.propose(NEXT);
     await charters.follow();
