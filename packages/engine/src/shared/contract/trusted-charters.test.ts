@@ -241,7 +241,9 @@ describe("the next charter", () => {
     await world.pass(1);
     world.putInForce(NEXT);
     const lost = new StoreError("UNAVAILABLE", "the request is lost", { retryable: true });
-    vi.spyOn(world.store, "advanceCharter").mockRejectedValueOnce(lost).mockResolvedValue("stale");
+    vi.spyOn(world.store, "advanceCharter")
+      .mockRejectedValueOnce(lost)
+      .mockResolvedValue("conflict");
     await world.pass(20_000);
     expect(told).toEqual([NEXT]);
   });
