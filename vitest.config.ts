@@ -104,12 +104,12 @@ export default defineConfig({
       {
         resolve,
         ssr,
-        test: { name: "compose", include: COMPOSE, maxWorkers: 1, sequence: { groupOrder: 2 } },
+        test: { name: "compose", include: COMPOSE, maxWorkers: 1, sequence: { groupOrder: 3 } },
       },
       {
         resolve,
         ssr,
-        test: { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 2 } },
+        test: { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 4 } },
       },
     ],
   },

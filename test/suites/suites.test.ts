@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import vitestConfig from "../../vitest.config.ts";
 import { read } from "../architecture/lint.ts";
 import { findScenarios } from "../scenarios/lib/find-scenarios.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
@@ -44,4 +45,14 @@ test("test:release plays every simulator and check, each under a name of its own
   const long = Object.keys(scripts).filter((script) => /^(sim|check:)/.test(script));
   expect(long.filter((script) => !played.includes(script))).toEqual([]);
   expect(new Set(SUITES.map(({ name }) => name)).size).toBe(SUITES.length);
+});
+
+// Vitest refuses to start otherwise, and only the suite `slow` selects tests of all projects.
+test("the projects of one group have one number of workers", () => {
+  const projects = vitestConfig.test.projects.map((project) => project.test);
+  const groups = Map.groupBy(projects, ({ sequence }) => sequence?.groupOrder ?? 0);
+  const mixed = [...groups.values()]
+    .filter((group) => new Set(group.map(({ maxWorkers }) => maxWorkers)).size > 1)
+    .map((group) => group.map(({ name }) => name));
+  expect(mixed).toEqual([]);
 });
