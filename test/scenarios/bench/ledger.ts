@@ -114,7 +114,9 @@ async function startSide(context: ScenarioContext, ledger: boolean) {
     const after = parts.map((all) => sum(all.map(familyCpuMsOf)));
     const used = after.map((ms, i) => (ms - (before[i] ?? NaN)) / (surge.offered - counted));
     const each = used.map((one) => one.toFixed(2)).join(" + ");
-    context.say(`${ledger ? "with" : "without"}: ${rate.toFixed(0)} ids/s, ${each} ms an id`);
+    context.say(
+      `${ledger ? "with" : "without"}: ${rate.toFixed(0)} ids/s, ${each} ms an id, ${surge.pending} times PENDING so far`,
+    );
     turns.push({ rate, cpuMs: sum(used) });
     [counted, before] = [surge.offered, after];
   };
@@ -169,6 +171,8 @@ const cost: Scenario = {
       detail: {
         "ids a second": both("rate", 0),
         "CPU an id, ms": both("cpuMs", 2),
+        // Ten busy nodes on a slow machine may take that long. The drill of overload allows none.
+        "answers of PENDING, without and with": sides.map((side) => side.surge.pending),
         "audit, ids a second of CPU": Math.round((1_000 * surge.offered) / cpuMs),
         "verification during the audit, µs": endYardstick(),
       },

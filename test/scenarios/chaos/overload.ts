@@ -134,6 +134,7 @@ async function conclude(scene: Scene, surge: Surge): Promise<void> {
   for (const txId of surge.taken) load.offer(txId, [], SURGE_VALUE);
   for (const [place, value] of surge.accepted) load.accepted.set(place, value);
   scene.problems.push(...surge.faults);
+  scene.expect(surge.pending === 0, `${surge.pending} votes were answered PENDING`);
   const isRefused = (txId: string): boolean => txId.startsWith("surge-") && !surge.taken.has(txId);
   const cast = [...progress.courses.keys()].filter(isRefused).length;
   scene.expect(cast === 0, `${cast} ids are open although every vote on them was refused`);

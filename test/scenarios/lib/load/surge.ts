@@ -25,8 +25,10 @@ export class Surge {
   readonly taken = new Set<string>();
   /** By `txId/nodeId`, the value that its node called RECORDED. */
   readonly accepted = new Map<string, string>();
-  /** Answers that an overloaded node must not give, and requests that failed. */
+  /** Errors that an overloaded node must not give, and requests that failed. */
   readonly faults = new Set<string>();
+  /** Answers of PENDING: a vote was taken, and not recorded within ten seconds. It is repeated. */
+  pending = 0;
   /** By transaction, `performance.now()` when it was due. */
   readonly dueMs = new Map<string, number>();
   offered = 0;
@@ -122,6 +124,7 @@ export class Surge {
         if (error?.code !== "OVERLOADED") this.taken.add(txId);
         else if (pauseMs === 0) throw new Error("OVERLOADED has no Retry-After");
         if (outcome === "RECORDED") this.accepted.set(`${txId}/${name}`, SURGE_VALUE);
+        else if (outcome === "PENDING") this.pending++;
         else if (error?.code !== "OVERLOADED")
           this.faults.add(`${name} answered ${outcome ?? error?.code}`);
         return outcome !== "RECORDED";
