@@ -68,17 +68,18 @@ describe("a trustee", () => {
 
   it("is heard without a valid outer signature until a peer asks for such a message, which is not passed on", async () => {
     const [a, b] = await pair();
-    const peer = await attackerOf(a);
+    // A message is kept for five heartbeats only, so the asker is connected before it is sent.
+    const [peer, asker] = [await attackerOf(a), await attackerOf(a, ATTACKER + 1)];
     const unsigned = { ...(await peer.message(utf8("unsigned"))), signature: new Uint8Array(64) };
     const good = await peer.message(utf8("signed"));
     peer.send({ messages: [unsigned, good] });
-    await b.received.hears("signed");
+    await a.received.hears("signed");
     expect(a.received.texts).toEqual(["unsigned", "signed"]);
-    const asker = await attackerOf(a, ATTACKER + 1);
     const messageIDs = [unsigned, good].map((m) => hash(m.data ?? utf8(""), m.seqno ?? utf8("")));
     asker.send({ control: { ...NO_CONTROL, iwant: [{ messageIDs }] } });
     await eventually("the answer", () => asker.received().includes("signed"));
     expect(asker.received()).not.toContain("unsigned");
+    await b.received.hears("signed");
     const again = { ...(await peer.message(utf8("again"))), signature: new Uint8Array(64) };
     peer.send({ messages: [again, await peer.message(utf8("last"))] });
     await a.received.hears("last");
