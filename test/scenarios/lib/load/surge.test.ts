@@ -22,7 +22,9 @@ test.each([
       await json(request);
       response.end(JSON.stringify({ results: [answers.shift()] }));
     }).listen(0, "127.0.0.1");
-    onTestFinished(() => void server.close().closeAllConnections());
+    onTestFinished(() => {
+      server.close().closeAllConnections();
+    });
     await once(server, "listening");
     const url = `http://127.0.0.1:${server.address().port}`;
     const surge = new Surge([{ name: "a", url, token: "t" }], new AbortController().signal);
