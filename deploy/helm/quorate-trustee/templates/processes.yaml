@@ -112,11 +112,12 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 360
           # Never /ready: a restart does not help a process that waits for etcd or the other trustees.
+          # Patient: a node that lacks CPU answers late, and a restart would add to its work.
           livenessProbe:
             httpGet: { path: /health, port: http }
-            periodSeconds: 30
-            timeoutSeconds: 10
-            failureThreshold: 4
+            periodSeconds: 60
+            timeoutSeconds: 60
+            failureThreshold: 10
           readinessProbe:
             httpGet: { path: /ready, port: http }
             periodSeconds: 10
