@@ -1,4 +1,4 @@
-import { decideConfirm, recordKeyOf } from "@quorate/core";
+import { decideConfirm, LIMITS, recordKeyOf } from "@quorate/core";
 import { onlySet, type ChainFault, MemoryChain, memorySpentIndex, valueOf } from "@quorate/testkit";
 import { describe, expect, test, vi } from "vitest";
 import { SpentKeys } from "../../etcd/retirement/spent-keys.ts";
@@ -276,6 +276,23 @@ test("an endpoint that lagged once and then went away raises no such alarm", asy
   calls.fault = { fail: true };
   await tally.pass(120_000);
   expect(confirmations.missing).toBe(0);
+});
+
+test("a read that takes minutes raises no such alarm for what it saw at its start", async () => {
+  const { tally, chain, clock, logger, plant, after } = await start();
+  const recordsOf = chain.recordsOf.bind(chain);
+  const ids = names(LIMITS.chainBatchMax + 1);
+  // Each answer about the last page is late.
+  const read = vi.spyOn(chain, "recordsOf").mockImplementation(async (txIds, ...rest) => {
+    if (txIds.includes(tx(ids.at(-1)))) await clock.sleep(90_000);
+    return recordsOf(txIds, ...rest);
+  });
+  for (const id of ids) await tally.confirm(id);
+  await tally.pass(10_000);
+  expect(read.mock.calls.flatMap(([txIds]) => txIds)).toEqual(expect.arrayContaining(ids));
+  for (const id of ids) plant(id, 2);
+  expect(await after(300_000, ids[0])).toEqual(CONFIRMED);
+  expect(logged(logger, "error")).toEqual([]);
 });
 
 describe("endpoints", () => {

@@ -230,6 +230,8 @@ export class Confirmations {
     // Only a look at the contract may raise the count.
     this.missing = Math.min(this.missing, this.#missing.size);
     metrics.confirmationsMissing.set({}, this.missing);
+    // A read of many pages takes long, and shows the contract as it was at the start.
+    const startedMs = clock.monotonicMs();
     const final = await chain.finalizedHead(this.#options.finality, options);
     if (final === null) return;
     const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;
@@ -243,7 +245,7 @@ export class Confirmations {
     for (const page of pagesOf(others))
       if ((await this.#readPage(page, final, signal)) === 0) break;
     metrics.confirmationsWait.set({}, this.#awaited.size);
-    this.#reportMissing(clock.monotonicMs());
+    this.#reportMissing(startedMs);
   }
 
   /** @returns how many of these it has confirmed */
@@ -324,13 +326,13 @@ export class Confirmations {
   }
 
   /** Somebody has written so to etcd, or the submitter was deceived: nothing else delivers the value any more. */
-  #reportMissing(nowMs: number): void {
+  #reportMissing(readAtMs: number): void {
     const { metrics, logger } = this.#deps;
-    const lasting = [...this.#missing].filter(([, sinceMs]) => nowMs - sinceMs >= MISSING_MS);
+    const lasting = [...this.#missing].filter(([, sinceMs]) => readAtMs - sinceMs >= MISSING_MS);
     this.missing = lasting.length;
     metrics.confirmationsMissing.set({}, lasting.length);
     const [first] = lasting;
-    if (first === undefined || !this.#pace.isDue("missing", nowMs)) return;
+    if (first === undefined || !this.#pace.isDue("missing", readAtMs)) return;
     const [txId] = first;
     logger.error(
       `etcd says that ${txId} is confirmed, but the contract does not hold it: bring it there with "quorate certificate" and "quorate deliver"`,
