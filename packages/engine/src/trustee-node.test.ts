@@ -395,6 +395,26 @@ describe("ids from before the start", () => {
     expect([journal.get(tx("old"))?.value, journal.hasGaps]).toEqual([7n, true]);
   });
 
+  test.each([
+    ["is no sign of a lost journal", [], false],
+    ["hides no vote that the journal lacks", ["old"], true],
+  ])("a vote that is cast while the sweep reads %s", async (_, lost, hasGaps) => {
+    const { tally, node, store, journal } = stage();
+    await tally.vote("open", ".7");
+    const resume = holdSweep(store);
+    await Promise.all([node.start(), tally.pass(200)]);
+    for (const id of lost) await tally.vote(id, "7");
+    const readVotesOf = store.readVotesOf.bind(store);
+    const slow = vi.spyOn(store, "readVotesOf").mockImplementationOnce(async (...call) => {
+      await node.cast(tx("open"), SEVEN);
+      return readVotesOf(...call);
+    });
+    resume();
+    await tally.pass(6_000);
+    expect(slow.mock.calls[0][1]).toContain("open");
+    expect([journal.get(tx("open"))?.value, journal.hasGaps]).toEqual([SEVEN, hasGaps]);
+  });
+
   test("a node works on ports that a program of release 0.1.0 implements", async () => {
     const { tally, node, journal } = stage(undefined, { wrap: asInFirstRelease });
     await tally.vote("open", ".7");

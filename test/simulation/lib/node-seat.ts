@@ -71,7 +71,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
       spent: { index: this.#spent, mark: store },
       chain: this.chain(process),
       gossip: this.#watchedGossip(gossip, process),
-      journal: simVoteJournal(this.disk, process),
+      journal: this.#watchedJournal(simVoteJournal(this.disk, process)),
       outcomes: this.#outcomes.restarted(),
       accusations: simAccusationJournal(this.disk, process, "accusations"),
       bans: simAccusationJournal(this.disk, process, "bans"),
@@ -148,6 +148,15 @@ export class NodeSeat extends Seat<TrusteeNode> {
               `${process.name} publishes ${txId} before its sync`,
             );
         return gossip.publish(frame, options);
+      },
+    });
+  }
+
+  #watchedJournal(journal: NodePorts["journal"]): NodePorts["journal"] {
+    return overriding(journal, {
+      noteGaps: () => {
+        this.world.witness.notedGaps(this);
+        journal.noteGaps();
       },
     });
   }

@@ -29,6 +29,8 @@ export class Witness {
   readonly #roll: Roll;
   /** Answers RECORDED, by transaction and trustee. */
   readonly #promised = new Map<string, bigint>();
+  /** A record does not list a banned trustee as absent, so that one seems to have voted. */
+  readonly #everBanned = new Set<string>();
   #isForging = false;
   /** The transactions that the contract holds. */
   onChain: ReadonlyMap<string, bigint> = new Map();
@@ -82,6 +84,7 @@ export class Witness {
         this.trust.asked(change.id, change.batch);
       if (change.kind === "vote")
         this.conflicts.recorded(change.txId, change.vote.vote.nodeId, change.vote.vote.value);
+      if (change.kind === "ban" && change.ban !== null) this.#everBanned.add(change.ban.peerId);
       if (change.kind === "ban" && change.ban !== null && !this.#isForging)
         this.#banned(change.ban, "etcd");
       if (change.kind === "receipts") this.receipts.published(change.receipts);
@@ -110,6 +113,15 @@ export class Witness {
     });
     if (reason !== "MINORITY_VOTE" || !dissents)
       this.accuse("honest", `${where} bans ${seat.name} for ${reason}`);
+  }
+
+  /** A node takes its journal for an older copy, and will do so for ever. */
+  notedGaps({ identity, name }: World["nodes"][number]): void {
+    const hasDouble = this.#seats.filter((seat) => seat.name === name).length > 1;
+    // A forged record can say that it has voted.
+    const isForged = this.tally.transactions.values().some(({ isTampered }) => isTampered);
+    if (hasDouble || isForged || this.#everBanned.has(identity.peerId)) return;
+    this.accuse("journal", `${name} notes gaps, though its journal has all its votes`);
   }
 
   /** What an honest process said to a message. */

@@ -28,6 +28,7 @@ export const LAWS = {
   moves: "the state machine",
   dissent: "dissent is not forgotten",
   stored: "what is sent was stored",
+  journal: "a whole journal is not taken for lost",
   nonce: "one live nonce",
   fenced: "fenced leaders change nothing",
   settles: "everything settles",

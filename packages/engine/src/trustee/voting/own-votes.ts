@@ -20,6 +20,11 @@ export function ownVote(
   return read.value.vote.txId === stored.vote.txId ? read.value.vote : undefined;
 }
 
+function isInJournal({ txId, value, epoch }: Vote, journal: VoteJournal): boolean {
+  const entry = journal.get(txId);
+  return entry?.value === value && entry.epoch === epoch;
+}
+
 /** Adds this trustee's votes on these transactions to a journal that lacks them: a lost one, or an older copy. Idempotent. */
 export async function completeJournal(
   nodeId: NodeId,
@@ -32,7 +37,10 @@ export async function completeJournal(
   if (unknown.length === 0) return;
   const txIds = unknown.map(({ txId }) => txId);
   const stored = await store.readVotesOf(nodeId, txIds, options);
-  const found = stored.flatMap((vote) => ownVote(vote, dependencies) ?? []);
+  // The node may have voted during the read.
+  const found = stored
+    .flatMap((vote) => ownVote(vote, dependencies) ?? [])
+    .filter((vote) => !isInJournal(vote, journal));
   // A record outlives its votes, and tells that this trustee was not missed.
   const hasVoted = unknown.some(
     ({ record }) =>
