@@ -20,6 +20,8 @@ export interface Entry {
   readonly txIds: readonly string[];
   readonly values: readonly string[];
   readonly results: readonly { readonly txId: string; readonly value: string }[];
+  /** Of a shard's first entry. */
+  readonly previous?: { readonly year: number; readonly size: number } | null;
 }
 
 /** A node's or a submitter's URL, or a store. */
@@ -37,14 +39,25 @@ async function headAt(source: Source) {
 
 export const certifiedSize = async (url: string) => Number((await headAt(url))[2] ?? 0);
 
-/** The certified entries of the newest shard from `from` on. It reads the bundles by c2sp.org/tlog-tiles, not by the product's code. */
+/** All certified entries, or those of the newest shard from `from` on. */
 export async function certifiedEntries(source: Source, from = 0): Promise<Entry[]> {
   const [, year, size = 0] = await headAt(source);
+  let entries = await entriesOfShard(source, Number(year), Number(size), from);
+  // A run may cross New Year.
+  while (entries[0]?.previous) {
+    const { previous } = entries[0];
+    entries = (await entriesOfShard(source, previous.year, previous.size, 0)).concat(entries);
+  }
+  return entries;
+}
+
+/** It reads the bundles by c2sp.org/tlog-tiles, not by the product's code. */
+async function entriesOfShard(source: Source, year: number, size: number, from: number) {
   const entries: Entry[] = [];
-  for (let at = from - (from % 256); at < Number(size) && from < Number(size); at += 256) {
+  for (let at = from - (from % 256); at < size && from < size; at += 256) {
     const digits = String(at / 256);
     const padded = digits.padStart(3 * Math.ceil(digits.length / 3), "0");
-    const partial = Number(size) - at < 256 ? `.p/${Number(size) - at}` : "";
+    const partial = size - at < 256 ? `.p/${size - at}` : "";
     const path = `${year}/tile/entries/${padded.replaceAll(/\d{3}(?=\d)/g, "x$&/")}${partial}`;
     const bytes = await fileAt(source, path);
     for (let i = 0; i < bytes.length; i += 2 + bytes.readUInt16BE(i))
