@@ -89,16 +89,19 @@ export class Surge {
     const live = new Set(Array.from({ length: size }, () => `surge-${this.offered++}`));
     for (const txId of live) this.dueMs.set(txId, dueMs);
     let asking = 0;
+    const unheard = new Set(this.#ballots);
     const client = async (ballot: Ballot): Promise<void> => {
       for (let left = [...live]; left.length > 0 && !this.#signal.aborted; ) {
         asking++;
         const { again, pauseMs } = await this.#ask(ballot, left);
+        unheard.delete(ballot);
         if (--asking === 0 && !insists)
           for (const txId of live) if (!this.taken.has(txId)) live.delete(txId);
         if (again.length > 0) await sleep(pauseMs);
-        // After the end no retry may open an id. The other answers tell which ones are open.
+        // No retry may open an id that all have refused, or any after the end. The other answers tell which ones are open.
+        const isOver = () => this.#hasEnded || (unheard.size === 0 && !insists);
         const isUnsure = () => asking > 0 && again.some((txId) => !this.taken.has(txId));
-        while (this.#hasEnded && isUnsure()) await sleep(POLL_MS);
+        while (isOver() && isUnsure()) await sleep(POLL_MS);
         left = again.filter((txId) => live.has(txId));
       }
     };
