@@ -6,8 +6,6 @@ export const HTTP_LIMITS = {
   httpConnectionsPerCallerMax: 1_000,
   /** Connections that wait in the kernel: Linux's own default limit. In a shorter queue a burst displaces clients. */
   httpBacklog: 4_096,
-  /** How long requests wait for new connections to be accepted. A flood of connections must not stop them. */
-  httpAcceptMax: { connections: 64, ms: 1_000 },
   /** How long a connection may outlast its time limit, or one without a token the server's stop, in ms. */
   httpGraceMs: 1_000,
   /** Nesting of a request body: a batch of votes has three levels. */

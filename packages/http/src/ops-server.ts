@@ -17,7 +17,6 @@ import { LIMITS, LogPace } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { systemErrorCode, TelemetryError } from "@quorate/runtime";
 import { type FastifyInstance, fastify } from "fastify";
-import { acceptFirst } from "./accept-first.ts";
 import { guardRoutes, type TokenSource } from "./api-access.ts";
 import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
@@ -111,7 +110,6 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   shapeErrors(app, options);
   guardRoutes(app, options.tokens);
   const connections = limitConnections(app);
-  acceptFirst(app);
   refuseWhen(app, options, () => stopping);
   refuseOddShapes(app);
   addApiPlugins(app);
