@@ -34,13 +34,20 @@ const HOW: Readonly<Record<string, Lie>> = {
   silence: (_method, _params, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
 };
-const CASES = Object.entries(METHODS).flatMap(([method, reaches]) =>
-  Object.entries(HOW).map(([how, fail]) => ({ method, how, fail, reaches })),
+/** CI has the time for one way of each method, and takes the ways in turn. */
+const CASES = Object.entries(METHODS).flatMap(([method, reaches], row) =>
+  Object.entries(HOW).map(([how, fail], column, ways) => ({
+    method,
+    how,
+    fail,
+    reaches,
+    isInCi: column === row % ways.length,
+  })),
 );
 
-for (const { method, how, fail, reaches } of CASES)
+for (const { method, how, fail, reaches, isInCi } of CASES)
   test(`while ${method} fails (${how}) for ten minutes what does not need it goes on, and a minute later all is confirmed`, {
-    tags: how === "HTTP 503" ? ["slow"] : [],
+    tags: isInCi ? [] : ["slow"],
   }, async () => {
     const methods = new Set([method, INSTEAD_OF[method] ?? method]);
     const missed = new Set<string>();
