@@ -157,6 +157,15 @@ const SUBMISSION: readonly Planted[] = [
     /a nonce is taken only for what is CERTIFIED/,
     (t) => t.without(t.first("certify")).first("assign"),
   ],
+  [
+    "a nonce for what was certified only before it was queued",
+    "consensus",
+    /a nonce is taken only for what is CERTIFIED/,
+    (t) => {
+      t.edit(t.first("enqueue"), at(t.first("certify").endedAt! + 1));
+      return t.first("assign");
+    },
+  ],
 ];
 
 const ORDER: readonly Planted[] = [

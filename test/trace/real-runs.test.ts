@@ -7,6 +7,14 @@ test.each(FIXTURES)("%s: every step of a real run is a step of the model", (name
   expect(report.counts.commits).toBeGreaterThan(4);
 });
 
+test("a certificate that is stored before its result is queued changes nothing", () => {
+  const tape = new Tape("consensus");
+  const { endedAt } = tape.first("certify");
+  tape.edit(tape.first("enqueue"), at(endedAt! + 1));
+  tape.add(tape.first("certify"), at(endedAt! + 2));
+  expect(tape.check()).toMatchObject({ ok: true, refusals: [] });
+});
+
 /** The submitter is killed when its claim is on the way. */
 function killAtClaim(t: Tape): void {
   const claim = t.edit(t.decision(), LOST);

@@ -106,6 +106,8 @@ export function submissionTraces(history: SenderHistory, commits: Commits): read
       entry(call, [queued, rule], { do: what, p: call.lease });
     const certified = batchesOf(txId)
       .filter(({ items }) => items.some((i) => i.txId === txId && i.value === tries[0]?.value))
+      // A new leader may store a certificate before it queues the result. That changes no row.
+      .filter((call) => queueing === undefined || !wasBefore(call, queueing))
       // Without a reply it counts if a nonce was taken for it.
       .filter(({ outcome, batch }) =>
         outcome === "unknown" ? own.some(({ call }) => call.batch === batch) : outcome === "done",
