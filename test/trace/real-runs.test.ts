@@ -15,6 +15,22 @@ test("a certificate that is stored before its result is queued changes nothing",
   expect(tape.check()).toMatchObject({ ok: true, refusals: [] });
 });
 
+test.each([
+  ["never came", LOST],
+  ["came late", { endedAt: Number.MAX_SAFE_INTEGER }],
+])("nor does one whose reply %s, if its leader was deposed before the queueing", (_, reply) => {
+  const tape = new Tape("consensus");
+  const [lead, certify] = [tape.first("becomeLeader"), tape.first("certify")];
+  const { beganAt } = certify;
+  const deposed = { run: { ...lead.run }, lease: 0 };
+  tape.add(lead, deposed);
+  tape.add(certify, { ...deposed, beganAt, ...reply });
+  tape.edit(lead, at(beganAt + 1));
+  tape.edit(tape.first("enqueue"), at(beganAt + 2));
+  tape.edit(certify, at(beganAt + 3));
+  expect(tape.check()).toMatchObject({ ok: true, refusals: [] });
+});
+
 /** The submitter is killed when its claim is on the way. */
 function killAtClaim(t: Tape): void {
   const claim = t.edit(t.decision(), LOST);

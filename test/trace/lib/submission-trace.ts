@@ -94,6 +94,10 @@ export function submissionTraces(history: SenderHistory, commits: Commits): read
   const endsOf = indexBy(callsOf(calls, "markFinalized"), ({ nonce }) => [nonce]);
   const counts = callsOf(calls, "transactionCount");
 
+  /** By its reply, or because a later leader stood by then. */
+  const wasOverBefore = (write: Call<"certify">, call: Call): boolean =>
+    wasBefore(write, call) || history.deposer(call, write.lease) !== undefined;
+
   function resultEntries(txId: string, own: readonly Slot[]): readonly Entry[] {
     const decision = decisionOf(commits, txId);
     const word = decision?.claims === null ? "ABORT" : "SUBMIT";
@@ -106,8 +110,8 @@ export function submissionTraces(history: SenderHistory, commits: Commits): read
       entry(call, [queued, rule], { do: what, p: call.lease });
     const certified = batchesOf(txId)
       .filter(({ items }) => items.some((i) => i.txId === txId && i.value === tries[0]?.value))
-      // A new leader may store a certificate before it queues the result. That changes no row.
-      .filter((call) => queueing === undefined || !wasBefore(call, queueing))
+      // A new leader may store a certificate before the result is queued. That changes no row.
+      .filter((call) => queueing === undefined || !wasOverBefore(call, queueing))
       // Without a reply it counts if a nonce was taken for it.
       .filter(({ outcome, batch }) =>
         outcome === "unknown" ? own.some(({ call }) => call.batch === batch) : outcome === "done",
