@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { existsSync, globSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { basename, dirname, join } from "node:path";
@@ -42,10 +42,32 @@ export interface Tag {
   readonly commit: string;
 }
 
-export const FIRST: Tag = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f5762623a9b7e" };
-export const SECOND: Tag = { version: "0.2.0", commit: "78eed4e0cdcfdbff88a7c7f325f461f78d1daf99" };
+export const RELEASES_FILE = join(import.meta.dirname, "..", "releases.json");
+/** Oldest first. An entry lists the features that came with it. */
+const LISTED: readonly (Tag & { readonly features: readonly string[] })[] = JSON.parse(
+  readFileSync(RELEASES_FILE, "utf8"),
+);
 /** Oldest first. */
-export const RELEASED: readonly Tag[] = [FIRST, SECOND];
+export const RELEASED: readonly Tag[] = LISTED.filter(({ version }) =>
+  existsSync(join(import.meta.dirname, "..", "fixtures", version)),
+);
+export const LATEST: Tag = LISTED.at(-1);
+
+export function releaseOf(version: string): Tag {
+  const tag = LISTED.find((one) => one.version === version);
+  if (tag === undefined) throw new Error(`${RELEASES_FILE} lists no release ${version}`);
+  return tag;
+}
+
+/** Whether the feature came with this release or an earlier one. This checkout has every feature. */
+export function has({ version }: Tag | Release, feature: string): boolean {
+  const since = LISTED.findIndex(({ features }) => features.includes(feature));
+  if (since < 0) throw new Error(`${RELEASES_FILE} lists no feature ${feature}`);
+  return version === VERSION || LISTED.findIndex((one) => one.version === version) >= since;
+}
+
+export const FIRST = releaseOf("0.1.0");
+export const SECOND = releaseOf("0.2.0");
 export const PRECHARTER: Tag = {
   version: "precharter",
   commit: "6650e65a52f413e3c82363a27604646e67763bf4",
