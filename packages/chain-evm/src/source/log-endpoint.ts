@@ -10,10 +10,13 @@ import {
 import { isOversized, isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";
 import { quantity, readBlock, readBytes, readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import {
+  type BlockRange,
   listOf,
+  readCountableLogs,
   readHeader,
   readListedLogs,
   readSourceReceipt,
+  refuseOrphanedCopies,
   type SourceHeader,
   type SourceLog,
   type SourceReceipt,
@@ -43,9 +46,15 @@ interface ReceiptOptions extends AbortOptions {
 }
 
 interface ListOptions extends AbortOptions {
-  /** A log with malformed content is listed without topics and data. By default it fails the call. */
+  /**
+   * For a caller that takes ordinals and content from `receipt`. The list then may have orphaned
+   * copies. A malformed log is listed without topics and data, and a stray entry is left out.
+   */
   readonly keepsUnreadable?: boolean;
 }
+
+/** Reads one answer of `eth_getLogs`. */
+type ReadPage = (answer: unknown, range: BlockRange) => readonly SourceLog[];
 
 /** The narrowest limit that providers commonly set. */
 const RANGE_BLOCKS_FIRST = 10;
@@ -129,22 +138,20 @@ export class LogEndpoint {
 
   /**
    * What the endpoint's index lists for these blocks, both included: by block, transaction hash and
-   * place in the transaction. An index may omit logs and keep orphaned ones, so take ordinals and
-   * content from `receipt`.
+   * place in the transaction. By default it rejects a list in which a log could count twice. An
+   * index may also omit logs, which only `receipt` shows.
    */
-  async logs(from: number, to: number, options: ListOptions): Promise<readonly SourceLog[]> {
-    const pages: (readonly SourceLog[])[] = [];
-    let next = from;
-    for (let requests = 0; next <= to; requests++) {
-      if (requests === REQUESTS_MAX)
-        throw new RpcFailure("error", `it serves only ${this.#rangeBlocks} blocks a request`);
-      const last = Math.min(to, next + this.#rangeBlocks - 1);
-      const page = await this.#page(next, last, options);
-      if (page === null) continue;
-      pages.push(page);
-      next = last + 1;
-    }
-    return pages.flat();
+  async logs(
+    from: number,
+    to: number,
+    { keepsUnreadable = false, ...options }: ListOptions,
+  ): Promise<readonly SourceLog[]> {
+    const read: ReadPage = keepsUnreadable
+      ? (answer, range) => readListedLogs(answer, this.#options, range, true)
+      : (answer, range) => readCountableLogs(answer, this.#options, range);
+    const logs = await this.#list({ from, to }, read, options);
+    if (!keepsUnreadable) refuseOrphanedCopies(logs);
+    return logs;
   }
 
   /** A transaction's receipt. Null if the endpoint has none, which it may have pruned. */
@@ -184,14 +191,12 @@ export class LogEndpoint {
     }
   }
 
-  /** A transaction's logs from its receipt. It rejects without one, since that does not mean "no logs". */
+  /** A transaction's logs from its receipt. Empty without one: `receipt` tells the two apart. */
   async logsOfTransaction(
     transactionHash: Hex,
     options: AbortOptions,
   ): Promise<readonly SourceLog[]> {
-    const receipt = await this.receipt(transactionHash, options);
-    if (receipt === null) throw new RpcFailure("error", `it has no receipt of ${transactionHash}`);
-    return receipt.logs;
+    return (await this.receipt(transactionHash, options))?.logs ?? [];
   }
 
   /** Passes if it serves the right chain, with the contract. After that it asks no more. */
@@ -239,7 +244,8 @@ export class LogEndpoint {
       ? { block: header.block, blockHash: header.hash }
       : await this.#placeOf(transactionHash, options);
     if (place === null) return null;
-    const listed = await this.logs(place.block, place.block, options);
+    const read: ReadPage = (answer, range) => readListedLogs(answer, this.#options, range, false);
+    const listed = await this.#list({ from: place.block, to: place.block }, read, options);
     const logs = listed.filter((log) => log.transactionHash === transactionHash);
     return { transactionHash, ...place, logs };
   }
@@ -266,11 +272,30 @@ export class LogEndpoint {
     }
   }
 
+  async #list(
+    { from, to }: BlockRange,
+    read: ReadPage,
+    options: AbortOptions,
+  ): Promise<readonly SourceLog[]> {
+    const pages: (readonly SourceLog[])[] = [];
+    let next = from;
+    for (let requests = 0; next <= to; requests++) {
+      if (requests === REQUESTS_MAX)
+        throw new RpcFailure("error", `it serves only ${this.#rangeBlocks} blocks a request`);
+      const last = Math.min(to, next + this.#rangeBlocks - 1);
+      const page = await this.#page({ from: next, to: last }, read, options);
+      if (page === null) continue;
+      pages.push(page);
+      next = last + 1;
+    }
+    return pages.flat();
+  }
+
   /** One request. Null if the range was too wide, and has been narrowed. */
   async #page(
-    from: number,
-    to: number,
-    { keepsUnreadable = false, ...options }: ListOptions,
+    { from, to }: BlockRange,
+    read: ReadPage,
+    options: AbortOptions,
   ): Promise<readonly SourceLog[] | null> {
     const { address, topic } = this.#options;
     const blocks = to - from + 1;
@@ -285,7 +310,7 @@ export class LogEndpoint {
       if (error.kind === "unreachable") throw error;
       return null;
     }
-    const logs = readListedLogs(answer, this.#options, { from, to }, keepsUnreadable);
+    const logs = read(answer, { from, to });
     if (listOf(answer).length >= LOGS_TRUSTED_MAX && blocks > 1) {
       this.#narrow(blocks);
       return null;

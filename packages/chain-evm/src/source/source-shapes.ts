@@ -42,7 +42,14 @@ export interface SourceReceipt {
   readonly logs: readonly SourceLog[];
 }
 
+/** Both blocks are included. */
+export interface BlockRange {
+  readonly from: number;
+  readonly to: number;
+}
+
 type Fields = Readonly<Record<string, unknown>>;
+type Pair = readonly [key: unknown, value: unknown];
 
 interface IndexedLog {
   readonly log: SourceLog;
@@ -102,7 +109,7 @@ function bloomHas(value: unknown, { address, topic }: EventFilter): boolean | nu
 export function readListedLogs(
   answer: unknown,
   filter: EventFilter,
-  range: { readonly from: number; readonly to: number },
+  range: BlockRange,
   keepsUnreadable: boolean,
 ): readonly SourceLog[] {
   const listed = entriesOf(answer, filter)
@@ -123,6 +130,42 @@ export function readListedLogs(
         byIndex(a, b),
     )
     .map(({ log }) => log);
+}
+
+/** The same for a caller that counts a transaction's logs in the list. A stray entry fails it. */
+export function readCountableLogs(
+  answer: unknown,
+  filter: EventFilter,
+  range: BlockRange,
+): readonly SourceLog[] {
+  const entries = entriesOf(answer, filter);
+  if (entries.some((entry) => entry["removed"] === true)) throw malformed("has a removed log");
+  const logs = readListedLogs(answer, filter, range, false);
+  const places = entries.flatMap(({ transactionHash, blockNumber, logIndex }) => {
+    const index = quantityOrNull(logIndex);
+    return index === null
+      ? []
+      : `${parseHex(transactionHash)} ${quantityOrNull(blockNumber)} ${index}`;
+  });
+  if (new Set(places).size < places.length) throw malformed("has a log twice");
+  if (logs.length < listOf(answer).length) throw malformed("has a log that was not asked for");
+  const hashes = entries.map(
+    (entry): Pair => [quantityOrNull(entry["blockNumber"]), parseHex(entry["blockHash"])],
+  );
+  if (hasTwoValues(hashes)) throw malformed("has logs of two blocks of one height");
+  return logs;
+}
+
+/** An index may keep the orphaned copy of a log, which would count as a second event. */
+export function refuseOrphanedCopies(logs: readonly SourceLog[]): void {
+  if (hasTwoValues(logs.map((log) => [log.transactionHash, log.block])))
+    throw malformed("has a transaction in two blocks");
+}
+
+/** Whether any key is paired with two different values. */
+function hasTwoValues(pairs: readonly Pair[]): boolean {
+  const last = new Map(pairs);
+  return pairs.some(([key, value]) => last.get(key) !== value);
 }
 
 /** Null if the transaction is in no block. A receipt whose ordinals would be a guess is refused. */
