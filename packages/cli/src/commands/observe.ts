@@ -54,7 +54,7 @@ For several events, add a list. Each route takes what it lacks from the settings
 If the consumer is a guard, add the watch. It pauses the guard with the key in guardian.key:
   "watch": { "rpcUrls": ["https://x.example", "https://y.example", "https://z.example"], "startBlock": 38000000 }
 docs/build/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash,
-or if a route does not fit the cluster or its consumer.`,
+or if a route contradicts the cluster or its consumer. A consumer that is not deployed yet is a warning.`,
   run: async ({ config, set, isDry, fromBlock, route }, out) => {
     const file = config || (process.env["QUORATE_CONFIG"] ?? null);
     const loaded = loadRoutes({ file, env: process.env, set });
@@ -121,7 +121,7 @@ async function printDryRuns(
   return exitCodeIf(hasPassed);
 }
 
-/** @returns false if the route is suspect, or the cluster has decided another hash */
+/** @returns false if the cluster has decided another hash */
 async function printDryRun(
   route: RouteSettings,
   { fromBlock: given, logger, signal }: RunOptions,
@@ -156,7 +156,7 @@ async function printDryRun(
   if (verdict.kind !== "verified") out.warn(verdict.detail);
   if (lastBlock < fromBlock) out.note(`Block ${fromBlock} is not final yet.`);
   else out.note(`Blocks ${fromBlock} to ${lastBlock}: ${summary}. No vote was cast.`);
-  return !counts.has("conflict") && verdict.kind !== "suspect";
+  return !counts.has("conflict");
 }
 
 const lineOf = ({ block, standing, txId, hash }: Finding): string =>

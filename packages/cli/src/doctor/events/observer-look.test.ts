@@ -32,6 +32,25 @@ const chain = (id, change = (_method, _first) => undefined) =>
     ];
   });
 
+const STATUS = {
+  clusterId: "test",
+  nodeId: "self",
+  peerId: "",
+  version: "",
+  epoch: 1,
+  charter: "",
+  rules: { version: 1, policy: "strict-abort", settleMs: 0, deadlineMs: 86_400_000 },
+  threshold: 4,
+  totalNodes: 5,
+  valueBits: 256,
+  faultBounds: { specified: 1, safety: 1, liveness: 1, warnings: [] },
+  ready: true,
+  checks: [],
+  trustees: [],
+  openTransactions: 0,
+  pendingVotes: 0,
+};
+
 async function saveConfig(hosts, observerUrl) {
   const directory = await mkdtemp(join(tmpdir(), "quorate-doctor-"));
   onTestFinished(() => rm(directory, { recursive: true }));
@@ -97,6 +116,40 @@ it("doctor looks at each route, and observe refuses an unclear --from-block", as
   expect(await observe()).toEqual(failure(2, "needs --route. The routes are: a, b"));
   expect(await observe("--route", "c")).toEqual(failure(2, "no route has that name"));
 });
+
+const MISTYPED = "0x5FbDB2315678afecb367f032d93F642f64180aa4";
+it.each([
+  ["is not deployed yet", ADDRESS, { found: "no contract" }, 0, "deploy the consumer"],
+  ["lacks views and a right checksum", MISTYPED, { found: "no views" }, 0, "wrong checksum"],
+  ["is on another chain", ADDRESS, { found: "no contract", chainId: 9 }, 1, "on chain 9"],
+])(
+  "doctor and a dry run fail only if a route can't work: its consumer %s",
+  async (_, consumer, look, code, words) => {
+    const node = await serve(({ url }, response) =>
+      response.end(
+        JSON.stringify(url === "/v1/status" ? STATUS : { chainId: 2, views: null, ...look }),
+      ),
+    );
+    const file = await saveConfig([await chain("0x1")]);
+    const settings = [
+      `node.url=${node}`,
+      `destination.consumer=${consumer}`,
+      "source.startBlock=101",
+    ];
+    for (const command of [["doctor"], ["observe", "--dry-run"]]) {
+      const said = await quorate(
+        ...command,
+        "--config",
+        file,
+        ...settings.flatMap((one) => ["--set", one]),
+      );
+      expect([said.code, said.stdout + said.stderr]).toEqual([
+        code,
+        expect.stringContaining(words),
+      ]);
+    }
+  },
+);
 
 it("doctor judges an observer's file by an observer's settings", async () => {
   const file = await saveConfig([await chain("0x1")]);

@@ -128,7 +128,8 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
       "set watch.rpcUrls and watch.startBlock",
     );
   if (kind === "verified") return ok(detail);
-  if (kind === "wrong" || kind === "suspect") return fail(detail);
+  if (kind === "wrong") return fail(detail);
+  if (kind === "suspect") return warn(detail);
   return warn(detail, "compare source and destination with the consumer's deployment");
 }
 
