@@ -266,6 +266,9 @@ importers:
       '@quorate/crypto-sodium':
         specifier: workspace:*
         version: link:../crypto-sodium
+      '@quorate/deposits':
+        specifier: workspace:*
+        version: link:../deposits
       '@quorate/devkit':
         specifier: workspace:*
         version: link:../devkit
@@ -381,6 +384,34 @@ importers:
       preact:
         specifier: 11.2.0
         version: 11.2.0
+
+  packages/deposits:
+    dependencies:
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/chain-evm':
+        specifier: workspace:*
+        version: link:../chain-evm
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      '@quorate/settings':
+        specifier: workspace:*
+        version: link:../settings
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/devkit:
     dependencies:
@@ -685,6 +716,9 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/deposits':
+        specifier: workspace:*
+        version: link:../deposits
       '@quorate/http':
         specifier: workspace:*
         version: link:../http
@@ -829,12 +863,12 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/deposits':
+        specifier: workspace:*
+        version: link:../deposits
       '@quorate/http':
         specifier: workspace:*
         version: link:../http
-      '@quorate/observer':
-        specifier: workspace:*
-        version: link:../observer
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports

@@ -13,6 +13,16 @@ const SERVICE = [
   "telemetry",
 ];
 const ADAPTERS = [...SERVICE, "network-libp2p", "store-postgres"];
+const DEPOSIT_PROCESS = [
+  ...BASE,
+  "chain-evm",
+  "deposits",
+  "http",
+  "runtime",
+  "settings",
+  "sqlite",
+  "telemetry",
+];
 /** They start servers and kill processes. The command line needs them for `demo` and `dev`. */
 export const LOCAL_CLUSTERS = ["devkit", "localcluster"];
 
@@ -54,10 +64,11 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   backup: [...BASE, ...STORES],
   // The data of the pre-charter release. A node loads only its `archive`.
   precharter: [...SERVICE, "provision", "settings", "sqlite", "store-postgres"],
+  deposits: [...BASE, "api", "chain-evm", "runtime", "settings", "sqlite"],
   // A client of one node, which the command line runs.
-  observer: [...BASE, "api", "chain-evm", "http", "runtime", "settings", "sqlite", "telemetry"],
-  // It reads the source with the observer's scanner, and asks no node.
-  relay: [...BASE, "chain-evm", "http", "observer", "runtime", "settings", "sqlite", "telemetry"],
+  observer: [...DEPOSIT_PROCESS, "api"],
+  // It asks no node.
+  relay: DEPOSIT_PROCESS,
   // Apps: anything below them; nothing imports an app.
   node: [
     ...SERVICE,
@@ -82,6 +93,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "pki",
     "precharter",
     "provision",
+    "deposits",
     "observer",
     "relay",
     ...LOCAL_CLUSTERS,

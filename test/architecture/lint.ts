@@ -43,7 +43,7 @@ function restricted(name: string, files: string, folders: readonly string[] = ["
     .flatMap((one) => [one, `${one}/**`])
     .concat("./**", "node:*", "node:*/*", ...folders.map((one) => `../${one}`));
   const builtins = isSupport ? undefined : NODE_BUILTINS[name];
-  const support = String.raw`/testing/|\.(test|contract)\.ts$`;
+  const support = String.raw`/testing(/|$)|\.(test|contract)\.ts$`;
   const patterns = [
     { regex: "^[.@].*/(src|test|scripts)/", message: "leaves its package's sources" },
     builtins && { regex: "^node:", allowTypeImports: builtins === "types", message: "Node" },

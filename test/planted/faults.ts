@@ -436,7 +436,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-endpoint-is-a-quorum",
       rule: "a quorum of endpoints must agree",
-      module: "observer/src/source/panel.ts",
+      module: "deposits/src/source/panel.ts",
       text: "group.length >= this.quorum",
       instead: "group.length >= 1",
       test: [
@@ -447,7 +447,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-endpoint-calls-it-final",
       rule: "a quorum of endpoints must call a block final",
-      module: "observer/src/source/agreed-source.ts",
+      module: "deposits/src/source/agreed-source.ts",
       text: "const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));",
       instead: "const final = Math.max(...this.#finals.map(({ value }) => value));",
       test: ["packages/observer/src/source/source.test.ts", "once a quorum calls its block final"],
@@ -455,7 +455,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "replaced-receipt-believed",
       rule: "a receipt must belong to the header's block",
-      module: "observer/src/source/receipts.ts",
+      module: "deposits/src/source/receipts.ts",
       text: "receipt?.blockHash === blockHash && ",
       instead: "receipt !== null && ",
       test: ["packages/observer/src/source/receipts.test.ts", "at two of three endpoints"],
@@ -463,7 +463,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "deep-reorg-unnoticed",
       rule: "a reorg below finality stops all votes",
-      module: "observer/src/source/scanner.ts",
+      module: "deposits/src/source/scanner.ts",
       text: "parentHash !== cursor.hash",
       instead: "false",
       test: ["packages/observer/src/source/source.test.ts", "a reorg below finality"],

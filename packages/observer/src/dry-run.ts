@@ -1,11 +1,10 @@
 import { ApiError } from "@quorate/api";
 import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
 import { backoffMs } from "@quorate/core";
+import { Doubt, SCAN_LIMITS } from "@quorate/deposits/internal";
 import type { Connections } from "./compose.ts";
-import { Doubt } from "./errors.ts";
-import { OBSERVER_LIMITS } from "./limits.ts";
-import { eventsOf } from "./source/events-of.ts";
 import type { SourceEvent } from "./state.ts";
+import { eventsOf } from "./voting/events-of.ts";
 import { readStanding, readStatus, type IdStanding } from "./voting/standing.ts";
 
 /** An event, and how its newest attempt stands. */
@@ -41,7 +40,7 @@ export async function* dryRun(
       } catch (error) {
         const mayPass = error instanceof Doubt || (error instanceof ApiError && error.retryable);
         if (!mayPass || failures + 1 === TRIES) throw error;
-        await clock.sleep(backoffMs(failures, RETRY_MS, OBSERVER_LIMITS.retryMsMax), { signal });
+        await clock.sleep(backoffMs(failures, RETRY_MS, SCAN_LIMITS.retryMsMax), { signal });
       }
     }
   };

@@ -20,28 +20,6 @@ export const OBSERVER_LIMITS = {
   abortPatienceMs: 60_000,
   /** How often the node's status is read, in ms: a new charter may change the deadline. */
   statusMs: 10_000,
-  /** How long slower endpoints may take once enough have answered, in ms. */
-  endpointGraceMs: 1_000,
-  /** The same for `eth_getLogs`, whose slowest answer may be the only complete one. It is a sixth of the default deadline. */
-  listingGraceMs: 5_000,
-  /** How long after the quorum an endpoint may call a block final, in ms. OP Stack nodes poll Ethereum's finality every 384 s, each on its own timer. */
-  endpointBehindMsMax: 900_000,
-  /** Every client keeps this many blocks below the final one. Older ranges are probed for receipts. */
-  unprunedBlocks: 128,
-  /** Leads whose receipts are read at once. An endpoint gets at most two requests for each. */
-  leadsAtOnce: 16,
-  /** Pages of `leadsAtOnce` between two polls, so that a backlog of leads does not hide a new block. */
-  leadPagesMax: 8,
-  /** Pause before a transaction in doubt is tried again, in ms. It doubles from `min` on. */
-  doubtRetryMs: { min: 1_000, max: 60_000 },
-  /** Calls that the audit may save up, which bounds its bursts. */
-  auditCallsSavedMax: 64,
-  /** The audit is reported beyond this backlog, or after this long with any backlog. Base's final block moves by about 200 at a time. */
-  auditBehind: { blocks: 256, ms: 900_000 },
-  /** Spans of unaudited blocks that are kept apart. On a fast chain each range leaves one. */
-  spansMax: 1_000,
-  /** Longest pause after failures, in ms: half of the default deadline. */
-  retryMsMax: 15_000,
 } as const;
 
 /** The same for the watch. */

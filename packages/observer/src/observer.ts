@@ -1,12 +1,11 @@
 import { ApiError } from "@quorate/api";
 import { backoffMs } from "@quorate/core";
+import { Doubt, SCAN_LIMITS, Scanner } from "@quorate/deposits/internal";
 import type { Task } from "@quorate/runtime/internal";
 import type { ObserverSettings } from "@quorate/settings";
 import type { Connections } from "./compose.ts";
-import { Doubt } from "./errors.ts";
 import { OBSERVER_LIMITS } from "./limits.ts";
 import { observerGauges } from "./metrics.ts";
-import { Scanner } from "./source/scanner.ts";
 import type { ObserverState } from "./state.ts";
 import { Agenda } from "./voting/agenda.ts";
 import { Intake } from "./voting/intake.ts";
@@ -82,7 +81,7 @@ export class Observer {
     // Also while the next range is in dispute, since that does not concern the earlier leads.
     const leads = isFull ? "done" : await this.#scanner.verify(signal);
     if (isBehind === null)
-      return backoffMs(this.#failedReads++, this.#pollMs, OBSERVER_LIMITS.retryMsMax);
+      return backoffMs(this.#failedReads++, this.#pollMs, SCAN_LIMITS.retryMsMax);
     this.#failedReads = 0;
     if (leads === "refused") return this.#pollMs;
     return isBehind || hasRecheck || leads === "more" ? 0 : this.#pollMs;

@@ -1,11 +1,12 @@
 import { eventTopicOf } from "@quorate/chain-evm/source";
+import { messageOf } from "@quorate/deposits/internal";
 import { createOpsServer } from "@quorate/http";
 import type { Clock, Logger } from "@quorate/ports";
 import { runTasks, type Task } from "@quorate/runtime/internal";
 import { type ObserverSettings, VERSION } from "@quorate/settings";
 import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
-import { messageOf, ObserverError } from "./errors.ts";
+import { ObserverError } from "./errors.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
 import { RouteRunner } from "./routes/route-runner.ts";
 import type { Runner } from "./routes/runner.ts";

@@ -1,8 +1,8 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test, vi } from "vitest";
 import { DEADLINE_MS } from "./testing/scripted-node.ts";
-import { rawLog, word } from "./testing/scripted-source.ts";
 import { setStage, voteOn } from "./testing/stage.ts";
 import { Agenda } from "./voting/agenda.ts";
 import { Intake } from "./voting/intake.ts";

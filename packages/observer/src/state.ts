@@ -1,8 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
+import { type Cursor, ScanState, URGENT } from "@quorate/deposits/internal";
 import type { Hex, Logger } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { ObserverError } from "./errors.ts";
-import { type Cursor, ScanState, URGENT } from "./source/scan-state.ts";
 
 const FORMAT: SqliteFormat = {
   name: "the observer's state",

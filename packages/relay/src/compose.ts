@@ -12,7 +12,7 @@ import {
   Health,
   routeOf,
   type SourceConnection,
-} from "@quorate/observer/internal";
+} from "@quorate/deposits/internal";
 import type { AbortOptions } from "@quorate/ports";
 import { payerKeySourceOf, weiOfGwei } from "@quorate/settings";
 import type { RelaySettings } from "@quorate/settings/internal";

@@ -1,6 +1,6 @@
 import { logKeyOf, type ObservedLog } from "@quorate/chain-evm";
 import { firstAttempts } from "@quorate/chain-evm/internal";
-import { findTransaction } from "@quorate/observer/internal";
+import { findTransaction } from "@quorate/deposits/internal";
 import { type Hex, isRetryable } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
 import type { Connections } from "./compose.ts";

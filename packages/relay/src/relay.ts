@@ -1,6 +1,6 @@
 import { logKeyOf, numberLogs } from "@quorate/chain-evm";
 import { backoffMs } from "@quorate/core";
-import { Doubt, Scanner, type TransactionSink } from "@quorate/observer/internal";
+import { Doubt, Scanner, type TransactionSink } from "@quorate/deposits/internal";
 import { ChainError, SignerError } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
 import type { RelaySettings } from "@quorate/settings/internal";

@@ -1,6 +1,6 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { ObservedLog } from "@quorate/chain-evm";
-import { ScanState } from "@quorate/observer/internal";
+import { ScanState } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import type { Entry, Stage } from "./entry.ts";

@@ -1,14 +1,15 @@
 import { ApiError, type Check, type NodeClient } from "@quorate/api";
+import { type Environment, messageOf } from "@quorate/deposits/internal";
 import { roleOfToken } from "@quorate/http";
 import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
-import { type Connections, composeConnections, type Environment } from "../compose.ts";
-import { messageOf, ObserverError } from "../errors.ts";
+import { composeConnections, type Connections } from "../compose.ts";
+import { ObserverError } from "../errors.ts";
 import { observerGauges } from "../metrics.ts";
 import { Observer } from "../observer.ts";
 import { explainStateError, ObserverState } from "../state.ts";
 import { readStatus } from "../voting/standing.ts";
-import { deadlineProblem, knownSpreadMs } from "./finality-spread.ts";
+import { deadlineProblem, knownSpreadMs } from "./deadline.ts";
 import type { Runner } from "./runner.ts";
 import { type RouteVerdict, skippedBlocksProblem, verifyRoute } from "./verify-route.ts";
 

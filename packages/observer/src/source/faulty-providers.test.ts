@@ -1,9 +1,9 @@
+import { AgreedSource } from "@quorate/deposits/internal";
+import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { observerSchema } from "@quorate/settings";
 import { SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { rawLog, word } from "../testing/scripted-source.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
-import { AgreedSource } from "./agreed-source.ts";
 
 describe("two endpoints go on while the third serves blocks but no logs", () => {
   const refuse = () => {

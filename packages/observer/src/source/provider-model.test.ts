@@ -1,9 +1,9 @@
 import { dirname } from "node:path";
 import { LogEndpoint } from "@quorate/chain-evm/source";
+import { Auditor } from "@quorate/deposits/internal";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { playProviders } from "../testing/provider-model.ts";
-import { Auditor } from "./auditor.ts";
+import { playProviders } from "../testing/observer-model.ts";
 
 // QUORATE_PROPERTY_RUNS=50 plays 2,000 seeds, from QUORATE_PROPERTY_SEED on.
 const FIRST_SEED = Number(process.env.QUORATE_PROPERTY_SEED || 1);

@@ -1,6 +1,6 @@
+import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test } from "vitest";
 import { dryRun } from "../dry-run.ts";
-import { rawLog, word } from "../testing/scripted-source.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
 
 const first = rawLog(5, 1);

@@ -1,6 +1,6 @@
 import { eventTopicOf } from "@quorate/chain-evm/source";
+import { EVENT, rawLog, TOPIC, word } from "@quorate/deposits/internal/testing";
 import { describe, expect, test } from "vitest";
-import { EVENT, rawLog, TOPIC, word } from "../testing/scripted-source.ts";
 import { setStage, voteOn } from "../testing/stage.ts";
 
 const log = rawLog(5, 1);

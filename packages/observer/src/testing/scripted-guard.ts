@@ -1,7 +1,13 @@
 import { PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
 import { keccak256 } from "@quorate/core";
+import {
+  type RawLog,
+  type ScriptedChain,
+  TOPIC,
+  VAULT,
+  word,
+} from "@quorate/deposits/internal/testing";
 import type { Claim } from "../watch/judge.ts";
-import { type RawLog, type ScriptedChain, TOPIC, VAULT, word } from "./scripted-source.ts";
 import { ROUTE } from "./stage.ts";
 
 export type GuardAction =

@@ -1,5 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
+import { EVENT, type RawLog, ScriptedEndpoint, VAULT } from "@quorate/deposits/internal/testing";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger, memoryMetrics, SimClock, scratchFile } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
@@ -7,7 +8,6 @@ import { composeConnections } from "../compose.ts";
 import { Observer } from "../observer.ts";
 import { ObserverState } from "../state.ts";
 import { ScriptedNode } from "./scripted-node.ts";
-import { EVENT, type RawLog, ScriptedEndpoint, VAULT } from "./scripted-source.ts";
 
 export const ROUTE = {
   sourceChainId: 1,

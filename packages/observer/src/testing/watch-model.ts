@@ -1,10 +1,16 @@
 // A seeded world for the watch: true payments under faults of both chains' providers, then a theft.
 
 import { numberLogs } from "@quorate/chain-evm";
+import {
+  drawLogs,
+  inflictFaults,
+  type Provider,
+  rawLog,
+  type RawLog,
+  word,
+} from "@quorate/deposits/internal/testing";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import type { Claim } from "../watch/judge.ts";
-import { drawLogs, inflictFaults, type Provider } from "./provider-model.ts";
-import { type RawLog, rawLog, word } from "./scripted-source.ts";
 import { claimOn, WatchStage } from "./watch-stage.ts";
 
 const STEPS = { honest: 22, faulty: 2, healed: 80, quiet: 3 };

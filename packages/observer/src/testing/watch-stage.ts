@@ -2,6 +2,15 @@
 
 import { rmSync } from "node:fs";
 import { logHashOf, logKeyOf } from "@quorate/chain-evm";
+import {
+  EVENT,
+  inSimulatedTime,
+  postTo,
+  Provider,
+  type RawLog,
+  type ScriptedChain,
+  VAULT,
+} from "@quorate/deposits/internal/testing";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
 import { composeWatch, type WatchedSettings } from "../watch/compose-watch.ts";
@@ -9,9 +18,7 @@ import type { Guardian, PauseOutcome } from "../watch/guardian.ts";
 import type { Claim } from "../watch/judge.ts";
 import { openWatchFile, watchFileOf } from "../watch/watch-file.ts";
 import { Watch } from "../watch/watch.ts";
-import { inSimulatedTime, postTo, Provider } from "./provider-model.ts";
 import { ScriptedGuard } from "./scripted-guard.ts";
-import { EVENT, type RawLog, type ScriptedChain, VAULT } from "./scripted-source.ts";
 import { ROUTE, signal } from "./stage.ts";
 
 export const STEP_MS = 20_000;

@@ -1,10 +1,10 @@
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
+import type { TransactionSink, VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import type { ObserverCounters } from "../metrics.ts";
-import { eventsOf } from "../source/events-of.ts";
-import type { TransactionSink, VerifiedTransaction } from "../source/scanner.ts";
 import type { ObserverState } from "../state.ts";
 import type { Agenda } from "./agenda.ts";
+import { eventsOf } from "./events-of.ts";
 
 export interface IntakeDependencies {
   readonly route: Route;

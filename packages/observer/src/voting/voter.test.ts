@@ -1,10 +1,10 @@
 import { refuse } from "@quorate/api";
+import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { dryRun } from "../dry-run.ts";
 import { ObserverState } from "../state.ts";
 import { DEADLINE_MS } from "../testing/scripted-node.ts";
-import { rawLog, word } from "../testing/scripted-source.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
 import { Agenda } from "./agenda.ts";
 

@@ -1,8 +1,8 @@
 import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
 import { backoffMs, formatValueHex } from "@quorate/core";
+import type { Health } from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
-import type { Health } from "../health.ts";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { ObserverCounters } from "../metrics.ts";
 import type { ObserverState } from "../state.ts";

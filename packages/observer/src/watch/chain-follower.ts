@@ -1,13 +1,18 @@
 import type { DatabaseSync } from "node:sqlite";
 import { backoffMs } from "@quorate/core";
+import {
+  type AgreedSource,
+  type Cursor,
+  Doubt,
+  type Health,
+  SCAN_LIMITS,
+  Scanner,
+  ScanState,
+  type VerifiedTransaction,
+} from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import { atomically } from "@quorate/sqlite";
-import { Doubt } from "../errors.ts";
-import type { Health } from "../health.ts";
-import { OBSERVER_LIMITS, WATCH_LIMITS } from "../limits.ts";
-import type { AgreedSource } from "../source/agreed-source.ts";
-import { type Cursor, ScanState } from "../source/scan-state.ts";
-import { Scanner, type VerifiedTransaction } from "../source/scanner.ts";
+import { WATCH_LIMITS } from "../limits.ts";
 import type { FinalTransaction } from "./judge.ts";
 
 export interface FollowerOptions {
@@ -70,7 +75,7 @@ export class ChainFollower {
   /** For how long a block that fails its audit has held `readUntilMs` back, beyond the usual wait. */
   get auditLagSeconds(): number {
     const heldMs = this.#deps.clock.monotonicMs() - this.#releasedMs;
-    return Math.max(0, heldMs - OBSERVER_LIMITS.auditBehind.ms) / 1_000;
+    return Math.max(0, heldMs - SCAN_LIMITS.auditBehind.ms) / 1_000;
   }
 
   /** When the oldest transaction that awaits its receipts was listed, by the wall clock. */
@@ -104,8 +109,7 @@ export class ChainFollower {
     const hasRecheck =
       isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
     const leads = await this.#scanner.verify(signal);
-    if (isBehind === null)
-      return backoffMs(this.#failedReads++, pollMs, OBSERVER_LIMITS.retryMsMax);
+    if (isBehind === null) return backoffMs(this.#failedReads++, pollMs, SCAN_LIMITS.retryMsMax);
     this.#failedReads = 0;
     if (leads === "refused") return pollMs;
     return isBehind || hasRecheck || leads === "more" ? 0 : pollMs;
@@ -120,7 +124,7 @@ export class ChainFollower {
     const nowMs = this.#deps.clock.monotonicMs();
     const untried = this.#state.untriedBlocks();
     if (untried === 0) this.#auditedMs = nowMs;
-    const { blocks, ms } = OBSERVER_LIMITS.auditBehind;
+    const { blocks, ms } = SCAN_LIMITS.auditBehind;
     const isAuditBehind = untried > blocks || nowMs - this.#auditedMs >= ms;
     if (isAuditBehind || this.#state.unaudited().blocks === 0) {
       this.#readUntilMs = this.#state.cursor().timeMs ?? 0;

@@ -1,13 +1,17 @@
 import type { Route } from "@quorate/chain-evm";
 import { type GuardOrigin, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
 import { LogEndpoint } from "@quorate/chain-evm/source";
+import {
+  AgreedSource,
+  composeSource,
+  type Environment,
+  Health,
+  routeOf,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
-import { composeSource, type Environment, routeOf } from "../compose.ts";
 import { ObserverError } from "../errors.ts";
-import { Health } from "../health.ts";
-import { AgreedSource } from "../source/agreed-source.ts";
 import type { WatchedChain } from "./chain-follower.ts";
 import { GuardWitness } from "./guard-witness.ts";
 import type { Guardian } from "./guardian.ts";

@@ -1,8 +1,7 @@
 import { type GuardOrigin, GuardReader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
+import { type AgreedSource, Doubt } from "@quorate/deposits/internal";
 import type { AbortOptions } from "@quorate/ports";
-import { Doubt } from "../errors.ts";
-import type { AgreedSource } from "../source/agreed-source.ts";
 import type { Claim, Standing } from "./judge.ts";
 
 /** The guard at the newest block that a quorum has. */

@@ -1,8 +1,7 @@
 import type { Route } from "@quorate/chain-evm";
+import { type AgreedSource, describeDoubt, Doubt } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
-import { Doubt } from "../errors.ts";
-import { type AgreedSource, describeDoubt } from "../source/agreed-source.ts";
-import { eventsOf } from "../source/events-of.ts";
+import { eventsOf } from "../voting/events-of.ts";
 import type { ChainFollower } from "./chain-follower.ts";
 import { type Claim, compare, type Evidence, type FinalTransaction } from "./judge.ts";
 

@@ -2,11 +2,14 @@ import type { DatabaseSync } from "node:sqlite";
 import type { Check } from "@quorate/api";
 import type { GuardOrigin } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
+import {
+  Doubt,
+  type Environment,
+  type Health,
+  messageOf,
+  SCAN_LIMITS,
+} from "@quorate/deposits/internal";
 import { runTasks } from "@quorate/runtime/internal";
-import type { Environment } from "../compose.ts";
-import { Doubt, messageOf } from "../errors.ts";
-import type { Health } from "../health.ts";
-import { OBSERVER_LIMITS } from "../limits.ts";
 import type { Runner } from "../routes/runner.ts";
 import {
   composeWatch,
@@ -113,7 +116,7 @@ export class WatchRunner implements Runner {
         health.report("guard", error.message);
       }
       const { pollMs } = this.#settings.watch;
-      await clock.sleep(backoffMs(failures, pollMs, OBSERVER_LIMITS.retryMsMax), { signal });
+      await clock.sleep(backoffMs(failures, pollMs, SCAN_LIMITS.retryMsMax), { signal });
     }
   }
 

@@ -1,8 +1,8 @@
+import { SCAN_LIMITS } from "@quorate/deposits/internal";
+import { inSimulatedTime, rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { OBSERVER_LIMITS, WATCH_LIMITS } from "../limits.ts";
-import { inSimulatedTime } from "../testing/provider-model.ts";
-import { rawLog, word } from "../testing/scripted-source.ts";
+import { WATCH_LIMITS } from "../limits.ts";
 import { signal } from "../testing/stage.ts";
 import { claimOn, FINALITY_STEPS, MARGIN_MS, STEP_MS, WatchStage } from "../testing/watch-stage.ts";
 import { readOwnGuard } from "./compose-watch.ts";
@@ -114,7 +114,7 @@ describe("a missing receipt", () => {
     const lagAfterPatience = async () => {
       for (let halves = 0; halves < 3; halves++) {
         await stage.step(2);
-        await stage.clock.advance(OBSERVER_LIMITS.auditBehind.ms / 2);
+        await stage.clock.advance(SCAN_LIMITS.auditBehind.ms / 2);
       }
       await stage.step();
       return stage.running.watch.figures().lagSeconds;
@@ -240,7 +240,7 @@ describe("endpoints that fall back to an earlier block", () => {
     const stage = setUp();
     for (const one of stage.sourceProviders) one.serveReceipt = () => null;
     // The audit falls behind, so the blocks count as read without it.
-    stage.source.final += 2 * OBSERVER_LIMITS.auditBehind.blocks;
+    stage.source.final += 2 * SCAN_LIMITS.auditBehind.blocks;
     stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
     await stage.step(4);
     for (const one of stage.sourceProviders) one.finalAhead = -stage.source.final - 2;

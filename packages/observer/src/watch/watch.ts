@@ -1,11 +1,10 @@
 import type { DatabaseSync } from "node:sqlite";
 import { readPayment } from "@quorate/chain-evm/internal";
+import { Doubt, type VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
-import { Doubt } from "../errors.ts";
 import { WATCH_LIMITS } from "../limits.ts";
-import { eventsOf } from "../source/events-of.ts";
-import type { VerifiedTransaction } from "../source/scanner.ts";
+import { eventsOf } from "../voting/events-of.ts";
 import { ChainFollower } from "./chain-follower.ts";
 import { ClaimBook, type OpenClaim } from "./claim-book.ts";
 import type { WatchConnections, WatchedSettings } from "./compose-watch.ts";

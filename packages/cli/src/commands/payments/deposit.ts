@@ -1,4 +1,4 @@
-import { Doubt } from "@quorate/observer/internal";
+import { Doubt } from "@quorate/deposits/internal";
 import { isRetryable } from "@quorate/ports";
 import { argument, command, flagOr, toggle } from "../../command.ts";
 import { timeoutSeconds } from "../../duration-flags.ts";

@@ -1,6 +1,6 @@
 import { logHashOf } from "@quorate/chain-evm";
 import type { PaymentEvent } from "@quorate/chain-evm/internal";
-import { Doubt, findTransaction, type FoundTransaction, routeOf } from "@quorate/observer/internal";
+import { Doubt, findTransaction, type FoundTransaction, routeOf } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { command } from "../../command.ts";
 import { CliError, exitCodeIf, usageError } from "../../failure.ts";

@@ -7,8 +7,8 @@ import {
   type Inclusion,
   readConsumerFacts,
 } from "@quorate/chain-evm/internal";
+import { findTransaction, routeOf, type SourceConnection } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/localcluster";
-import { findTransaction, routeOf, type SourceConnection } from "@quorate/observer/internal";
 import type { Hex } from "@quorate/ports";
 import { CliError } from "../../failure.ts";
 import { openSource, type RoutePlace } from "./route-access.ts";

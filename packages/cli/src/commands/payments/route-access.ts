@@ -8,8 +8,8 @@ import {
   type GuardStatus,
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
+import { composeSource, Health, type SourceConnection } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/localcluster";
-import { composeSource, Health, type SourceConnection } from "@quorate/observer/internal";
 import type { FinalityMode } from "@quorate/ports";
 import { describeProblems, loadSettings, type ObserverSettings } from "@quorate/settings";
 import { loadRoutes, relaySchema, type WatchSettings } from "@quorate/settings/internal";

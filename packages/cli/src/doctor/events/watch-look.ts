@@ -1,8 +1,8 @@
 import { LogProbe } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
+import type { Environment } from "@quorate/deposits/internal";
 import {
   composeWatch,
-  type Environment,
   obstacleToPause,
   openGuardian,
   readOwnGuard,

@@ -3,7 +3,7 @@ import type { LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { messageOf } from "../errors.ts";
 import type { Health } from "../health.ts";
-import { OBSERVER_LIMITS } from "../limits.ts";
+import { SCAN_LIMITS } from "../limits.ts";
 import type { AgreedSource } from "./agreed-source.ts";
 import type { Lead } from "./lead.ts";
 import type { ScanState } from "./scan-state.ts";
@@ -42,7 +42,7 @@ export class Auditor {
   }
 
   grant(calls: number): void {
-    this.#granted = Math.min(this.#granted + calls, OBSERVER_LIMITS.auditCallsSavedMax);
+    this.#granted = Math.min(this.#granted + calls, SCAN_LIMITS.auditCallsSavedMax);
   }
 
   /** Makes the calls that it has been granted. It saves none while no block waits. */
@@ -77,7 +77,7 @@ export class Auditor {
     }
     state.endAudit(block, {
       problem: problems.toSorted().join("; ") || "no endpoint calls it final",
-      dueMs: clock.monotonicMs() + OBSERVER_LIMITS.doubtRetryMs.max,
+      dueMs: clock.monotonicMs() + SCAN_LIMITS.doubtRetryMs.max,
     });
   }
 
@@ -86,7 +86,7 @@ export class Auditor {
     const { blocks, failed } = state.unaudited();
     const nowMs = clock.monotonicMs();
     if (blocks === 0) this.#caughtUpMs = nowMs;
-    const { auditBehind } = OBSERVER_LIMITS;
+    const { auditBehind } = SCAN_LIMITS;
     const isBehind = blocks > auditBehind.blocks || nowMs - this.#caughtUpMs >= auditBehind.ms;
     let problem: string | null = null;
     if (failed !== undefined)

@@ -2,8 +2,8 @@ import type { SourceHeader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
-import { OBSERVER_LIMITS } from "../limits.ts";
-import { FinalitySpread } from "../routes/finality-spread.ts";
+import { SCAN_LIMITS } from "../limits.ts";
+import { FinalitySpread } from "./finality-spread.ts";
 import { type Lead, leadsOf } from "./lead.ts";
 import { type Answer, Panel, type PanelDependencies } from "./panel.ts";
 import { logsOf, type Ruling, verifyBlock } from "./receipts.ts";
@@ -97,7 +97,7 @@ export class AgreedSource {
   ): Promise<Survey> {
     const { panel } = this;
     const to = this.#endOfRange(from, last);
-    const mayBePruned = this.#previousFinal - from >= OBSERVER_LIMITS.unprunedBlocks;
+    const mayBePruned = this.#previousFinal - from >= SCAN_LIMITS.unprunedBlocks;
     const asked = this.endpointsAt(to, audience);
     const agreeingOf = (answers: readonly Answer<Listing>[]): readonly Answer<Listing>[] =>
       panel.agreeing(answers, ({ bounds }) => bounds);
@@ -110,7 +110,7 @@ export class AgreedSource {
       {
         put: (endpoint, options) => list(endpoint, { from, to, mayBePruned }, options),
         isEnough: (sofar) => agreeingOf(sofar).length > 0,
-        graceMs: isPatient ? OBSERVER_LIMITS.listingGraceMs : OBSERVER_LIMITS.endpointGraceMs,
+        graceMs: isPatient ? SCAN_LIMITS.listingGraceMs : SCAN_LIMITS.endpointGraceMs,
       },
       signal,
     );
@@ -158,9 +158,9 @@ export class AgreedSource {
   async read(from: number, last: number, signal: AbortSignal): Promise<Range> {
     const { leads, ...bounds } = await this.survey({ from, last }, "prompt", signal);
     const found = new Map<Hex, readonly SourceLog[]>();
-    for (let at = 0; at < leads.length; at += OBSERVER_LIMITS.leadsAtOnce) {
+    for (let at = 0; at < leads.length; at += SCAN_LIMITS.leadsAtOnce) {
       const page = leads
-        .slice(at, at + OBSERVER_LIMITS.leadsAtOnce)
+        .slice(at, at + SCAN_LIMITS.leadsAtOnce)
         .filter(({ transactionHash }) => !found.has(transactionHash));
       let rulings = await this.verify(page, "prompt", signal);
       const open = rulings.filter(({ verdict }) => verdict.kind === "doubt");
@@ -189,7 +189,7 @@ export class AgreedSource {
       }
       this.#behind.set(endpoint, behind);
       const problem = `its final block is ${value}, and the others' is ${final}`;
-      if (nowMs - behind.sinceMs >= OBSERVER_LIMITS.endpointBehindMsMax)
+      if (nowMs - behind.sinceMs >= SCAN_LIMITS.endpointBehindMsMax)
         this.panel.blame(endpoint, "failed", problem);
     }
   }

@@ -1,7 +1,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import type { Hex } from "@quorate/ports";
 import { atomically } from "@quorate/sqlite";
-import { OBSERVER_LIMITS } from "../limits.ts";
+import { SCAN_LIMITS } from "../limits.ts";
 import type { Lead } from "./lead.ts";
 
 /** The times `due_ms` are of the monotonic clock, so each start resets them. */
@@ -225,7 +225,7 @@ export class ScanState {
           );
     if (joined > 0) return;
     this.#run("INSERT INTO unaudited VALUES (?, ?, ?, ?)", first, last, dueMs, problem);
-    if ((this.#figure("SELECT count(*) FROM unaudited") ?? 0) <= OBSERVER_LIMITS.spansMax) return;
+    if ((this.#figure("SELECT count(*) FROM unaudited") ?? 0) <= SCAN_LIMITS.spansMax) return;
     // The oldest two become one, and the blocks between them are audited again.
     const oldest = this.#figure("SELECT min(first) FROM unaudited");
     this.#run("DELETE FROM unaudited WHERE first = ?", oldest);

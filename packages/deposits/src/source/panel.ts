@@ -2,7 +2,7 @@ import { gather, type LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Counter } from "@quorate/ports";
 import { Doubt, messageOf } from "../errors.ts";
 import type { Health } from "../health.ts";
-import { OBSERVER_LIMITS } from "../limits.ts";
+import { SCAN_LIMITS } from "../limits.ts";
 
 export interface Answer<T> {
   readonly endpoint: LogEndpoint;
@@ -37,7 +37,7 @@ export class Panel {
   /** The answers of at least a quorum. @throws Doubt */
   async ask<T>(
     endpoints: readonly LogEndpoint[],
-    { put, isEnough, graceMs = OBSERVER_LIMITS.endpointGraceMs }: Question<T>,
+    { put, isEnough, graceMs = SCAN_LIMITS.endpointGraceMs }: Question<T>,
     signal: AbortSignal,
   ): Promise<readonly Answer<T>[]> {
     const late = new AbortController();

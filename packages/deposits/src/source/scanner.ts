@@ -3,7 +3,7 @@ import { backoffMs } from "@quorate/core";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import type { Health } from "../health.ts";
-import { OBSERVER_LIMITS } from "../limits.ts";
+import { SCAN_LIMITS } from "../limits.ts";
 import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
 import { type Lead, witnessesOf } from "./lead.ts";
@@ -140,7 +140,7 @@ export class Scanner {
   async verify(signal: AbortSignal): Promise<Backlog> {
     const { state, health } = this.#deps;
     let backlog: Backlog = state.cursor().isReorged ? "done" : "more";
-    for (let pages = 0; backlog === "more" && pages < OBSERVER_LIMITS.leadPagesMax; pages++)
+    for (let pages = 0; backlog === "more" && pages < SCAN_LIMITS.leadPagesMax; pages++)
       backlog = await this.#verifyPage(signal);
     const { count, first } = state.doubts();
     health.report(
@@ -152,7 +152,7 @@ export class Scanner {
 
   async #verifyPage(signal: AbortSignal): Promise<Backlog> {
     const { source, state, clock } = this.#deps;
-    const due = state.dueLeads(clock.monotonicMs(), OBSERVER_LIMITS.leadsAtOnce);
+    const due = state.dueLeads(clock.monotonicMs(), SCAN_LIMITS.leadsAtOnce);
     const audience = due.some(({ failures }) => failures > 0) ? "all" : "prompt";
     const rulings = await source.verify(due, audience, signal);
     for (const ruling of rulings)
@@ -160,7 +160,7 @@ export class Scanner {
         ruling,
         due.find((one) => one === ruling.lead),
       );
-    if (due.length < OBSERVER_LIMITS.leadsAtOnce) return "done";
+    if (due.length < SCAN_LIMITS.leadsAtOnce) return "done";
     return rulings.some(({ verdict }) => verdict.kind !== "doubt") ? "more" : "refused";
   }
 
@@ -170,7 +170,7 @@ export class Scanner {
     const isRecovered = open?.isRecovered ?? false;
     const { block, transactionHash } = lead;
     if (verdict.kind === "doubt") {
-      const { min, max } = OBSERVER_LIMITS.doubtRetryMs;
+      const { min, max } = SCAN_LIMITS.doubtRetryMs;
       if (open === undefined) state.addLeads(this.#open([lead], { isRecovered }));
       else
         state.postponeLead(

@@ -1,0 +1,12 @@
+// For Quorate's own packages. These names may change in any release.
+export { Doubt, messageOf } from "./errors.ts";
+export { Health } from "./health.ts";
+export { SCAN_LIMITS } from "./limits.ts";
+export { routeOf } from "./route.ts";
+export { AgreedSource, describeDoubt } from "./source/agreed-source.ts";
+export { Auditor } from "./source/auditor.ts";
+export { composeSource, type Environment, type SourceConnection } from "./source/compose-source.ts";
+export { FinalitySpread } from "./source/finality-spread.ts";
+export { findTransaction, type FoundTransaction } from "./source/find-transaction.ts";
+export { type Cursor, ScanState, URGENT } from "./source/scan-state.ts";
+export { Scanner, type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";
