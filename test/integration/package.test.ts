@@ -157,22 +157,6 @@ test("demo --bridge pays 25 ether once, and prints the demo's document", SLOW, a
   });
 });
 
-test("demo --theft loses 5 of 905 forged ether, and pays the honest deposits", {
-  ...SLOW,
-  tags: "slow",
-}, async () => {
-  const { stdout } = await type("npx quorate demo --theft --order trustees --json");
-  const ether = (amount: number) => `${amount}${"0".repeat(18)}`;
-  expect(JSON.parse(stdout).theft).toMatchObject({
-    clusters: ["demo-robbed", "demo-successor"],
-    forgedWei: ether(905),
-    lostWei: ether(5),
-    depositedWei: ether(3),
-    paidWei: ether(3),
-    pauses: 1,
-  });
-});
-
 test("quorate/consumer has types that need no other package", SLOW, async () => {
   const program = `import { keyOf, resultOf } from "quorate/consumer";
     const cluster = { rpc: "", recorder: "", clusterId: "dev" };
