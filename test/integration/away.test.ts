@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster } from "@quorate/localcluster";
 import { testClusterId } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { tallyStore } from "../scenarios/lib/cluster/trustees.ts";
-import { newDirectory, quorate, soon } from "./world.ts";
+import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 /** What a client can learn from a node about the cluster and about these ids. */
 async function answersOf(node, txIds) {
@@ -18,7 +18,7 @@ async function answersOf(node, txIds) {
 async function start(order) {
   const directory = await newDirectory();
   const etcdMembers = order === "etcd" ? 1 : 0;
-  const servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers });
+  const servers = await startServers(join(directory, "servers"), etcdMembers);
   onTestFinished(() => servers.stop());
   const cluster = await startCluster({
     servers,

@@ -51,7 +51,7 @@ test("what is written straight into etcd without valid votes reaches neither que
   await forge({ ...junk, ...state("junk", "THRESHOLD_REACHED") }, "at once");
   await forge({ "transaction_status/nonsense": "APPROVED" }, "bit by bit");
 
-  await world.blocksPass(4n);
+  await world.blocksPass(16n);
   await expectOnChain({ "honest-1": "7" });
   expect(await queuedInPostgres()).toEqual(["honest-1"]);
 

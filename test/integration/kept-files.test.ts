@@ -10,11 +10,11 @@ import {
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster } from "@quorate/localcluster";
 import { testClusterId } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
-import { quorate, soon, started, startWorld } from "./world.ts";
+import { quorate, soon, started, startServers, startWorld } from "./world.ts";
 
 // Each file that a node keeps, under each damage. docs/operate/recovery.md has the same table for operators.
 
@@ -29,9 +29,7 @@ const world = await startWorld("kept-files", { ...alone, ledger: { anchorMs: 3_6
 const ordering = await started(
   startCluster({
     ...alone,
-    servers: await started(
-      startLocalServers({ directory: join(world.directory, "chain"), etcdMembers: 0 }),
-    ),
+    servers: await started(startServers(join(world.directory, "chain"), 0)),
     directory: join(world.directory, "ordering"),
     clusterId: testClusterId("kept-blocks"),
   }),

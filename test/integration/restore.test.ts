@@ -92,7 +92,7 @@ test("an etcd restored from an older snapshot leads to no second record, and his
   const { rows } = await database.query("SELECT reason FROM history_restart ORDER BY id DESC");
   expect(rows[0]?.reason).toContain("it is the cluster ");
   expect(await count("history_contradiction")).toBe(0);
-  await world.blocksPass(2n);
+  await world.blocksPass(8n);
   await expectOnChain(voted);
 });
 

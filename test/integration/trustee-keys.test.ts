@@ -1,12 +1,12 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster } from "@quorate/localcluster";
 import { testClusterId } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { keystoreOf } from "../../packages/chain-evm/src/testing/keystore.ts";
 import { startSigningService } from "../scenarios/lib/submitter/remote-signer.ts";
-import { newDirectory, quorate, soon } from "./world.ts";
+import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 /** Restarts a node without its `evm.key`. `move` gets the key, and returns the setting `evmSigner`. */
 async function moveKey(node, move) {
@@ -24,7 +24,7 @@ test.for(["etcd", "trustees"])(
   async (order) => {
     const directory = await newDirectory();
     const etcdMembers = order === "etcd" ? 1 : 0;
-    const servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers });
+    const servers = await startServers(join(directory, "servers"), etcdMembers);
     onTestFinished(() => servers.stop());
     const cluster = await startCluster({
       servers,

@@ -3,26 +3,18 @@ import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { utf8 } from "@quorate/core";
 import { freePort } from "@quorate/devkit";
-import {
-  appCommand,
-  type LocalNode,
-  startApp,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
+import { appCommand, type LocalNode, startApp, startCluster } from "@quorate/localcluster";
 import { createGossip } from "@quorate/network-libp2p";
 import { readSeed } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { memoryLogger, testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { forksIn } from "../scenarios/lib/check/log-files.ts";
-import { newDirectory, quorate, soon, started } from "./world.ts";
+import { newDirectory, quorate, soon, started, startServers } from "./world.ts";
 
 // Four nodes and Anvil, and nothing else.
 const directory = await newDirectory();
-const servers = await started(
-  startLocalServers({ directory: join(directory, "servers"), etcdMembers: 0 }),
-);
+const servers = await started(startServers(join(directory, "servers"), 0));
 const home = (name: string, ...file: string[]) => join(directory, "cluster", name, ...file);
 const cluster = await started(
   startCluster({

@@ -4,19 +4,17 @@ import { createNodeClient } from "@quorate/api";
 import { createCertificateSigner } from "@quorate/chain-evm";
 import { run } from "@quorate/cli";
 import { batchIdOf, recordKeyOf, signingDigest } from "@quorate/core";
-import { startCluster, startLocalServers } from "@quorate/localcluster";
+import { startCluster } from "@quorate/localcluster";
 import { testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { encodeDelivery } from "../../packages/chain-evm/src/recorder/recorder-codec.ts";
 import { metricOf } from "../scenarios/lib/cluster/metrics.ts";
 import { jsonRpc } from "../scenarios/lib/json-rpc.ts";
-import { quorate, soon, started, startWorld } from "./world.ts";
+import { quorate, soon, started, startServers, startWorld } from "./world.ts";
 
 const alone = { trustees: 1, threshold: 1, confirmations: 1, rules: { settleMs: 0 } };
 const world = await startWorld("forged", { ...alone, ledger: { anchorMs: 3_600_000 } });
-const servers = await started(
-  startLocalServers({ directory: join(world.directory, "chain"), etcdMembers: 0 }),
-);
+const servers = await started(startServers(join(world.directory, "chain"), 0));
 const ordering = await started(
   startCluster({
     ...alone,

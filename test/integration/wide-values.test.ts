@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { recordKeyOf } from "@quorate/core";
-import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/localcluster";
+import { startCluster, startMisbehavingPeer } from "@quorate/localcluster";
 import { createPool } from "@quorate/store-postgres";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { readLogs } from "../scenarios/lib/check/find.ts";
-import { newDirectory, quorate, soon } from "./world.ts";
+import { newDirectory, quorate, soon, startServers } from "./world.ts";
 
 const HASH = `0x${"Ab".repeat(32)}`;
 const VALUES = { hash: HASH, wei: "25000000000000000000", small: "7" };
@@ -14,10 +14,7 @@ const VALUES = { hash: HASH, wei: "25000000000000000000", small: "7" };
 async function startWide(order) {
   const directory = await newDirectory();
   const path = (...parts) => join(directory, ...parts);
-  const servers = await startLocalServers({
-    directory: path("servers"),
-    etcdMembers: order === "etcd" ? 1 : 0,
-  });
+  const servers = await startServers(path("servers"), order === "etcd" ? 1 : 0);
   onTestFinished(() => servers.stop());
   const cluster = await startCluster({
     servers,

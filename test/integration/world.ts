@@ -48,6 +48,10 @@ export function openPool(url: string, schema: string) {
   return pool;
 }
 
+/** Servers with four blocks a second, for a test that judges no timing. Their caller stops them. */
+export const startServers = (directory: string, etcdMembers: 0 | 1 | 3) =>
+  startLocalServers({ directory, etcdMembers, blockTimeSeconds: 0.25 });
+
 /** Expects something to come about, on a slow machine too. */
 export const soon = <T>(read: () => T | Promise<T>, timeout = 30_000) =>
   expect.poll(read, { timeout, interval: 100 });
@@ -59,9 +63,7 @@ export async function startWorld(
   etcdMembers: 1 | 3 = 1,
 ) {
   const directory = await newDirectory();
-  const servers = await started(
-    startLocalServers({ directory: join(directory, "servers"), etcdMembers }),
-  );
+  const servers = await started(startServers(join(directory, "servers"), etcdMembers));
   const clusterId = testClusterId(name);
   const place = { servers, directory: join(directory, "cluster"), clusterId };
   const cluster = await started(startCluster({ ...place, ...parameters }));

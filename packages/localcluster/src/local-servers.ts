@@ -20,6 +20,8 @@ export interface StartLocalServersParameters {
   readonly etcdMembers: 0 | 1 | 3;
   /** False starts no Anvil: each cluster then names its own `chain`. */
   readonly withAnvil?: boolean;
+  /** Between two of Anvil's blocks. Default 1. */
+  readonly blockTimeSeconds?: number;
   /** Where the chain is kept while Anvil is stopped. */
   readonly chainFile?: string;
   /** To resume servers that ran in this directory: their ports. etcd remembers its own. */
@@ -58,7 +60,7 @@ export async function startLocalServers(
   };
   const at = (name: string): string => join(directory, name);
   const chain = {
-    blockTimeSeconds: 1,
+    blockTimeSeconds: parameters.blockTimeSeconds ?? 1,
     logFile: at("anvil.log"),
     stateFile: chainFile,
     port: parameters.anvilPort,
