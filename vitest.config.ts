@@ -1,10 +1,16 @@
 import { defineConfig } from "vitest/config";
+import { GATES } from "./scripts/lib/gates.mjs";
 
-// Workspace packages resolve to their TypeScript source, so tests never run
-// against a stale build.
-const conditions = ["@quorate/source"];
-const resolve = { conditions };
-const ssr = { resolve: { conditions, externalConditions: conditions } };
+/**
+ * Node loads the modules itself, which takes less CPU than Vite's runner. Workspace packages
+ * resolve to their TypeScript source, so tests never run against a stale build.
+ */
+const NATIVE = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ["--conditions=@quorate/source"],
+};
+/** The same with vitest's loader, which `vi.mock` needs. */
+const MOCKING = { ...NATIVE, experimental: { viteModuleRunner: false, nodeLoader: true } };
 
 /** What comes about soon does so later on a busy machine. */
 const POLL = { expect: { poll: { timeout: 20_000 } } };
@@ -36,81 +42,53 @@ const SERVERS = [
 ];
 /** Each starts `dev up`, and the package on the usual ports, which other tests expect to be free. */
 const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
-/** It mostly builds images and waits for health checks, so it runs beside the long tests. */
-const COMPOSE = ["test/compose/**/*.integration.test.ts"];
+/** They run when their inputs have changed. */
+const GATED = Object.values(GATES).map(({ test }) => test);
 /** Clusters under load have the machine to themselves. */
 const ALONE = ["test/scenarios/scenarios.integration.test.ts"];
 const NEVER = ["**/node_modules/**", "**/dist/**"];
 
 // `npm test` runs "unit", "seeded" and "servers", `npm run test:all` the others too (scripts/lib/tests.mjs).
 export default defineConfig({
-  resolve,
-  ssr,
   test: {
     tags: [{ name: "slow", description: "Only `npm run test:release` has the time for it." }],
     projects: [
       {
-        resolve,
-        ssr,
-        test: {
-          name: "unit",
-          include: ["packages/*/{src,page}/**/*.test.ts", "test/**/*.test.ts"],
-          exclude: [INTEGRATION, ...WORLDS, ...SEEDED, ...MODELS, ...NEVER],
-          // The slowest property takes 20 s of a slow core.
-          testTimeout: 90_000,
-          // The default leaves one core idle, which is half of a small machine.
-          maxWorkers: "100%",
-          ...POLL,
-          // Modules are loaded once a worker, not once a file: a third of the CPU time.
-          isolate: false,
-        },
+        name: "unit",
+        include: ["packages/*/{src,page}/**/*.test.ts", "test/**/*.test.ts"],
+        exclude: [INTEGRATION, ...WORLDS, ...SEEDED, ...MODELS, ...NEVER],
+        // The slowest property takes 20 s of a slow core.
+        testTimeout: 90_000,
+        // The default leaves one core idle, which is half of a small machine.
+        maxWorkers: "100%",
+        ...POLL,
+        // Modules are loaded once a worker, not once a file: a third of the CPU time.
+        isolate: false,
       },
       {
-        resolve,
-        ssr,
-        test: {
-          name: "seeded",
-          include: SEEDED,
-          exclude: [INTEGRATION, ...NEVER],
-          ...COMPUTING,
-          isolate: false,
-        },
+        name: "seeded",
+        include: SEEDED,
+        exclude: [INTEGRATION, ...NEVER],
+        ...COMPUTING,
+        isolate: false,
       },
       {
-        resolve,
-        ssr,
-        test: { name: "models", include: MODELS, exclude: [INTEGRATION, ...NEVER], ...COMPUTING },
+        name: "models",
+        include: MODELS,
+        exclude: [INTEGRATION, ...GATED, ...NEVER],
+        ...COMPUTING,
+        ...MOCKING,
       },
+      { name: "servers", include: SERVERS, ...REAL },
       {
-        resolve,
-        ssr,
-        test: { name: "servers", include: SERVERS, ...REAL },
+        name: "long",
+        include: [INTEGRATION, ...WORLDS],
+        exclude: [...SERVERS, ...DEV, ...GATED, ...ALONE, ...NEVER],
+        ...REAL,
       },
-      {
-        resolve,
-        ssr,
-        test: {
-          name: "long",
-          include: [INTEGRATION, ...WORLDS],
-          exclude: [...SERVERS, ...DEV, ...COMPOSE, ...ALONE, ...NEVER],
-          ...REAL,
-        },
-      },
-      {
-        resolve,
-        ssr,
-        test: { name: "dev", include: DEV, maxWorkers: 2, sequence: { groupOrder: 2 } },
-      },
-      {
-        resolve,
-        ssr,
-        test: { name: "compose", include: COMPOSE, maxWorkers: 1, sequence: { groupOrder: 3 } },
-      },
-      {
-        resolve,
-        ssr,
-        test: { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 4 } },
-      },
-    ],
+      { name: "dev", include: DEV, maxWorkers: 2, sequence: { groupOrder: 2 } },
+      { name: "gated", include: GATED, ...REAL, ...COMPUTING, sequence: { groupOrder: 3 } },
+      { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 4 } },
+    ].map((test) => ({ test: { ...NATIVE, ...test } })),
   },
 });

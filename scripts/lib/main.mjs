@@ -1,10 +1,11 @@
 import { delimiter, join } from "node:path";
 
 import { mustRun, runAttached } from "./exec.mjs";
+import { dueGates, GATES } from "./gates.mjs";
 import { elapsed, SetupError, say } from "./log.mjs";
-import { ETCD_CACHE_BIN, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
+import { CACHE, ETCD_CACHE_BIN, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
 import { SERVERS, setup, tryToFetch } from "./setup.mjs";
-import { runChecks, runTests, summaryLine } from "./tests.mjs";
+import { runChecks, runGates, runTests, summaryLine } from "./tests.mjs";
 
 const HELP = `Usage: node scripts/bootstrap.mjs <command> [args…]
    or: npm run <command> -- [args…]
@@ -20,8 +21,10 @@ Commands:
   test      check format, types and lint, run the unit tests, the contract suites on real
             servers, and one cluster end to end; with arguments, only vitest with them:
             npm test -- packages/settings
-  test:all  the same, then all that takes long: faults, simulator, model, scenarios,
-            containers, browser
+  test:all  the same, then all that takes long: faults, simulator, scenarios, browser
+  test:gated
+            run the tests of ${Object.keys(GATES).join(", ")} whose inputs have changed, or the
+            named ones, and record that they passed. Until then test:all runs them too
   test:release
             play all long suites in full and in both orders, for hours, and print one table
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
@@ -82,8 +85,9 @@ export const COMMANDS = {
   "check:observability": (args) =>
     runSource("test/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
   check: runStaticChecks,
-  test: (args) => runTestCommand(args, { all: false }),
-  "test:all": (args) => runTestCommand(args, { all: true }),
+  test: (args) => withServers((tools) => runTests({ ...tools, args, all: false })),
+  "test:all": (args) => withServers((tools) => runTests({ ...tools, args, all: true })),
+  "test:gated": runGated,
   "test:release": (args) => runSource("test/suites/main.ts", args),
 };
 
@@ -172,7 +176,19 @@ async function runStaticChecks() {
   return runChecks({ env: childEnv() });
 }
 
-async function runTestCommand(args, { all }) {
+async function runGated(args) {
+  const known = Object.keys(GATES);
+  if (args.some((name) => !known.includes(name))) {
+    say(`Usage: npm run test:gated -- [${known.join("] [")}]`);
+    return args.includes("--help") ? 0 : USAGE_ERROR;
+  }
+  const names = args.length > 0 ? args : dueGates();
+  if (names.length > 0) return withServers((tools) => runGates({ ...tools, names }));
+  say("Each gated test has passed with today's inputs.");
+  return 0;
+}
+
+async function withServers(test) {
   let node;
   try {
     node = await setup(SERVERS);
@@ -183,7 +199,9 @@ async function runTestCommand(args, { all }) {
     process.stdout.write(`${summaryLine({ passed: 0, failed: 1 })}\n`);
     return 1;
   }
-  return runTests({ node, args, env: childEnv(), all });
+  // Each test process would otherwise strip the types of the same sources, and compile them.
+  const env = { ...childEnv(), NODE_COMPILE_CACHE: join(CACHE, "compiled") };
+  return test({ node, env });
 }
 
 function childEnv() {

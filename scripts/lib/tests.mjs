@@ -1,7 +1,8 @@
-import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 
 import { capture, captureAtLowPriority, failureText, runAttached } from "./exec.mjs";
+import { dueGates, GATES, hashOf, PASSED_FILE, recordPass } from "./gates.mjs";
 import { elapsed, say } from "./log.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
@@ -14,6 +15,7 @@ const STATIC_CHECKS = [FORMAT, TYPES, LINT];
 const BROWSER = { name: "browser", file: "test/browser/main.ts" };
 /** A program's exit code when this machine lacks what it needs; it says what. */
 const NOT_RUN = 3;
+const TIMES_FILE = join(CACHE, "test-times.json");
 const SLOWEST_SHOWN = 10;
 const FAILURE_CHARS_SHOWN = 600;
 
@@ -23,38 +25,58 @@ const FAILURE_CHARS_SHOWN = 600;
  * The last line on standard output is `N passed, N failed`. Resolves to 0 only
  * when nothing failed and something ran.
  */
-export async function runTests({ node, args, env, all }) {
+export function runTests({ node, args, env, all }) {
+  if (args.length > 0) return runPlan(({ vitest }) => vitest("selected", args), { node, env });
+  return runPlan(all ? runAll : runQuick, { node, env });
+}
+
+/** `npm run test:gated`. Runs the tests of these gates, and records each that passes whole. */
+export function runGates({ node, env, names }) {
+  const plan = async ({ gate }) => {
+    for (const name of names) {
+      const hash = hashOf(GATES[name].inputs);
+      const { failed, skipped } = await gate(name);
+      if (failed > 0) continue;
+      if (skipped > 0) say(`NOT RUN: ${skipped} tests of ${name}. Run this under .ci/servers`);
+      else recordPass(name, hash);
+    }
+  };
+  return runPlan(plan, { node, env });
+}
+
+/** Gives the plan its steps, and then reports their results and times. Resolves to the exit code. */
+async function runPlan(plan, { node, env }) {
   const startedMs = performance.now();
-  const total = { passed: 0, failed: 0 };
-  const add = ({ passed, failed }) => {
-    total.passed += passed;
-    total.failed += failed;
+  const results = [];
+  const step = async (name, work) => {
+    const beginMs = performance.now();
+    const result = { files: [], ...(await work()) };
+    results.push({ ...result, name, atMs: beginMs - startedMs, ms: performance.now() - beginMs });
+    return result;
   };
-  const files = [];
-  const vitest = async (label, extra, run = runAttached) => {
-    const result = await runVitest({ node, label, extra, env, run });
-    files.push(...result.files);
-    add(result);
-  };
-  const steps = {
-    check: async (check, run) => add(await runCheck(check, env, run)),
-    projects: (names, run) =>
-      vitest(
-        names.join("+"),
-        [...names.flatMap((name) => ["--project", name]), "--tags-filter=!slow"],
-        run,
-      ),
-    program: async (program) => add(await runProgram({ node, env, ...program })),
-  };
-  if (args.length > 0) await vitest("selected", args);
-  else await (all ? runAll(steps) : runQuick(steps));
+  const vitest = (label, extra, run = runAttached) =>
+    step(label, () => runVitest({ node, label, extra, env, run }));
+  await plan({
+    vitest,
+    check: (check, run) => step(check.name, () => runCheck(check, env, run)),
+    projects: (names, run) => {
+      const projects = names.flatMap((name) => ["--project", name]);
+      return vitest(names.join("+"), [...projects, "--tags-filter=!slow"], run);
+    },
+    gate: (name) => vitest(name, ["--project", "gated", GATES[name].test]),
+    program: (program) => step(program.name, () => runProgram({ node, env, ...program })),
+  });
+  const files = results.flatMap((result) => result.files);
+  const sum = (field) => results.reduce((total, result) => total + result[field], 0);
+  const total = { passed: sum("passed"), failed: sum("failed") };
   if (files.length === 0) {
     say("no test ran");
     total.failed += 1;
   }
-  say(
-    `\nThe slowest files:\n${slowest(files).join("\n")}\n\nAll of it took ${elapsed(startedMs)}.`,
-  );
+  saveTimes(results);
+  const longest = files.toSorted((a, b) => b.ms - a.ms).slice(0, SLOWEST_SHOWN);
+  say(`\nThe slowest files:\n${timesOf(longest)}\n\nThe steps:\n${timesOf(results)}\n`);
+  say(`All of it took ${elapsed(startedMs)}. ${relative(ROOT, TIMES_FILE)} has each time.`);
   for (const { name, failures } of files)
     for (const failure of failures) say(`FAIL ${name} > ${failure.slice(0, FAILURE_CHARS_SHOWN)}`);
   process.stdout.write(`${summaryLine(total)}\n`);
@@ -69,7 +91,7 @@ async function runQuick({ check, projects }) {
 }
 
 /** `npm run test:all`. Tests of real processes wait much, so what only computes runs in their pauses. */
-async function runAll({ check, projects, program }) {
+async function runAll({ check, projects, program, gate }) {
   await check(FORMAT);
   await check(TYPES);
   await projects(["unit"]);
@@ -78,11 +100,15 @@ async function runAll({ check, projects, program }) {
     await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
   };
   const useProcesses = async () => {
-    await Promise.all([projects(["servers", "long"]), projects(["compose"], printAtEnd(capture))]);
+    await projects(["servers", "long"]);
     await Promise.all([projects(["dev"]), program(BROWSER)]);
   };
   await Promise.all([compute(), useProcesses()]);
   await projects(["alone"]);
+  for (const name of dueGates()) {
+    say(`The inputs of ${name} have changed. Run npm run test:gated, and commit ${PASSED_FILE}.`);
+    await gate(name);
+  }
 }
 
 /** A way to run a program that prints the output when it has ended, and resolves to the exit code. */
@@ -106,11 +132,20 @@ export function summaryLine({ passed, failed }) {
   return `${passed} passed, ${failed} failed`;
 }
 
-function slowest(files) {
-  return files
-    .toSorted((a, b) => b.ms - a.ms)
-    .slice(0, SLOWEST_SHOWN)
-    .map(({ name, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${name}`);
+function timesOf(timed) {
+  return timed.map(({ name, ms }) => `${(ms / 1000).toFixed(1).padStart(7)} s  ${name}`).join("\n");
+}
+
+/** Saves when each step began, and how long it and each of its files took. */
+function saveTimes(results) {
+  const steps = results.map(({ name, atMs, ms, files }) => ({
+    name,
+    atMs: Math.round(atMs),
+    ms: Math.round(ms),
+    files: Object.fromEntries(files.map((file) => [file.name, Math.round(file.ms)])),
+  }));
+  mkdirSync(CACHE, { recursive: true });
+  writeFileSync(TIMES_FILE, `${JSON.stringify(steps, null, 2)}\n`);
 }
 
 async function runCheck({ name, command, args }, env, run = capture) {
@@ -181,5 +216,6 @@ function readResults({ text, code }) {
       file.status === "failed" && !file.assertionResults.some(({ status }) => status === "failed"),
   ).length;
   const failed = report.numFailedTests + brokenFiles;
-  return { passed, failed: failed === 0 && code !== 0 ? 1 : failed, files };
+  const skipped = report.numPendingTests;
+  return { passed, failed: failed === 0 && code !== 0 ? 1 : failed, skipped, files };
 }

@@ -57,4 +57,5 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   check: inTestAll("const STATIC_CHECKS"),
   test: inCi,
   "test:all": inCi,
+  "test:gated": inTestAll("dueGates()"),
 };

@@ -1,0 +1,78 @@
+// A gated test takes minutes, and checks files that seldom change. CI runs it only if those files
+// differ from the ones that it last passed with. `npm run test:release` runs it in any case.
+
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import { ROOT } from "./paths.mjs";
+
+/** For each gate, the hash of the inputs that its test last passed with. It is committed. */
+export const PASSED_FILE = "test/suites/gates.json";
+
+/** Each gate's test file, and the files and folders that it checks. */
+export const GATES = {
+  compose: {
+    test: "test/compose/compose.integration.test.ts",
+    inputs: [
+      ".dockerignore",
+      "docker-compose.yml",
+      "deploy/Dockerfile",
+      "deploy/alertmanager",
+      "deploy/entrypoint.sh",
+      "deploy/gate.conf",
+      "deploy/local-chain.mjs",
+      "deploy/npm-secrets.sh",
+      "deploy/postgres-archive.sh",
+      "deploy/prometheus/prometheus.yml",
+      "deploy/prometheus/targets",
+      "deploy/trustee",
+      "docs/operate/trustee.md",
+      "test/compose",
+    ],
+  },
+  helm: {
+    test: "test/helm/chart.integration.test.ts",
+    inputs: ["deploy/entrypoint.sh", "deploy/helm", "test/helm"],
+  },
+  tla: {
+    test: "test/tla/tla.test.ts",
+    inputs: ["tla/*.tla", "tla/*.cfg", "test/tla"],
+  },
+  tlog: {
+    test: "test/tlog/go.integration.test.ts",
+    inputs: ["packages/tlog/src", "scripts/lib/go.mjs", "test/tlog"],
+  },
+};
+
+/** The files that these paths name, with those that are not yet committed. */
+export function filesOf(inputs, root = ROOT) {
+  const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", ...inputs];
+  const listed = execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\0");
+  const isFile = (file) => statSync(join(root, file), { throwIfNoEntry: false })?.isFile() === true;
+  return listed.filter(isFile).toSorted();
+}
+
+/** It changes when an input is edited, added, renamed or removed. */
+export function hashOf(inputs, root = ROOT) {
+  const hash = createHash("sha256");
+  for (const file of filesOf(inputs, root)) {
+    const content = readFileSync(join(root, file));
+    hash.update(`${file} ${content.length}\n`).update(content);
+  }
+  return hash.digest("hex");
+}
+
+const readPassed = (root) => JSON.parse(readFileSync(join(root, PASSED_FILE), "utf8"));
+
+/** The names of the gates whose tests have not passed with today's inputs. */
+export function dueGates(gates = GATES, root = ROOT) {
+  const passed = readPassed(root);
+  return Object.keys(gates).filter((name) => hashOf(gates[name].inputs, root) !== passed[name]);
+}
+
+export function recordPass(name, hash, root = ROOT) {
+  const passed = { ...readPassed(root), [name]: hash };
+  writeFileSync(join(root, PASSED_FILE), `${JSON.stringify(passed, null, 2)}\n`);
+}
