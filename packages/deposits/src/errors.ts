@@ -11,5 +11,7 @@ export class Doubt extends Error {
   readonly code = "DOUBT";
 }
 
+export const isDoubt = (error: unknown): error is Doubt => error instanceof Doubt;
+
 export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);

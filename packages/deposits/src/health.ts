@@ -2,9 +2,6 @@ import type { Check } from "@quorate/api";
 import { LogPace } from "@quorate/core";
 import type { Clock, Logger } from "@quorate/ports";
 
-/** The observer is not ready while one of these fails. All other checks are advisory. */
-const ESSENTIAL: readonly string[] = ["source", "node"];
-
 /** The present problem of each part, for `/ready`. A lasting problem is logged once a minute. */
 export class Health {
   readonly #essential: readonly string[];
@@ -13,9 +10,10 @@ export class Health {
   readonly #clock: Clock;
   readonly #logger: Logger;
 
+  /** @param essential the checks without which the process is not ready. All others are advisory. */
   constructor(
     dependencies: { readonly clock: Clock; readonly logger: Logger },
-    essential: readonly string[] = ESSENTIAL,
+    essential: readonly string[] = [],
   ) {
     this.#essential = essential;
     this.#problems = new Map(essential.map((name) => [name, "not asked yet"]));
@@ -30,6 +28,23 @@ export class Health {
     const withoutFigures = problem.replaceAll(/0x[0-9a-f]+|\d+/g, "");
     if (this.#pace.isDue(`${check} ${withoutFigures}`, this.#clock.monotonicMs()))
       this.#logger.warn("a check fails", { check, problem });
+  }
+
+  /** Does the work, and reports how it went. @returns null in an outage @throws any other error */
+  async attempt<T>(
+    check: string,
+    isOutage: (error: unknown) => error is Error,
+    work: () => Promise<T>,
+  ): Promise<T | null> {
+    try {
+      const result = await work();
+      this.report(check, null);
+      return result;
+    } catch (error) {
+      if (!isOutage(error)) throw error;
+      this.report(check, error.message);
+      return null;
+    }
   }
 
   checks(): readonly Check[] {

@@ -29,7 +29,7 @@ export function composeConnections(
   environment: Environment,
 ): Connections {
   const { node } = settings;
-  const health = new Health(environment);
+  const health = new Health(environment, ["source", "node"]);
   const counters = observerCounters(environment.metrics);
   const { topic, source } = composeSource(settings.source, { ...environment, health, counters });
   const token = readSecret(node.tokenFile, "token file");

@@ -1,6 +1,5 @@
 import { ApiError } from "@quorate/api";
-import { backoffMs } from "@quorate/core";
-import { Doubt, SCAN_LIMITS, Scanner } from "@quorate/deposits/internal";
+import { isDoubt, ScanDriver, type Step, tasksOf } from "@quorate/deposits/internal";
 import type { Task } from "@quorate/runtime/internal";
 import type { ObserverSettings } from "@quorate/settings";
 import type { Connections } from "./compose.ts";
@@ -20,22 +19,22 @@ const RETRY_MS = 1_000;
  */
 export class Observer {
   readonly #connections: Connections;
-  readonly #pollMs: number;
-  readonly #agenda: Agenda;
-  readonly #scanner: Scanner;
+  readonly #scanner: ScanDriver;
   readonly #voter: Voter;
-  #failedReads = 0;
 
   constructor({ source }: ObserverSettings, state: ObserverState, connections: Connections) {
     const { clock, metrics } = connections;
     const agenda = new Agenda(clock);
     agenda.add(state.openEvents());
     this.#connections = connections;
-    this.#pollMs = source.pollMs;
-    this.#agenda = agenda;
     const sink = new Intake({ ...connections, state, agenda });
-    this.#scanner = new Scanner(
+    const whyFull = (): string | null =>
+      agenda.size < OBSERVER_LIMITS.openEventsMax
+        ? null
+        : `reading pauses until some of ${agenda.size} open events are confirmed`;
+    this.#scanner = new ScanDriver(
       { ...source, startBlock: state.startBlock },
+      { check: "source", whyFull },
       { ...connections, state: state.scan, sink },
     );
     this.#voter = new Voter({ ...connections, state, agenda });
@@ -52,69 +51,34 @@ export class Observer {
     });
   }
 
-  /** Each outlasts outages, which its check reports, and rejects on any other failure. */
   tasks(): Record<string, Task> {
-    const repeat =
-      (step: (signal: AbortSignal) => Promise<number>): Task =>
-      async (options) => {
-        for (;;) await this.#connections.clock.sleep(await step(options.signal), options);
-      };
-    return {
-      reading: repeat((signal) => this.read(signal)),
-      auditing: repeat((signal) => this.audit(signal)),
-      voting: repeat((signal) => this.vote(signal)),
-      listening: repeat((signal) => this.#listen(signal)),
+    const steps: Record<string, Step> = {
+      reading: (signal) => this.read(signal),
+      auditing: (signal) => this.audit(signal),
+      voting: (signal) => this.vote(signal),
+      listening: (signal) => this.#listen(signal),
     };
+    return tasksOf(steps, this.#connections.clock);
   }
 
-  /** One step of the scanner. @returns the pause before the next, in ms */
-  async read(signal: AbortSignal): Promise<number> {
-    const isFull = this.#agenda.size >= OBSERVER_LIMITS.openEventsMax;
-    const isBehind = await this.#check("source", () => {
-      if (!isFull) return this.#scanner.scan(signal);
-      throw new Doubt(
-        `reading pauses until some of ${this.#agenda.size} open events are confirmed`,
-      );
-    });
-    const hasRecheck =
-      isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
-    // Also while the next range is in dispute, since that does not concern the earlier leads.
-    const leads = isFull ? "done" : await this.#scanner.verify(signal);
-    if (isBehind === null)
-      return backoffMs(this.#failedReads++, this.#pollMs, SCAN_LIMITS.retryMsMax);
-    this.#failedReads = 0;
-    if (leads === "refused") return this.#pollMs;
-    return isBehind || hasRecheck || leads === "more" ? 0 : this.#pollMs;
+  read(signal: AbortSignal): Promise<number> {
+    return this.#scanner.read(signal);
   }
 
-  /** One step of the audit. @returns the pause before the next, in ms */
-  async audit(signal: AbortSignal): Promise<number> {
-    await this.#scanner.audit(signal);
-    return this.#pollMs;
+  audit(signal: AbortSignal): Promise<number> {
+    return this.#scanner.audit(signal);
   }
 
-  /** One round of the voter. @returns the pause before the next, in ms */
   async vote(signal: AbortSignal): Promise<number> {
-    const outcome = await this.#check("node", () => this.#voter.round(signal));
+    const { health } = this.#connections;
+    const outcome = await health.attempt("node", isOutage, () => this.#voter.round(signal));
     return outcome === null ? RETRY_MS : OBSERVER_LIMITS.roundPauseMs;
   }
 
   async #listen(signal: AbortSignal): Promise<number> {
-    await this.#check("feed", () => this.#voter.listen(signal));
+    await this.#connections.health.attempt("feed", isOutage, () => this.#voter.listen(signal));
     return RETRY_MS;
   }
-
-  /** Does the work, and reports how it went under this name. Null if the source or the node failed. */
-  async #check<T>(name: string, work: () => Promise<T>): Promise<T | null> {
-    const { health } = this.#connections;
-    try {
-      const result = await work();
-      health.report(name, null);
-      return result;
-    } catch (error) {
-      if (!(error instanceof Doubt || error instanceof ApiError)) throw error;
-      health.report(name, error.message);
-      return null;
-    }
-  }
 }
+
+const isOutage = (error: unknown): error is Error => isDoubt(error) || error instanceof ApiError;

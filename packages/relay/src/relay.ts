@@ -1,6 +1,6 @@
 import { logKeyOf, numberLogs } from "@quorate/chain-evm";
 import { backoffMs } from "@quorate/core";
-import { Doubt, Scanner, type TransactionSink } from "@quorate/deposits/internal";
+import { ScanDriver, type Step, tasksOf, type TransactionSink } from "@quorate/deposits/internal";
 import { ChainError, SignerError } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
 import type { RelaySettings } from "@quorate/settings/internal";
@@ -23,10 +23,9 @@ export class Relay {
   readonly #settings: RelaySettings;
   readonly #state: RelayState;
   readonly #connections: Connections;
-  readonly #scanner: Scanner;
+  readonly #scanner: ScanDriver;
   readonly #presenter: Presenter;
   readonly #gauges: RelayGauges;
-  #failedReads = 0;
   #failedRounds = 0;
   #balanceReadMs = Number.NEGATIVE_INFINITY;
 
@@ -42,38 +41,24 @@ export class Relay {
         state.add(keyed, block, clock.nowMs());
       },
     };
-    this.#scanner = new Scanner(settings.source, { ...connections, state: state.scan, sink });
+    const policy = { check: "source", rewind: (): void => this.#beginAgain() };
+    this.#scanner = new ScanDriver(settings.source, policy, { ...connections, state: state.scan, sink });
     const onStep = (entry: Entry, finding: Finding): void => this.#report(entry, finding);
     this.#presenter = new Presenter(settings, { ...connections, state, onStep });
     this.#gauges = relayGauges(connections.metrics);
   }
 
-  /** Each outlasts outages, which its check reports, and rejects on any other failure. */
   tasks(): Record<string, Task> {
-    const repeat =
-      (step: (signal: AbortSignal) => Promise<number>): Task =>
-      async (options) => {
-        for (;;) await this.#connections.clock.sleep(await step(options.signal), options);
-      };
-    return {
-      reading: repeat((signal) => this.read(signal)),
-      auditing: repeat((signal) => this.#audit(signal)),
-      paying: repeat((signal) => this.pay(signal)),
+    const steps: Record<string, Step> = {
+      reading: (signal) => this.read(signal),
+      auditing: (signal) => this.#scanner.audit(signal),
+      paying: (signal) => this.pay(signal),
     };
+    return tasksOf(steps, this.#connections.clock);
   }
 
-  /** One step of the scanner. @returns the pause before the next, in ms */
-  async read(signal: AbortSignal): Promise<number> {
-    const { pollMs } = this.#settings.source;
-    if (this.#state.scan.cursor().isReorged) this.#beginAgain();
-    const isBehind = await this.#check("source", () => this.#scanner.scan(signal));
-    const hasRecheck =
-      isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
-    const leads = await this.#scanner.verify(signal);
-    if (isBehind === null) return backoffMs(this.#failedReads++, pollMs, RELAY_LIMITS.retryMsMax);
-    this.#failedReads = 0;
-    if (leads === "refused") return pollMs;
-    return isBehind || hasRecheck || leads === "more" ? 0 : pollMs;
+  read(signal: AbortSignal): Promise<number> {
+    return this.#scanner.read(signal);
   }
 
   /** One round of the presenter. @returns the pause before the next, in ms */
@@ -82,7 +67,7 @@ export class Relay {
     const { pollMs } = this.#settings.destination;
     const isBalanceDue = clock.monotonicMs() - this.#balanceReadMs >= RELAY_LIMITS.idleMs;
     if (this.#presenter.isIdle && !isBalanceDue && this.#failedRounds === 0) return pollMs;
-    const hasMore = await this.#check("destination", async () => {
+    const hasMore = await health.attempt("destination", isOutage, async () => {
       const isDue = await this.#presenter.round({ signal });
       if (isBalanceDue) {
         this.#gauges.balanceWei.set({}, Number(await chain.balanceWei(payer, { signal })));
@@ -114,11 +99,6 @@ export class Relay {
     }
   }
 
-  async #audit(signal: AbortSignal): Promise<number> {
-    await this.#scanner.audit(signal);
-    return this.#settings.source.pollMs;
-  }
-
   /** An observer must stop at such a reorg. A relay need not, since it can cause no false payment. */
   #beginAgain(): void {
     this.#connections.logger.error(
@@ -142,23 +122,7 @@ export class Relay {
     else if (stage === "sent" || stage === "held") logger.info("a log has moved on", fields);
     else logger.debug("a log has moved on", fields);
   }
-
-  /** Does the work, and reports how it went under this name. Null in an outage. */
-  async #check<T>(name: string, work: () => Promise<T>): Promise<T | null> {
-    const { health } = this.#connections;
-    try {
-      const result = await work();
-      health.report(name, null);
-      return result;
-    } catch (error) {
-      if (!isOutage(error)) throw error;
-      // The scanner's advice for a reorg is an observer's.
-      const isReorged = error instanceof Doubt && this.#state.scan.cursor().isReorged;
-      health.report(name, isReorged ? "it has replaced a final block" : error.message);
-      return null;
-    }
-  }
 }
 
 const isOutage = (error: unknown): error is Error =>
-  error instanceof Doubt || error instanceof ChainError || error instanceof SignerError;
+  error instanceof ChainError || error instanceof SignerError;

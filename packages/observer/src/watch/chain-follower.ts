@@ -1,25 +1,9 @@
 import type { DatabaseSync } from "node:sqlite";
-import { backoffMs } from "@quorate/core";
-import {
-  type AgreedSource,
-  type Cursor,
-  Doubt,
-  type Health,
-  SCAN_LIMITS,
-  Scanner,
-  ScanState,
-  type VerifiedTransaction,
-} from "@quorate/deposits/internal";
+import { type AgreedSource, type Cursor, type DriverOptions, type Health, SCAN_LIMITS, ScanDriver, ScanState, type VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import { atomically } from "@quorate/sqlite";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { FinalTransaction } from "./judge.ts";
-
-export interface FollowerOptions {
-  readonly startBlock: number;
-  readonly recheckMs: number;
-  readonly pollMs: number;
-}
 
 /** One chain's endpoints, and where their problems go. */
 export interface WatchedChain {
@@ -44,18 +28,17 @@ type Mark = Pick<Cursor, "block" | "hash" | "timeMs">;
  * A mark is a place at which the cursor has stood.
  */
 export class ChainFollower {
-  readonly #options: FollowerOptions;
+  readonly #options: DriverOptions;
   readonly #deps: FollowerDependencies;
   readonly #state: ScanState;
-  readonly #scanner: Scanner;
-  #failedReads = 0;
+  readonly #scanner: ScanDriver;
   #readUntilMs = 0;
   /** When the audit last had no untried block. */
   #auditedMs: number;
   /** When the audit last let `readUntilMs` follow the cursor. */
   #releasedMs: number;
 
-  constructor(options: FollowerOptions, dependencies: FollowerDependencies) {
+  constructor(options: DriverOptions, dependencies: FollowerDependencies) {
     this.#options = options;
     this.#deps = dependencies;
     this.#state = new ScanState(dependencies.database, options.startBlock);
@@ -65,7 +48,12 @@ export class ChainFollower {
       has: (hash: Hex): boolean => this.found(hash) !== null,
       accept: (transaction: VerifiedTransaction): void => this.#accept(transaction),
     };
-    this.#scanner = new Scanner(options, { ...dependencies, state: this.#state, sink });
+    const policy = {
+      check: "reading",
+      onScanned: (): void => this.#setMark(),
+      rewind: (): void => this.#goBack(),
+    };
+    this.#scanner = new ScanDriver(options, policy, { ...dependencies, state: this.#state, sink });
   }
 
   get lagSeconds(): number {
@@ -102,17 +90,8 @@ export class ChainFollower {
     return this.#state.blocksOfLeads(transactionHash);
   }
 
-  /** One step of the scanner. @returns the pause before the next, in ms */
-  async read(signal: AbortSignal): Promise<number> {
-    const { pollMs } = this.#options;
-    const isBehind = await this.#check("reading", () => this.#scan(signal));
-    const hasRecheck =
-      isBehind === false && (await this.#check("recheck", () => this.#scanner.recheck(signal)));
-    const leads = await this.#scanner.verify(signal);
-    if (isBehind === null) return backoffMs(this.#failedReads++, pollMs, SCAN_LIMITS.retryMsMax);
-    this.#failedReads = 0;
-    if (leads === "refused") return pollMs;
-    return isBehind || hasRecheck || leads === "more" ? 0 : pollMs;
+  read(signal: AbortSignal): Promise<number> {
+    return this.#scanner.read(signal);
   }
 
   /**
@@ -131,18 +110,6 @@ export class ChainFollower {
       this.#releasedMs = nowMs;
     }
     return this.#options.pollMs;
-  }
-
-  async #scan(signal: AbortSignal): Promise<boolean> {
-    try {
-      const isBehind = await this.#scanner.scan(signal);
-      this.#setMark();
-      return isBehind;
-    } catch (error) {
-      if (!(error instanceof Doubt && this.#state.cursor().isReorged)) throw error;
-      this.#goBack();
-      return true;
-    }
   }
 
   #setMark(): void {
@@ -191,18 +158,5 @@ export class ChainFollower {
         .prepare("INSERT OR REPLACE INTO found VALUES (?, ?, ?)")
         .run(transactionHash, block, JSON.stringify(take(transaction)));
     });
-  }
-
-  /** Does the work, and reports how it went under this name. Null if the endpoints failed. */
-  async #check<T>(name: string, work: () => Promise<T>): Promise<T | null> {
-    try {
-      const result = await work();
-      this.#deps.health.report(name, null);
-      return result;
-    } catch (error) {
-      if (!(error instanceof Doubt)) throw error;
-      this.#deps.health.report(name, error.message);
-      return null;
-    }
   }
 }

@@ -40,7 +40,7 @@ export function composeWatch(
   const counters = watchCounters(environment.metrics);
   const partOf = (watch: string) => {
     const own = { ...environment, logger: environment.logger.child({ watch }), counters };
-    return { ...own, health: new Health(own, []) };
+    return { ...own, health: new Health(own) };
   };
   const ofSource = partOf("source");
   // A thief can name a transaction whose receipt is too large to read, or send its calls in one.

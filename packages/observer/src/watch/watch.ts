@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 import { readPayment } from "@quorate/chain-evm/internal";
-import { Doubt, type VerifiedTransaction } from "@quorate/deposits/internal";
+import { Doubt, type Step, tasksOf, type VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
 import { WATCH_LIMITS } from "../limits.ts";
@@ -72,8 +72,8 @@ export class Watch {
     });
   }
 
-  /** The steps of the watch, in an order in which they can also take turns. Each returns the pause before its next, in ms. */
-  steps(): Record<string, (signal: AbortSignal) => Promise<number>> {
+  /** The steps of the watch, in an order in which they can also take turns. */
+  steps(): Record<string, Step> {
     return {
       "reading the guard": (signal) => this.#destination.read(signal),
       "auditing the guard": (signal) => this.#destination.audit(signal),
@@ -84,15 +84,8 @@ export class Watch {
     };
   }
 
-  /** Each outlasts outages, which its check reports, and rejects on any other failure. */
   tasks(): Record<string, Task> {
-    const tasks = Object.entries(this.steps()).map(([name, step]): [string, Task] => [
-      name,
-      async (options) => {
-        for (;;) await this.#deps.clock.sleep(await step(options.signal), options);
-      },
-    ]);
-    return Object.fromEntries(tasks);
+    return tasksOf(this.steps(), this.#deps.clock);
   }
 
   figures(): WatchFigures {

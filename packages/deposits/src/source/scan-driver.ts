@@ -1,0 +1,78 @@
+import { backoffMs } from "@quorate/core";
+import { Doubt, isDoubt } from "../errors.ts";
+import { SCAN_LIMITS } from "../limits.ts";
+import { Scanner, type ScannerDependencies, type ScannerOptions } from "./scanner.ts";
+
+export interface DriverOptions extends ScannerOptions {
+  readonly pollMs: number;
+}
+
+/** All that differs between the readers of a chain, apart from their sinks. */
+export interface ScanPolicy {
+  /** The name under which `/ready` shows whether new blocks are read. */
+  readonly check: string;
+  /** Why the sink takes no more transactions at present. Null if it does. */
+  readonly whyFull?: () => string | null;
+  /** Moves the cursor back after a reorg. Without it, reading stops until a person steps in. */
+  readonly rewind?: () => void;
+  /** Called after each scan that has succeeded. */
+  readonly onScanned?: () => void;
+}
+
+/** Paces a scanner, and reports its outages. `read` and `audit` are steps that may run side by side. */
+export class ScanDriver {
+  readonly #pollMs: number;
+  readonly #policy: ScanPolicy;
+  readonly #deps: ScannerDependencies;
+  readonly #scanner: Scanner;
+  #failedReads = 0;
+
+  constructor(options: DriverOptions, policy: ScanPolicy, dependencies: ScannerDependencies) {
+    this.#pollMs = options.pollMs;
+    this.#policy = policy;
+    this.#deps = dependencies;
+    this.#scanner = new Scanner(options, dependencies);
+  }
+
+  get lagSeconds(): number {
+    return this.#scanner.lagSeconds;
+  }
+
+  async read(signal: AbortSignal): Promise<number> {
+    const { health } = this.#deps;
+    const whyFull = this.#policy.whyFull?.() ?? null;
+    const isBehind = await health.attempt(this.#policy.check, isDoubt, () => {
+      if (whyFull !== null) throw new Doubt(whyFull);
+      return this.#scan(signal);
+    });
+    const hasRecheck =
+      isBehind === false &&
+      (await health.attempt("recheck", isDoubt, () => this.#scanner.recheck(signal)));
+    // Also while the next range is in dispute, since that does not concern the earlier leads.
+    const leads = whyFull === null ? await this.#scanner.verify(signal) : "done";
+    if (isBehind === null)
+      return backoffMs(this.#failedReads++, this.#pollMs, SCAN_LIMITS.retryMsMax);
+    this.#failedReads = 0;
+    if (leads === "refused") return this.#pollMs;
+    return isBehind || hasRecheck || leads === "more" ? 0 : this.#pollMs;
+  }
+
+  async audit(signal: AbortSignal): Promise<number> {
+    await this.#scanner.audit(signal);
+    return this.#pollMs;
+  }
+
+  async #scan(signal: AbortSignal): Promise<boolean> {
+    const { rewind, onScanned } = this.#policy;
+    try {
+      const isBehind = await this.#scanner.scan(signal);
+      onScanned?.();
+      return isBehind;
+    } catch (error) {
+      const isReorged = isDoubt(error) && this.#deps.state.cursor().isReorged;
+      if (!isReorged || rewind === undefined) throw error;
+      rewind();
+      return true;
+    }
+  }
+}

@@ -1,0 +1,16 @@
+import type { Clock } from "@quorate/ports";
+import type { Task } from "@quorate/runtime/internal";
+
+/** One turn of a loop. It reports an outage, and rejects on any other failure. @returns the pause before the next, in ms */
+export type Step = (signal: AbortSignal) => Promise<number>;
+
+/** Repeats each step in a task of its own, so that an outage stops only the steps that it concerns. */
+export function tasksOf(steps: Readonly<Record<string, Step>>, clock: Clock): Record<string, Task> {
+  const tasks = Object.entries(steps).map(([name, step]): [string, Task] => [
+    name,
+    async (options) => {
+      for (;;) await clock.sleep(await step(options.signal), options);
+    },
+  ]);
+  return Object.fromEntries(tasks);
+}
