@@ -2,15 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import {
-  APPS,
-  ENGINE_FOLDERS,
-  FIXED_VENDORS,
-  LAUNCHERS,
-  LAYERS,
-  LOCAL_CLUSTERS,
-  ORDERING_FOLDERS,
-} from "./layers.ts";
+import { APPS, FIXED_VENDORS, FOLDERS, LAUNCHERS, LAYERS, LOCAL_CLUSTERS } from "./layers.ts";
 import { declared, find, lint, read, REPOSITORY } from "./lint.ts";
 
 const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
@@ -45,14 +37,11 @@ test.each(APPS)("%s reaches no app and no testkit, and only cli starts local ser
   expect(forbidden.filter((name) => reached.has(name))).toEqual([]);
 });
 
-test.each([ENGINE_FOLDERS, ORDERING_FOLDERS])(
-  "no two folders may import each other: %#",
-  (rules) => {
-    const folders = Object.keys(rules);
-    for (const [i, folder] of folders.entries())
-      expect(folders.slice(0, i), folder).toEqual(expect.arrayContaining(rules[folder]));
-  },
-);
+test.each(Object.entries(FOLDERS))("no two folders of %s may import each other", (_name, rules) => {
+  const folders = Object.keys(rules);
+  for (const [i, folder] of folders.entries())
+    expect(folders.slice(0, i), folder).toEqual(expect.arrayContaining(rules[folder]));
+});
 
 test("only the entries of ordering import its adapters for earlier releases", () => {
   const importers = FILES.filter(
@@ -81,7 +70,7 @@ test("no folder of a package has more than 20 source files side by side", () => 
   expect([...Map.groupBy(sources, dirname)].filter(([, all]) => all.length > 20)).toEqual([]);
 });
 
-/** A folder below `packages`, the text of a file in it, and a word of the refusal. Null: allowed. */
+/** A folder or file below `packages`, the text of a file there, and a word of the refusal. Null: allowed. */
 const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["core/src", 'import "@noble/hashes/blake3.js"; import "../a.ts"; // import "node:os";', null],
   ["core/src", 'import fs from "node:fs";', "Node"],
@@ -135,6 +124,18 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["ordering/src/peers", 'import type { A } from "../mempool/a.ts";', "layer"],
   ["ordering/src/host", 'import type { A } from "../log-store.ts";', "layer"],
   ["ordering/src/new", 'import "../replicated/a.ts";', "layer"],
+  ["relay/src", 'import "@quorate/deposits/internal";', null],
+  ["relay/src", 'import "@quorate/observer/internal";', "layer"],
+  ["relay/src", 'import "@quorate/deposits/internal/testing";', "only tests may"],
+  ["deposits/src", 'import "@quorate/relay/internal";', "layer"],
+  ["deposits/src/rules", 'import "../source/panel.ts";', "layer"],
+  ["observer/src/watch", 'import "../limits.ts"; import "@quorate/deposits/internal";', null],
+  ["observer/src/watch", 'import "../voting/standing.ts";', "layer"],
+  ["observer/src/voting", 'import "../compose.ts";', "layer"],
+  ["observer/src/state.ts", 'import "./errors.ts"; import "./voting/agenda.ts";', "layer"],
+  ["cli/src/commands", 'import "@quorate/localcluster/apps"; import "@quorate/observer";', null],
+  ["cli/src/commands/cluster", 'import "@quorate/localcluster";', "layer"],
+  ["cli/src/commands/payments", 'import "@quorate/observer/internal";', "layer"],
   ["store-etcd/src", 'import "etcd3"; import "node:fs/promises";', null],
   ["store-etcd/src", 'import fs from "fs";', "layer"],
   ["store-etcd/src", 'export { x } from "@quorate/telemetry";', "layer"],
@@ -151,8 +152,8 @@ test("each planted mistake is caught, and nothing else", () => {
   const root = mkdtempSync(join(tmpdir(), "quorate-layering-"));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const files = PLANTED.map(([folder, text], i) => {
-    mkdirSync(join(root, "packages", folder), { recursive: true });
-    const file = `packages/${folder}/${i}.ts`;
+    const file = folder.endsWith(".ts") ? `packages/${folder}` : `packages/${folder}/${i}.ts`;
+    mkdirSync(join(root, dirname(file)), { recursive: true });
     const linked = text.replace("NEXT", `${i + 1}.ts`).replace("BEFORE", `${i - 1}.ts`);
     writeFileSync(join(root, file), linked);
     return file;

@@ -129,7 +129,7 @@ export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
 };
 
 /** Which other folders each folder of the engine may import. A folder is named by who runs it. */
-export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   shared: [],
   // It guards a trustee's key, so it may not lean on the code that asks for signatures.
   trustee: ["shared"],
@@ -141,7 +141,7 @@ export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
 const LOG_BASE = ["replicated", "storage", "peers"];
 
 /** The layers of the trustees' log, lowest first. A folder may import only folders above it here. */
-export const ORDERING_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+const ORDERING_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   // All trustees must compute the same here, or their states diverge.
   replicated: [],
   storage: ["replicated"],
@@ -152,6 +152,29 @@ export const ORDERING_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   handover: [...LOG_BASE, "mempool", "delivery"],
   snapshots: [...LOG_BASE, "handover"],
   host: [...LOG_BASE, "mempool", "delivery", "reports", "handover", "snapshots"],
+};
+
+/** The packages with rules for their folders. A folder may import only earlier folders, and `BASE_FILES`. */
+export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  engine: ENGINE_FOLDERS,
+  ordering: ORDERING_FOLDERS,
+  deposits: { rules: [], source: [] },
+  // The watch distrusts the cluster, so it shares no code with the voter.
+  observer: { routes: [], voting: [], watch: [] },
+};
+
+/** The files at a package's top that its folders may import. They import only each other. */
+export const BASE_FILES: Readonly<Record<string, readonly string[]>> = {
+  deposits: ["errors.ts", "health.ts", "limits.ts"],
+  observer: ["errors.ts", "limits.ts", "metrics.ts", "runner.ts", "state.ts"],
+};
+
+/** Of the packages that `cli` may import, those that some of its files may not. */
+export const CLI_EXCLUDES: Readonly<Record<string, readonly string[]>> = {
+  // These run in production. `localcluster/apps` only finds the installed programs.
+  "*.ts": ["localcluster"],
+  "{commands,doctor}/**": ["localcluster"],
+  "commands/payments/**": [...LOCAL_CLUSTERS, "observer", "relay"],
 };
 
 /** All that `replicated` may import from outside its package: any name of a module, or those listed. */

@@ -4,10 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
 import {
-  ENGINE_FOLDERS,
+  BASE_FILES,
+  CLI_EXCLUDES,
+  FOLDERS,
   LAYERS,
   NODE_BUILTINS,
-  ORDERING_FOLDERS,
   REPLICATED_IMPORTS,
 } from "./layers.ts";
 
@@ -32,8 +33,18 @@ const BUILD = "build-page.ts";
 /**
  * Restricts the imports of some files of a package.
  * @param folders what they may import from above their own folder, as globs
+ * @param beside what they may import from their own folder.
+ * @param without the packages of their layer that they may not import
  */
-function restricted(name: string, files: string, folders: readonly string[] = ["**"]) {
+function restricted(
+  name: string,
+  files: string,
+  folders: readonly string[] = ["**"],
+  {
+    beside = ["**"],
+    without = [],
+  }: { beside?: readonly string[]; without?: readonly string[] } = {},
+) {
   const isSupport = files.includes("testing") || files === BUILD;
   const own = `packages/${name}`;
   const forTests = [...declared(own, "devDependencies"), ...ROOT_TOOLS];
@@ -41,13 +52,22 @@ function restricted(name: string, files: string, folders: readonly string[] = ["
   const allowed = [...declared(own), ...(isSupport ? forTests : [])]
     .filter((one) => !one.startsWith("@quorate/") || packages.includes(one.split("/")[1]!))
     .flatMap((one) => [one, `${one}/**`])
-    .concat("./**", "node:*", "node:*/*", ...folders.map((one) => `../${one}`));
+    .concat(
+      "node:*",
+      "node:*/*",
+      ...beside.map((one) => `./${one}`),
+      ...folders.map((one) => `../${one}`),
+    );
   const builtins = isSupport ? undefined : NODE_BUILTINS[name];
   const support = String.raw`/testing(/|$)|\.(test|contract)\.ts$`;
   const patterns = [
     { regex: "^[.@].*/(src|test|scripts)/", message: "leaves its package's sources" },
     builtins && { regex: "^node:", allowTypeImports: builtins === "types", message: "Node" },
     !isSupport && name !== "testkit" && { regex: support, message: "only tests may" },
+    without.length > 0 && {
+      regex: `^@quorate/(${without.join("|")})(/internal)?$`,
+      message: "not of its layer",
+    },
     // It must come last: oxlint looks no further after an exception.
     { group: ["**", ...allowed.map((one) => `!${one}`)], message: "not of its layer" },
   ].filter(Boolean);
@@ -57,14 +77,21 @@ function restricted(name: string, files: string, folders: readonly string[] = ["
 
 /** Restricts a package's folders, and the folders directly in them. Deeper files may import none. */
 function foldersOf(name: string, rules: Readonly<Record<string, readonly string[]>>) {
-  return Object.entries(rules).flatMap(([folder, allowed]) => {
-    const others = allowed.map((one) => `${one}/**`);
+  const base = BASE_FILES[name] ?? [];
+  const ofFolders = Object.entries(rules).flatMap(([folder, allowed]) => {
+    const others = [...allowed.map((one) => `${one}/**`), ...base];
     const ownSteps = ["*", "[a-z]*/*"];
     return [
       restricted(name, `${folder}/*`, others),
       restricted(name, `${folder}/*/*`, [...ownSteps, ...others.map((one) => `../${one}`)]),
     ];
   });
+  // The other files at the top wire the folders together. A folder without a rule may use none.
+  return [
+    restricted(name, "*/**/*.ts", []),
+    ...ofFolders,
+    ...base.map((file) => restricted(name, file, [], { beside: base })),
+  ];
 }
 
 /** The replicated state reaches no clock, timer, randomness or peer, by an import or by a global. */
@@ -114,11 +141,10 @@ const config = () => ({
   overrides: [
     { files: ["**/packages/*/src/**"], rules: PLAIN_IMPORTS },
     ...Object.keys(LAYERS).map((name) => restricted(name, "**")),
-    // The files at the engine's top wire its folders together. A folder without a rule may use none.
-    restricted("engine", "*/**/*.ts", []),
-    ...foldersOf("engine", ENGINE_FOLDERS),
-    restricted("ordering", "*/**/*.ts", []),
-    ...foldersOf("ordering", ORDERING_FOLDERS),
+    ...Object.entries(FOLDERS).flatMap(([name, rules]) => foldersOf(name, rules)),
+    ...Object.entries(CLI_EXCLUDES).map(([files, without]) =>
+      restricted("cli", files, ["**"], { without }),
+    ),
     deterministic(),
     // The adapters for earlier releases wrap the whole package.
     restricted("ordering", "released/*"),

@@ -13,9 +13,15 @@ export {
   ConsumerError,
   type ConsumerFacts,
   encodePresentation,
-  type ReadContract,
   readConsumerFacts,
+  type Spending,
 } from "./consumer/consumer-state.ts";
+export {
+  type ConsumerSource,
+  differencesFromRoute,
+  type LogState,
+  type ReadContract,
+} from "./consumer/consumer-views.ts";
 export {
   type ConsumerChain,
   type ConsumerLook,
@@ -48,7 +54,6 @@ export {
   type GuardRequest,
   type GuardStatus,
   type HoldTimes,
-  type LogState,
 } from "./guard/guard-reader.ts";
 export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
 export { openWallet } from "./bridge/wallet.ts";

@@ -2,7 +2,17 @@
 export { Doubt, isDoubt, messageOf } from "./errors.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
-export { routeOf } from "./route.ts";
+export { type Evidence, evidenceOn, judge, type Judgement, type Standing } from "./rules/judge.ts";
+export { isRaise, paymentsToUnspend } from "./rules/owner.ts";
+export { mismatchesOf, routeOf, withIds } from "./rules/route.ts";
+export { isExcluded, type LogStage, readStage } from "./rules/stage.ts";
+export {
+  type Claim,
+  claimsAmong,
+  type ClaimVerdict,
+  type FinalTransaction,
+  verdictOn,
+} from "./rules/verdict.ts";
 export { AgreedSource, describeDoubt } from "./source/agreed-source.ts";
 export { Auditor } from "./source/auditor.ts";
 export { composeSource, type Environment, type SourceConnection } from "./source/compose-source.ts";
@@ -10,5 +20,5 @@ export { FinalitySpread } from "./source/finality-spread.ts";
 export { findTransaction, type FoundTransaction } from "./source/find-transaction.ts";
 export { type DriverOptions, ScanDriver } from "./source/scan-driver.ts";
 export { type Cursor, ScanState, URGENT } from "./source/scan-state.ts";
-export { type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";
+export { Scanner, type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";
 export { type Step, tasksOf } from "./steps.ts";

@@ -1,10 +1,9 @@
 import { ApiError } from "@quorate/api";
 import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
 import { backoffMs } from "@quorate/core";
-import { Doubt, SCAN_LIMITS } from "@quorate/deposits/internal";
+import { Doubt, SCAN_LIMITS, withIds } from "@quorate/deposits/internal";
 import type { Connections } from "./compose.ts";
 import type { SourceEvent } from "./state.ts";
-import { eventsOf } from "./voting/events-of.ts";
 import { readStanding, readStatus, type IdStanding } from "./voting/standing.ts";
 
 /** An event, and how its newest attempt stands. */
@@ -60,7 +59,7 @@ export async function* dryRun(
   for (let next = fromBlock; next <= final; ) {
     const { block, logs } = await retrying(() => source.read(next, final, signal));
     const findings: Finding[] = [];
-    for (const event of eventsOf(route, logs)) findings.push(await compare(event));
+    for (const event of withIds(route, logs)) findings.push(await compare(event));
     yield { block, final, findings };
     next = block + 1;
   }

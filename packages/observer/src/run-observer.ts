@@ -8,8 +8,8 @@ import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { ObserverError } from "./errors.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
-import { RouteRunner } from "./routes/route-runner.ts";
-import type { Runner } from "./routes/runner.ts";
+import { RouteRunner } from "./route-runner.ts";
+import type { Runner } from "./runner.ts";
 import { WatchRunner } from "./watch/watch-runner.ts";
 
 export interface RunOptions {

@@ -8,6 +8,7 @@ import {
   type ReadContract,
 } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
+import { isExcluded, readStage } from "@quorate/deposits/internal";
 import { type AbortOptions, type BlockRef, ChainError, type Clock, type Hex } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
 import type { Entry, Finding, Payment } from "./entry.ts";
@@ -55,21 +56,20 @@ export class Examiner {
   /** @param outcome from this block or an earlier one @throws ChainError */
   async examine(entry: Entry, outcome: Outcome | null): Promise<Finding> {
     const { firstSourceBlock } = this.consumer.facts;
-    if (entry.block < firstSourceBlock)
+    if (isExcluded(entry.block, firstSourceBlock))
       return {
         stage: "excluded",
         detail: `the guard pays from source block ${firstSourceBlock} on`,
       };
     const paidAt = await this.#paidAt(entry);
     if (paidAt !== null && !(await this.#isFinal(paidAt))) return { stage: "paid" };
-    const spending = await this.consumer.spendingOf(entry.log);
-    if (spending.kind === "paid") return await this.#paid(paidAt);
-    if (spending.kind === "displaced") return { stage: "displaced" };
-    if ((await this.consumer.terms()).isPaused) return { stage: "paused" };
-    if (spending.kind !== "held") return await this.#unspent(entry, false, outcome);
-    const { untilMs, isMatured } = spending;
+    const stage = await readStage(this.consumer, entry.log, entry.block);
+    if (stage.kind === "paid") return await this.#paid(paidAt);
+    if (stage.kind === "open") return await this.#unspent(entry, false, outcome);
+    if (stage.kind === "matured") return await this.#unspent(entry, true, outcome);
+    if (stage.kind !== "held") return { stage: stage.kind };
+    const { untilMs } = stage;
     const held: Finding = { stage: "held", untilMs, detail: `until ${timeOf(untilMs)}` };
-    if (isMatured) return await this.#unspent(entry, true, outcome);
     // A chain that makes no empty blocks never shows the hold matured. Its simulation tells.
     if (outcome !== null || this.#deps.clock.nowMs() < untilMs) return held;
     const finding = await this.#unspent(entry, true, null);

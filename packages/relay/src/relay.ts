@@ -1,6 +1,11 @@
-import { logKeyOf, numberLogs } from "@quorate/chain-evm";
 import { backoffMs } from "@quorate/core";
-import { ScanDriver, type Step, tasksOf, type TransactionSink } from "@quorate/deposits/internal";
+import {
+  ScanDriver,
+  type Step,
+  tasksOf,
+  type TransactionSink,
+  withIds,
+} from "@quorate/deposits/internal";
 import { ChainError, SignerError } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
 import type { RelaySettings } from "@quorate/settings/internal";
@@ -36,13 +41,14 @@ export class Relay {
     this.#connections = connections;
     const sink: TransactionSink = {
       has: (transactionHash) => state.has(transactionHash),
-      accept: ({ block, logs }) => {
-        const keyed = numberLogs(logs).map((log) => ({ ...log, key: logKeyOf(route, log) }));
-        state.add(keyed, block, clock.nowMs());
-      },
+      accept: ({ block, logs }) => state.add(withIds(route, logs), block, clock.nowMs()),
     };
     const policy = { check: "source", rewind: (): void => this.#beginAgain() };
-    this.#scanner = new ScanDriver(settings.source, policy, { ...connections, state: state.scan, sink });
+    this.#scanner = new ScanDriver(settings.source, policy, {
+      ...connections,
+      state: state.scan,
+      sink,
+    });
     const onStep = (entry: Entry, finding: Finding): void => this.#report(entry, finding);
     this.#presenter = new Presenter(settings, { ...connections, state, onStep });
     this.#gauges = relayGauges(connections.metrics);

@@ -7,7 +7,7 @@ import {
   passing,
   type PoolDependencies,
 } from "../client/endpoint-pool.ts";
-import type { ReadContract } from "../consumer/consumer-state.ts";
+import type { ReadContract } from "../consumer/consumer-views.ts";
 import { isRefusal } from "../rpc/json-rpc.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 

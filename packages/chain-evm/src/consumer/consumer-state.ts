@@ -1,28 +1,17 @@
 // What the relay and the kit's iterator read of a consumer: a guard, or a QuorateLogConsumer.
 
+import { decodeFunctionResult, encodeFunctionData, parseAbiItem } from "viem";
 import {
-  decodeFunctionResult,
-  encodeFunctionData,
-  numberToHex,
-  parseAbi,
-  parseAbiItem,
-} from "viem";
-import {
-  attemptIdOf,
-  checkedHex,
-  type Hex,
-  logHashOf,
-  logKeyOf,
-  type ObservedLog,
-  type Route,
-} from "./ids.ts";
+  callAt,
+  type ContractAt,
+  differencesFromRoute,
+  LOG_TUPLE,
+  type ReadContract,
+  readLogState,
+  readViews,
+} from "./consumer-views.ts";
+import { attemptIdOf, type Hex, logHashOf, logKeyOf, type ObservedLog, type Route } from "./ids.ts";
 import { type Block, type Cluster, resultsOf } from "./results.ts";
-
-/** An `eth_call` at a block's tag or hexadecimal number. It resolves to "0x" if the call reverts. */
-export type ReadContract = (
-  call: { readonly to: Hex; readonly data: Hex },
-  block: string,
-) => Promise<Hex>;
 
 /** The consumer is not what the route says. No retry cures that. */
 export class ConsumerError extends Error {
@@ -44,26 +33,14 @@ export type Spending =
   | { readonly kind: "displaced" }
   | { readonly kind: "held"; readonly untilMs: number; readonly isMatured: boolean };
 
-const LOG = "(bytes32 transactionHash, uint32 ordinal, bytes32[] topics, bytes data)";
-
-const VIEWS = parseAbi([
-  "function recorder() view returns (address)",
-  "function clusterId() view returns (string)",
-  "function sourceChainId() view returns (uint256)",
-  "function source() view returns (address)",
-  "function sourceEvent() view returns (bytes32)",
-  "function firstSourceBlock() view returns (uint64)",
-  "function paused() view returns (bool)",
-  "function moves() view returns (uint32)",
-]);
 const IS_SPENT = [parseAbiItem("function isSpent(bytes32 key) view returns (bool)")] as const;
-const STATE_OF = [
-  parseAbiItem(`function stateOf(${LOG} log) view returns (uint8 state, uint256 heldUntil, bool)`),
-] as const;
-const PRESENT = parseAbiItem(`function present(${LOG} log, uint256 attempt)`);
+const PRESENT = parseAbiItem(`function present(${LOG_TUPLE} log, uint256 attempt)`);
 
-/** `QuorateGuard.State`, in its order. */
-const STATES = ["open", "held", "matured", "paid", "displaced"] as const;
+const VIEW_WORDS = {
+  sourceChainId: "source chain",
+  source: "source contract",
+  sourceEvent: "event's topic",
+};
 
 /** The call that presents a log to a consumer's function of this name. */
 export function encodePresentation(name: string, log: ObservedLog, attempt: number): Hex {
@@ -81,21 +58,18 @@ export async function readConsumerFacts(
   topic: Hex,
   block: Block,
 ): Promise<ConsumerFacts> {
-  const names = ["sourceChainId", "source", "recorder", "sourceEvent", "firstSourceBlock"] as const;
-  const [chainId, source, recorder, event, first] = await Promise.all(
-    names.map((name) => readView(read, route, name, block)),
+  const [chainId, source, recorder, event, first] = await readViews(
+    { read, address: route.consumer, block },
+    ["sourceChainId", "source", "recorder", "sourceEvent", "firstSourceBlock"],
   );
   if (!chainId || !source || !recorder)
     throw new ConsumerError(
       `chain ${route.destinationChainId} has no QuorateGuard or QuorateLogConsumer at ${route.consumer}: check the consumer's address`,
     );
-  const differences = [
-    ["source chain", chainId, String(route.sourceChainId)],
-    ["source contract", source.toLowerCase(), route.source.toLowerCase()],
-    ["event's topic", event ?? topic, topic],
-  ]
-    .filter(([, found, expected]) => found !== expected)
-    .map(([what, found, expected]) => `its ${what} is ${found}, not ${expected}`);
+  const own = { sourceChainId: chainId, source, sourceEvent: event };
+  const differences = differencesFromRoute(own, route, topic).map(
+    ({ view, found, expected }) => `its ${VIEW_WORDS[view]} is ${found}, not ${expected}`,
+  );
   if (differences.length > 0)
     throw new ConsumerError(
       `the consumer ${route.consumer} is for another route: ${differences.join("; ")}`,
@@ -107,14 +81,12 @@ export async function readConsumerFacts(
 /** A consumer at one block. */
 export class ConsumerAt {
   readonly facts: ConsumerFacts;
-  readonly #read: ReadContract;
-  readonly #block: Block;
+  readonly #at: ContractAt & { readonly block: Block };
   #terms: Promise<Terms> | undefined;
 
   constructor(read: ReadContract, facts: ConsumerFacts, block: Block) {
     this.facts = facts;
-    this.#read = read;
-    this.#block = block;
+    this.#at = { read, address: facts.route.consumer, block };
   }
 
   /** What a guard's owner and guardians can change. It is read once. */
@@ -126,15 +98,13 @@ export class ConsumerAt {
   /** Before the consumer's deployment each log is open. */
   async spendingOf(log: ObservedLog): Promise<Spending> {
     const { route, isGuard } = this.facts;
-    const call = isGuard
-      ? encodeFunctionData({ abi: STATE_OF, args: [log] })
-      : encodeFunctionData({ abi: IS_SPENT, args: [logKeyOf(route, log)] });
-    const data = await this.#read({ to: consumerOf(route), data: call }, tagOf(this.#block));
-    if (data === "0x") return { kind: "open" };
-    if (!isGuard) return { kind: decodeFunctionResult({ abi: IS_SPENT, data }) ? "paid" : "open" };
-    const [index, heldUntil] = decodeFunctionResult({ abi: STATE_OF, data });
-    const state = STATES[index];
-    if (state === undefined) throw new Error(`the guard names the unknown state ${index}`);
+    if (!isGuard) {
+      const call = encodeFunctionData({ abi: IS_SPENT, args: [logKeyOf(route, log)] });
+      const data = await callAt(this.#at, call);
+      const isSpent = data !== "0x" && decodeFunctionResult({ abi: IS_SPENT, data });
+      return { kind: isSpent ? "paid" : "open" };
+    }
+    const { state = "open", heldUntil } = (await readLogState(this.#at, log)) ?? {};
     if (state !== "held" && state !== "matured") return { kind: state };
     return { kind: "held", untilMs: Number(heldUntil) * 1_000, isMatured: state === "matured" };
   }
@@ -143,24 +113,23 @@ export class ConsumerAt {
   async findAttempt(log: ObservedLog, attempts: readonly number[]): Promise<number | null> {
     const { route } = this.facts;
     const rpc = {
-      request: ({ params }: { readonly params: Parameters<ReadContract> }) => this.#read(...params),
+      request: ({ params }: { readonly params: Parameters<ReadContract> }) =>
+        this.#at.read(...params),
     };
     const cluster: Cluster = { ...(await this.terms()), rpc };
     const key = logKeyOf(route, log);
     const ids = attempts.map((attempt) => attemptIdOf(key, attempt));
-    const results = await resultsOf(cluster, ids, this.#block);
+    const results = await resultsOf(cluster, ids, this.#at.block);
     return attempts[results.indexOf(BigInt(logHashOf(route, log)))] ?? null;
   }
 
   async #readTerms(): Promise<Terms> {
     const { route, isGuard } = this.facts;
-    const [recorder, clusterId, paused, moves] = await Promise.all([
-      readView(this.#read, route, "recorder", this.#block),
-      readView(this.#read, route, "clusterId", this.#block),
-      isGuard ? readView(this.#read, route, "paused", this.#block) : null,
-      isGuard ? readView(this.#read, route, "moves", this.#block) : null,
-    ]);
-    if (recorder === null || clusterId === null)
+    const [recorder, clusterId, paused, moves = 0] = await readViews(
+      this.#at,
+      isGuard ? ["recorder", "clusterId", "paused", "moves"] : ["recorder", "clusterId"],
+    );
+    if (!recorder || !clusterId || paused === null)
       throw new Error(
         `the consumer ${route.consumer} names no recorder and cluster id: the endpoint may be behind`,
       );
@@ -174,19 +143,3 @@ export interface Terms {
   readonly isPaused: boolean;
   readonly moves: number;
 }
-
-/** As text. Null if the consumer has no such view. */
-async function readView(
-  read: ReadContract,
-  route: Route,
-  functionName: (typeof VIEWS)[number]["name"],
-  block: Block,
-): Promise<string | null> {
-  const call = { to: consumerOf(route), data: encodeFunctionData({ abi: VIEWS, functionName }) };
-  const data = await read(call, tagOf(block));
-  return data === "0x" ? null : String(decodeFunctionResult({ abi: VIEWS, functionName, data }));
-}
-
-const consumerOf = (route: Route): Hex => checkedHex("consumer", route.consumer, 20);
-
-const tagOf = (block: Block): string => (typeof block === "bigint" ? numberToHex(block) : block);

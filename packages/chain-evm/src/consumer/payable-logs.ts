@@ -7,9 +7,9 @@ import {
   ConsumerAt,
   ConsumerError,
   type ConsumerFacts,
-  type ReadContract,
   readConsumerFacts,
 } from "./consumer-state.ts";
+import type { ReadContract } from "./consumer-views.ts";
 import {
   checkedHex,
   checkedInteger,

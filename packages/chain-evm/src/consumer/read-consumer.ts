@@ -1,8 +1,9 @@
 import type { AbortOptions, Clock } from "@quorate/ports";
-import { decodeFunctionResult, encodeFunctionData, isAddress, parseAbi } from "viem";
+import { isAddress } from "viem";
 import { createRpcEndpoint, isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import { type ReadContract, readViews } from "./consumer-views.ts";
 
 /** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */
 export interface ConsumerViews {
@@ -23,15 +24,6 @@ export interface ConsumerChain {
   readonly rpcUrls: readonly string[];
   readonly chainId: number;
 }
-
-const abi = parseAbi([
-  "function recorder() view returns (address)",
-  "function clusterId() view returns (string)",
-  "function sourceChainId() view returns (uint256)",
-  "function source() view returns (address)",
-  "function firstSourceBlock() view returns (uint64)",
-  "function sourceEvent() view returns (bytes32)",
-]);
 
 /** Three requests in turn end before a client of the node gives up, after 15 s. */
 const TIMEOUT_MS = 4_000;
@@ -70,36 +62,31 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
   if (readData(await call("eth_getCode", [address, "latest"]), "code") === "0x")
     return { found: "no contract", views: null };
   const [recorder, clusterId, sourceChainId, source, firstSourceBlock, sourceEvent] =
-    await Promise.all(abi.map(({ name }) => readView(call, address, name)));
+    await readViews({ read: contractReaderOf(call), address, block: "latest" }, [
+      "recorder",
+      "clusterId",
+      "sourceChainId",
+      "source",
+      "firstSourceBlock",
+      "sourceEvent",
+    ]);
   if (!recorder || !clusterId || !sourceChainId || !source)
     return { found: "no views", views: null };
   return {
     found: "views",
-    views: {
-      recorder: recorder.toLowerCase(),
-      clusterId,
-      sourceChainId,
-      source: source.toLowerCase(),
-    },
+    views: { recorder, clusterId, sourceChainId, source },
     ...(firstSourceBlock && sourceEvent ? { guard: { firstSourceBlock, sourceEvent } } : {}),
   };
 }
 
-/** Null if the contract has no such view. */
-async function readView(
-  call: RpcCall,
-  to: string,
-  functionName: (typeof abi)[number]["name"],
-): Promise<string | null> {
-  const request = { to, data: encodeFunctionData({ abi, functionName }) };
-  const answer = await call("eth_call", [request, "latest"]).catch((error: unknown) => {
-    if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
-    throw error;
-  });
-  const data = readData(answer, "result");
-  try {
-    return String(decodeFunctionResult({ abi, functionName, data }));
-  } catch {
-    return null;
-  }
+/** Takes one endpoint's revert for an empty answer. */
+export function contractReaderOf(request: RpcCall): ReadContract {
+  return async (call, block) => {
+    try {
+      return readData(await request("eth_call", [call, block]), "result");
+    } catch (error) {
+      if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
+      throw error;
+    }
+  };
 }

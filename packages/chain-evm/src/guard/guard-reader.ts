@@ -6,10 +6,16 @@ import {
   encodeFunctionData,
   numberToHex,
 } from "viem";
+import {
+  callAt,
+  type ContractAt,
+  type LogState,
+  readLogState,
+  readViews,
+} from "../consumer/consumer-views.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
-import { isRefusal, malformed } from "../rpc/json-rpc.ts";
-import { isRevert } from "../rpc/rpc-errors.ts";
-import { readData } from "../rpc/rpc-shapes.ts";
+import { contractReaderOf } from "../consumer/read-consumer.ts";
+import { malformed } from "../rpc/json-rpc.ts";
 import type { Allowance } from "./guard-calls.ts";
 import { GUARD_EVENT_KINDS, type GuardEvent, readGuardEvents, topicOf } from "./guard-events.ts";
 import { guardAbi } from "./guard.generated.ts";
@@ -40,16 +46,6 @@ export interface GuardStatus {
   readonly isPaused: boolean;
   readonly delaySeconds: number;
   readonly owner: Hex;
-}
-
-const STATES = ["open", "held", "matured", "paid", "displaced"] as const;
-
-export interface LogState {
-  /** `open`: neither held nor paid. `displaced`: its KEY was paid for a log with other content. */
-  readonly state: (typeof STATES)[number];
-  /** In seconds since the Unix epoch. Null unless it is held or matured. */
-  readonly heldUntil: number | null;
-  readonly isPaused: boolean;
 }
 
 /** When the delay of a hold began and ends, in seconds since the Unix epoch. */
@@ -84,23 +80,19 @@ export class GuardReader {
 
   /** Null if the address has no contract, or one that is no guard. */
   async origin(block: GuardBlock = "latest"): Promise<GuardOrigin | null> {
-    const data = encodeFunctionData({ abi: guardAbi, functionName: "firstSourceBlock" });
-    const probe = await this.#call(data, block).catch((error: unknown) => {
-      if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
-      throw error;
-    });
-    if (probe === "0x") return null;
-    const [sourceChainId, source, sourceEvent, deployedAtBlock] = await Promise.all([
-      this.#view("sourceChainId", [], block),
-      this.#view("source", [], block),
-      this.#view("sourceEvent", [], block),
+    const guard = this.#at(block);
+    const [firstSourceBlock] = await readViews(guard, ["firstSourceBlock"]);
+    if (!firstSourceBlock) return null;
+    const [[sourceChainId, source, sourceEvent], deployedAtBlock] = await Promise.all([
+      readViews(guard, ["sourceChainId", "source", "sourceEvent"]),
       this.#view("deployedAtBlock", [], block),
     ]);
+    if (!sourceChainId || !source || !sourceEvent) throw this.#noGuard();
     return {
       sourceChainId: Number(sourceChainId),
-      source: lower(source),
-      sourceEvent,
-      firstSourceBlock: Number(probe),
+      source: checkedHex("source", source),
+      sourceEvent: checkedHex("sourceEvent", sourceEvent),
+      firstSourceBlock: Number(firstSourceBlock),
       deployedAtBlock: Number(deployedAtBlock),
     };
   }
@@ -139,10 +131,9 @@ export class GuardReader {
   }
 
   async stateOf(log: ObservedLog, block: GuardBlock = "latest"): Promise<LogState> {
-    const [index, heldUntil, isPaused] = await this.#view("stateOf", [log], block);
-    const state = STATES[index];
-    if (state === undefined) throw malformed("is no state of a log");
-    return { state, heldUntil: heldUntil === 0n ? null : Number(heldUntil), isPaused };
+    const state = await readLogState(this.#at(block), log);
+    if (state === null) throw this.#noGuard();
+    return state;
   }
 
   /** Null if the log was never held, or its hold was paid, cancelled or made void by a move. */
@@ -205,13 +196,16 @@ export class GuardReader {
   ): Promise<ContractFunctionReturnType<Abi, "view", Name>> {
     // viem's types can't follow a function's name through a type parameter.
     const call = { abi: guardAbi, functionName, args };
-    const data = await this.#call(encodeFunctionData(call as never), block);
-    if (data === "0x") throw malformed(`shows no guard at ${this.address}`);
+    const data = await callAt(this.#at(block), encodeFunctionData(call as never));
+    if (data === "0x") throw this.#noGuard();
     return decodeFunctionResult({ ...call, data } as never) as never;
   }
 
-  async #call(data: Hex, block: GuardBlock): Promise<Hex> {
-    const tag = typeof block === "number" ? numberToHex(block) : block;
-    return readData(await this.#request("eth_call", [{ to: this.address, data }, tag]), "result");
+  #at(block: GuardBlock): ContractAt {
+    return { read: contractReaderOf(this.#request), address: this.address, block };
+  }
+
+  #noGuard(): Error {
+    return malformed(`shows no guard at ${this.address}`);
   }
 }

@@ -11,9 +11,9 @@ import {
   recordKeyOf,
   type TxId,
 } from "@quorate/core";
-import { toolDependencies } from "@quorate/localcluster";
 import { ChainError, type ChainRecord, type FinalityMode } from "@quorate/ports";
 import type { FullChain } from "@quorate/ports/internal";
+import { toolDependencies } from "@quorate/provision";
 import { CONFIG, settingsIn } from "../cluster-access.ts";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../command.ts";
 import { runningState } from "../dev/state.ts";

@@ -1,6 +1,7 @@
 import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
 import { passesChecksum } from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
+import { mismatchesOf, routeOf } from "@quorate/deposits/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
 
 /**
@@ -68,12 +69,11 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   const differences = [
     ["recorder", look.views.recorder, "the cluster's", status.contractAddress?.toLowerCase()],
     ["clusterId", look.views.clusterId, "the cluster's", status.clusterId],
-    ["sourceChainId", look.views.sourceChainId, "source.chainId", String(source.chainId)],
-    ["source", look.views.source, "source.address", source.address],
-    ["sourceEvent", look.guard?.sourceEvent ?? event, "the topic of source.event", event],
   ]
     .filter(([, found, , expected]) => found !== expected)
     .map(([view, found, what, expected]) => `its ${view} is ${found}, but ${what} is ${expected}`);
+  const own = { ...look.views, sourceEvent: look.guard?.sourceEvent };
+  differences.push(...mismatchesOf(own, routeOf(route.settings), event));
   if (differences.length === 0) {
     const firstSourceBlock = look.guard ? Number(look.guard.firstSourceBlock) : null;
     const from = firstSourceBlock === null ? "" : `, from block ${firstSourceBlock} on`;

@@ -1,5 +1,6 @@
 import { PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
 import { keccak256 } from "@quorate/core";
+import type { Claim } from "@quorate/deposits/internal";
 import {
   type RawLog,
   type ScriptedChain,
@@ -7,7 +8,6 @@ import {
   VAULT,
   word,
 } from "@quorate/deposits/internal/testing";
-import type { Claim } from "../watch/judge.ts";
 import { ROUTE } from "./stage.ts";
 
 export type GuardAction =

@@ -1,6 +1,7 @@
 // A seeded world for the watch: true payments under faults of both chains' providers, then a theft.
 
 import { numberLogs } from "@quorate/chain-evm";
+import type { Claim } from "@quorate/deposits/internal";
 import {
   drawLogs,
   inflictFaults,
@@ -10,7 +11,6 @@ import {
   word,
 } from "@quorate/deposits/internal/testing";
 import { prng, type SeededRandom } from "@quorate/testkit";
-import type { Claim } from "../watch/judge.ts";
 import { claimOn, WatchStage } from "./watch-stage.ts";
 
 const STEPS = { honest: 22, faulty: 2, healed: 80, quiet: 3 };

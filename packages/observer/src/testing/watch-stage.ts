@@ -2,6 +2,7 @@
 
 import { rmSync } from "node:fs";
 import { logHashOf, logKeyOf } from "@quorate/chain-evm";
+import type { Claim } from "@quorate/deposits/internal";
 import {
   EVENT,
   inSimulatedTime,
@@ -15,7 +16,6 @@ import { observerSchema } from "@quorate/settings";
 import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
 import { composeWatch, type WatchedSettings } from "../watch/compose-watch.ts";
 import type { Guardian, PauseOutcome } from "../watch/guardian.ts";
-import type { Claim } from "../watch/judge.ts";
 import { openWatchFile, watchFileOf } from "../watch/watch-file.ts";
 import { Watch } from "../watch/watch.ts";
 import { ScriptedGuard } from "./scripted-guard.ts";

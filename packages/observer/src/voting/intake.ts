@@ -1,10 +1,13 @@
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
-import type { TransactionSink, VerifiedTransaction } from "@quorate/deposits/internal";
+import {
+  type TransactionSink,
+  type VerifiedTransaction,
+  withIds,
+} from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import type { ObserverCounters } from "../metrics.ts";
 import type { ObserverState } from "../state.ts";
 import type { Agenda } from "./agenda.ts";
-import { eventsOf } from "./events-of.ts";
 
 export interface IntakeDependencies {
   readonly route: Route;
@@ -33,7 +36,7 @@ export class Intake implements TransactionSink {
     const stored = state.eventsOf(transactionHash);
     // A false lead says nothing about what is stored for another block.
     if (logs.length === 0 && !stored.some((event) => event.block === block)) return;
-    const found = eventsOf(route, logs);
+    const found = withIds(route, logs);
     const hashes = new Set(found.map(({ hash }) => hash));
     const superseded = stored.filter(({ hash }) => !hashes.has(hash));
     const fresh = found.length - (stored.length - superseded.length);

@@ -1,9 +1,18 @@
 import type { DatabaseSync } from "node:sqlite";
-import { type AgreedSource, type Cursor, type DriverOptions, type Health, SCAN_LIMITS, ScanDriver, ScanState, type VerifiedTransaction } from "@quorate/deposits/internal";
+import {
+  type AgreedSource,
+  type Cursor,
+  type DriverOptions,
+  type FinalTransaction,
+  type Health,
+  SCAN_LIMITS,
+  ScanDriver,
+  ScanState,
+  type VerifiedTransaction,
+} from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import { atomically } from "@quorate/sqlite";
 import { WATCH_LIMITS } from "../limits.ts";
-import type { FinalTransaction } from "./judge.ts";
 
 /** One chain's endpoints, and where their problems go. */
 export interface WatchedChain {

@@ -1,8 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
 import { backoffMs } from "@quorate/core";
+import type { Claim, Judgement, Standing } from "@quorate/deposits/internal";
 import type { Clock } from "@quorate/ports";
 import { WATCH_LIMITS } from "../limits.ts";
-import type { Claim, Judgement, Standing } from "./judge.ts";
 
 /** Each has its own share of a round, so that a backlog of payments does not delay a hold. */
 const QUEUES: readonly Standing["kind"][] = ["held", "paid", "void"];

@@ -6,6 +6,7 @@ import {
   composeSource,
   type Environment,
   Health,
+  mismatchesOf,
   routeOf,
 } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
@@ -72,7 +73,7 @@ export function composeWatch(
 }
 
 /**
- * Reads what the guard was deployed with. On another route every true payment would look forged.
+ * Reads what the guard was deployed with.
  * @throws ObserverError if it is no guard of this route, Doubt
  */
 export async function readOwnGuard(
@@ -84,13 +85,7 @@ export async function readOwnGuard(
     throw new ObserverError(
       `destination.consumer ${route.consumer} is no QuorateGuard. Correct it, or remove the settings of watch from this route`,
     );
-  const differences = [
-    ["sourceChainId", origin.sourceChainId, "source.chainId", route.sourceChainId],
-    ["source", origin.source, "source.address", route.source],
-    ["sourceEvent", origin.sourceEvent, "the topic of source.event", topic],
-  ]
-    .filter(([, found, , expected]) => found !== expected)
-    .map(([view, found, what, expected]) => `its ${view} is ${found}, but ${what} is ${expected}`);
+  const differences = mismatchesOf(origin, route, topic);
   if (differences.length === 0) return origin;
   throw new ObserverError(
     `the guard ${route.consumer} is of another route: ${differences.join("; ")}`,

@@ -1,8 +1,7 @@
 import { type GuardOrigin, GuardReader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
-import { type AgreedSource, Doubt } from "@quorate/deposits/internal";
+import { type AgreedSource, type Claim, Doubt, type Standing } from "@quorate/deposits/internal";
 import type { AbortOptions } from "@quorate/ports";
-import type { Claim, Standing } from "./judge.ts";
 
 /** The guard at the newest block that a quorum has. */
 export interface GuardLook {

@@ -1,9 +1,16 @@
 import type { Route } from "@quorate/chain-evm";
-import { type AgreedSource, describeDoubt, Doubt } from "@quorate/deposits/internal";
+import {
+  type AgreedSource,
+  type Claim,
+  describeDoubt,
+  Doubt,
+  type Evidence,
+  evidenceOn,
+  type FinalTransaction,
+  withIds,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
-import { eventsOf } from "../voting/events-of.ts";
 import type { ChainFollower } from "./chain-follower.ts";
-import { type Claim, compare, type Evidence, type FinalTransaction } from "./judge.ts";
 
 export interface WitnessDependencies {
   readonly route: Route;
@@ -43,7 +50,7 @@ export class SourceWitness {
       try {
         const finding = await search;
         if ("kind" in finding) return { claim, evidence: finding };
-        return { claim, evidence: compare(claim, finding, this.#deps.firstSourceBlock) };
+        return { claim, evidence: evidenceOn(claim, finding, this.#deps.firstSourceBlock) };
       } catch (error) {
         if (!(error instanceof Doubt)) throw error;
         return { claim, evidence: { kind: "unknown", why: error.message } };
@@ -116,7 +123,7 @@ export class SourceWitness {
     const rulings = await source.verify([lead], "all", signal);
     const verdict = rulings.find((ruling) => ruling.lead === lead)?.verdict;
     if (verdict?.kind === "included")
-      return { block, logHashes: eventsOf(route, verdict.logs).map(({ hash }) => hash) };
+      return { block, logHashes: withIds(route, verdict.logs).map(({ hash }) => hash) };
     if (verdict?.kind !== "doubt" || (await this.#isLacking(block, transactionHash, signal)))
       return null;
     return { doubt: describeDoubt(lead, verdict.problem) };

@@ -10,7 +10,7 @@ import {
   SCAN_LIMITS,
 } from "@quorate/deposits/internal";
 import { runTasks } from "@quorate/runtime/internal";
-import type { Runner } from "../routes/runner.ts";
+import type { Runner } from "../runner.ts";
 import {
   composeWatch,
   readOwnGuard,

@@ -1,16 +1,24 @@
 import type { DatabaseSync } from "node:sqlite";
 import { readPayment } from "@quorate/chain-evm/internal";
-import { Doubt, type Step, tasksOf, type VerifiedTransaction } from "@quorate/deposits/internal";
+import {
+  Doubt,
+  type Evidence,
+  judge,
+  type Judgement,
+  type Standing,
+  type Step,
+  tasksOf,
+  type VerifiedTransaction,
+  withIds,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
 import { WATCH_LIMITS } from "../limits.ts";
-import { eventsOf } from "../voting/events-of.ts";
 import { ChainFollower } from "./chain-follower.ts";
 import { ClaimBook, type OpenClaim } from "./claim-book.ts";
 import type { WatchConnections, WatchedSettings } from "./compose-watch.ts";
 import type { GuardLook } from "./guard-witness.ts";
 import { obstacleToPause } from "./guardian.ts";
-import { type Evidence, judge, type Judgement, type Standing } from "./judge.ts";
 import type { WatchFigures } from "./metrics.ts";
 import { SourceWitness } from "./source-witness.ts";
 
@@ -59,7 +67,7 @@ export class Watch {
       { ...dependencies.destination, database: files.guard, take: (one) => this.#addClaims(one) },
     );
     const take = ({ logs }: VerifiedTransaction): Hex[] =>
-      eventsOf(route, logs).map(({ hash }) => hash);
+      withIds(route, logs).map(({ hash }) => hash);
     this.#source = new ChainFollower(
       { ...source, startBlock: firstSourceBlock },
       { ...dependencies.source, database: files.source, take },

@@ -1,5 +1,5 @@
 import { lookAtChain } from "@quorate/chain-evm";
-import { toolDependencies } from "@quorate/localcluster";
+import { toolDependencies } from "@quorate/provision";
 import { CliError, messageOf } from "../../failure.ts";
 
 const TIMEOUT_MS = 10_000;

@@ -1,6 +1,15 @@
 import { logHashOf } from "@quorate/chain-evm";
 import type { PaymentEvent } from "@quorate/chain-evm/internal";
-import { Doubt, findTransaction, type FoundTransaction, routeOf } from "@quorate/deposits/internal";
+import {
+  claimsAmong,
+  type ClaimVerdict,
+  Doubt,
+  findTransaction,
+  type FoundTransaction,
+  mismatchesOf,
+  routeOf,
+  verdictOn,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { command } from "../../command.ts";
 import { CliError, exitCodeIf, usageError } from "../../failure.ts";
@@ -11,13 +20,10 @@ import { type GuardAccess, openGuard, openSource, ROUTE } from "./route-access.t
 import { assetOf } from "./words.ts";
 
 /**
- * - `displacing`: the source has a log with other content at that place, which can't be paid meanwhile.
- * - `invented`: the final receipt has no log at that ordinal.
- * - `replayed`: a true log from before the guard's first source block.
  * - `missing`: no endpoint has the transaction. It is invented, pending or pruned.
  * - `unverified`: its block is not final, or the endpoints differ.
  */
-export type Verdict = "true" | "displacing" | "invented" | "replayed" | "missing" | "unverified";
+export type Verdict = ClaimVerdict | "missing" | "unverified";
 
 export type Finding = PaymentEvent & { readonly verdict: Verdict };
 
@@ -57,12 +63,8 @@ export async function compareWithSource(
   const judge = judgeOf(access);
   const kinds = ["paid", "unspent", "held", "moved"] as const;
   const searched = await searchEvents(access, { kinds, fromBlock }, out);
-  const payments = new Map<Hex, PaymentEvent>();
-  for (const event of searched.events) {
-    if (event.kind === "paid") payments.set(event.key, event);
-    if (event.kind === "unspent") payments.delete(event.key);
-  }
-  const claims = [...payments.values(), ...(await openHoldsAmong(searched.events, access))];
+  const { paid } = claimsAmong(searched.events);
+  const claims = [...paid, ...(await openHoldsAmong(searched.events, access))];
   let compared = 0;
   let notedMs = performance.now();
   const judged = await inTurns(claims, async (claim) => {
@@ -82,12 +84,7 @@ function judgeOf({ route: place, origin }: GuardAccess): (claim: PaymentEvent) =
     throw usageError("the comparison needs the source's endpoints: give --config");
   const { source, topic } = openSource(place);
   const route = routeOf(place);
-  // On another route each true payment would look forged, and a move would let it be paid again.
-  const isOwnRoute =
-    origin.sourceChainId === route.sourceChainId &&
-    origin.source === route.source.toLowerCase() &&
-    origin.sourceEvent === topic;
-  if (!isOwnRoute)
+  if (mismatchesOf(origin, route, topic).length > 0)
     throw new CliError(
       `the guard pays for the topic ${origin.sourceEvent} of ${origin.source} on chain ${origin.sourceChainId}. The configuration names another source`,
     );
@@ -97,14 +94,12 @@ function judgeOf({ route: place, origin }: GuardAccess): (claim: PaymentEvent) =
       if (error instanceof Doubt) return null;
       throw error;
     });
-  return async ({ transactionHash, ordinal, logHash }) => {
-    const found = await lookUp(transactionHash);
+  return async (claim) => {
+    const found = await lookUp(claim.transactionHash);
     if (found === null || found.kind === "not final") return "unverified";
     if (found.kind === "unknown") return "missing";
-    const log = found.logs[ordinal];
-    if (log === undefined) return "invented";
-    if (logHashOf(route, log) !== logHash) return "displacing";
-    return found.block < origin.firstSourceBlock ? "replayed" : "true";
+    const logHashes = found.logs.map((log) => logHashOf(route, log));
+    return verdictOn(claim, { block: found.block, logHashes }, origin.firstSourceBlock);
   };
 }
 

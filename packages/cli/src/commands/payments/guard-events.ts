@@ -1,4 +1,5 @@
 import type { GuardEvent, HoldTimes, PaymentEvent } from "@quorate/chain-evm/internal";
+import { claimsAmong } from "@quorate/deposits/internal";
 import { flag } from "../../command.ts";
 import { wholeNumber } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
@@ -49,12 +50,7 @@ export async function openHoldsAmong(
   events: readonly GuardEvent[],
   { history, block }: GuardAccess,
 ): Promise<(PaymentEvent & HoldTimes)[]> {
-  const latest = new Map<string, PaymentEvent>();
-  for (const event of events) {
-    if (event.kind === "held") latest.set(event.logHash, event);
-    if (event.kind === "moved") latest.clear();
-  }
-  const holds = await inTurns([...latest.values()], async (event) => {
+  const holds = await inTurns(claimsAmong(events).held, async (event) => {
     const times = await history.guard.holdOf(event.logHash, block);
     return times === null ? [] : [{ ...event, ...times }];
   });

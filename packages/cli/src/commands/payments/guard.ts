@@ -1,5 +1,6 @@
 import { guardCalls, NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal";
 import { parseClusterId, parseEvmAddress } from "@quorate/core";
+import { isRaise, paymentsToUnspend } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";
@@ -119,12 +120,11 @@ const setAllowance = printing(
     refillSeconds: required("--refill <duration>", "from empty to full", secondsUpTo(UINT32_MAX)),
   },
   async ({ asset, capacity, refillSeconds }, access) => {
-    const data = guardCalls.setAllowance({ asset, capacity, refillSeconds });
+    const allowance = { asset, capacity, refillSeconds };
+    const data = guardCalls.setAllowance(allowance);
     const allowances = await access.history.guard.allowances(access.block);
-    const old = allowances.find((one) => one.asset === asset) ?? { capacity: 0n, refillSeconds: 0 };
-    const isFaster = capacity * BigInt(old.refillSeconds) > old.capacity * BigInt(refillSeconds);
-    const isRaise = capacity > old.capacity || isFaster;
-    return isRaise ? await announced(access, data) : [atOnce(access, data)];
+    const old = allowances.find((one) => one.asset === asset);
+    return isRaise(allowance, old) ? await announced(access, data) : [atOnce(access, data)];
   },
 );
 
@@ -186,9 +186,7 @@ Their keys become unspent. docs/operate/theft.md has the whole recovery.`,
       out.warn(
         "missing and unverified payments stay spent. If one turns out to displace a true log, move again to the same cluster",
       );
-    const forged = paid
-      .filter(({ verdict }) => verdict === "displacing")
-      .map(({ key, logHash }) => ({ key, logHash }));
+    const forged = paymentsToUnspend(checked?.findings ?? []);
     const calls: OwnerCall[] = [];
     for (let from = 0; from === 0 || from < forged.length; from += PAIRS_PER_MOVE) {
       const pairs = forged.slice(from, from + PAIRS_PER_MOVE);

@@ -7,23 +7,20 @@ import {
   type Inclusion,
   readConsumerFacts,
 } from "@quorate/chain-evm/internal";
-import { findTransaction, routeOf, type SourceConnection } from "@quorate/deposits/internal";
-import { toolDependencies } from "@quorate/localcluster";
+import {
+  findTransaction,
+  type LogStage,
+  readStage,
+  routeOf,
+  type SourceConnection,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
+import { toolDependencies } from "@quorate/provision";
 import { CliError } from "../../failure.ts";
 import { openSource, type RoutePlace } from "./route-access.ts";
 import { timeOf } from "./words.ts";
 
-export type Stage =
-  | "not final"
-  | "excluded"
-  | "unrecorded"
-  | "recorded"
-  | "held"
-  | "matured"
-  | "paused"
-  | "displaced"
-  | "paid";
+export type Stage = "not final" | "unrecorded" | "recorded" | Exclude<LogStage["kind"], "open">;
 
 export interface LogStanding {
   readonly ordinal: number;
@@ -108,20 +105,15 @@ export class DepositLookUp {
 
   async #standingOf(log: ObservedLog, block: number, reads: Reads): Promise<LogStanding> {
     const { consumer } = reads;
-    const spending = await consumer.spendingOf(log);
+    const stage = await readStage(consumer, log, block);
     const attempt = await consumer.findAttempt(log, this.#attempts);
     const unseen = this.#unseen(log, "unrecorded");
     const known = { ...unseen, attempt, id: attemptIdOf(unseen.key, attempt ?? 1) };
-    if (spending.kind === "paid" || spending.kind === "displaced") {
-      const payment = await this.#paymentOf(known.key, log, reads);
-      return { ...known, stage: spending.kind, payment };
-    }
-    if (block < consumer.facts.firstSourceBlock) return { ...known, stage: "excluded" };
-    if ((await consumer.terms()).isPaused) return { ...known, stage: "paused" };
-    if (spending.kind === "held") {
-      const stage = spending.isMatured ? "matured" : "held";
-      return { ...known, stage, heldUntil: timeOf(spending.untilMs / 1_000) };
-    }
+    if (stage.kind === "paid" || stage.kind === "displaced")
+      return { ...known, stage: stage.kind, payment: await this.#paymentOf(known.key, log, reads) };
+    if (stage.kind === "held" || stage.kind === "matured")
+      return { ...known, stage: stage.kind, heldUntil: timeOf(stage.untilMs / 1_000) };
+    if (stage.kind !== "open") return { ...known, stage: stage.kind };
     return attempt === null ? known : { ...known, stage: "recorded" };
   }
 

@@ -9,8 +9,8 @@ import {
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
 import { composeSource, Health, type SourceConnection } from "@quorate/deposits/internal";
-import { toolDependencies } from "@quorate/localcluster";
 import type { FinalityMode } from "@quorate/ports";
+import { toolDependencies } from "@quorate/provision";
 import { describeProblems, loadSettings, type ObserverSettings } from "@quorate/settings";
 import { loadRoutes, relaySchema, type WatchSettings } from "@quorate/settings/internal";
 import { flag, type ValuesOf } from "../../command.ts";

@@ -3,15 +3,15 @@ import { type Environment, messageOf } from "@quorate/deposits/internal";
 import { roleOfToken } from "@quorate/http";
 import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
-import { composeConnections, type Connections } from "../compose.ts";
-import { ObserverError } from "../errors.ts";
-import { observerGauges } from "../metrics.ts";
-import { Observer } from "../observer.ts";
-import { explainStateError, ObserverState } from "../state.ts";
-import { readStatus } from "../voting/standing.ts";
-import { deadlineProblem, knownSpreadMs } from "./deadline.ts";
+import { composeConnections, type Connections } from "./compose.ts";
+import { ObserverError } from "./errors.ts";
+import { observerGauges } from "./metrics.ts";
+import { Observer } from "./observer.ts";
+import { explainStateError, ObserverState } from "./state.ts";
+import { readStatus } from "./voting/standing.ts";
+import { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 import type { Runner } from "./runner.ts";
-import { type RouteVerdict, skippedBlocksProblem, verifyRoute } from "./verify-route.ts";
+import { type RouteVerdict, skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 
 type RouteReport = Parameters<NodeClient["reportRoutes"]>[0][number];
 

@@ -1,22 +1,6 @@
 // When the watch pauses. These rules are synchronous, and all that they know is in their arguments.
 
-import type { Hex } from "@quorate/ports";
-
-/** A payment or a hold of the guard. It claims that the source has a log with this hash. */
-export interface Claim {
-  readonly key: Hex;
-  readonly logHash: Hex;
-  /** With the ordinal, the log's place on the source chain. */
-  readonly transactionHash: Hex;
-  readonly ordinal: number;
-}
-
-/** A transaction in a final block of the source, as the receipts of a quorum have it. */
-export interface FinalTransaction {
-  readonly block: number;
-  /** The hashes of its logs of the event, by ordinal. */
-  readonly logHashes: readonly Hex[];
-}
+import { type Claim, type FinalTransaction, verdictOn } from "./verdict.ts";
 
 /** What the source says of a claim. */
 export type Evidence =
@@ -53,20 +37,20 @@ export type Judgement =
   /** `overdueInMs` is infinite for a payment. */
   | { readonly kind: "unverified"; readonly why: string; readonly overdueInMs: number };
 
-export function compare(
-  { ordinal, logHash }: Claim,
-  { block, logHashes }: FinalTransaction,
+export function evidenceOn(
+  claim: Claim,
+  transaction: FinalTransaction,
   firstSourceBlock: number,
 ): Evidence {
-  const found = logHashes[ordinal];
-  if (found === undefined)
-    return { kind: "refuted", why: `its receipt in block ${block} has no log at that ordinal` };
-  if (found !== logHash)
-    return { kind: "refuted", why: `its receipt in block ${block} has the log ${found} there` };
-  // The guard can't see a log's block, and a predecessor may have paid this one.
-  if (block < firstSourceBlock)
-    return { kind: "refuted", why: `its block ${block} is before the guard's firstSourceBlock` };
-  return { kind: "verified" };
+  const verdict = verdictOn(claim, transaction, firstSourceBlock);
+  if (verdict === "true") return { kind: "verified" };
+  const { block, logHashes } = transaction;
+  const why = {
+    invented: `its receipt in block ${block} has no log at that ordinal`,
+    displacing: `its receipt in block ${block} has the log ${logHashes[claim.ordinal]} there`,
+    replayed: `its block ${block} is before the guard's firstSourceBlock`,
+  };
+  return { kind: "refuted", why: why[verdict] };
 }
 
 export function judge(

@@ -1,0 +1,112 @@
+// The one reader of the views that a QuorateLogConsumer and a guard share, or that decide a payment.
+// It lives here, and not in `deposits`, because the node and the consumer kit need it too.
+
+import {
+  decodeFunctionResult,
+  encodeFunctionData,
+  numberToHex,
+  parseAbi,
+  parseAbiItem,
+} from "viem";
+import { checkedHex, type Hex, type ObservedLog, type Route } from "./ids.ts";
+
+/** An `eth_call` at a block's tag or hexadecimal number. It resolves to "0x" if the call reverts. */
+export type ReadContract = (
+  call: { readonly to: Hex; readonly data: Hex },
+  block: string,
+) => Promise<Hex>;
+
+/** A contract at a block's number or tag. */
+export interface ContractAt {
+  readonly read: ReadContract;
+  readonly address: string;
+  readonly block: bigint | number | string;
+}
+
+export const LOG_TUPLE = "(bytes32 transactionHash, uint32 ordinal, bytes32[] topics, bytes data)";
+
+const VIEWS = parseAbi([
+  "function recorder() view returns (address)",
+  "function clusterId() view returns (string)",
+  "function sourceChainId() view returns (uint256)",
+  "function source() view returns (address)",
+  "function sourceEvent() view returns (bytes32)",
+  "function firstSourceBlock() view returns (uint64)",
+  "function paused() view returns (bool)",
+  "function moves() view returns (uint32)",
+]);
+const STATE_OF = [
+  parseAbiItem(
+    `function stateOf(${LOG_TUPLE} log) view returns (uint8 state, uint256 heldUntil, bool)`,
+  ),
+] as const;
+
+/** `QuorateGuard.State`, in its order. */
+const STATES = ["open", "held", "matured", "paid", "displaced"] as const;
+
+export interface LogState {
+  /** `open`: neither held nor paid. `displaced`: its KEY was paid for a log with other content. */
+  readonly state: (typeof STATES)[number];
+  /** In seconds since the Unix epoch. Null unless it is held or matured. */
+  readonly heldUntil: number | null;
+  readonly isPaused: boolean;
+}
+
+export function callAt({ read, address, block }: ContractAt, data: Hex): Promise<Hex> {
+  const tag = typeof block === "string" ? block : numberToHex(block);
+  return read({ to: checkedHex("consumer", address, 20), data }, tag);
+}
+
+/** Each view as text, with addresses in lower case. Null for one that the contract lacks. */
+export function readViews(
+  consumer: ContractAt,
+  names: readonly (typeof VIEWS)[number]["name"][],
+): Promise<readonly (string | null)[]> {
+  const views = names.map(async (functionName) => {
+    const data = await callAt(consumer, encodeFunctionData({ abi: VIEWS, functionName }));
+    try {
+      const text = String(decodeFunctionResult({ abi: VIEWS, functionName, data }));
+      return functionName === "clusterId" ? text : text.toLowerCase();
+    } catch {
+      return null;
+    }
+  });
+  return Promise.all(views);
+}
+
+/** Null before the guard's deployment. */
+export async function readLogState(guard: ContractAt, log: ObservedLog): Promise<LogState | null> {
+  const data = await callAt(guard, encodeFunctionData({ abi: STATE_OF, args: [log] }));
+  if (data === "0x") return null;
+  const [index, heldUntil, isPaused] = decodeFunctionResult({ abi: STATE_OF, data });
+  const state = STATES[index];
+  if (state === undefined) throw new Error(`the guard names the unknown state ${index}`);
+  return { state, heldUntil: heldUntil === 0n ? null : Number(heldUntil), isPaused };
+}
+
+/** The source that a consumer was deployed for. Only a guard names the event. */
+export interface ConsumerSource {
+  readonly sourceChainId: number | string;
+  readonly source: string;
+  readonly sourceEvent?: string | null | undefined;
+}
+
+export interface Difference {
+  readonly view: keyof ConsumerSource;
+  readonly found: string;
+  readonly expected: string;
+}
+
+/** Empty if the consumer is for this route. @param topic the event's first topic */
+export function differencesFromRoute(
+  { sourceChainId, source, sourceEvent }: ConsumerSource,
+  route: Route,
+  topic: string,
+): readonly Difference[] {
+  const compared: Difference[] = [
+    { view: "sourceChainId", found: String(sourceChainId), expected: String(route.sourceChainId) },
+    { view: "source", found: source, expected: route.source.toLowerCase() },
+    { view: "sourceEvent", found: sourceEvent ?? topic, expected: topic },
+  ];
+  return compared.filter(({ found, expected }) => found !== expected);
+}

@@ -1,0 +1,58 @@
+// Whether the source has the log that a guard has paid or holds. These rules are pure.
+
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { Hex } from "@quorate/ports";
+import { isExcluded } from "./stage.ts";
+
+/** A payment or a hold of the guard. It claims that the source has a log with this hash. */
+export interface Claim {
+  readonly key: Hex;
+  readonly logHash: Hex;
+  /** With the ordinal, the log's place on the source chain. */
+  readonly transactionHash: Hex;
+  readonly ordinal: number;
+}
+
+/** A transaction in a final block of the source, as the receipts of a quorum have it. */
+export interface FinalTransaction {
+  readonly block: number;
+  /** The hashes of its logs of the event, by ordinal. */
+  readonly logHashes: readonly Hex[];
+}
+
+/**
+ * - `displacing`: the source has a log with other content at that place, which can't be paid meanwhile.
+ * - `invented`: the final receipt has no log at that ordinal.
+ * - `replayed`: a true log from before the guard's first source block.
+ */
+export type ClaimVerdict = "true" | "displacing" | "invented" | "replayed";
+
+export function verdictOn(
+  { ordinal, logHash }: Claim,
+  { block, logHashes }: FinalTransaction,
+  firstSourceBlock: number,
+): ClaimVerdict {
+  const found = logHashes[ordinal];
+  if (found === undefined) return "invented";
+  if (found !== logHash) return "displacing";
+  return isExcluded(block, firstSourceBlock) ? "replayed" : "true";
+}
+
+/**
+ * The payments whose KEY is still spent, and the holds that no move has made void. The guard's views
+ * say whether such a hold is still open.
+ * @param events in the chain's order, with the kinds `paid` and `unspent`, or `held` and `moved`
+ */
+export function claimsAmong(
+  events: readonly GuardEvent[],
+): Record<"paid" | "held", PaymentEvent[]> {
+  const payments = new Map<Hex, PaymentEvent>();
+  const holds = new Map<Hex, PaymentEvent>();
+  for (const event of events) {
+    if (event.kind === "paid") payments.set(event.key, event);
+    if (event.kind === "unspent") payments.delete(event.key);
+    if (event.kind === "held") holds.set(event.logHash, event);
+    if (event.kind === "moved") holds.clear();
+  }
+  return { paid: [...payments.values()], held: [...holds.values()] };
+}
