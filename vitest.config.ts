@@ -43,7 +43,7 @@ const SERVERS = [
 /** Each starts `dev up`, and the package on the usual ports, which other tests expect to be free. */
 const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
 /** They run when their inputs have changed. */
-const GATED = Object.values(GATES).map(({ test }) => test);
+const GATED = Object.values(GATES).flatMap(({ test, env }) => (env ? [] : [test]));
 /** Clusters under load have the machine to themselves. */
 const ALONE = ["test/scenarios/scenarios.integration.test.ts"];
 const NEVER = ["**/node_modules/**", "**/dist/**"];

@@ -11,7 +11,10 @@ import { ROOT } from "./paths.mjs";
 /** For each gate, the hash of the inputs that its test last passed with. It is committed. */
 export const PASSED_FILE = "test/suites/gates.json";
 
-/** Each gate's test file, and the files and folders that it checks. */
+/**
+ * Each gate's test file, and the files and folders that it checks. A test with `env` has a quicker
+ * form without these variables, which CI always runs.
+ */
 export const GATES = {
   compose: {
     test: "test/compose/compose.integration.test.ts",
@@ -35,6 +38,22 @@ export const GATES = {
   helm: {
     test: "test/helm/chart.integration.test.ts",
     inputs: ["deploy/entrypoint.sh", "deploy/helm", "test/helm"],
+  },
+  install: {
+    test: "test/integration/package.test.ts",
+    env: { INSTALL_BY: "git" },
+    inputs: [
+      ".gitignore",
+      "package.json",
+      "pnpm-workspace.yaml",
+      "scripts/bootstrap.mjs",
+      "scripts/lib/main.mjs",
+      "scripts/lib/package-files.mjs",
+      "scripts/lib/packages.mjs",
+      "scripts/lib/pnpm.mjs",
+      "scripts/lib/setup.mjs",
+      "test/integration/package.test.ts",
+    ],
   },
   tla: {
     test: "test/tla/tla.test.ts",

@@ -63,7 +63,11 @@ async function runPlan(plan, { node, env }) {
       const projects = names.flatMap((name) => ["--project", name]);
       return vitest(names.join("+"), [...projects, "--tags-filter=!slow"], run);
     },
-    gate: (name) => vitest(name, ["--project", "gated", GATES[name].test]),
+    gate: (name) => {
+      const { test, env: own } = GATES[name];
+      const request = { node, label: name, extra: [test], run: runAttached };
+      return step(name, () => runVitest({ ...request, env: { ...env, ...own } }));
+    },
     program: (program) => step(program.name, () => runProgram({ node, env, ...program })),
   });
   const files = results.flatMap((result) => result.files);

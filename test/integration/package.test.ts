@@ -1,5 +1,6 @@
 // Installs Quorate as a newcomer does: in an empty folder, with an empty home, without root, and on
-// the machine's own Node. INSTALL_BY=root or INSTALL_BY=dist tries a packed file instead of git.
+// the machine's own Node. It installs the packed dist/ of this checkout. With INSTALL_BY=git, as in
+// its gate, or INSTALL_BY=root, npm builds the package from a copy of the sources, which takes minutes.
 
 import { execFile } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";
@@ -9,6 +10,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { VERSION } from "@quorate/settings/version";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { bundleRelease } from "../../scripts/lib/bundler.mjs";
 import { locate, whatIsMissing } from "../helm/kubernetes.ts";
 import { deadLinks } from "../lib/dead-links.ts";
 import { readTutorial, STEP_END } from "./tutorial.ts";
@@ -16,11 +18,11 @@ import { readTutorial, STEP_END } from "./tutorial.ts";
 const ROOT = join(import.meta.dirname, "../..");
 const NOBODY = 65_534;
 const SLOW = { timeout: 400_000 };
-const INSTALL_BY = process.env["INSTALL_BY"] ?? "git";
+const INSTALL_BY = process.env["INSTALL_BY"] ?? "dist";
 const INSTALL = {
   git: 'npm install "git+file://$SOURCE" --allow-git=all',
   root: '(cd "$SOURCE" && npm pack) && npm install "$SOURCE"/*.tgz',
-  dist: '(cd "$SOURCE" && npm run build && npm pack ./dist) && npm install "$SOURCE"/*.tgz',
+  dist: 'npm install "$SOURCE"/*.tgz',
 }[INSTALL_BY];
 
 const run = promisify(execFile);
@@ -51,13 +53,22 @@ const type = (line: string) =>
     (error) => expect.fail(`${error.message}\n${error.stdout}`),
   );
 
-beforeAll(async () => {
-  for (const folder of [source, home, project]) await mkdir(folder);
-  await writeFile(join(project, "package.json"), "{}");
-  // The checkout as it is now, with what is not yet committed.
+/** The checkout as it is now, with what is not yet committed. */
+async function copySources() {
   const commit = "git -c user.name=test -c user.email=test@example.org commit -qm release";
   const snapshot = `git init -q && git --work-tree="$0" add -A && git checkout -q . && ${commit}`;
   await run("sh", ["-c", snapshot, ROOT], { cwd: source });
+}
+
+async function packBundles() {
+  const dist = await bundleRelease(join(ROOT, ".cache", "packed"));
+  await run("npm", ["pack", dist], { cwd: source });
+}
+
+beforeAll(async () => {
+  for (const folder of [source, home, project]) await mkdir(folder);
+  await writeFile(join(project, "package.json"), "{}");
+  await (INSTALL_BY === "dist" ? packBundles() : copySources());
   if (isRoot) await run("chown", ["-R", `${NOBODY}:${NOBODY}`, scratch]);
   await type(INSTALL);
   await rm(source, { recursive: true });
