@@ -55,16 +55,15 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
   await bundleClient(join(directory, "client"));
   copyChartRules();
   for (const file of shippedFiles()) fs.cpSync(join(ROOT, file), join(directory, file));
-  const { name, version, description, license, engines, peerDependencies, peerDependenciesMeta } =
-    JSON.parse(read(join(ROOT, "package.json")));
+  const { name, version, description, license, engines } = JSON.parse(
+    read(join(ROOT, "package.json")),
+  );
   const manifest = {
     name,
     version,
     description,
     license,
     engines,
-    peerDependencies,
-    peerDependenciesMeta,
     bin: { quorate: "quorate.cjs" },
     exports: { "./client": "./client/index.js", "./consumer": "./consumer/kit.mjs", "./*": "./*" },
   };
