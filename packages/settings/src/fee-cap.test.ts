@@ -1,4 +1,6 @@
+import { writeFileSync } from "node:fs";
 import { unwrap } from "@quorate/core";
+import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { NO_FEE_CAP_WEI, nodeFeeCapWei } from "./fee-cap.ts";
 import { loadSettings } from "./load-settings.ts";
@@ -33,4 +35,31 @@ test("a cap that a program sets on loaded settings holds", () => {
   const loaded = unwrap(loadSettings(request));
   const settings = { ...loaded, sender: { ...loaded.sender, feeCapGwei: 30 } };
   expect(nodeFeeCapWei(settings, { rules: { version: 1 } })).toBe(30n * GWEI);
+});
+
+test.for([
+  [[], 500, NO_FEE_CAP_WEI],
+  [[], 30, 30n * GWEI],
+  [["sender.feeCapGwei=500"], 500, 500n * GWEI],
+])(
+  "a sender that is loaded with %j, and written back with %i gwei, keeps its meaning",
+  ([set, feeCapGwei, capWei]) => {
+    const request = { schema: nodeSchema, file: null, env: {}, set: NODE };
+    const loaded = unwrap(loadSettings({ ...request, set: [...NODE, ...set] }));
+    const file = scratchFile("node.json");
+    writeFileSync(file, JSON.stringify({ sender: { ...loaded.sender, feeCapGwei } }));
+    const again = unwrap(loadSettings({ ...request, file }));
+    expect(nodeFeeCapWei(again, { rules: { version: 1 } })).toBe(capWei);
+  },
+);
+
+test("each group of a node's settings accepts what it has loaded", () => {
+  const loaded = unwrap(loadSettings({ schema: nodeSchema, file: null, env: {}, set: NODE }));
+  const refused = Object.entries(loaded).flatMap(([group, value]) =>
+    (nodeSchema.shape[group].safeParse(value).error?.issues ?? []).map(({ path }) =>
+      [group, ...path].join("."),
+    ),
+  );
+  // No release could write these back: a finality is loaded as an object, and no hosts as an empty list.
+  expect(refused).toEqual(["etcd.hosts", "chain.finality"]);
 });

@@ -261,7 +261,7 @@ const sender = z.strictObject({
   }),
 });
 
-const nodeSender = sender
+const writtenNodeSender = sender
   .extend({
     bumpAfterMs: whole(100, 86_400_000).optional().meta({
       help: "with order trustees: an unmined transaction is replaced after so long; without it after half of consensus.turnMs, from 5 s to 60 s",
@@ -276,6 +276,13 @@ const nodeSender = sender
     feeCapGwei: feeCapGwei ?? FEE_CAP_GWEI_DEFAULT,
     ...(feeCapGwei === undefined && { hasDefaultFeeCap: true }),
   }));
+
+/** A program may write loaded settings back. Their mark is no setting, and keeps its meaning. */
+const nodeSender = z.preprocess((given) => {
+  if (!isRecord(given) || given["hasDefaultFeeCap"] !== true) return given;
+  const { hasDefaultFeeCap: _, feeCapGwei, ...rest } = given;
+  return feeCapGwei === FEE_CAP_GWEI_DEFAULT ? rest : { ...rest, feeCapGwei };
+}, writtenNodeSender);
 
 const node = z.strictObject({
   ...common,
