@@ -100,7 +100,7 @@ interface Role {
 const EVERY_MS = 10_000;
 /** etcd sends a watch so many revisions at once. For each such reply it reads all that the watch lacks. */
 const REPLY_REVISIONS = 1_000n;
-/** A lone result reaches the chain in this time. It would else share PostgreSQL and the trustees' disks with history and the ledger. */
+/** A lone result is signed in this time. It would else share PostgreSQL and the trustees' disks with history and the ledger. */
 const HISTORY_GATHER_MS = 400;
 
 /** The submitter: one leader at a time writes decided values to the chain, and one projects history. Others stand by. */

@@ -323,3 +323,16 @@ test("the first votes after a pause wait, and go with those that follow them", a
   expect(append).toHaveBeenCalledOnce();
   await expectCaughtUp(5);
 });
+
+test.each([
+  { kind: "signature" },
+  { kind: "status", txId: tx("lone"), status: "CONFIRMED", created: false },
+  { kind: "status", txId: tx("lone"), status: "ABORTED_BYZANTINE", created: false },
+])("their wait ends at %j, so that an id's history is there with its outcome", async (change) => {
+  await start({ gatherMs: 400 });
+  await world.votes("lone", "7777");
+  expect(audit.records().votes).toEqual([]);
+  world.shared.publish([change]);
+  await world.pass(1);
+  await expectCaughtUp(4);
+});

@@ -56,7 +56,7 @@ export interface ProjectorDependencies
   readonly ledger?: LedgerFollower | undefined;
   /** The newest revision that this process knows of. Without it, the lag counts only what the watch has brought. */
   readonly newestRevision?: (() => bigint) | undefined;
-  /** How long the first votes after a pause wait, in ms. Default: 0. */
+  /** The most that the first votes after a pause wait for their outcome, in ms. Default: 0. */
   readonly gatherMs?: number;
 }
 
@@ -96,6 +96,8 @@ export class Projector {
   readonly #unproven = new LRUCache<PeerId, Change>({ max: LIMITS.trusteesMax });
   #rejudgeAtMs = 0;
   #isWoken = false;
+  /** Ends the wait of the first votes after a pause. */
+  #gathering: AbortController | null = null;
   /** Null until it is read again. */
   #isUpgraded: boolean | null = null;
 
@@ -215,6 +217,7 @@ export class Projector {
     if (signal.aborted) return;
     this.#deps.ledger?.onChanges(set);
     this.#enqueue(set);
+    if (hasOutcome(set)) this.#gathering?.abort();
     this.#news.tell();
     while (this.#isFull && !signal.aborted) await this.#room.next({ signal });
   }
@@ -240,9 +243,9 @@ export class Projector {
         isAfterPause = true;
         continue;
       }
-      const gatherMs = isAfterPause && hasVotes(this.#waiting) ? this.#deps.gatherMs : 0;
-      const pauseMs = Math.max(rest.leftMs(), gatherMs ?? 0);
+      if (isAfterPause) await this.#gather(options);
       isAfterPause = false;
+      const pauseMs = rest.leftMs();
       if (pauseMs > 0) await this.#deps.clock.sleep(pauseMs, options);
       rest.begin();
       const waiting = this.#waiting.length;
@@ -279,6 +282,16 @@ export class Projector {
       this.#deps.metrics.projectorLag.set({}, Math.max(this.#waiting.length, lacking));
       this.#room.tell();
     }
+  }
+
+  /** Lets a lone result get its signatures first. Its rows must be there once it is confirmed. */
+  async #gather(options: { readonly signal: AbortSignal }): Promise<void> {
+    const { clock, gatherMs = 0 } = this.#deps;
+    if (gatherMs === 0 || !this.#waiting.some(hasVotes) || this.#waiting.some(hasOutcome)) return;
+    this.#gathering = new AbortController();
+    const signal = AbortSignal.any([options.signal, this.#gathering.signal]);
+    await clock.sleep(gatherMs, { signal }).catch(() => options.signal.throwIfAborted());
+    this.#gathering = null;
   }
 
   async #nextBatch(
@@ -387,5 +400,13 @@ function replacedBy(
   return null;
 }
 
-const hasVotes = (sets: readonly ChangeSet[]): boolean =>
-  sets.some(({ changes }) => changes.some(({ kind }) => kind === "vote"));
+const hasVotes = ({ changes }: ChangeSet): boolean => changes.some(({ kind }) => kind === "vote");
+
+/** A signature comes before the chain's answer, so history has that time to be written. */
+const hasOutcome = ({ changes }: ChangeSet): boolean =>
+  changes.some(
+    (change) =>
+      change.kind === "signature" ||
+      (change.kind === "status" &&
+        (change.status === "CONFIRMED" || change.status === "ABORTED_BYZANTINE")),
+  );
