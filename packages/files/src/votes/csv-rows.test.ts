@@ -26,6 +26,10 @@ it.each([
     "id,name,hours,value,note\na,Al,8,900,may\nb,Doe,Jo,12,1500\nc,Bo,9,950,june\n",
     /^line 3: "Doe,Jo" may be one cell/,
   ],
+  ["id,value,ref\na,7,\nb,1,500\n", /^line 3: "1,500" may be one number/],
+  ["id,value,ref\na,1,000\n", /^line 2: "1,000" may be one number/],
+  ["id,value,ref\na,2000,15\nb,1,050\n", /^line 3: "1,050" may be one number/],
+  ["id,name,hours,value,ref\na,Doe, Jo,12,1500\n", /^line 2: "Doe, Jo" may be one cell/],
 ])("%j is valid CSV, but stops the file", async (content, problem) => {
   expect(await read(content)).toMatch(problem);
 });
@@ -49,6 +53,28 @@ it.each([
 
 it("takes a row as written if the other rows have numbers in the next column too", async () => {
   expect(await read("id,value,gebühr\na,1,500\nb,2000,15\n")).toBe("a=1,b=2000");
+});
+
+it.each([
+  "id,value,invoice\na,25,101\nb,40,102\n",
+  "id,value,invoice\na,25,001\nb,40,002\n",
+  "id,value,invoice,note\na,25,101,rent\nb,40,102,\n",
+  "id,value,branch\na,25,000\nb,40,0012\n",
+  "value,id,year\n25,a,2026\n40,b,2026\n",
+  "id,first,last,value,invoice\na,Jo, Doe,25,7\nb,Al, Roe,40,8\n",
+])("%j is taken as written, because nothing else in it suggests a shift", async (content) => {
+  expect(await read(content)).toBe("a=25,b=40");
+});
+
+it("finds a round number behind many right rows that look alike", async () => {
+  const rows = Array.from({ length: 50 }, (_, at) => `a${at},25,101\n`).join("");
+  expect(await read(`id,value,invoice\n${rows}b,1,000\n`)).toMatch(/^line 52: "1,000"/);
+});
+
+it("says how to go on with a doubted row, and both ways work", async () => {
+  expect(await read("id,value,note\na,1,500\n")).toMatch(/write 1500, and add .* quotes: "1"/);
+  expect(await read("id,value,note\na,1500,\n")).toBe("a=1500");
+  expect(await read('id,value,note\na,"1",500\n')).toBe("a=1");
 });
 
 it("names a comment above JSON Lines, and asks for no header", async () => {

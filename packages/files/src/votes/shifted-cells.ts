@@ -12,16 +12,36 @@ interface Split {
   /** The first of the two. */
   readonly at: number;
   readonly text: string;
-  /** `number`: 1,500. `phrase`: Doe, Jo. `words`: Doe,Jo, which is also how most good rows look. */
-  readonly form: "number" | "phrase" | "words";
+  /**
+   * `number`: 1,500. `padded`: 1,050. `round`: 1,000. `phrase`: Doe, Jo. `words`: Doe,Jo, which is
+   * also how most good rows look.
+   */
+  readonly form: "number" | "padded" | "round" | "phrase" | "words";
+}
+
+interface Suspect extends Split {
+  readonly line: number;
+  readonly value: string;
+}
+
+/** A column's cells by kind, in the rows that are beyond doubt. */
+interface Cells {
+  numbers: number;
+  /** The numbers with a leading zero. */
+  padded: number;
+  texts: number;
+  empty: number;
 }
 
 const GROUPED_NUMBER = /^[1-9]\d{0,2},\d{3}(?:\.\d+)?$/;
 const NUMBER = /^-?(?:\d+(?:\.\d+)?|0x[\da-f]+)$/i;
 const LETTER = /\p{L}/u;
-/** Only for a column whose other rows say nothing. */
+const PADDED = /^0\d/;
+/** A column's name counts only if its other rows say nothing. */
 const NAME_OF_NUMBERS =
   /amount|block|code|cost|count|fee|gas|hours|index|nonce|number|price|qty|quantity|rate|tax|total|weight/i;
+const NAME_OF_REMARKS =
+  /not[aei]|memo|remar|[ck]omm?ent|descri|reason|purpose|message|text|label|name|info|detail|merkung|zweck|observa/i;
 /** Rows that are kept for each place and form of a split: as many as an error shows. */
 const SUSPECTS_MAX = 20;
 
@@ -29,48 +49,52 @@ const SUSPECTS_MAX = 20;
  * Finds rows in which an unquoted delimiter may have split a cell. If such a row also leaves out its
  * empty last cell, it has as many cells as the header, and its vote is wrong.
  *
- * A row is suspect if joining two of its cells gives another valid vote. The other rows then decide:
- * `a,1,500` is a value and a fee if the third column holds numbers, and else it stops the file.
- * A row that quotes its value is taken as written.
+ * A row is suspect if joining two of its cells gives another valid vote. The rest of the file then
+ * decides: `a,1,500` stops it if the third column otherwise holds text, is mostly empty, or is named
+ * like a remark. A row that quotes its value is taken as written.
  */
 export class ShiftedCells {
   readonly #header: Header;
-  /** For each column: its cells with a number, less those with another text. */
-  readonly #numberBalance: number[] = [];
-  readonly #suspects = new Map<string, (Split & { readonly line: number })[]>();
+  readonly #columns: readonly Cells[];
+  readonly #suspects = new Map<string, Suspect[]>();
+  #rowsInDoubt = 0;
 
   constructor(header: Header) {
     this.#header = header;
+    this.#columns = header.names.map(() => ({ numbers: 0, padded: 0, texts: 0, empty: 0 }));
   }
 
   /** @param raw the row as it is written */
   add(line: number, cells: readonly string[], raw: string): void {
     const splits = this.#splitsOf(cells, raw);
+    const value = cells[this.#header.valueAt] ?? "";
     for (const split of splits) {
       const key = `${split.at} ${split.form}`;
       const kept = this.#suspects.get(key) ?? [];
-      if (kept.length < SUSPECTS_MAX) this.#suspects.set(key, [...kept, { ...split, line }]);
+      if (kept.length < SUSPECTS_MAX) this.#suspects.set(key, [...kept, { ...split, line, value }]);
     }
-    if (splits.some(({ form }) => form !== "words")) return;
-    for (const [at, cell] of cells.entries())
-      if (cell !== "")
-        this.#numberBalance[at] = (this.#numberBalance[at] ?? 0) + (NUMBER.test(cell) ? 1 : -1);
+    if (splits.some(({ form }) => form !== "words")) this.#rowsInDoubt++;
+    else this.#count(cells);
   }
 
   /** Call it after the last row. */
   problems(): readonly Row[] {
     const shifted = [...this.#suspects.values()].flat().filter((split) => this.#isShifted(split));
-    const byLine = new Map(shifted.map((split) => [split.line, split]));
-    return Array.from(byLine.values(), ({ line, text, form }) => {
-      const what =
-        form === "number"
-          ? "number: write it without the comma"
-          : "cell, which shifts the later ones: quote it";
-      return {
-        line,
-        cells: err(`"${text}" may be one ${what}. If the row is right, put its value in quotes`),
-      };
-    }).sort((a, b) => a.line - b.line);
+    const byLine = new Map(shifted.map((suspect) => [suspect.line, suspect]));
+    return Array.from(byLine.values(), (suspect) => ({
+      line: suspect.line,
+      cells: err(adviceOn(suspect)),
+    })).sort((a, b) => a.line - b.line);
+  }
+
+  #count(cells: readonly string[]): void {
+    for (const [at, column] of this.#columns.entries()) {
+      const cell = cells[at] ?? "";
+      if (cell === "") column.empty++;
+      else if (NUMBER.test(cell)) column.numbers++;
+      else column.texts++;
+      if (PADDED.test(cell)) column.padded++;
+    }
   }
 
   #splitsOf(cells: readonly string[], raw: string): readonly Split[] {
@@ -92,7 +116,8 @@ export class ShiftedCells {
     const { delimiter, valueAt } = this.#header;
     const [first = "", second = ""] = cells.slice(at, at + 2);
     const text = `${first}${delimiter}${second}`;
-    if (GROUPED_NUMBER.test(text)) return raw.includes(text) ? { at, text, form: "number" } : null;
+    if (GROUPED_NUMBER.test(text))
+      return raw.includes(text) ? { at, text, form: formOfGroup(second) } : null;
     if (at === valueAt || !LETTER.test(first) || second === "") return null;
     const phrase = `${first}${delimiter} ${second}`;
     const spacesEveryCell = raw.split(`${delimiter} `).length >= cells.length;
@@ -100,17 +125,44 @@ export class ShiftedCells {
     return LETTER.test(second) && raw.includes(text) ? { at, text, form: "words" } : null;
   }
 
-  #isShifted({ at, text, form }: Split): boolean {
+  #isShifted({ at, form }: Split): boolean {
     const { valueAt } = this.#header;
-    // No number is written with a leading zero.
-    if (at === valueAt && text.includes(",0")) return true;
     const spilledInto = Math.max(at, valueAt) + 1;
-    if (form === "words") return this.#holdsNumbers(at + 1) && !this.#holdsNumbers(spilledInto);
-    return !this.#holdsNumbers(spilledInto);
+    const hasTextAmongNumbers = this.#holdsNumbers(at + 1) && !this.#holdsNumbers(spilledInto);
+    if (form === "words") return hasTextAmongNumbers;
+    if (this.#holdsText(spilledInto)) return true;
+    if (form === "phrase") return hasTextAmongNumbers;
+    // A code may have leading zeros, but an amount has none.
+    if (at !== valueAt || this.#columns[spilledInto]?.padded !== 0) return false;
+    return form === "round" || (form === "padded" && this.#holdsNumbers(spilledInto));
   }
 
   #holdsNumbers(at: number): boolean {
-    const balance = this.#numberBalance[at];
-    return balance === undefined ? NAME_OF_NUMBERS.test(this.#header.names[at] ?? "") : balance > 0;
+    const { numbers = 0, texts = 0 } = this.#columns[at] ?? {};
+    if (numbers + texts > 0) return numbers > texts;
+    return NAME_OF_NUMBERS.test(this.#header.names[at] ?? "");
   }
+
+  /** Whether the file gives a reason to expect no number in this column. */
+  #holdsText(at: number): boolean {
+    if (this.#holdsNumbers(at)) return false;
+    const { idAt, names } = this.#header;
+    const { texts = 0, empty = 0 } = this.#columns[at] ?? {};
+    if (texts > 0 || empty >= this.#rowsInDoubt) return true;
+    // An id may be a number. It is in doubt only if the row could have left out its last cell.
+    return NAME_OF_REMARKS.test(names.at(at === idAt ? -1 : at) ?? "");
+  }
+}
+
+function formOfGroup(digits: string): Split["form"] {
+  if (digits.startsWith("000")) return "round";
+  return digits.startsWith("0") ? "padded" : "number";
+}
+
+function adviceOn({ text, form, value }: Suspect): string {
+  const doubt =
+    form === "phrase" || form === "words"
+      ? "cell, which shifts the later ones: quote it"
+      : `number: write ${text.replace(",", "")}`;
+  return `"${text}" may be one ${doubt}, and add the row's last cell. If the row is right, put its value in quotes: "${value}"`;
 }
