@@ -14,7 +14,17 @@ const RETRY_MS = 120_000;
 /** A stream of events is opened anew after so long, for a dead connection looks like a quiet one. */
 const LISTEN_MS = 45_000;
 
-export type NodeClient = ReturnType<typeof createNodeClient>;
+/**
+ * What a program needs of a client, and what its own wrapper must have. `createNodeClient` returns
+ * one with exact types for all methods.
+ */
+export type NodeClient = Omit<ReturnType<typeof createNodeClient>, LaterMethod> & {
+  // oxlint-disable-next-line typescript/no-explicit-any -- no other type is both optional and callable
+  [Name in LaterMethod]?: any;
+};
+
+/** A wrapper for release 0.2.0 lacks these, and a program for 0.3.0 calls them without a check. */
+type LaterMethod = "votes" | "reportRoutes" | "consumer";
 
 interface WaitOptions extends CallOptions {
   /** Statuses to wait for, at most `timeoutMs` and a minute. Look at the status that comes back. */

@@ -26,7 +26,9 @@ export interface OrderedNode extends OrderingHost {
 }
 
 export interface RecorderHooks extends PortHooks {
-  readonly metrics: NodeMetrics;
+  /** All of the node's metrics, as in `OrderedNode`. A program for 0.2.0 passes only the port's. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- no other type serves both kinds of program
+  readonly metrics: any;
 }
 
 export interface Recorder extends VoteRecorder {

@@ -1,4 +1,4 @@
-import { ApiError, type Check, type NodeClient } from "@quorate/api";
+import { ApiError, type Check, type createNodeClient } from "@quorate/api";
 import { type Environment, messageOf } from "@quorate/deposits/internal";
 import { roleOfToken } from "@quorate/http";
 import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
@@ -13,7 +13,7 @@ import { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 import type { Runner } from "./runner.ts";
 import { type RouteVerdict, skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 
-type RouteReport = Parameters<NodeClient["reportRoutes"]>[0][number];
+type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"]>[0][number];
 
 /** How often the node hears of the cursor, and an open verification is repeated, in ms. */
 const TEND_MS = 10_000;

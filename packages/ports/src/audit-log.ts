@@ -91,8 +91,9 @@ export interface ReputationRow {
   readonly totalVotes: number;
   /** Violations that are supported. */
   readonly violationsCount: number;
-  /** Stretches of absence. Each lowers the score once, however many silences it has. */
-  readonly absences?: number;
+  /** The number of stretches of absence. Each lowers the score once, however many silences it has. */
+  // oxlint-disable-next-line typescript/no-explicit-any -- 0.1.0's rows lack it, and 0.2.0 reads a number
+  readonly absences?: any;
   /** When its newest vote was issued; for a peer that never voted, the earliest time that a row about it has. */
   readonly lastSeenMs: number;
 }

@@ -13,6 +13,10 @@ export type FullChain = With<Chain, "recordedIn" | "resultGas">;
 export type FullOutcomeJournal = With<OutcomeJournal, "certifiedAborts">;
 export type FullRetentionStore = With<RetentionStore, "purgedResults" | "newestResultBlock">;
 
+export interface FullReputationRow extends ReputationRow {
+  readonly absences: number;
+}
+
 export interface FullAuditLog extends AuditLog {
-  reputations(options?: AbortOptions): Promise<readonly With<ReputationRow, "absences">[]>;
+  reputations(options?: AbortOptions): Promise<readonly FullReputationRow[]>;
 }

@@ -30,10 +30,13 @@ import type {
   Chain,
   ChainSigner,
   CharterProposals,
+  OpenIndex,
   SignatureExchange,
   SubmissionStore,
   TallyStore,
+  TransactionLists,
 } from "@quorate/ports";
+import type { FullAuditLog, FullChain } from "@quorate/ports/internal";
 import { Problems } from "@quorate/runtime";
 import { Tasks } from "@quorate/runtime/internal";
 import {
@@ -86,6 +89,13 @@ export interface SubmitterPorts {
   readonly apiSubmissions: SubmissionStore;
 }
 
+/** Quorate's own adapters, before a caller's decorators. They have each port's optional members. */
+interface OwnSubmitterPorts extends SubmitterPorts {
+  readonly store: SubmitterPorts["store"] & TransactionLists & OpenIndex;
+  readonly audit: FullAuditLog;
+  readonly chain: FullChain;
+}
+
 /** How often etcd's size and alarms are looked at, in ms. */
 const STORAGE_WATCH_INTERVAL_MS = 15_000;
 /** Decided results gather for a moment, and fill at most the four etcd Txns that are sent at once. */
@@ -99,7 +109,7 @@ const CLAIMS = { windowMs: 10, batchMax: 400 };
 export async function composeSubmitter(
   settings: SubmitterSettings,
   version: string,
-  wrap = (ports: SubmitterPorts): SubmitterPorts => ports,
+  wrap = (ports: OwnSubmitterPorts): SubmitterPorts => ports,
 ): Promise<App> {
   const { clusterId, api, leaseTtlSeconds } = settings;
   const clock = systemClock();

@@ -1,4 +1,4 @@
-import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
+import { ApiError, type createNodeClient, type NodeClient, type NodeStatus } from "@quorate/api";
 import { passesChecksum } from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { mismatchesOf, routeOf } from "@quorate/deposits/internal";
@@ -22,7 +22,7 @@ export interface RouteVerdict {
   readonly isOutage?: boolean;
 }
 
-type ConsumerLook = Awaited<ReturnType<NodeClient["consumer"]>>;
+type ConsumerLook = Awaited<ReturnType<ReturnType<typeof createNodeClient>["consumer"]>>;
 
 /** Compares a route with the cluster and with its consumer, which the node reads for the observer. */
 export async function verifyRoute(

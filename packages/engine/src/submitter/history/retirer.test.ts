@@ -88,3 +88,9 @@ test("an idle open id is dropped if the contract holds it, though PostgreSQL has
   expect([await retirer.sweep({}), await retirer.sweep({})]).toEqual([0, 1]);
   expect([...shared.transactions.keys()]).toEqual(["lone"]);
 });
+
+test("a retention store that can't name purged results is refused at once", () => {
+  expect(() => new Retirer({}, { store: { listOpen() {} }, retention: {} })).toThrow(
+    "`purgedResults`",
+  );
+});

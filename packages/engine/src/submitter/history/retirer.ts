@@ -4,25 +4,30 @@ import type {
   Chain,
   FinalityMode,
   ListedTransaction,
+  RetentionStore,
   TallyFeed,
   TallyMaintenance,
   TallyRetirement,
   TransactionLists,
 } from "@quorate/ports";
-import type { FullRetentionStore } from "@quorate/ports/internal";
 import { recentBlock } from "../../shared/contract/recent-records.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Uses } from "../../shared/uses.ts";
 import { agreedHead, readSpent } from "../../shared/contract/read-spent.ts";
 
+/** The ports leave `listOpen` and both methods of `retention` optional. A Retirer needs them. */
 export interface RetirerDependencies extends Uses<"logger"> {
   readonly store: TallyRetirement &
-    Pick<TransactionLists, "listOpen"> &
-    Pick<TallyFeed, "revision"> &
+    Pick<TallyFeed, "revision" | "listOpen"> &
     Pick<TallyMaintenance, "drop">;
   readonly charters: Pick<TrustedCharters, "readConfig">;
-  readonly retention: Pick<FullRetentionStore, "purgedResults" | "newestResultBlock">;
+  readonly retention: Pick<RetentionStore, "purgedResults" | "newestResultBlock">;
   readonly chain: Pick<Chain, "finalizedHead" | "recordsOf">;
+}
+
+interface FullDependencies extends RetirerDependencies {
+  readonly store: RetirerDependencies["store"] & Pick<TransactionLists, "listOpen">;
+  readonly retention: Required<RetirerDependencies["retention"]>;
 }
 
 const PAGE = 500;
@@ -36,7 +41,7 @@ const PAGES_MAX = 20;
  */
 export class Retirer {
   readonly #finality: FinalityMode;
-  readonly #deps: RetirerDependencies;
+  readonly #deps: FullDependencies;
   /** Where the pass over the decisions continues; null when it has ended. */
   #pass: { readonly after: string | null } | null = { after: null };
   #afterOpen: string | null = null;
@@ -46,6 +51,8 @@ export class Retirer {
     { finality }: { readonly finality: FinalityMode },
     dependencies: RetirerDependencies,
   ) {
+    if (!isFull(dependencies))
+      throw new TypeError("a Retirer needs `listOpen`, `purgedResults` and `newestResultBlock`");
     this.#finality = finality;
     this.#deps = dependencies;
   }
@@ -188,4 +195,11 @@ export class Retirer {
         dropped++;
     return dropped;
   }
+}
+
+function isFull(dependencies: RetirerDependencies): dependencies is FullDependencies {
+  const { store, retention } = dependencies;
+  const hasHistory =
+    retention.purgedResults !== undefined && retention.newestResultBlock !== undefined;
+  return hasHistory && store.listOpen !== undefined;
 }
