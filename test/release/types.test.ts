@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { buildPackages, type Declarations, declarationsOf } from "./lib/declarations.ts";
@@ -7,36 +7,58 @@ import { CURRENT, RELEASED } from "./lib/releases.ts";
 import { brokenPromises } from "./lib/types.ts";
 import { TYPE_EXCEPTIONS } from "./type-exceptions.ts";
 
-/** A package of a made-up release, as it was released and as it is today. */
+/** Two packages of a made-up release, as they were released and as they are today. */
 const PLANTED = {
-  released: `
-    export interface Grown { a(): void }
-    export interface Shrunk { a?: number; b?: number }
-    export interface Harmless { a(): Grown }
-    export type Kind = "a" | "b";
-    export declare function call(options: { a: number }): void;
-    export declare class Service { constructor(parts: { a: number }); }
-    export declare class Client { send(request: { a: number }): void; }
-    export declare const LIMIT = 1;`,
-  today: `
-    export interface Grown { a(): void; b(): void }
-    export interface Shrunk { a?: number }
-    export interface Harmless { a(): Grown; b?(): void }
-    export type Kind = "a";
-    export declare function call(options: { a: number; b: number }): void;
-    export declare class Service { constructor(parts: { a: number; b: number }); }
-    export declare class Client { send(request: { a: number; b: number }): void; }
-    export declare const LIMIT = 2;`,
+  released: {
+    base: `export interface Moved { a: number } export interface Imported { a: number }`,
+    planted: `
+      import type { Imported } from "base";
+      export type { Imported };
+      export type { Moved } from "base";
+      export interface Grown { a(): void }
+      export interface Shrunk { a?: number; b?: number }
+      export interface Harmless { a(): Grown }
+      export interface Twice { a(): Promise<bigint>; b: readonly { c: string }[] }
+      export type Kind = "a" | "b";
+      export type Event = { kind: "a"; at: number } | { kind: "b" };
+      export declare function call(options: { a: number }): { code: "a" };
+      export declare function drop(): { code: "a" };
+      export declare class Service { constructor(parts: { a: number }); }
+      export declare class Client { send(request: { a: number }): void; }
+      export declare const LIMIT = 1;
+      export declare const GONE = 1;`,
+  },
+  today: {
+    base: `export interface Moved { a: number } export interface Imported { a: number }`,
+    planted: `
+      export interface Imported { a: number; b: number }
+      export interface Moved { a: number; b: number }
+      export interface Grown { a(): void; b(): void; c(): void }
+      export interface Shrunk { a?: number }
+      export interface Harmless { a(): Grown; b?(): void }
+      export interface Twice { a?(): Promise<bigint | string>; b: readonly { c?: string }[] }
+      export type Kind = "a";
+      export type Event = { kind: "a"; at?: number } | { kind: "b" } | { kind: "c" };
+      export declare function call(options: { a: number; b: number }, c: 1): { code: "a" | "b" };
+      export declare function drop(): void;
+      export declare class Service { constructor(parts: { a: number; b: number }); }
+      export declare class Client { send(request: { a: number; b: number }): void; }
+      export declare const LIMIT = 2;`,
+  },
 };
 
-function withPlanted({ entries, files }: Declarations, text: string): Declarations {
-  const file = "planted/dist/index.d.ts";
-  return { entries: { ...entries, planted: file }, files: { ...files, [file]: text } };
+function withPlanted({ entries, files }: Declarations, texts): Declarations {
+  const all = { entries: { ...entries }, files: { ...files } };
+  for (const [name, text] of Object.entries(texts)) {
+    all.entries[name] = `${name}/dist/index.d.ts`;
+    all.files[all.entries[name]] = text;
+  }
+  return all;
 }
 
+const PROGRAMS = join(import.meta.dirname, "programs");
 const accepted = Object.values(TYPE_EXCEPTIONS).flat();
-const covers = (exception: string, promise: string) => ` ${promise}`.endsWith(` ${exception}`);
-const isPlanted = (promise: string) => promise.startsWith("0.0.0 ");
+const isPlanted = (change: string) => change.startsWith("0.0.0 ");
 let broken: Map<string, string>;
 
 // One run of the compiler answers for all tests. On a fresh clone it builds the packages first.
@@ -45,30 +67,53 @@ beforeAll(() => {
   const released = RELEASED.map((tag) => [tag.version, readGzipped(fixturesOf(tag).types)]);
   released.push(["0.0.0", withPlanted({ entries: {}, files: {} }, PLANTED.released)]);
   const today = withPlanted(declarationsOf(CURRENT.root), PLANTED.today);
-  const program = readFileSync(join(import.meta.dirname, "programs", "later-members.ts"), "utf8");
-  broken = brokenPromises(Object.fromEntries(released), today, { "later-members.ts": program });
+  const programs = readdirSync(PROGRAMS).map((name) => [
+    name,
+    readFileSync(join(PROGRAMS, name), "utf8"),
+  ]);
+  broken = brokenPromises(Object.fromEntries(released), today, Object.fromEntries(programs));
 }, 300_000);
 
 test("a released program still compiles: its calls, and its own implementations of ports", () => {
   const unexplained = [...broken].filter(
-    ([promise]) => !isPlanted(promise) && !accepted.some((one) => covers(one, promise)),
+    ([change]) => !isPlanted(change) && !accepted.includes(change),
   );
   const advice = "Keep the released shape, and make a new member optional. See README.md here";
   expect(Object.fromEntries(unexplained), advice).toEqual({});
 });
 
 test("no exception is stale", () => {
-  const promises = [...broken.keys()];
-  expect(accepted.filter((one) => !promises.some((promise) => covers(one, promise)))).toEqual([]);
+  const frozen = accepted.filter((one) => RELEASED.some(({ version }) => one.startsWith(version)));
+  expect(frozen.filter((change) => !broken.has(change))).toEqual([]);
 });
 
-test("each planted break is found where it is, and nothing else", () => {
-  expect([...broken.keys()].filter(isPlanted)).toEqual([
-    "0.0.0 planted Grown can be made",
-    "0.0.0 planted Shrunk keeps its members",
-    "0.0.0 planted Kind can be made",
-    "0.0.0 planted call can be used",
-    "0.0.0 planted Service can be made",
-    "0.0.0 planted Client can be read",
+test("no exception excuses an unnamed change, or a port that demands more", () => {
+  const forbidden = /^\S+\.ts:| \w+ has changed$|@quorate\/ports .* required$/;
+  expect(accepted.filter((change) => forbidden.test(change))).toEqual([]);
+});
+
+test("each planted break is named by its member, and nothing else", () => {
+  const found = [...broken.keys()]
+    .filter(isPlanted)
+    .map((one) => one.replace("0.0.0 planted ", ""));
+  expect(found.toSorted()).toEqual([
+    "Client.send(0).b is new and required",
+    "Event gains a case",
+    "Event.at is now optional",
+    "GONE has changed",
+    "Grown.b is new and required",
+    "Grown.c is new and required",
+    "Imported.b is new and required",
+    "Kind loses a case",
+    "Moved.b is new and required",
+    "Service(0).b is new and required",
+    "Shrunk.b is gone",
+    "Twice.a is now optional",
+    "Twice.a() gains a case",
+    "Twice.b[].c is now optional",
+    "call().code gains a case",
+    "call(0).b is new and required",
+    "call(1) is new and required",
+    "drop() gains a case",
   ]);
 });

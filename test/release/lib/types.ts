@@ -1,5 +1,12 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempDisposableSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { declarationFile, type Declarations, statementsOf, TSC } from "./declarations.ts";
@@ -10,33 +17,33 @@ import { CURRENT } from "./releases.ts";
 // so the released declarations do the same wherever they name an exported type. A change is then
 // found once, at the type that has it, and not at each of its users.
 
-/** One statement that must compile. */
+/** One type that must be `never`. */
 interface Probe {
-  /** Such as "@quorate/ports Chain can be made". */
+  /** Such as "@quorate/ports". */
+  readonly entry: string;
+  readonly name: string;
+  /** Such as "can be made". */
   readonly promise: string;
-  readonly statement: string;
+  readonly differences: string;
 }
 
-/** A constant may come to hold other numbers and words, and more of them. */
-const PREAMBLE = `declare function a<T>(): T; declare function takes<T>(value: T): void;
-type Wide<T> = T extends string ? string : T extends number ? number : T extends bigint ? bigint
-  : T extends Function | { _zod: unknown } ? unknown : T extends readonly (infer E)[] ? readonly Wide<E>[]
-  : { readonly [K in keyof T]: Wide<T[K]> };
-type Constant<T> = T extends (...args: never) => unknown ? T : Wide<T>;
-type Keys<T> = T extends object ? keyof T : never;`;
+const DIFFERENCES = readFileSync(join(import.meta.dirname, "differences.ts"), "utf8");
+const PREAMBLE = `import type { Constant, Differences, Gone, Made, Read } from "./differences.ts";
+declare function a<T>(): T; declare function none(value: never): void;`;
 
 /**
  * Compiles the probes of each release, and the programs, against today's declarations.
  * @param programs texts by file name
- * @returns the compiler's reason for each broken promise, and for each line of a program that fails
+ * @returns each change, such as "0.2.0 @quorate/ports Chain.recordedIn is now optional", with the
+ * promise that it breaks. A line of a program that fails is named FILE:LINE, with the compiler's reason.
  */
 export function brokenPromises(
   released: Readonly<Record<string, Declarations>>,
   today: Declarations,
   programs: Readonly<Record<string, string>> = {},
 ): Map<string, string> {
-  const files = { ...under("packages", today.files), ...programs };
-  const promises = new Map<string, string>();
+  const files = { ...under("packages", today.files), ...programs, "differences.ts": DIFFERENCES };
+  const probeAt = new Map<string, Probe & { readonly version: string }>();
   for (const [version, declarations] of Object.entries(released)) {
     const exported = exportedBy(declarations);
     for (const [path, text] of Object.entries(declarations.files))
@@ -45,13 +52,21 @@ export function brokenPromises(
         exported.filter((one) => one.path === path),
       );
     const probes = exported.flatMap((one) => probesOf(one, `./${releasedPath(version, one.path)}`));
-    files[`${version}.ts`] =
-      `${probes.map(({ statement }) => statement).join("\n")}\n${PREAMBLE}\nexport {};`;
-    for (const [i, { promise }] of probes.entries())
-      promises.set(`${version}.ts:${i + 1}`, `${version} ${promise}`);
+    // With the suffix the compiler prints the texts, and not the name of their type.
+    const lines = probes.map(({ differences }) => `none(a<\`\${${differences}};\`>());`);
+    files[`${version}.ts`] = [...lines, PREAMBLE].join("\n");
+    for (const [i, probe] of probes.entries())
+      probeAt.set(`${version}.ts:${i + 1}`, { ...probe, version });
   }
-  const errors = compile(files, today.entries);
-  return new Map(errors.map(({ place, message }) => [promises.get(place) ?? place, message]));
+  const broken = compile(files, today.entries).flatMap(({ place, message }) => {
+    const probe = probeAt.get(place);
+    if (probe === undefined) return [[place, message]];
+    const { version, entry, name, promise } = probe;
+    const texts = /^Argument of type '("[^']*")' is not/.exec(message)?.[1].match(/[^"]+(?=;")/g);
+    if (!texts) return [[`${version} ${entry} ${name} has changed`, message]];
+    return texts.map((text) => [`${version} ${entry} ${text}`, `It broke: ${name} ${promise}`]);
+  });
+  return new Map(broken);
 }
 
 const under = (folder: string, files: Declarations["files"]) =>
@@ -61,40 +76,80 @@ const under = (folder: string, files: Declarations["files"]) =>
 const releasedPath = (version: string, path: string): string =>
   join("packages", path.replace("/dist/", `/${version}/`));
 
-/** Each exported declaration with its file. One that an entry takes from another package is left to that. */
+/**
+ * Each exported declaration with its file. An entry answers for what it takes from another package
+ * too, because it may later declare that name itself. Such exports come first.
+ */
 function exportedBy({ entries, files }: Declarations) {
-  const declaredIn = (path: string) =>
-    statementsOf(files[path]).flatMap(({ type, declaration, specifiers, source }) => {
-      if (type !== "ExportNamedDeclaration") return [];
-      if (declaration)
-        return (declaration.declarations ?? [declaration]).map((node) => ({
-          name: node.id.name,
-          path,
-          node,
-        }));
-      if (!source?.value.startsWith(".")) return [];
-      const origin = declaredIn(declarationFile(path, source.value));
-      return specifiers.flatMap(({ local, exported }) =>
-        origin
-          .filter(({ name }) => name === local.name)
-          .map((one) => ({ ...one, name: exported.name })),
+  const statements = new Map(
+    Object.entries(files).map(([path, text]) => [path, statementsOf(text)]),
+  );
+  const found = new Map();
+  const exportsOf = (path: string) => {
+    if (!found.has(path))
+      found.set(
+        path,
+        statements.get(path).flatMap((one) => exportsIn(one, path)),
       );
+    return found.get(path);
+  };
+  const exportsIn = ({ type, declaration, specifiers, source }, path: string) => {
+    if (type === "ExportAllDeclaration") throw new Error(`${path}: export * can't be compared`);
+    if (type !== "ExportNamedDeclaration") return [];
+    if (declaration)
+      return (declaration.declarations ?? [declaration]).map((node) => ({
+        name: node.id.name,
+        path,
+        node,
+      }));
+    return specifiers.flatMap(({ local, exported }) =>
+      originsOf(local.name, source, path).map((one) => ({ ...one, name: exported.name })),
+    );
+  };
+  /** Without a source the name is imported, or declared, elsewhere in the file. */
+  const originsOf = (name: string, source, path: string) => {
+    if (source) {
+      const file = source.value.startsWith(".")
+        ? declarationFile(path, source.value)
+        : entries[source.value];
+      // What an entry takes from a library is a value that the file imports.
+      if (file === undefined)
+        return [{ name, path, node: { type: "VariableDeclarator", id: { name } } }];
+      return exportsOf(file).filter((one) => one.name === name);
+    }
+    return statements.get(path).flatMap((statement) => {
+      if (statement.type === "ImportDeclaration")
+        return statement.specifiers
+          .filter(({ local }) => local.name === name)
+          .flatMap(({ imported }) => originsOf(imported.name, statement.source, path));
+      const declaration = statement.declaration ?? statement;
+      const nodes = (declaration.declarations ?? [declaration]).filter(
+        ({ id }) => id?.name === name,
+      );
+      return nodes.map((node) => ({ name, path, node }));
     });
+  };
+  const isOwn = ({ entry, path }) => path.split("/")[0] === entries[entry].split("/")[0];
   return Object.entries(entries)
     .filter(([entry]) => !isInternal(entry))
-    .flatMap(([entry, path]) => declaredIn(path).map((one) => ({ ...one, entry })));
+    .flatMap(([entry, path]) => exportsOf(path).map((one) => ({ ...one, entry })))
+    .toSorted((a, b) => Number(isOwn(a)) - Number(isOwn(b)));
 }
 
 const isValue = ({ type }): boolean =>
   type === "VariableDeclarator" || type === "TSDeclareFunction";
 
-/** Renames each exported type T to T$, and lets T stand for today's. */
+/** Renames each exported type T to T$, and lets T stand for today's. A value V is also exported as V$$. */
 function rewrite(text: string, exported): string {
   const types = new Map<string, { node; name: string; entry: string }>(
     exported.filter(({ node }) => !isValue(node)).map((one) => [one.node.id.name, one]),
   );
+  const values = new Set<string>(
+    exported.filter(({ node }) => isValue(node)).map(({ node }) => node.id.name),
+  );
   const edits = [];
   let imports = "";
+  for (const local of values) imports += `export { ${local} as ${local}$$ };\n`;
   for (const [local, { node, name, entry }] of types) {
     edits.push({ at: node.id.end, length: 0, text: "$" });
     imports += `import { ${name} as ${local} } from "${entry}"; export { ${local} };\n`;
@@ -121,31 +176,38 @@ function* strictMethods(statements) {
 }
 
 function probesOf({ name, node, entry }, file: string): Probe[] {
-  const probe = (promise: string, to: string, from: string): Probe => ({
-    promise: `${entry} ${name} ${promise}`,
-    statement: `takes<${to}>(a<${from}>());`,
+  const probe = (promise: string, differences: string): Probe => ({
+    entry,
+    name,
+    promise,
+    differences,
   });
+  const read = (before: string, now: string) => `Differences<${before}, ${now}, "${name}", Read>`;
   const now = `import("${entry}").${name}`;
-  const before = `import("${file.replace(/\.d\.ts$/, ".js")}").${node.id.name}`;
-  if (isValue(node)) return [probe("can be used", `Constant<typeof ${before}>`, `typeof ${now}`)];
+  const before = `import("${file.replace(/\.d\.ts$/, ".js")}").${node.id.name}$`;
+  if (isValue(node))
+    return [probe("can be used", read(`Constant<typeof ${before}$>`, `typeof ${now}`))];
 
   const parameters = node.typeParameters?.params.filter((one) => !one.default) ?? [];
   const args = parameters.length > 0 ? `<${parameters.map(() => "any")}>` : "";
-  const [nowType, beforeType] = [`${now}${args}`, `${before}$${args}`];
+  const [nowType, beforeType] = [`${now}${args}`, `${before}${args}`];
   const probes = [
-    probe("can be read", beforeType, nowType),
-    probe("keeps its members", `Keys<${nowType}>`, `Keys<${beforeType}>`),
+    probe("can be read", read(beforeType, nowType)),
+    probe("keeps its members", `Gone<${beforeType}, ${nowType}, "${name}">`),
   ];
   if (node.type !== "ClassDeclaration")
-    return [...probes, probe("can be made", nowType, beforeType)];
+    return [
+      ...probes,
+      probe("can be made", `Differences<${nowType}, ${beforeType}, "${name}", Made>`),
+    ];
 
   const statics = (type: string) => `Omit<typeof ${type}, "prototype">`;
-  probes.push(probe("keeps its static members", statics(`${before}$`), statics(now)));
+  probes.push(probe("keeps its static members", read(statics(before), statics(now))));
   const isClosed = node.body.body.some(
     ({ kind, accessibility }) => kind === "constructor" && accessibility,
   );
-  const argumentsOf = (type: string) => `ConstructorParameters<typeof ${type}>`;
-  if (!isClosed) probes.push(probe("can be made", argumentsOf(now), argumentsOf(`${before}$`)));
+  const made = (type: string) => `(...args: ConstructorParameters<typeof ${type}>) => void`;
+  if (!isClosed) probes.push(probe("can be made", read(made(before), made(now))));
   return probes;
 }
 
@@ -155,7 +217,12 @@ function compile(files: Declarations["files"], entries: Declarations["entries"])
   const paths = Object.entries(entries).map(([entry, path]) => [entry, [`./packages/${path}`]]);
   const config = {
     extends: join(CURRENT.root, "tsconfig.base.json"),
-    compilerOptions: { ...CHECK_ONLY, paths: Object.fromEntries(paths) },
+    compilerOptions: {
+      ...CHECK_ONLY,
+      noErrorTruncation: true,
+      noUnusedLocals: false,
+      paths: Object.fromEntries(paths),
+    },
     include: ["*.ts"],
   };
   const manifests = {
