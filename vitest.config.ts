@@ -14,10 +14,10 @@ const MOCKING = { ...NATIVE, experimental: { viteModuleRunner: false, nodeLoader
 
 /** What comes about soon does so later on a busy machine. */
 const POLL = { expect: { poll: { timeout: 20_000 } } };
-/** Real servers, real processes: they wait much, and two cores carry two files at a time. */
+/** Real servers, real processes: they wait much, so two cores carry three files at a time. */
 const REAL = {
   ...POLL,
-  maxWorkers: 2,
+  maxWorkers: 3,
   sequence: { groupOrder: 1 },
   testTimeout: 240_000,
   hookTimeout: 240_000,

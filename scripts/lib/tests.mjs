@@ -98,17 +98,17 @@ async function runQuick({ check, projects }) {
 async function runAll({ check, projects, program, gate }) {
   await check(FORMAT);
   await check(TYPES);
-  await projects(["unit"]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
     await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
   };
-  const useProcesses = async () => {
+  const runOthers = async () => {
+    await projects(["unit"]);
     await projects(["servers", "long"]);
     await Promise.all([projects(["dev"]), program(BROWSER)]);
+    await projects(["alone"]);
   };
-  await Promise.all([compute(), useProcesses()]);
-  await projects(["alone"]);
+  await Promise.all([compute(), runOthers()]);
   for (const name of dueGates()) {
     say(`The inputs of ${name} have changed. Run npm run test:gated, and commit ${PASSED_FILE}.`);
     await gate(name);

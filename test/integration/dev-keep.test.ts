@@ -25,10 +25,12 @@ async function inNewDirectory() {
   return { quorate, up };
 }
 
-test.for(["etcd", "trustees"])(
-  "--keep resumes a cluster ordered by %s, with its chain",
-  SLOW,
-  async (order) => {
+// The next test resumes a cluster in the trustees' order too.
+for (const order of ["etcd", "trustees"])
+  test(`--keep resumes a cluster ordered by ${order}, with its chain`, {
+    ...SLOW,
+    tags: order === "etcd" ? [] : ["slow"],
+  }, async () => {
     const { quorate, up } = await inNewDirectory();
     const first = await up(`--keep --order=${order} --trustees=3 --threshold=3`);
     expect(first.stderr).toContain("no cluster to resume");
@@ -48,8 +50,7 @@ test.for(["etcd", "trustees"])(
     await expect(quorate(`vote open 8 ${node}`)).rejects.toThrow("ALREADY_VOTED");
     expect((await quorate("vote open 7 --all --wait")).stdout).toContain("CONFIRMED");
     expect((await quorate(`tx old ${node}`)).stdout).toContain("CONFIRMED");
-  },
-);
+  });
 
 test(
   "a refused --keep loses nothing, and dev up without it says what it deletes",

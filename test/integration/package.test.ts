@@ -139,7 +139,10 @@ test("the demo fetches the missing servers into the user's cache, and passes", S
       expect(stderr).toContain(`into ${cache}/${server}`);
 });
 
-test("demo --bridge pays 25 ether once, and prints the demo's document", SLOW, async () => {
+test("demo --bridge pays 25 ether once, and prints the demo's document", {
+  ...SLOW,
+  tags: "slow",
+}, async () => {
   const document = JSON.parse((await type("npx quorate demo --bridge --json")).stdout);
   const hash = document.scenarios[0].value;
   expect(BigInt(hash)).toBeGreaterThan(2n ** 64n);

@@ -10,17 +10,18 @@ import { fewest, shrink } from "./lib/shrink.ts";
 
 /** Seeds that other tests do not use; their plans are as they come. */
 const SEEDS = Array.from({ length: 6 }, (_, i) => 900_002 + i);
+const SLOW_SEEDS = SEEDS.slice(0, 4);
 /** Each once found a fault around a change of charters. */
 const REGRESSIONS = [55, 423, 849];
 
-test.each([...SEEDS, ...REGRESSIONS])(
-  "seed %i breaks no law, and everything settles",
-  async (seed) => {
+for (const seed of [...SEEDS, ...REGRESSIONS])
+  test(`seed ${seed} breaks no law, and everything settles`, {
+    tags: SLOW_SEEDS.includes(seed) ? ["slow"] : [],
+  }, async () => {
     const { findings, transactions } = await runPlan(drawPlan(seed));
     expect(findings).toEqual([]);
     expect(transactions.confirmed + transactions.aborted).toBeGreaterThan(0);
-  },
-);
+  });
 
 test("a seed decides everything: its trace is the same to the byte", async () => {
   const lines: string[][] = [[], []];

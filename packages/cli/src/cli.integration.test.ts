@@ -78,7 +78,9 @@ describe("quorate dev", () => {
     expect(log).toContain("trustee-3 ended by itself");
   });
 
-  it("does what it says to try next and what --help shows, and every part comes back", async () => {
+  it("does what it says to try next and what --help shows, and every part comes back", {
+    tags: "slow",
+  }, async () => {
     expect(await quorate("vote", "tx-1", "42", "--all")).toEqual(failure(1, "dev up"));
     const said = await done("dev", "up", "--detach", "--trustees=3", "--threshold=2");
     const { summary, controlUrl = "" } = (await readState(at(".quorate/dev"))) ?? {};
