@@ -19,6 +19,6 @@ export { composeSource, type Environment, type SourceConnection } from "./source
 export { FinalitySpread } from "./source/finality-spread.ts";
 export { findTransaction, type FoundTransaction } from "./source/find-transaction.ts";
 export { type DriverOptions, ScanDriver } from "./source/scan-driver.ts";
-export { type Cursor, ScanState, URGENT } from "./source/scan-state.ts";
+export { type Cursor, SCAN_TABLES, ScanState, URGENT } from "./source/scan-state.ts";
 export { Scanner, type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";
 export { type Step, tasksOf } from "./steps.ts";

@@ -1,8 +1,28 @@
 import type { DatabaseSync } from "node:sqlite";
-import { type Cursor, ScanState, URGENT } from "@quorate/deposits/internal";
+import { type Cursor, SCAN_TABLES, ScanState, URGENT } from "@quorate/deposits/internal";
 import type { Hex, Logger } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { ObserverError } from "./errors.ts";
+
+/**
+ * Release 0.2.0 ignores these tables, and 0.3.0 made them without a mark.
+ * - `verified`: transactions whose events are as their receipts have them. The triggers remove the
+ *   mark when 0.2.0 changes those events.
+ * - `superseded`: events that 0.2.0 had stored, and that the receipts contradict.
+ */
+const RECEIPT_TABLES = `
+  CREATE INDEX IF NOT EXISTS event_of_transaction ON event (transaction_hash);
+  CREATE TABLE IF NOT EXISTS verified (transaction_hash TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
+  CREATE TRIGGER IF NOT EXISTS event_added AFTER INSERT ON event BEGIN
+    DELETE FROM verified WHERE transaction_hash = new.transaction_hash;
+  END;
+  CREATE TRIGGER IF NOT EXISTS event_removed AFTER DELETE ON event BEGIN
+    DELETE FROM verified WHERE transaction_hash = old.transaction_hash;
+  END;
+  CREATE TABLE IF NOT EXISTS superseded (
+    transaction_hash TEXT NOT NULL, key TEXT NOT NULL, hash TEXT NOT NULL,
+    PRIMARY KEY (transaction_hash, key, hash)
+  ) STRICT;`;
 
 const FORMAT: SqliteFormat = {
   name: "the observer's state",
@@ -19,6 +39,7 @@ const FORMAT: SqliteFormat = {
      ) STRICT;
      CREATE INDEX open_event ON event (block) WHERE open = 1;`,
   ],
+  additions: [RECEIPT_TABLES, SCAN_TABLES],
   remedies: {
     locked:
       "another process uses it. For a further event, add a route to that observer. Else stop it first",
@@ -26,26 +47,6 @@ const FORMAT: SqliteFormat = {
       "move it and its -wal file aside. The observer then reads again from source.startBlock",
   },
 };
-
-/**
- * These are no migration, so that release 0.2.0 still opens the file. It ignores them.
- * - `verified`: transactions whose events are as their receipts have them. The triggers remove the
- *   mark when 0.2.0 changes those events.
- * - `superseded`: events that 0.2.0 had stored, and that the receipts contradict.
- */
-const ADDITIONS = `
-  CREATE INDEX IF NOT EXISTS event_of_transaction ON event (transaction_hash);
-  CREATE TABLE IF NOT EXISTS verified (transaction_hash TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
-  CREATE TRIGGER IF NOT EXISTS event_added AFTER INSERT ON event BEGIN
-    DELETE FROM verified WHERE transaction_hash = new.transaction_hash;
-  END;
-  CREATE TRIGGER IF NOT EXISTS event_removed AFTER DELETE ON event BEGIN
-    DELETE FROM verified WHERE transaction_hash = old.transaction_hash;
-  END;
-  CREATE TABLE IF NOT EXISTS superseded (
-    transaction_hash TEXT NOT NULL, key TEXT NOT NULL, hash TEXT NOT NULL,
-    PRIMARY KEY (transaction_hash, key, hash)
-  ) STRICT;`;
 
 const EVENT_COLUMNS =
   "key, hash, block, transaction_hash AS transactionHash, seen_ms AS seenMs, attempt";
@@ -99,7 +100,6 @@ export class ObserverState {
     this.#path = path;
     this.#startBlock = startBlock;
     this.#database = openSqlite(path, FORMAT, "exclusive");
-    this.#database.exec(ADDITIONS);
     this.scan = new ScanState(this.#database, startBlock);
     this.#requireReceiptsOfOpenEvents();
   }

@@ -1,6 +1,6 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { ObservedLog } from "@quorate/chain-evm";
-import { ScanState } from "@quorate/deposits/internal";
+import { SCAN_TABLES, ScanState } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import type { Entry, Stage } from "./entry.ts";
@@ -23,6 +23,7 @@ const FORMAT: SqliteFormat = {
      CREATE INDEX new_entry ON entry (block) WHERE stage = 'new';
      CREATE TABLE gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT;`,
   ],
+  additions: [SCAN_TABLES],
   remedies: {
     locked: "another relay uses it. Each needs its own stateFile and its own key",
     damaged: "move it and its -wal file aside. The relay then reads again from source.startBlock",

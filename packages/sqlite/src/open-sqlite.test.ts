@@ -42,6 +42,19 @@ test("an unmarked file keeps its rows, and each migration runs once and in order
   expect(amountAfterOpening(path, [CREATE, DOUBLE, ADD_ONE])).toBe(21);
 });
 
+test("each addition runs once, and a release that knows fewer still opens the file", () => {
+  const path = unmarkedFile();
+  const amountAfter = (...additions) => {
+    using database = openSqlite(path, { ...format(CREATE), additions }, "owner");
+    return database.prepare("SELECT amount FROM item").get().amount;
+  };
+  expect(amountAfter(DOUBLE)).toBe(20);
+  expect(amountAfter(DOUBLE, ADD_ONE)).toBe(21);
+  expect([amountAfter(), amountAfter(DOUBLE)]).toEqual([21, 21]);
+  expect(() => amountAfter(DOUBLE, ADD_ONE, `${DOUBLE}; no SQL`)).toThrow("syntax error");
+  expect(amountAfter(DOUBLE, ADD_ONE, DOUBLE)).toBe(42);
+});
+
 test("a guest does not migrate", () => {
   expect(amountAfterOpening(unmarkedFile(), [CREATE, DOUBLE], "guest")).toBe(10);
 });

@@ -10,6 +10,12 @@ export interface SqliteFormat {
    * Release 0.1.0 left its files unmarked, so for these the first script says IF NOT EXISTS.
    */
   readonly migrations: readonly string[];
+  /**
+   * SQL scripts that an older release need not know, so it still opens the file. Each runs once,
+   * after all migrations. Only ever append to this list. Their count is kept in `user_version`,
+   * so a file that release 0.1.0 opens can have none.
+   */
+  readonly additions?: readonly string[];
   /** What the operator should do, by the kind of failure. */
   readonly remedies: {
     readonly damaged: string;
@@ -71,7 +77,7 @@ export function openSqlite(path: string, format: SqliteFormat, access: SqliteAcc
     const version = readVersion(database);
     const newest = format.migrations.length;
     if (version > newest) throw new NewerFormatError(`${format.name} ${path}`, version, newest);
-    if (access !== "guest") migrate(database, format.migrations);
+    if (access !== "guest") migrate(database, format);
     return database;
   } catch (cause) {
     // Closing rolls a failed migration back.
@@ -106,9 +112,12 @@ function readVersion(database: DatabaseSync): number {
  * One synced transaction holds all scripts and the mark, so a kill leaves the old version whole.
  * The mark is written at every start: that sync also makes a new write-ahead log's name durable.
  */
-function migrate(database: DatabaseSync, migrations: readonly string[]): void {
+function migrate(database: DatabaseSync, { migrations, additions = [] }: SqliteFormat): void {
   database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE");
   for (const script of migrations.slice(readVersion(database))) database.exec(script);
+  const applied = Number(database.prepare("PRAGMA user_version").get()?.["user_version"]);
+  for (const script of additions.slice(applied)) database.exec(script);
+  if (additions.length > applied) database.exec(`PRAGMA user_version = ${additions.length}`);
   database.exec(`
     CREATE TABLE IF NOT EXISTS schema_version (version INTEGER NOT NULL);
     DELETE FROM schema_version;

@@ -4,8 +4,10 @@ import { Pool } from "pg";
 import { withConnection } from "./connect/one-connection.ts";
 import type { PostgresServer } from "./connect/server.ts";
 import {
-  ADDITIONS,
+  ADDITIONS_VERSION,
+  additionsFrom,
   migrationFrom,
+  READ_ADDITIONS_VERSION,
   SCHEMA_VERSION,
   schemaAt,
   versionProblem,
@@ -169,23 +171,23 @@ async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]>
   return rows.map((row) => textOf(row, "session"));
 }
 
-/** Applies `sql/additions.sql` to a schema that release 0.2.0 has made. A failure stops no start. */
+/** Applies the additions that the schema lacks. A failure stops no start. */
 async function addWhatLacks(
   queries: Queries,
   { schema, logger }: MigrateParameters,
 ): Promise<void> {
-  const doing = `applying sql/additions.sql to schema ${schema}`;
-  const lacks = "SELECT to_regprocedure('vote_proof(text, text)') IS NULL AS lacks";
-  const [row = {}] = await queries.query(doing, lacks);
-  if (!booleanOf(row, "lacks")) return;
+  const doing = `applying the additions to schema ${schema}`;
+  const [row = {}] = await queries.query(doing, READ_ADDITIONS_VERSION);
+  const version = numberOf(row, "version");
+  if (version >= ADDITIONS_VERSION) return;
   try {
     const timeout = `SET LOCAL lock_timeout = ${ADDITIONS_LOCK_TIMEOUT_MS}`;
-    await queries.query(doing, `BEGIN; ${timeout}; ${ADDITIONS} COMMIT`);
-    logger.info("the schema has got its additions", { schema });
+    await queries.query(doing, `BEGIN; ${timeout}; ${additionsFrom(version)} COMMIT`);
+    logger.info("the schema has got its additions", { schema, version: ADDITIONS_VERSION });
   } catch (error) {
     logger.warn(
-      "the schema lacks vote_proof and the replica identities: start a submitter once as the owner of the tables, while no dump runs",
-      { schema, error: toStoreError(error, doing).message },
+      "the schema lacks additions, such as vote_proof: start a submitter once as the owner of the tables, while no dump runs",
+      { schema, version, error: toStoreError(error, doing).message },
     );
   }
 }
@@ -205,7 +207,7 @@ async function create(
   // Even "IF NOT EXISTS" takes the right to create one.
   if (!state.exists) await connection.query(doing, `CREATE SCHEMA "${schema}"`);
   await connection.query(doing, schemaAt(SCHEMA_VERSION).text);
-  await connection.query(doing, ADDITIONS);
+  await connection.query(doing, additionsFrom(0));
   await connection.query(doing, "INSERT INTO schema_version VALUES ($1)", [SCHEMA_VERSION]);
   await connection.query(doing, "COMMIT");
   logger.info("schema created", { schema, version: SCHEMA_VERSION });

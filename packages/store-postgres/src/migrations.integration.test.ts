@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { dumpPostgres } from "./backup/dump.ts";
 import { loadPostgres } from "./backup/load.ts";
 import { migrate, schemaState } from "./migrate.ts";
-import { BASE_VERSION, SCHEMA_VERSION, schemaAt } from "./migrations.ts";
+import { ADDITIONS_VERSION, BASE_VERSION, SCHEMA_VERSION, schemaAt } from "./migrations.ts";
 import { usePostgres } from "./testing/database.ts";
 
 const server = await usePostgres();
@@ -287,6 +287,26 @@ test("a schema of 0.2.0 gets its additions from the owner, and keeps its version
     "SELECT version, vote_proof('a', 'b'), (SELECT count(*)::int FROM report) FROM schema_version",
   );
   expect(rows).toEqual([{ version: 7, vote_proof: null, count: 0 }]);
+});
+
+test("a schema gets the additions after its mark, and keeps those of a newer release", async () => {
+  const pool = server.pool("marked");
+  const read = async () => {
+    const mark = "col_description('schema_version'::regclass, 1) AS mark";
+    return (await pool.query(`SELECT ${mark}, vote_proof('a', 'b') AS proof`)).rows[0];
+  };
+  const startWith = async (version) => {
+    await pool.query(`COMMENT ON COLUMN schema_version.version IS 'additions ${version}';
+      CREATE OR REPLACE FUNCTION vote_proof(tx_id text, node_id text) RETURNS jsonb
+        LANGUAGE sql AS 'SELECT to_jsonb(7)'`);
+    await run("marked");
+    return await read();
+  };
+  const current = { mark: `additions ${ADDITIONS_VERSION}`, proof: null };
+  await run("marked");
+  expect(await read()).toEqual(current);
+  expect(await startWith(0)).toEqual(current);
+  expect(await startWith(99)).toEqual({ mark: "additions 99", proof: 7 });
 });
 
 test("the additions keep a replica identity that the operator has chosen", async () => {

@@ -15,11 +15,29 @@ const SCRIPTS: readonly string[] = [
   readFileSync(new URL("../../../sql/migrations/007-frame-parts.sql", import.meta.url), "utf8"),
 ];
 
-/** What the newest version has gained without a new number. The script may be repeated. */
-export const ADDITIONS: string = readFileSync(
-  new URL("../../../sql/additions.sql", import.meta.url),
-  "utf8",
-);
+/**
+ * Scripts that an older release does not notice, so it can be rolled back to. They have a version of
+ * their own, which is their count. Only ever append to this list. Each script must be repeatable, and
+ * must add no table or column, because an older release could not restore those from a backup.
+ */
+const ADDITIONS: readonly string[] = [
+  readFileSync(new URL("../../../sql/additions.sql", import.meta.url), "utf8"),
+];
+
+export const ADDITIONS_VERSION: number = ADDITIONS.length;
+
+/** Reads the version of a schema's additions. Release 0.3.0 applied the first one without a mark. */
+export const READ_ADDITIONS_VERSION = `
+  SELECT CASE WHEN to_regprocedure('vote_proof(text, text)') IS NULL THEN 0
+    ELSE COALESCE(substring(col_description(attrelid, attnum) FROM '^additions ([0-9]+)$')::integer, 1)
+  END AS version
+  FROM pg_attribute WHERE attrelid = 'schema_version'::regclass AND attname = 'version'`;
+
+/** The SQL that applies the additions after this version. A comment marks it, which no backup restores. */
+export function additionsFrom(version: number): string {
+  const mark = `COMMENT ON COLUMN schema_version.version IS 'additions ${ADDITIONS_VERSION}';`;
+  return [...ADDITIONS.slice(version), mark].join("\n");
+}
 
 /** The version that this release works on. */
 export const SCHEMA_VERSION: number = BASE_VERSION + SCRIPTS.length - 1;
@@ -37,9 +55,8 @@ export function schemaAt(version: number): { text: string; tables: readonly stri
 /** The SQL that brings a schema of this version to the newest, and marks it. Run it in one transaction. */
 export function migrationFrom(version: number): string {
   const scripts = SCRIPTS.slice(scriptsThrough(version).length);
-  return [...scripts, ADDITIONS, `UPDATE schema_version SET version = ${SCHEMA_VERSION}`].join(
-    "\n",
-  );
+  const mark = `UPDATE schema_version SET version = ${SCHEMA_VERSION}`;
+  return [...scripts, additionsFrom(0), mark].join("\n");
 }
 
 /** Why this release refuses a schema or a backup of that version; null when it can migrate or use it. */

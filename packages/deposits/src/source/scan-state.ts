@@ -4,8 +4,8 @@ import { atomically } from "@quorate/sqlite";
 import { SCAN_LIMITS } from "../limits.ts";
 import type { Lead } from "./lead.ts";
 
-/** The times `due_ms` are of the monotonic clock, so each start resets them. */
-const TABLES = `
+/** One of the `additions` of each file with a `ScanState`. Release 0.3.0 made these tables without a mark. */
+export const SCAN_TABLES = `
   CREATE TABLE IF NOT EXISTS cursor (
     block INTEGER NOT NULL, hash TEXT, time_ms INTEGER,
     rechecked INTEGER NOT NULL, reorged INTEGER NOT NULL
@@ -18,9 +18,7 @@ const TABLES = `
   CREATE INDEX IF NOT EXISTS due_lead ON lead (due_ms, block, transaction_hash);
   CREATE TABLE IF NOT EXISTS unaudited (
     first INTEGER NOT NULL, last INTEGER PRIMARY KEY, due_ms REAL NOT NULL, problem TEXT
-  ) STRICT;
-  UPDATE lead SET due_ms = 0 WHERE due_ms > 0;
-  UPDATE unaudited SET due_ms = 0;`;
+  ) STRICT;`;
 
 /** The `dueMs` of a lead that goes before all others, and before the next range. */
 export const URGENT = -1;
@@ -61,7 +59,8 @@ export class ScanState {
   /** @param startBlock the first block to read, if the file is new */
   constructor(database: DatabaseSync, startBlock: number) {
     this.#database = database;
-    database.exec(TABLES);
+    // The times `due_ms` are of the monotonic clock, so each start resets them.
+    database.exec("UPDATE lead SET due_ms = 0 WHERE due_ms > 0; UPDATE unaudited SET due_ms = 0");
     this.#run(
       "INSERT INTO cursor SELECT ?1, NULL, NULL, ?1, 0 WHERE NOT EXISTS (SELECT 1 FROM cursor)",
       startBlock - 1,

@@ -1,7 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
+import { SCAN_TABLES } from "@quorate/deposits/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
-/** `ScanState` adds its own tables. Only the guard's file has claims. */
+/** Only the guard's file has claims. */
 const FORMAT: SqliteFormat = {
   name: "the watch's state",
   migrations: [
@@ -20,6 +21,7 @@ const FORMAT: SqliteFormat = {
      CREATE INDEX due_claim ON claim (queue, due_ms);
      CREATE INDEX judged_claim ON claim (judgement, since_ms);`,
   ],
+  additions: [SCAN_TABLES],
   remedies: {
     locked: "another observer uses it. Stop that one first",
     damaged: "move it and its -wal file aside. The watch then reads that chain again",
