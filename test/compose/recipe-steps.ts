@@ -27,6 +27,8 @@ export const RECIPE_STEPS: Steps = {
     await cp(join(clusterDirectory, "frida"), join(machine.directory, "received"), {
       recursive: true,
     });
+    // The page has this step in words.
+    await machine.type(["install -m 600 received/etcd* node/"]);
     // She starts before she is admitted, as the page allows.
     const waits = start.findIndex((line) => line.includes("# repeat until"));
     await machine.type(start.slice(0, waits));

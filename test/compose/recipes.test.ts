@@ -15,6 +15,12 @@ describe("docs/operate/trustee.md", () => {
     expect(countCommands(recipe("Quick start").flat())).toBeLessThanOrEqual(10);
   });
 
+  it.each(["Quick start", "Upgrade", "systemd"])("checks out a release in %s", (heading) => {
+    const building = recipe(heading).filter((block) => /\bbuild\b/.test(block.join()));
+    expect(building).not.toEqual([]);
+    for (const block of building) expect(block.join(" ")).toMatch(/checkout RELEASE .*\bbuild\b/);
+  });
+
   // The test that types the page gives the image another name.
   it.each(["Quick start", "Upgrade"])("builds in %s the image that compose runs", (heading) => {
     const [, tag] = /docker build .*-t (\S+)/.exec(recipe(heading).join("\n")) ?? [];

@@ -28,7 +28,7 @@ export async function installHost(scene: Scene): Promise<void> {
     `COPY source ${REPOSITORY}`,
     ...systemdRecipe("Install").map((line) => `RUN ${secrets}; ${line}`),
   ];
-  const text = dockerfile.join("\n").replace("REPOSITORY", REPOSITORY);
+  const text = dockerfile.join("\n").replace("REPOSITORY", REPOSITORY).replace("RELEASE", "HEAD");
   await writeFile(join(context, "Dockerfile"), text);
   const names = ["--label", nameOf(project), "-t", `${nameOf(project)}:systemd`];
   const flags = ["--network", "host", ...(await buildFlags(variables, signal)), ...names];
