@@ -184,15 +184,31 @@ function rowOf({ path, flag, help, choices, required, default: value }: Setting)
   return `| ${names} | ${required ? "*needed*" : usual} | ${meaning} |\n`;
 }
 
+/** These groups have the same fields, which the page lists once. */
+const SIGNER_GROUP = /^(signer|evmSigner|payerSigner|watch\.signer)\./;
+
 // After a change of a setting: vitest run -u on this file.
 test("the tables of docs/reference/settings.md are what the schemas say", async () => {
-  const [node = [], submitter = []] = PROGRAMS.map(({ schema }) => settingsOf(schema).map(rowOf));
+  const programs = [...PROGRAMS.map(({ schema }) => schema), observerSchema, relaySchema];
+  const all = programs.map((schema) => settingsOf(schema));
+  const [node = [], submitter = [], observer = [], relay = []] = all.map((settings, i) =>
+    settings
+      .filter(({ path }) => !SIGNER_GROUP.test(path))
+      .map((setting) => rowOf(i < PROGRAMS.length ? setting : { ...setting, flag: undefined })),
+  );
+  // A field that differs between two groups would get two rows.
+  const signers = all
+    .flat()
+    .filter(({ path }) => SIGNER_GROUP.test(path))
+    .map((setting) => rowOf({ ...setting, path: setting.path.replace(SIGNER_GROUP, "signer.") }));
   const tables = Object.entries({
     "Node and submitter": node.filter((row) => submitter.includes(row)),
     Node: node.filter((row) => !submitter.includes(row)),
     Submitter: submitter.filter((row) => !node.includes(row)),
-    Observer: settingsOf(observerSchema).map((setting) => rowOf({ ...setting, flag: undefined })),
-    Relay: settingsOf(relaySchema).map((setting) => rowOf({ ...setting, flag: undefined })),
+    "Observer and relay": observer.filter((row) => relay.includes(row)),
+    Observer: observer.filter((row) => !relay.includes(row)),
+    Relay: relay.filter((row) => !observer.includes(row)),
+    Signers: [...new Set(signers)],
   });
   const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
   const page = join(import.meta.dirname, "../../../docs/reference/settings.md");
