@@ -78,7 +78,7 @@ test("additions and dropped demands break nothing", () => {
 describe("the pre-charter release", () => {
   const old = linesOf(PRECHARTER_SURFACE_FILE);
   const exceptions = exceptionsIn(
-    readFileSync(join(CURRENT.root, "docs/operate/migrate.md"), "utf8"),
+    readFileSync(join(CURRENT.root, "test/release/precharter-names.md"), "utf8"),
   );
   // A flag that is only ignored or refused is not offered. One with an old alias is no new demand.
   const leftOut = Object.entries(PRECHARTER_FLAGS).flatMap(([command, flags]) =>
@@ -94,7 +94,7 @@ describe("the pre-charter release", () => {
       (name) => !exceptions.some((one) => covers(one, name)),
     );
 
-  test("each of its names works, or stands with its reason in docs/operate/migrate.md", () => {
+  test("each of its names works, or stands with its reason in precharter-names.md", () => {
     expect(unexplained(working)).toEqual([]);
   });
 

@@ -132,8 +132,8 @@ const unwrapped = (page: string): string =>
 
 /** The code spans that begin with one of our commands, such as `cluster upgrade`, each with `quorate` before it. */
 function unprefixedIn(page: string): readonly string[] {
-  // MIGRATE's table of exceptions names flags that are gone. `test/release/surface.test.ts` checks it.
-  const current = unwrapped(page).replace(/\n### Exceptions\n[^]*?(?=\n#|$)/, "");
+  // The pre-charter release's exceptions name flags that are gone. `surface.test.ts` checks those.
+  const current = unwrapped(page).replace(/\n## Exceptions\n[^]*?(?=\n#|$)/, "");
   // A span that begins with `node` runs Node itself.
   const names = program.commands.map((one) => one.name()).filter((name) => name !== "node");
   return (current.match(CODE) ?? [])
@@ -148,7 +148,7 @@ describe("messages, help and pages", () => {
     (top) => `${top}/**/*.{ts,md,yml,sh,service}`,
   );
   const files = globSync(patterns, { cwd: ROOT }).filter((name) => !name.endsWith(".test.ts"));
-  const pages = globSync(["*.md", "{packages,test}/*/README.md", "tla/*.md"], { cwd: ROOT });
+  const pages = globSync(["*.md", "{packages,test}/*/*.md", "tla/*.md"], { cwd: ROOT });
   const namedIn = (text: string): readonly string[] =>
     Array.from(
       text

@@ -63,7 +63,7 @@ export function precharterDifferences(
 
 /** The names in the first column of the upgrade page's exceptions, from the rows that give a reason. */
 export function exceptionsIn(page: string): string[] {
-  const [section] = page.split("\n### Exceptions\n")[1].split("\n#");
+  const [section] = page.split("\n## Exceptions\n")[1].split("\n#");
   const rows = section.matchAll(/^\| (`.+?) \| \S.* \| \S.{9,} \|$/gm);
   return [...rows].flatMap(([, names]) =>
     Array.from(names.matchAll(/`(.+?)`/g), ([, name]) => name),
