@@ -26,7 +26,7 @@ test("a defence whose text is gone, or there twice, is not taken out", () => {
 });
 
 test("each name in the table of who can do what is a scenario", async () => {
-  const notes = readFileSync(join(PACKAGES, "..", "docs/operate/security.md"), "utf8");
+  const notes = readFileSync(join(PACKAGES, "..", "test/scenarios/README.md"), "utf8");
   const [table = ""] = /^\| Holds .*?\n\n/ms.exec(notes) ?? [];
   const named = Array.from(table.matchAll(/`(.+?)`/g), ([, name]) => name);
   const played = (await findScenarios()).map(({ scenario }) => scenario.name);
