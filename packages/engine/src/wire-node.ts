@@ -63,7 +63,9 @@ const WITHOUT_WAITING = { signal: AbortSignal.abort() };
 export type NodeParts = ReturnType<typeof wireNode>;
 
 /**
- * Connects all steps of a node. `TrusteeNode` starts them, and gives them the tally's changes.
+ * Connects the steps of a vote's way and of a result's way. `TrusteeNode` calls it once the charters
+ * are loaded, starts the steps, and gives them the tally's changes. Its constructor makes the parts
+ * beside these two ways, such as bans, receipts, presence and the review of records.
  *
  *     own vote → intake → publisher ─┐
  *                                    ├→ lone → pipeline → ordering
