@@ -1,3 +1,13 @@
+// Bundles node, submitter and command line, each into one file. Beside each lie the addons of
+// libsodium and libsecp256k1, and a launcher that keeps V8's compiled code and tunes V8.
+//
+// - The image, systemd and the package run `dist/`. `files` in package.json lists what the package
+//   carries beside it. There, a message that names a page names the `quorate docs` command for it.
+// - `dev`, `demo` and the tests bundle into `.cache/bundles`. A folder's name is the hash of the
+//   sources, so a bundle is never stale.
+// - Below Node 24 the launcher runs packages/cli/src/relaunch.ts, which fetches that release.
+// - etcd's protobuf codecs are generated. Fastify's schema compilers and `inject` are left out.
+
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";

@@ -21,8 +21,8 @@ function sizeOf(constant: string, source: string): number {
 }
 
 test("each size in the table of limits is that of its constant", () => {
-  const [, table] = /---\|\n([^]*?)\n\n/.exec(read("docs/reference/limits.md"));
-  const rows = table.split("\n").map((line) => {
+  const lines = read("docs/reference/limits.md").match(/^\| (?!Limit \|).*$/gm);
+  const rows = lines.map((line) => {
     const [, size, constant, path] = /\| ([\d,]+) \|.*\| `(.+)` \| `(.+)` \|$/.exec(line);
     return { constant, path, size: Number(size.replaceAll(",", "")) };
   });

@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { inWorld } from "../log-simulation/lib/world.ts";
 import { etcdOrder, openWorld } from "./world.ts";
 
-// Each limit is shrunk to half of the load or less. docs/reference/limits.md says what happens then.
+// Each limit is shrunk to half of the load or less. docs/reference/limits.md has those that users notice.
 
 const WAVE = 12;
 const HALF = WAVE / 2;

@@ -408,7 +408,7 @@ describe("with other contracts", () => {
       GuardedTokenPayout: await gasOf((await tokenGuard()).guard, "b"),
     };
     const page = readFileSync(
-      new URL("../../../../docs/build/consumers.md", import.meta.url),
+      new URL("../../../../docs/reference/benchmarks.md", import.meta.url),
       "utf8",
     );
     for (const [name, figures] of Object.entries(measured)) {
