@@ -437,8 +437,8 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "one-endpoint-is-a-quorum",
       rule: "a quorum of endpoints must agree",
       module: "deposits/src/source/panel.ts",
-      text: "group.length >= this.quorum",
-      instead: "group.length >= 1",
+      text: "agreeing(answers, this.quorum, partOf)",
+      instead: "agreeing(answers, 1, partOf)",
       test: [
         "packages/observer/src/source/source.test.ts",
         "two endpoints that disagree on a block",

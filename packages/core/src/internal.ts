@@ -1,5 +1,6 @@
 // What only Quorate's own packages use. It may change in any release.
 export { hashesCompiled } from "./bytes.ts";
+export { BlockSpan } from "./chain/block-span.ts";
 export { newerCharterError } from "./charter/newer-charter.ts";
 export { conflictOf } from "./tally/conflict.ts";
 export { chooseReplacement, REACTIONS, type Reaction } from "./chain/replacement.ts";

@@ -1,13 +1,14 @@
-import { isDeepStrictEqual } from "node:util";
 import { assert, LIMITS } from "@quorate/core";
 import { type AbortOptions, type BlockRef, ChainError } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
+import { agreeing, pairOf } from "../rpc/quorum.ts";
 import { blockByNumber } from "./chain-reads.ts";
 import {
   answersOf,
   type EndpointPool,
   failuresOf,
+  nameOf,
   passing,
   type Reply,
   summarize,
@@ -25,6 +26,7 @@ const FINAL_GRACE_MS = 200;
  * Asks every endpoint at once and resolves with what two of them say alike, absence (null) included.
  * Those that said something else are set aside. With one endpoint it is that one's word.
  * @param what names the read in errors.
+ * @param partOf the fields to compare, as for `agreeing`. The others are one endpoint's word.
  * @throws ChainError RPC_DISAGREE when no two agree, or fewer than two answer; what `read` throws
  * when there is one endpoint; a ChainError of `work` that two endpoints have in common.
  */
@@ -32,7 +34,7 @@ export async function readAgreed<T>(
   pool: EndpointPool,
   what: string,
   work: Work<T>,
-  { signal }: AbortOptions = {},
+  { signal, partOf }: AbortOptions & { readonly partOf?: ((value: T) => unknown) | undefined } = {},
 ): Promise<T> {
   signal?.throwIfAborted();
   if (pool.labels.length === 1) return await pool.read(work, { signal });
@@ -42,14 +44,14 @@ export async function readAgreed<T>(
     for (const one of asked) {
       one.then((reply) => {
         replies.push(reply);
-        const agreed = agreedAnswer(replies);
-        if (agreed !== null) resolve(agreed.value);
+        const answers = answersOf(replies);
+        const alike = agreeing(answers, pairOf(asked.length), partOf);
+        if (alike[0] !== undefined) resolve(alike[0].value);
         if (replies.length < asked.length) return;
         // The late ones are judged too, so that a slow liar is known for the next read.
-        if (agreed === null) return reject(disagreement(what, replies));
-        for (const { from, value } of answersOf(replies))
-          if (!isDeepStrictEqual(value, agreed.value))
-            pool.outvoted(from, `of the ${what} it says otherwise than two others`);
+        if (alike.length === 0) return reject(disagreement(what, replies));
+        for (const { from } of answers.filter((answer) => !alike.includes(answer)))
+          pool.outvoted(from, `of the ${what} it says otherwise than two others`);
       }, reject);
     }
   });
@@ -59,15 +61,6 @@ export async function readAgreed<T>(
 function gatherTwo<T>({ clock }: EndpointPool, asked: readonly Promise<Reply<T>>[]) {
   const enough = (there: readonly Reply<T>[]): boolean => answersOf(there).length >= 2;
   return gather(asked, { enough, graceMs: FINAL_GRACE_MS }, clock);
-}
-
-/** An answer that is there twice. Earlier ones are preferred, so that it stays the same as more come in. */
-function agreedAnswer<T>(replies: readonly Reply<T>[]) {
-  const answers = answersOf(replies);
-  for (const [index, answer] of answers.entries())
-    for (const before of answers.slice(0, index))
-      if (isDeepStrictEqual(before.value, answer.value)) return before;
-  return null;
 }
 
 function disagreement<T>(what: string, replies: readonly Reply<T>[]): ChainError {
@@ -88,8 +81,8 @@ function disagreement<T>(what: string, replies: readonly Reply<T>[]): ChainError
   }
   const words = replies.map((reply) =>
     reply.kind === "answer"
-      ? `${reply.label} has an answer of its own`
-      : `${reply.label} failed: ${reply.error.message}`,
+      ? `${nameOf(reply)} has an answer of its own`
+      : `${nameOf(reply)} failed: ${reply.error.message}`,
   );
   return passing(
     "RPC_DISAGREE",

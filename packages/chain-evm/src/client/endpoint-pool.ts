@@ -242,7 +242,7 @@ export function createEndpointPool(
       const error: unknown = outcome.reason;
       if (!(error instanceof RpcFailure) && !(error instanceof ChainError)) throw error;
       setAside(memberAt(index), error.message);
-      return [{ label: memberAt(index).label, error }];
+      return [{ from: index, label: memberAt(index).label, error }];
     });
     if (failures.length === members.length) throw summarize(failures);
   };
@@ -283,7 +283,14 @@ export function createEndpointPool(
   };
 }
 
-type Failure = Pick<Extract<Reply<never>, { readonly kind: "failure" }>, "label" | "error">;
+type Failure = Pick<
+  Extract<Reply<never>, { readonly kind: "failure" }>,
+  "from" | "label" | "error"
+>;
+
+/** An endpoint's name in errors: its number among the configured URLs, then host and port. */
+export const nameOf = ({ from, label }: Pick<Failure, "from" | "label">): string =>
+  `endpoint ${from + 1} at ${label}`;
 
 /** An error that no retry ends. */
 export const lasting = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
@@ -297,7 +304,7 @@ export const passing = (code: ChainError["code"], message: string, cause?: unkno
 export function summarize(failures: readonly Failure[]): ChainError {
   const first = failures[0]?.error;
   if (failures.length === 1 && first instanceof ChainError) return first;
-  const words = failures.map(({ label, error }) => `${label}: ${error.message}`).join("; ");
+  const words = failures.map((one) => `${nameOf(one)}: ${one.error.message}`).join("; ");
   // A wrong chain or contract is a fault of the configuration, unless another endpoint may come back.
   const useless = failures.flatMap(({ error }) =>
     error instanceof ChainError && USELESS.includes(error.code) ? [error] : [],

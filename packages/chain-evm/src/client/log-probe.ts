@@ -1,8 +1,10 @@
 import { isRecord } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
+import { blockUpTo, heightOf, receiptIn, transactionsOf } from "../logs/blocks.ts";
+import { listLogs } from "../logs/list-logs.ts";
 import { createRpcEndpoint, isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isPruned, isRateLimited } from "../rpc/rpc-errors.ts";
-import { quantity, readBlock, readData, readLogs, readQuantity } from "../rpc/rpc-shapes.ts";
+import { readBlock, readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import { blockByNumber } from "./chain-reads.ts";
 
 /** The contract that each chain of the OP Stack has from its first block on. */
@@ -44,20 +46,18 @@ export class LogProbe {
 
   /** How many logs of a contract it lists in these blocks, both included. */
   async countLogs(address: string, from: bigint, to: bigint): Promise<number> {
-    const filter = { address, fromBlock: quantity(from), toBlock: quantity(to) };
-    return readLogs((await this.#call("eth_getLogs", [filter])) ?? []).length;
+    return (await listLogs(this.#call, { address }, { from: Number(from), to: Number(to) })).length;
   }
 
   /** Reads a block as an observer does: its header, its logs, and a receipt. */
-  async readBlock(address: string, number: bigint): Promise<void> {
-    const block = await this.#call("eth_getBlockByNumber", [quantity(number), false]);
-    if (!isRecord(block)) throw new RpcFailure("error", "it has no such block");
+  async readBlock(address: string, height: bigint): Promise<void> {
+    const block = await blockUpTo(this.#call, Number(height));
+    const number = BigInt(heightOf(block));
     await this.countLogs(address, number, number);
-    const { transactions } = block;
-    const hash: unknown = Array.isArray(transactions) ? transactions[0] : undefined;
+    const hash = transactionsOf(block, null)?.[0];
     if (hash === undefined) return;
-    const receipt = await this.#receiptOf(hash, number);
-    if (!isRecord(receipt)) throw new RpcFailure("error", "it has no receipt of that block");
+    const receipt = await receiptIn(this.#call, Number(number), hash);
+    if (receipt === null) throw new RpcFailure("error", "it has no receipt of that block");
     const log: unknown = Array.isArray(receipt["logs"]) ? receipt["logs"][0] : undefined;
     if (!isRecord(log)) return;
     if ((await this.countLogs(readData(log["address"], "log address"), number, number)) === 0)
@@ -94,14 +94,6 @@ export class LogProbe {
       }
     }
     return 1n;
-  }
-
-  /** Some clients forget the hashes of old transactions, and still have their block's receipts. */
-  async #receiptOf(hash: unknown, block: bigint): Promise<unknown> {
-    const receipt = await this.#call("eth_getTransactionReceipt", [hash]);
-    if (receipt !== null) return receipt;
-    const all = await this.#call("eth_getBlockReceipts", [quantity(block)]).catch(() => null);
-    return Array.isArray(all) ? all[0] : null;
   }
 
   /** The first block of this time or later. A block that it has dropped counts as earlier. */

@@ -1,9 +1,8 @@
 import type { Hex, RecordedKeys } from "@quorate/ports";
+import { blockUpTo } from "../logs/blocks.ts";
+import { listLogs } from "../logs/list-logs.ts";
 import { eventOf } from "../recorder/read-events.ts";
-import { malformed, type RpcCall } from "../rpc/json-rpc.ts";
-import { quantity, readLogs } from "../rpc/rpc-shapes.ts";
-import { blockByNumber } from "./chain-reads.ts";
-import { passing } from "./endpoint-pool.ts";
+import type { RpcCall } from "../rpc/json-rpc.ts";
 
 /** What one endpoint says that the contract recorded in these blocks, both included. */
 export async function recordedIn(
@@ -12,13 +11,10 @@ export async function recordedIn(
   fromBlock: bigint,
   toBlock: bigint,
 ): Promise<RecordedKeys> {
+  const range = { from: Number(fromBlock), to: Number(toBlock) };
   // Many endpoints answer with an empty list for blocks that they don't have yet.
-  if ((await blockByNumber(call, toBlock)) === null)
-    throw passing("RPC_ERROR", `the endpoint does not have block ${toBlock} yet`);
-  const filter = { address, fromBlock: quantity(fromBlock), toBlock: quantity(toBlock) };
-  const events = readLogs(await call("eth_getLogs", [filter])).flatMap(eventOf);
-  if (events.some(({ block }) => block < fromBlock || block > toBlock))
-    throw malformed("has a log of a block that was not asked for");
+  await blockUpTo(call, range.to);
+  const events = (await listLogs(call, { address }, range)).flatMap(eventOf);
   const keys = events.flatMap((event) => {
     if (event.kind !== "recorded") return [];
     const { key, value, block, txHash } = event;

@@ -1,5 +1,5 @@
-import { createClient, custom, http, numberToHex, type Client } from "viem";
-import { getBlock, getTransactionReceipt } from "viem/actions";
+import { createClient, custom, http, type Client } from "viem";
+import { getBlock } from "viem/actions";
 import { isRevert } from "../rpc/rpc-errors.ts";
 import { eventTopicOf } from "../source/event-topic.ts";
 import { attemptsToSearch, lookPauseMs } from "./attempts.ts";
@@ -15,10 +15,10 @@ import {
   checkedInteger,
   type Hex,
   logKeyOf,
-  numberLogs,
   type ObservedLog,
   type Route,
 } from "./ids.ts";
+import { ReceiptReader } from "./receipt-reader.ts";
 import type { Cluster } from "./results.ts";
 
 /** A chain's trusted endpoint. */
@@ -67,9 +67,6 @@ interface OpenLog {
   paidAt?: { readonly number: bigint; readonly hash: Hex };
 }
 
-const RANGE_BLOCKS_MAX = 10_000;
-/** A provider may cut a longer list without an error. */
-const LOGS_TRUSTED_MAX = 1_000;
 const REPEAT_MS_MAX = 86_400_000;
 
 /**
@@ -108,21 +105,22 @@ class Follower {
   readonly #topic: Hex;
   readonly #source: Client;
   readonly #destination: Client;
+  readonly #reader: ReceiptReader;
   /** In the order of the source's blocks. */
   readonly #open = new Map<Hex, OpenLog>();
   #facts: ConsumerFacts | undefined;
   #nextBlock: number;
-  #rangeBlocks = RANGE_BLOCKS_MAX;
 
   constructor(options: PayableLogsOptions) {
     const topic = eventTopicOf(options.event);
     if (!topic.ok) throw new TypeError(`event ${topic.error}`);
-    checkedHex("source", options.route.source, 20);
+    const address = checkedHex("source", options.route.source, 20);
     checkedHex("consumer", options.route.consumer, 20);
     this.#options = options;
     this.#topic = topic.value;
     this.#source = clientOf(options.source);
     this.#destination = clientOf(options.destination);
+    this.#reader = new ReceiptReader(this.#source, address, topic.value);
     this.#nextBlock = Number(checkedInteger("fromBlock", options.fromBlock, 0));
   }
 
@@ -133,23 +131,11 @@ class Follower {
     const from = Math.max(this.#nextBlock, this.#facts.firstSourceBlock);
     const final = Number(await finalBlockOf(this.#source, source));
     if (final < from) return false;
-    const to = Math.min(final, from + this.#rangeBlocks - 1);
-    const transactions = await this.#list(from, to);
-    if (transactions === null) return true;
-    for (const hash of transactions) {
-      // As for an observer, ordinals come from the receipt: a list may lack some of its logs.
-      const receipt = await getTransactionReceipt(this.#source, { hash });
-      const own = receipt.logs.filter(
-        ({ address, topics }) =>
-          address.toLowerCase() === route.source.toLowerCase() && topics[0] === this.#topic,
-      );
-      for (const { transactionHash, ordinal, topics, data } of numberLogs(own)) {
-        const log = { transactionHash, ordinal, topics, data };
-        const key = logKeyOf(route, log);
-        const wait = { seenMs: Date.now(), dueMs: 0, looks: 0, offers: 0 };
-        if (!this.#open.has(key))
-          this.#open.set(key, { log, block: Number(receipt.blockNumber), ...wait });
-      }
+    const { to, logs } = await this.#reader.read(from, final);
+    for (const { block, log } of logs) {
+      const key = logKeyOf(route, log);
+      const wait = { seenMs: Date.now(), dueMs: 0, looks: 0, offers: 0 };
+      if (!this.#open.has(key)) this.#open.set(key, { log, block, ...wait });
     }
     this.#nextBlock = to + 1;
     return to < final;
@@ -225,26 +211,6 @@ class Follower {
         throw new ConsumerError(`the ${name}'s endpoint serves chain ${found}, not ${chainId}`);
     }
     return await readConsumerFacts(this.#read, route, this.#topic, "latest");
-  }
-
-  /** The transactions with the event. Null if the range was too wide, and has been narrowed. */
-  async #list(from: number, to: number): Promise<ReadonlySet<Hex> | null> {
-    const filter = {
-      address: checkedHex("source", this.#options.route.source),
-      topics: [this.#topic],
-      fromBlock: numberToHex(from),
-      toBlock: numberToHex(to),
-    };
-    const logs = await this.#source
-      .request({ method: "eth_getLogs", params: [filter] })
-      // Each provider words its limits differently.
-      .catch((error: unknown) => (from === to ? Promise.reject(error) : null));
-    if (logs === null || (logs.length >= LOGS_TRUSTED_MAX && from < to)) {
-      this.#rangeBlocks = Math.ceil((to - from + 1) / 2);
-      return null;
-    }
-    this.#rangeBlocks = Math.min(Math.ceil(this.#rangeBlocks * 1.1), RANGE_BLOCKS_MAX);
-    return new Set(logs.flatMap(({ transactionHash }) => transactionHash ?? []));
   }
 }
 

@@ -1,6 +1,7 @@
 import type { AbortOptions, Clock } from "@quorate/ports";
 import { isAddress } from "viem";
 import { createRpcEndpoint, isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
+import { agreeing, majorityOf, pairOf } from "../rpc/quorum.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import { type ReadContract, readViews } from "./consumer-views.ts";
@@ -50,10 +51,9 @@ export async function readConsumer(
       return await readAt((method, params) => call(method, params, options), chainId, address);
     }),
   );
-  const answers = settled.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  const needed = Math.max(Math.min(2, rpcUrls.length), Math.floor(answers.length / 2) + 1);
-  const groups = Map.groupBy(answers, (answer) => JSON.stringify(answer)).values();
-  return groups.find((group) => group.length >= needed)?.[0] ?? { found: "unknown", views: null };
+  const answers = settled.filter((one) => one.status === "fulfilled");
+  const quorum = Math.max(pairOf(rpcUrls.length), majorityOf(answers.length));
+  return agreeing(answers, quorum)[0]?.value ?? { found: "unknown", views: null };
 }
 
 async function readAt(call: RpcCall, chainId: number, address: string): Promise<ConsumerLook> {

@@ -4,13 +4,22 @@ import { isRecord } from "@quorate/core";
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import { numberToHex, parseAbi, encodeFunctionData } from "viem";
 import type { AgreedChain } from "../calls/agreed-chain.ts";
+import { type LogSearch, searchLogs } from "../client/agreed-logs.ts";
 import { readAgreed } from "../client/agreement.ts";
 import type { Work } from "../client/endpoint-pool.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
-import { malformed } from "../rpc/json-rpc.ts";
-import { readBytes, readQuantity } from "../rpc/rpc-shapes.ts";
-import { type GuardEvent, readGuardEvents } from "./guard-events.ts";
-import { type EventFilter, type GuardOrigin, GuardReader } from "./guard-reader.ts";
+import { receiptByHash, receiptIn } from "../logs/blocks.ts";
+import type { Page } from "../logs/log-pages.ts";
+import { listOf } from "../logs/log-shapes.ts";
+import { quantityOrNull, readBytes } from "../rpc/rpc-shapes.ts";
+import {
+  type EventChoice,
+  type GuardEvent,
+  guardEventOf,
+  guardFilter,
+  readGuardEvents,
+} from "./guard-events.ts";
+import { type GuardOrigin, GuardReader } from "./guard-reader.ts";
 
 /** A transaction on the destination chain. */
 export interface Inclusion {
@@ -18,25 +27,18 @@ export interface Inclusion {
   readonly block: number;
 }
 
-/** What was found from `fromBlock` up to the previous page, in the chain's order. */
-export interface Page<T> {
-  readonly fromBlock: number;
-  readonly found: readonly T[];
-}
-
-/** A provider may cut a long list without an error. So a list of this length is asked for in halves. */
-const LOGS_TRUSTED_MAX = 1_000;
 /** The search for one payment ends after so many pages. */
 const PAYMENT_PAGES_MAX = 200;
 
 const VIEWS = parseAbi([
   "function isSpent(bytes32 key) view returns (bool)",
+  "function paidHashOf(bytes32 key) view returns (bytes32)",
   "function VALUE_BITS() view returns (uint256)",
 ]);
 
 /** A consumer's past up to one block, as two endpoints agree on it. Each method may reject with a ChainError. */
 export class ConsumerHistory {
-  /** Its views. Read its events through `events`. */
+  /** Its views. */
   readonly guard: GuardReader;
   readonly #chain: AgreedChain;
   readonly #lastBlock: number;
@@ -56,26 +58,36 @@ export class ConsumerHistory {
   async firstBlockOf({ deployedAtBlock: block }: GuardOrigin): Promise<number> {
     if (block > this.#lastBlock) return 0;
     // The constructor emits events. An endpoint may have pruned them.
-    const logs = await this.#logs([], block, block).catch((error: unknown) => {
-      if (error instanceof ChainError) return [];
-      throw error;
-    });
+    const logs = await newestOf(this.#inclusions([], block, block));
     return logs.length > 0 ? block : 0;
   }
 
   /** A guard's events, the newest page first. */
-  events(filter: Omit<EventFilter, "toBlock">): AsyncGenerator<Page<GuardEvent>> {
-    return this.#pages(filter.fromBlock, (fromBlock, toBlock) =>
-      this.#agreed("guard's events", (call) =>
-        new GuardReader(this.guard.address, call).events({ ...filter, fromBlock, toBlock }),
-      ),
-    );
+  events(
+    choice: EventChoice,
+    from: number,
+    to = this.#lastBlock,
+  ): AsyncGenerator<Page<GuardEvent>> {
+    return this.#search({
+      filter: guardFilter(this.guard.address, choice),
+      decode: (logs) => logs.map(guardEventOf),
+      partOf: neededOf,
+      from,
+      to,
+    });
   }
 
-  /** The guard's latest payment of a spent KEY. Null if it is too old for these endpoints. */
-  async paymentOf(key: Hex, fromBlock: number): Promise<Inclusion | null> {
-    const at = (await newestOf(this.events({ fromBlock, kinds: ["paid"], key }))).at(-1)?.at;
-    return at === undefined ? null : { transactionHash: at.transactionHash, block: at.block };
+  /** The guard's latest payment of a spent KEY. Null if these endpoints have neither its log nor its block's state. */
+  async paymentOf(key: Hex): Promise<Inclusion | null> {
+    const paymentIn = async (from: number, to: number): Promise<Inclusion | null> => {
+      const event = (await newestOf(this.events({ kinds: ["paid"], key }, from, to))).at(-1);
+      return event === undefined ? null : inclusionOf(event.at);
+    };
+    const recent = await paymentIn(0, this.#lastBlock);
+    if (recent !== null) return recent;
+    // Narrow ranges do not reach far back.
+    const block = await this.#lastChangeOf("paidHashOf", key).catch(nullIfUnserved);
+    return block === null ? null : await paymentIn(block, block);
   }
 
   /**
@@ -83,20 +95,21 @@ export class ConsumerHistory {
    * this needs the state of old blocks, or an event with KEY as its first indexed argument. Else null.
    */
   async spendingOf(key: Hex, log: ObservedLog): Promise<Inclusion | null> {
-    const exact = await this.#firstBlockWithSpent(key).then(
-      (block) => this.#presentationIn(block, log),
-      (error: unknown) => (error instanceof ChainError ? null : Promise.reject(error)),
-    );
-    if (exact !== null) return exact;
-    const pages = this.#pages(0, (from, to) => this.#logs([null, key], from, to));
-    return (await newestOf(pages))[0] ?? null;
+    const exact = await this.#lastChangeOf("isSpent", key)
+      .then((block) => this.#presentationIn(block, log))
+      .catch(nullIfUnserved);
+    return exact ?? (await newestOf(this.#inclusions([null, key], 0, this.#lastBlock)))[0] ?? null;
   }
 
   /** The guard's events in a transaction of this chain. Null if the chain has no such transaction. */
   eventsIn(transactionHash: Hex): Promise<readonly GuardEvent[] | null> {
-    return this.#agreed("receipt", async (call) => {
-      const receipt = await call("eth_getTransactionReceipt", [transactionHash]);
+    const read: Work<GuardEvent[] | null> = async (call) => {
+      const receipt = await receiptByHash(call, transactionHash);
       return isRecord(receipt) ? readGuardEvents(receipt["logs"], this.guard.address) : null;
+    };
+    return readAgreed(this.#chain.pool, "receipt", read, {
+      ...this.#options,
+      partOf: (events) => events && neededOf(events),
     });
   }
 
@@ -106,69 +119,48 @@ export class ConsumerHistory {
     return (await this.#word(checkedHex("recorder", address, 20), data, this.#lastBlock)) === 256n;
   }
 
-  /** Asks for the whole range first, and halves what is refused. Providers word their limits differently. */
-  async *#pages<T>(
-    firstBlock: number,
-    read: (fromBlock: number, toBlock: number) => Promise<readonly T[]>,
-  ): AsyncGenerator<Page<T>> {
-    let toBlock = this.#lastBlock;
-    let width = toBlock - firstBlock + 1;
-    while (toBlock >= firstBlock) {
-      width = Math.min(width, toBlock - firstBlock + 1);
-      const fromBlock = toBlock - width + 1;
-      const found = await read(fromBlock, toBlock).catch(async (error: unknown) => {
-        if (!(error instanceof ChainError) || width === 1) throw error;
-        // In an outage this fails too.
-        await this.#chain.head(this.#options);
-        return null;
-      });
-      if (found === null || (found.length >= LOGS_TRUSTED_MAX && width > 1)) {
-        width = Math.ceil(width / 2);
-        continue;
-      }
-      yield { fromBlock, found };
-      toBlock = fromBlock - 1;
-      width = Math.ceil(width * 1.1);
-    }
+  #search<T>(search: Omit<LogSearch<T>, "what">): AsyncGenerator<Page<T>> {
+    return searchLogs(this.#chain.pool, { what: "consumer's events", ...search, ...this.#options });
   }
 
-  #logs(topics: readonly (Hex | null)[], from: number, to: number): Promise<Inclusion[]> {
-    const range = { fromBlock: numberToHex(from), toBlock: numberToHex(to) };
-    return this.#agreed("consumer's events", async (call) => {
-      const logs = await call("eth_getLogs", [{ address: this.guard.address, topics, ...range }]);
-      return recordsIn(logs).map((log) => ({
-        transactionHash: readBytes(log["transactionHash"], 32, "transaction hash"),
-        block: Number(readQuantity(log["blockNumber"], "block number")),
-      }));
-    });
+  #inclusions(
+    topics: readonly (Hex | null)[],
+    from: number,
+    to: number,
+  ): AsyncGenerator<Page<Inclusion>> {
+    const filter = { address: this.guard.address, topics };
+    return this.#search({ filter, decode: (logs) => logs.map(inclusionOf), from, to });
   }
 
-  /** Steps back from the newest block, so that a recent payment needs no old state. */
-  async #firstBlockWithSpent(key: Hex): Promise<number> {
-    const data = encodeFunctionData({ abi: VIEWS, functionName: "isSpent", args: [key] });
-    let spent = this.#lastBlock;
-    let unspent = -1;
-    for (let step = 1; spent - unspent > 1; step *= 2) {
-      const block = Math.max(spent - step, Math.floor((spent + unspent) / 2));
-      if ((await this.#word(this.guard.address, data, block)) === 1n) spent = block;
-      else unspent = block;
+  /** The block since which a view has its value. It steps back from the newest, so that a recent change needs no old state. */
+  async #lastChangeOf(functionName: "isSpent" | "paidHashOf", key: Hex): Promise<number> {
+    const data = encodeFunctionData({ abi: VIEWS, functionName, args: [key] });
+    const value = await this.#word(this.guard.address, data, this.#lastBlock);
+    let since = this.#lastBlock;
+    let before = -1;
+    for (let step = 1; since - before > 1; step *= 2) {
+      const block = Math.max(since - step, Math.floor((since + before) / 2));
+      if ((await this.#word(this.guard.address, data, block)) === value) since = block;
+      else before = block;
     }
-    return spent;
+    return since;
   }
 
   /** The block's first successful transaction whose data has the log's transaction hash and ordinal. */
   #presentationIn(block: number, log: ObservedLog): Promise<Inclusion | null> {
     const head = log.transactionHash.slice(2) + numberToHex(log.ordinal, { size: 32 }).slice(2);
-    return this.#agreed("block", async (call) => {
+    const read: Work<Inclusion | null> = async (call) => {
       const body = await call("eth_getBlockByNumber", [numberToHex(block), true]);
-      for (const { input, hash } of recordsIn(isRecord(body) ? body["transactions"] : [])) {
+      const transactions = listOf(isRecord(body) ? body["transactions"] : [], "transactions");
+      for (const { input, hash } of transactions.filter(isRecord)) {
         if (typeof input !== "string" || !input.toLowerCase().includes(head)) continue;
         const transactionHash = readBytes(hash, 32, "transaction hash");
-        const receipt = await call("eth_getTransactionReceipt", [transactionHash]);
-        if (isRecord(receipt) && receipt["status"] === "0x1") return { transactionHash, block };
+        const receipt = await receiptIn(call, block, transactionHash);
+        if (quantityOrNull(receipt?.["status"]) === 1n) return { transactionHash, block };
       }
       return null;
-    });
+    };
+    return readAgreed(this.#chain.pool, "block", read, this.#options);
   }
 
   /** Zero if there is no such view. */
@@ -178,10 +170,6 @@ export class ConsumerHistory {
       numberToHex(block),
     );
     return answer === "0x" ? 0n : BigInt(answer);
-  }
-
-  #agreed<T>(what: string, work: Work<T>): Promise<T> {
-    return readAgreed(this.#chain.pool, what, work, this.#options);
   }
 }
 
@@ -197,7 +185,16 @@ async function newestOf<T>(pages: AsyncIterable<Page<T>>): Promise<readonly T[]>
   return [];
 }
 
-function recordsIn(answer: unknown): readonly Readonly<Record<string, unknown>>[] {
-  if (Array.isArray(answer) && answer.every(isRecord)) return answer;
-  throw malformed("is no list of objects");
+const inclusionOf = ({ transactionHash, block }: Inclusion): Inclusion => ({
+  transactionHash,
+  block,
+});
+
+/** Providers differ in a log's index and block hash, on which no command acts. */
+const neededOf = (events: readonly GuardEvent[]): unknown =>
+  events.map((event) => ({ ...event, at: inclusionOf(event.at) }));
+
+function nullIfUnserved(error: unknown): null {
+  if (error instanceof ChainError) return null;
+  throw error;
 }

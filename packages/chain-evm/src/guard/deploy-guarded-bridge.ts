@@ -4,9 +4,10 @@ import { type BridgeBase, type BridgeOptions, deployBothSides } from "../bridge/
 import { openWallet, type Wallet } from "../bridge/wallet.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { recordedAttemptOf } from "../consumer/results.ts";
+import { requestLogs } from "../logs/list-logs.ts";
 import { guardCalls, guardErrorOf, NATIVE_ASSET } from "./guard-calls.ts";
-import { type GuardEvent, readGuardEvents } from "./guard-events.ts";
-import { GuardReader } from "./guard-reader.ts";
+import { type GuardEvent, guardFilter, readGuardEvents } from "./guard-events.ts";
+import { GuardReader, type GuardRequest } from "./guard-reader.ts";
 import { guardedPayoutAbi, guardedPayoutBytecode } from "./guard.generated.ts";
 
 export interface GuardedBridgeOptions extends BridgeOptions {
@@ -41,9 +42,8 @@ export async function deployGuardedBridge(options: GuardedBridgeOptions): Promis
     creationCodeOf(options, chainId, vault),
   );
   const { client } = destination;
-  const guard = new GuardReader(payout, (method, params) =>
-    client.request({ method, params } as never),
-  );
+  const request: GuardRequest = (method, params) => client.request({ method, params } as never);
+  const guard = new GuardReader(payout, request);
   const send = async (data: Hex, privateKey?: string): Promise<CallOutcome> => {
     const { rpcUrl } = options.destination;
     const wallet =
@@ -58,8 +58,9 @@ export async function deployGuardedBridge(options: GuardedBridgeOptions): Promis
     recordedAttempt: async (log) =>
       recordedAttemptOf({ rpc: client, ...(await guard.status()) }, bridge.route, log),
     events: async () => {
-      const toBlock = Number(await getBlockNumber(client, { cacheTime: 0 }));
-      return await guard.events({ fromBlock: 0, toBlock });
+      const to = Number(await getBlockNumber(client, { cacheTime: 0 }));
+      const logs = await requestLogs(request, guardFilter(payout), { from: 0, to });
+      return readGuardEvents(logs, payout);
     },
   };
 }

@@ -1,16 +1,11 @@
 import { decodeEventLog, encodeEventTopics } from "viem";
-import { z } from "zod";
 import { checkedHex, type Hex } from "../consumer/ids.ts";
+import { type ChainLog, entriesOf, type LogFilter, readLogs } from "../logs/log-shapes.ts";
 import { malformed } from "../rpc/json-rpc.ts";
 import { guardAbi } from "./guard.generated.ts";
 
 /** Where on the destination chain an event was emitted. */
-export interface EventPlace {
-  readonly block: number;
-  readonly blockHash: Hex;
-  readonly transactionHash: Hex;
-  readonly logIndex: number;
-}
+export type EventPlace = Pick<ChainLog, "block" | "blockHash" | "transactionHash" | "logIndex">;
 
 /** A payment or a hold. `transactionHash` and `ordinal` name the log on the source chain. */
 export interface PaymentEvent {
@@ -47,7 +42,7 @@ const EVENT_NAMES = {
   announced: "Announced",
 } as const;
 
-export const GUARD_EVENT_KINDS = Object.keys(EVENT_NAMES) as GuardEvent["kind"][];
+const GUARD_EVENT_KINDS = Object.keys(EVENT_NAMES) as GuardEvent["kind"][];
 
 /** The first topic of a kind of event. */
 export function topicOf(kind: GuardEvent["kind"]): Hex {
@@ -63,8 +58,7 @@ export function readPayment(log: {
   readonly data: Hex;
 }): Pick<PaymentEvent, "kind" | "key" | "transactionHash" | "ordinal" | "logHash"> | null {
   try {
-    const topics = log.topics as [Hex, ...Hex[]];
-    const { eventName, args } = decodeEventLog({ abi: guardAbi, topics, data: log.data });
+    const { eventName, args } = decode(log);
     if (eventName !== "Paid" && eventName !== "Held") return null;
     const { key, transactionHash, ordinal, logHash } = args;
     return { kind: eventName === "Paid" ? "paid" : "held", key, transactionHash, ordinal, logHash };
@@ -73,47 +67,37 @@ export function readPayment(log: {
   }
 }
 
-const hex = z
-  .string()
-  .regex(/^0x([0-9a-fA-F]{2})*$/)
-  .transform((text) => checkedHex("a log's field", text));
-const number = z
-  .string()
-  .regex(/^0x[0-9a-fA-F]{1,13}$/)
-  .transform(Number);
-const rawLogs = z.array(
-  z.object({
-    address: hex,
-    topics: z.tuple([hex], hex),
-    data: hex,
-    blockNumber: number,
-    blockHash: hex,
-    transactionHash: hex,
-    logIndex: number,
-    removed: z.boolean().nullish(),
-  }),
-);
-
-/**
- * A guard's events in an answer to `eth_getLogs`, or in a receipt's `logs`, in the chain's order.
- * @throws RpcFailure if the answer is malformed
- */
-export function readGuardEvents(answer: unknown, guard: string): GuardEvent[] {
-  const parsed = rawLogs.safeParse(answer);
-  if (!parsed.success) throw malformed("is no list of logs");
-  const topics = GUARD_EVENT_KINDS.map(topicOf);
-  return parsed.data
-    .filter((log) => log.address === guard.toLowerCase() && log.removed !== true)
-    .filter((log) => topics.includes(log.topics[0]))
-    .sort((a, b) => a.blockNumber - b.blockNumber || a.logIndex - b.logIndex)
-    .map(eventOf);
+/** Which of a guard's events to read. By default all. */
+export interface EventChoice {
+  readonly kinds?: readonly GuardEvent["kind"][];
+  /** Only the payments, holds and unspendings of one KEY. */
+  readonly key?: Hex;
 }
 
-function eventOf(log: z.infer<typeof rawLogs>[number]): GuardEvent {
-  const { blockNumber: block, blockHash, transactionHash, logIndex } = log;
+export function guardFilter(address: string, choice: EventChoice = {}): LogFilter {
+  const { kinds = GUARD_EVENT_KINDS, key } = choice;
+  return { address, topics: [kinds.map(topicOf), ...(key === undefined ? [] : [key])] };
+}
+
+/** A guard's events in a list of logs, in the chain's order. @throws RpcFailure if they are malformed */
+export function readGuardEvents(logs: unknown, guard: string): GuardEvent[] {
+  return readLogs(entriesOf(logs, guardFilter(guard))).map(guardEventOf);
+}
+
+function decode({ topics, data }: Pick<ChainLog, "topics" | "data">) {
+  try {
+    return decodeEventLog({ abi: guardAbi, topics: topics as [Hex, ...Hex[]], data });
+  } catch (error) {
+    throw malformed("has a guard's event with bad topics or data", error);
+  }
+}
+
+/** @param log one of `guardFilter` @throws RpcFailure if it is malformed */
+export function guardEventOf(log: ChainLog): GuardEvent {
+  const { block, blockHash, transactionHash, logIndex } = log;
   const at = { block, blockHash, transactionHash, logIndex };
   const lower = (address: Hex): Hex => checkedHex("an address", address);
-  const { eventName, args } = decodeEventLog({ abi: guardAbi, ...log });
+  const { eventName, args } = decode(log);
   if (eventName === "Paid" || eventName === "Held") {
     const { payment, ...source } = args;
     const { asset, to, amount } = payment;

@@ -4,7 +4,6 @@ import {
   type ContractFunctionReturnType,
   decodeFunctionResult,
   encodeFunctionData,
-  numberToHex,
 } from "viem";
 import {
   callAt,
@@ -17,7 +16,6 @@ import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { contractReaderOf } from "../consumer/read-consumer.ts";
 import { malformed } from "../rpc/json-rpc.ts";
 import type { Allowance } from "./guard-calls.ts";
-import { GUARD_EVENT_KINDS, type GuardEvent, readGuardEvents, topicOf } from "./guard-events.ts";
 import { guardAbi } from "./guard.generated.ts";
 
 /** One JSON-RPC request. The reader believes its answer, so a caller with several endpoints compares. */
@@ -52,15 +50,6 @@ export interface GuardStatus {
 export interface HoldTimes {
   readonly since: number;
   readonly until: number;
-}
-
-export interface EventFilter {
-  /** Both are included. The range goes into one request, so the caller pages. */
-  readonly fromBlock: number;
-  readonly toBlock: number;
-  readonly kinds?: readonly GuardEvent["kind"][];
-  /** Only the payments, holds and unspendings of one KEY. */
-  readonly key?: Hex;
 }
 
 type Abi = typeof guardAbi;
@@ -179,16 +168,6 @@ export class GuardReader {
     return readyAt === 0n ? null : Number(readyAt);
   }
 
-  async events(filter: EventFilter): Promise<GuardEvent[]> {
-    const { fromBlock, toBlock, kinds = GUARD_EVENT_KINDS, key } = filter;
-    const topics = [kinds.map(topicOf), ...(key === undefined ? [] : [key])];
-    const range = { fromBlock: numberToHex(fromBlock), toBlock: numberToHex(toBlock) };
-    const answer = await this.#request("eth_getLogs", [
-      { address: this.address, topics, ...range },
-    ]);
-    return readGuardEvents(answer, this.address);
-  }
-
   async #view<Name extends ViewName>(
     functionName: Name,
     args: ContractFunctionArgs<Abi, "view", Name>,
@@ -198,7 +177,11 @@ export class GuardReader {
     const call = { abi: guardAbi, functionName, args };
     const data = await callAt(this.#at(block), encodeFunctionData(call as never));
     if (data === "0x") throw this.#noGuard();
-    return decodeFunctionResult({ ...call, data } as never) as never;
+    try {
+      return decodeFunctionResult({ ...call, data } as never) as never;
+    } catch (error) {
+      throw malformed(`has a bad result of ${functionName}`, error);
+    }
   }
 
   #at(block: GuardBlock): ContractAt {

@@ -1,11 +1,14 @@
 import { type EvmAddress, isRecord, type Value } from "@quorate/core";
+import { BlockSpan } from "@quorate/core/internal";
 import type { AbortOptions, Clock, ContractEvent, ContractEvents, Hex } from "@quorate/ports";
 import { encodeEventTopics } from "viem";
 import { checkCaughtUp } from "../client/sync-status.ts";
-import { addressHex, parseHex } from "../rpc/hex.ts";
-import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
-import { isRateLimited } from "../rpc/rpc-errors.ts";
-import { quantity, readBlock, readLogs, readQuantity } from "../rpc/rpc-shapes.ts";
+import { listLogs } from "../logs/list-logs.ts";
+import { pageLogs } from "../logs/log-pages.ts";
+import type { ChainLog } from "../logs/log-shapes.ts";
+import { parseHex } from "../rpc/hex.ts";
+import { createRpcEndpoint, type RpcCall } from "../rpc/json-rpc.ts";
+import { quantity, readBlock, readQuantity } from "../rpc/rpc-shapes.ts";
 import { decodeRecordEvent } from "./recorder-codec.ts";
 import { signersIn } from "./record-signers.ts";
 import { recorderAbi as abi } from "./recorder.generated.ts";
@@ -20,33 +23,27 @@ export interface ReadRecordedEventsOptions {
 
 const TIMEOUT_MS = 10_000;
 
-/**
- * The contract's `Recorded` events, in chain order. It asks in one call, so it is for a local chain:
- * the demo shows them. The submitter reads no events but those in its receipts.
- */
+/** The contract's `Recorded` events, in chain order. It keeps all in memory, so it is for a local chain. */
 export async function readRecordedEvents(
   { rpcUrl, contractAddress, fromBlock, toBlock }: ReadRecordedEventsOptions,
   dependencies: { readonly clock: Clock },
   options: AbortOptions = {},
 ): Promise<readonly { readonly key: Hex; readonly value: Value; readonly txHash: Hex }[]> {
-  const { call } = createRpcEndpoint({ url: rpcUrl, timeoutMs: TIMEOUT_MS }, dependencies);
-  const address = addressHex(contractAddress);
-  const filter = { address, fromBlock: quantity(fromBlock), toBlock: quantity(toBlock) };
-  return readLogs(await call("eth_getLogs", [filter], options)).flatMap((log) => {
-    const event = decodeRecordEvent(log);
-    if (event?.kind !== "recorded") return [];
-    return [{ key: event.key, value: event.value, txHash: log.txHash }];
-  });
+  const events = contractEventsAt({ rpcUrl, fromBlock }, dependencies);
+  const records: { key: Hex; value: Value; txHash: Hex }[] = [];
+  for await (const event of events.read(contractAddress, toBlock, options))
+    if (event.kind === "recorded")
+      records.push({ key: event.key, value: event.value, txHash: event.txHash });
+  return records;
 }
 
 const [ADVANCED] = encodeEventTopics({ abi, eventName: "Advanced" });
 const [ANCHORED] = encodeEventTopics({ abi, eventName: "Anchored" });
-/** Blocks in the first question. Providers allow from ten to all. */
-const RANGE_FIRST = 100_000n;
+const FIRST_BLOCKS = 100_000;
 const RETRIES_MAX = 5;
 
 /**
- * All of a contract's events, for an auditor. It halves a range that the endpoint refuses, and widens it again.
+ * All of a contract's events, for an auditor.
  * @param fromBlock not after the contract's deployment
  */
 export function contractEventsAt(
@@ -63,19 +60,22 @@ export function contractEventsAt(
       return { chainId, block: block.number, timeMs: 1_000 * Number(block.timestampSeconds) };
     },
     async *read(address, toBlock, options) {
-      for (let [from, range, failures] = [fromBlock, RANGE_FIRST, 0]; from <= toBlock; ) {
-        const to = from + range > toBlock ? toBlock : from + range - 1n;
-        const filter = { address, fromBlock: quantity(from), toBlock: quantity(to) };
-        const answer = await call("eth_getLogs", [filter], options).catch(async (error) => {
-          if (!(error instanceof RpcFailure)) throw error;
-          const mayPass = error.kind === "unreachable" || isRateLimited(error.words);
-          if (mayPass ? ++failures > RETRIES_MAX : to === from) throw error;
-          if (mayPass) await dependencies.clock.sleep(1_000 * failures, options);
-          range = (to - from + 2n) / 2n;
-        });
-        if (answer === undefined) continue;
-        yield* readLogs(answer).flatMap(eventOf);
-        [from, range, failures] = [to + 1n, range + range / 8n + 1n, 0];
+      const ask: RpcCall = (method, params) => call(method, params, options);
+      let failures = 0;
+      const pages = pageLogs(
+        { from: Number(fromBlock), to: Number(toBlock) },
+        {
+          span: new BlockSpan(FIRST_BLOCKS, Number.MAX_SAFE_INTEGER),
+          read: (range) => listLogs(ask, { address }, range),
+          outlast: async (error) => {
+            if (++failures > RETRIES_MAX) throw error;
+            await dependencies.clock.sleep(1_000 * failures, options);
+          },
+        },
+      );
+      for await (const { found } of pages) {
+        failures = 0;
+        yield* found.flatMap(eventOf);
       }
     },
     originOf: async (contract, { block: number, txHash, key }, options) => {
@@ -91,9 +91,9 @@ export function contractEventsAt(
   };
 }
 
-export function eventOf(log: ReturnType<typeof readLogs>[number]): ContractEvent[] {
-  const { block, txHash, topics, data } = log;
-  const [at, number] = [{ block, txHash }, Number(topics[1])];
+export function eventOf(log: ChainLog): ContractEvent[] {
+  const { block, transactionHash: txHash, topics, data } = log;
+  const [at, number] = [{ block: BigInt(block), txHash }, Number(topics[1])];
   if (topics[0] === ADVANCED)
     return [{ ...at, kind: "advanced", epoch: number, fingerprint: data }];
   if (topics[0] === ANCHORED) return [{ ...at, kind: "anchored", size: number, root: data }];

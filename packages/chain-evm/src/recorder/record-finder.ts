@@ -10,17 +10,18 @@ import {
   untilAborted,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import { readAgreed } from "../client/agreement.ts";
+import { searchLogs } from "../client/agreed-logs.ts";
 import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
 import type { EvmChainOptions } from "../client/evm-chain.ts";
+import type { ChainLog } from "../logs/log-shapes.ts";
 import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
-import type { RpcCall } from "../rpc/json-rpc.ts";
-import { quantity, readLogs } from "../rpc/rpc-shapes.ts";
 import { eventOf } from "./read-events.ts";
 
 /** More than Arbitrum's final block advances at once, and within most providers' limit. */
 const RECENT_BLOCKS = 5_000n;
+/** Any client can start a search, so its requests are bounded. */
+const PAGES_MAX = 10;
 
 /**
  * Finds results' transactions, whoever sent them, in the events of the blocks that their records name.
@@ -46,10 +47,14 @@ export function createRecordFinder(
     keys: readonly Hex[] | null,
     how: AbortOptions,
   ): Promise<void> {
-    const range = { address, fromBlock: quantity(from), toBlock: quantity(to) };
-    const filter = keys === null ? range : { ...range, topics: [null, keys] };
-    const found = await readAgreed(pool, "events", (call) => placesIn(call, filter), how);
-    for (const { key, ...place } of found) places.set(key, place);
+    const filter = keys === null ? { address } : { address, topics: [null, keys] };
+    const range = { from: Number(from), to: Number(to) };
+    let pagesLeft = PAGES_MAX;
+    const pages = searchLogs(pool, { what: "events", filter, decode: placesIn, ...range, ...how });
+    for await (const { found } of pages) {
+      for (const { key, ...place } of found) places.set(key, place);
+      if (--pagesLeft === 0 || keys?.every((key) => places.has(key))) return;
+    }
   }
 
   async function search(keys: ReadonlyMap<TxId, Hex>, how: AbortOptions): Promise<void> {
@@ -90,8 +95,8 @@ export function createRecordFinder(
 }
 
 /** Sorted, so that endpoints agree whatever order they answer in. */
-async function placesIn(call: RpcCall, filter: object): Promise<(RecordPlace & { key: Hex })[]> {
-  return readLogs(await call("eth_getLogs", [filter]))
+function placesIn(logs: readonly ChainLog[]): (RecordPlace & { key: Hex })[] {
+  return logs
     .flatMap(eventOf)
     .flatMap((event) =>
       event.kind === "recorded"

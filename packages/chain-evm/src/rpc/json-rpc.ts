@@ -16,10 +16,13 @@ const KIB = 1_024;
 const RESPONSE_BYTES_MAX: Readonly<Record<string, number>> = {
   // About 7,000 of our events.
   eth_getLogs: 4_096 * KIB,
+  // They stand in for the list of a single block.
+  eth_getBlockReceipts: 4_096 * KIB,
   // A full batch has 200 events, which is 120 kB; some chains add logs of their own.
   eth_getTransactionReceipt: 1_024 * KIB,
   // A block names its transactions: 30,000 of them.
   eth_getBlockByNumber: 2_048 * KIB,
+  eth_getBlockByHash: 2_048 * KIB,
 };
 /** The same of all other methods: the longest is that of 200 records, 39 kB. */
 const OTHER_BYTES_MAX = 128 * KIB;

@@ -15,8 +15,11 @@ export interface EventShape {
 }
 
 const QUANTITY = /^0x0*[0-9a-f]{1,64}$/;
-// Logs in one block or one range; a defence against an endpoint that floods us.
+// Logs in one receipt; a defence against an endpoint that floods us.
 const LOGS_MAX = 200_000;
+// As seconds this is the year 5138, and as milliseconds 1973.
+const SECONDS_MAX = 10n ** 11n;
+const UNITS_A_SECOND = [1n, 10n ** 3n, 10n ** 6n, 10n ** 9n];
 
 const bad = (what: string): RpcFailure => malformed(`has a bad ${what}`);
 
@@ -34,6 +37,21 @@ export function readQuantity(value: unknown, what: string): bigint {
   const read = quantityOrNull(value);
   if (read === null) throw bad(what);
   return read;
+}
+
+/** A block's number, for a reader that counts with it and stores it. */
+export function readHeight(value: unknown, what: string): number {
+  const height = Number(readQuantity(value, what));
+  if (!Number.isSafeInteger(height)) throw bad(what);
+  return height;
+}
+
+/** A block's time in seconds. Some chains give it in milliseconds, microseconds or nanoseconds. */
+export function readSeconds(value: unknown): bigint {
+  const time = readQuantity(value, "block timestamp");
+  const unit = UNITS_A_SECOND.find((one) => time / one < SECONDS_MAX);
+  if (unit === undefined) throw bad("block timestamp");
+  return time / unit;
 }
 
 /** Bytes of exactly this length. */
@@ -55,9 +73,9 @@ export function readBlock(value: unknown): BlockRef | null {
   if (value === null) return null;
   if (!isRecord(value)) throw bad("block");
   return {
-    number: readQuantity(value["number"], "block number"),
+    number: BigInt(readHeight(value["number"], "block number")),
     hash: readBytes(value["hash"], 32, "block hash"),
-    timestampSeconds: readQuantity(value["timestamp"], "block timestamp"),
+    timestampSeconds: readSeconds(value["timestamp"]),
     // Blocks from before EIP-1559 have none.
     baseFeePerGasWei: readQuantity(value["baseFeePerGas"] ?? 0, "baseFeePerGas"),
   };
@@ -77,18 +95,6 @@ function listOfLogs(value: unknown): readonly unknown[] {
   if (!Array.isArray(value)) throw bad("list of logs");
   if (value.length > LOGS_MAX) throw malformed(`has more than ${LOGS_MAX} logs`);
   return value;
-}
-
-/** Events, each with its transaction. */
-export function readLogs(value: unknown) {
-  return listOfLogs(value).map((log) => {
-    if (!isRecord(log)) throw bad("log");
-    return {
-      ...readEvent(log),
-      block: readQuantity(log["blockNumber"], "log blockNumber"),
-      txHash: readBytes(log["transactionHash"], 32, "log transactionHash"),
-    };
-  });
 }
 
 /** The receipt of `hash` with the events of `contract`, or null when the endpoint has none. */

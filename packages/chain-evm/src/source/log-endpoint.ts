@@ -1,5 +1,10 @@
 import { isRecord } from "@quorate/core";
+import { BlockSpan } from "@quorate/core/internal";
 import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/ports";
+import { blockUpTo, receiptByHash } from "../logs/blocks.ts";
+import { isAboutRate, listEntries, requestLogs } from "../logs/list-logs.ts";
+import { pageLogs } from "../logs/log-pages.ts";
+import { type BlockRange, listOf } from "../logs/log-shapes.ts";
 import {
   createRpcEndpoint,
   isRefusal,
@@ -7,11 +12,17 @@ import {
   type RpcCall,
   RpcFailure,
 } from "../rpc/json-rpc.ts";
-import { isOversized, isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";
-import { quantity, readBlock, readBytes, readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import { isOversized } from "../rpc/rpc-errors.ts";
 import {
-  type BlockRange,
-  listOf,
+  quantity,
+  readBlock,
+  readBytes,
+  readData,
+  readHeight,
+  readQuantity,
+} from "../rpc/rpc-shapes.ts";
+import {
+  filterOf,
   readCountableLogs,
   readHeader,
   readListedLogs,
@@ -51,17 +62,17 @@ interface ListOptions extends AbortOptions {
    * copies. A malformed log is listed without topics and data, and a stray entry is left out.
    */
   readonly keepsUnreadable?: boolean;
+  /**
+   * Is told each transaction of a block that can't be listed, whose logs the list may lack. Without
+   * it the block's receipts are read at once, and one that fails makes the call fail.
+   */
+  readonly onUnlisted?: (block: number, transactions: readonly Hex[]) => void;
 }
-
-/** Reads one answer of `eth_getLogs`. */
-type ReadPage = (answer: unknown, range: BlockRange) => readonly SourceLog[];
 
 /** The narrowest limit that providers commonly set. */
 const RANGE_BLOCKS_FIRST = 10;
-/** A provider may cut a long list without an error. So a list of this length is asked for in halves. */
-const LOGS_TRUSTED_MAX = 1_000;
-/** Requests for one range. It bounds the memory of a range that turns out to be dense. */
-const REQUESTS_MAX = 64;
+/** Pages of one range. It bounds the memory of a range that turns out to be dense. */
+const PAGES_MAX = 64;
 /** A single block can't be split, and 20,000 logs of one block fit in this. */
 const RESPONSE_BYTES_MAX = 16 * 1_048_576;
 /** An endpoint that has failed at `eth_getBlockReceipts` is not asked for it during so many ms. */
@@ -77,9 +88,8 @@ export class LogEndpoint {
   readonly #options: LogEndpointOptions;
   readonly #call: RpcCall;
   readonly #clock: Clock;
+  readonly #span: BlockSpan;
   #blockReceiptsAtMs = Number.NEGATIVE_INFINITY;
-  #rangeBlocks: number;
-  #hasMetLimit = false;
   #isVerified = false;
 
   constructor(options: LogEndpointOptions, dependencies: { readonly clock: Clock }) {
@@ -91,12 +101,12 @@ export class LogEndpoint {
     this.#call = rpc.call;
     this.#clock = dependencies.clock;
     this.#options = options;
-    this.#rangeBlocks = Math.min(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
+    this.#span = new BlockSpan(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
   }
 
   /** How many blocks it is expected to serve in one request. */
   get rangeBlocks(): number {
-    return this.#rangeBlocks;
+    return this.#span.blocks;
   }
 
   /** The number of its newest final block. Negative on a chain that is too short to have one. */
@@ -125,15 +135,16 @@ export class LogEndpoint {
     return block;
   }
 
-  /** A block with its transactions, and what its bloom says of the event. */
+  /**
+   * A block with its transactions, and what its bloom says of the event. A height without a block has
+   * no transactions, and the hash and time of the block before it.
+   */
   async header(block: number, options: AbortOptions): Promise<SourceHeader> {
     await this.verify(options);
-    const tag = quantity(BigInt(block));
-    const answer = await this.#call("eth_getBlockByNumber", [tag, false], options);
-    if (answer === null) throw new RpcFailure("error", `it has no block ${block}`);
-    const header = readHeader(answer, this.#options);
-    if (header.block !== block) throw malformed("is another block");
-    return header;
+    const header = readHeader(await blockUpTo(this.#callWith(options), block), this.#options);
+    return header.block === block
+      ? header
+      : { ...header, block, transactions: [], mayHaveEvent: false };
   }
 
   /**
@@ -144,12 +155,29 @@ export class LogEndpoint {
   async logs(
     from: number,
     to: number,
-    { keepsUnreadable = false, ...options }: ListOptions,
+    { keepsUnreadable = false, onUnlisted, ...options }: ListOptions,
   ): Promise<readonly SourceLog[]> {
-    const read: ReadPage = keepsUnreadable
-      ? (answer, range) => readListedLogs(answer, this.#options, range, true)
-      : (answer, range) => readCountableLogs(answer, this.#options, range);
-    const logs = await this.#list({ from, to }, read, options);
+    const standIn =
+      onUnlisted &&
+      (async (block: number, cut: readonly unknown[] | null): Promise<readonly unknown[]> => {
+        const { transactions } = await this.header(block, options);
+        if (transactions === null) throw new RpcFailure("error", `it has pruned block ${block}`);
+        onUnlisted(block, transactions);
+        return cut ?? [];
+      });
+    const read = (range: BlockRange): Promise<readonly unknown[]> =>
+      listEntries(this.#callWith(options), filterOf(this.#options), range, standIn);
+    const pages: (readonly SourceLog[])[] = [];
+    for await (const { found, ...range } of pageLogs({ from, to }, { read, span: this.#span })) {
+      pages.push(
+        keepsUnreadable
+          ? readListedLogs(found, this.#options, range, true)
+          : readCountableLogs(found, this.#options, range),
+      );
+      if (pages.length === PAGES_MAX && range.to < to)
+        throw new RpcFailure("error", `it serves only ${this.rangeBlocks} blocks a request`);
+    }
+    const logs = pages.flat();
     if (!keepsUnreadable) refuseOrphanedCopies(logs);
     return logs;
   }
@@ -183,7 +211,7 @@ export class LogEndpoint {
     if (!this.servesBlockReceipts) return [];
     try {
       const answer = await this.#call("eth_getBlockReceipts", [quantity(BigInt(block))], options);
-      return listOf(answer).flatMap((one) => this.#usableReceipt(one) ?? []);
+      return listOf(answer, "receipts").flatMap((one) => this.#usableReceipt(one) ?? []);
     } catch (error) {
       if (!(error instanceof RpcFailure)) throw error;
       this.#blockReceiptsAtMs = this.#clock.monotonicMs() + BLOCK_RECEIPTS_PAUSE_MS;
@@ -222,12 +250,7 @@ export class LogEndpoint {
   }
 
   async #readReceipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
-    const answer = await this.#call("eth_getTransactionReceipt", [transactionHash], options).catch(
-      (error: unknown) => {
-        if (isRefusal(error) && isTransactionMissing(error.words)) return null;
-        throw error;
-      },
-    );
+    const answer = await receiptByHash(this.#callWith(options), transactionHash);
     const receipt = readSourceReceipt(answer, this.#options);
     if (receipt !== null && receipt.transactionHash !== transactionHash)
       throw malformed("is another transaction's receipt");
@@ -244,8 +267,9 @@ export class LogEndpoint {
       ? { block: header.block, blockHash: header.hash }
       : await this.#placeOf(transactionHash, options);
     if (place === null) return null;
-    const read: ReadPage = (answer, range) => readListedLogs(answer, this.#options, range, false);
-    const listed = await this.#list({ from: place.block, to: place.block }, read, options);
+    const range = { from: place.block, to: place.block };
+    const entries = await requestLogs(this.#callWith(options), filterOf(this.#options), range);
+    const listed = readListedLogs(entries, this.#options, range, false);
     const logs = listed.filter((log) => log.transactionHash === transactionHash);
     return { transactionHash, ...place, logs };
   }
@@ -257,7 +281,7 @@ export class LogEndpoint {
     const answer = await this.#call("eth_getTransactionByHash", [transactionHash], options);
     if (!isRecord(answer) || answer["blockNumber"] === null) return null;
     return {
-      block: Number(readQuantity(answer["blockNumber"], "transaction blockNumber")),
+      block: readHeight(answer["blockNumber"], "transaction blockNumber"),
       blockHash: readBytes(answer["blockHash"], 32, "transaction blockHash"),
     };
   }
@@ -272,65 +296,7 @@ export class LogEndpoint {
     }
   }
 
-  async #list(
-    { from, to }: BlockRange,
-    read: ReadPage,
-    options: AbortOptions,
-  ): Promise<readonly SourceLog[]> {
-    const pages: (readonly SourceLog[])[] = [];
-    let next = from;
-    for (let requests = 0; next <= to; requests++) {
-      if (requests === REQUESTS_MAX)
-        throw new RpcFailure("error", `it serves only ${this.#rangeBlocks} blocks a request`);
-      const last = Math.min(to, next + this.#rangeBlocks - 1);
-      const page = await this.#page({ from: next, to: last }, read, options);
-      if (page === null) continue;
-      pages.push(page);
-      next = last + 1;
-    }
-    return pages.flat();
+  #callWith(options: AbortOptions): RpcCall {
+    return (method, params) => this.#call(method, params, options);
   }
-
-  /** One request. Null if the range was too wide, and has been narrowed. */
-  async #page(
-    { from, to }: BlockRange,
-    read: ReadPage,
-    options: AbortOptions,
-  ): Promise<readonly SourceLog[] | null> {
-    const { address, topic } = this.#options;
-    const blocks = to - from + 1;
-    const range = { fromBlock: quantity(BigInt(from)), toBlock: quantity(BigInt(to)) };
-    let answer: unknown;
-    try {
-      answer = await this.#call("eth_getLogs", [{ address, topics: [topic], ...range }], options);
-    } catch (error) {
-      // Each provider words its limits differently, and some only time out.
-      if (!(error instanceof RpcFailure) || blocks === 1 || isAboutRate(error)) throw error;
-      this.#narrow(blocks);
-      if (error.kind === "unreachable") throw error;
-      return null;
-    }
-    const logs = read(answer, { from, to });
-    if (listOf(answer).length >= LOGS_TRUSTED_MAX && blocks > 1) {
-      this.#narrow(blocks);
-      return null;
-    }
-    if (blocks === this.#rangeBlocks) this.#widen();
-    return logs;
-  }
-
-  #narrow(refusedBlocks: number): void {
-    this.#rangeBlocks = Math.ceil(refusedBlocks / 2);
-    this.#hasMetLimit = true;
-  }
-
-  #widen(): void {
-    const wider = Math.ceil(this.#rangeBlocks * (this.#hasMetLimit ? 1.1 : 2));
-    this.#rangeBlocks = Math.min(wider, this.#options.rangeBlocksMax);
-  }
-}
-
-/** Narrower ranges would mean more requests, and make such a refusal worse. */
-function isAboutRate({ httpStatus, words }: RpcFailure): boolean {
-  return (httpStatus === 429 || isRateLimited(words)) && !/range|results|blocks/.test(words);
 }

@@ -3,9 +3,20 @@
 
 import { isRecord } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
+import { describesEarlierBlocks, heightOf, transactionsOf } from "../logs/blocks.ts";
+import {
+  type BlockRange,
+  byIndex,
+  type ChainLog,
+  entriesOf,
+  type Fields,
+  listOf,
+  type LogFilter,
+  readLogs,
+} from "../logs/log-shapes.ts";
 import { keccakOfHex, parseHex } from "../rpc/hex.ts";
 import { malformed, RpcFailure } from "../rpc/json-rpc.ts";
-import { quantityOrNull, readBytes, readEvent, readQuantity } from "../rpc/rpc-shapes.ts";
+import { quantityOrNull, readBytes, readHeight, readSeconds } from "../rpc/rpc-shapes.ts";
 
 /** The logs of one event of one contract. */
 export interface EventFilter {
@@ -42,51 +53,25 @@ export interface SourceReceipt {
   readonly logs: readonly SourceLog[];
 }
 
-/** Both blocks are included. */
-export interface BlockRange {
-  readonly from: number;
-  readonly to: number;
-}
-
-type Fields = Readonly<Record<string, unknown>>;
 type Pair = readonly [key: unknown, value: unknown];
 
-interface IndexedLog {
-  readonly log: SourceLog;
-  readonly index: number | null;
-}
-
 const BLOOM_BYTES = 256;
-/** The root of an empty trie, and the zeros of chains that compute none. */
-const EMPTY_ROOTS: readonly string[] = [keccakOfHex("0x80"), `0x${"0".repeat(64)}`];
 
-export function readHeader(answer: unknown, filter: EventFilter): SourceHeader {
-  if (!isRecord(answer)) throw malformed("has a bad block");
-  const bloomAdmits = bloomHas(answer["logsBloom"], filter);
-  const transactions = readTransactions(answer, bloomAdmits);
+export const filterOf = ({ address, topic }: EventFilter): LogFilter => ({
+  address,
+  topics: [topic],
+});
+
+export function readHeader(block: Fields, filter: EventFilter): SourceHeader {
+  const bloomAdmits = describesEarlierBlocks(block) ? null : bloomHas(block["logsBloom"], filter);
+  const transactions = transactionsOf(block, bloomAdmits);
   return {
-    block: Number(readQuantity(answer["number"], "block number")),
-    hash: readBytes(answer["hash"], 32, "block hash"),
-    timeMs: 1_000 * Number(readQuantity(answer["timestamp"], "block timestamp")),
+    block: heightOf(block),
+    hash: readBytes(block["hash"], 32, "block hash"),
+    timeMs: 1_000 * Number(readSeconds(block["timestamp"])),
     transactions,
     mayHaveEvent: transactions?.length !== 0 && (bloomAdmits ?? true),
   };
-}
-
-function readTransactions(
-  { transactions, transactionsRoot, gasUsed }: Fields,
-  bloomAdmits: boolean | null,
-): readonly Hex[] | null {
-  const list = transactions === null ? [] : transactions;
-  if (!Array.isArray(list)) return null;
-  // Some clients serve a pruned block with an empty list.
-  if (list.length === 0 && (quantityOrNull(gasUsed) ?? 0n) > 0n) return null;
-  // Neither sign is enough alone: some chains fill each bloom, and others have roots of their own.
-  const root = parseHex(transactionsRoot);
-  if (list.length === 0 && bloomAdmits && root && !EMPTY_ROOTS.includes(root)) return null;
-  return list.map((one: unknown) =>
-    readBytes(isRecord(one) ? one["hash"] : one, 32, "transaction hash"),
-  );
 }
 
 /** Null if the bloom is missing or empty: some chains leave it so although there are logs. */
@@ -112,24 +97,16 @@ export function readListedLogs(
   range: BlockRange,
   keepsUnreadable: boolean,
 ): readonly SourceLog[] {
-  const listed = entriesOf(answer, filter)
-    .filter((entry) => entry["removed"] !== true && entry["blockNumber"] !== null)
-    .map((entry) =>
-      (keepsUnreadable ? readLogOrPlace : readLog)(
-        entry,
-        Number(readQuantity(entry["blockNumber"], "log blockNumber")),
-        readBytes(entry["transactionHash"], 32, "log transactionHash"),
-      ),
-    )
-    .filter(({ log }) => log.block >= range.from && log.block <= range.to);
-  return withoutRepeats(listed)
+  const entries = entriesOf(answer, filterOf(filter));
+  return readLogs(keepsUnreadable ? entries.map(withoutBadContent) : entries)
+    .filter(({ block }) => block >= range.from && block <= range.to)
     .toSorted(
       (a, b) =>
-        a.log.block - b.log.block ||
-        a.log.transactionHash.localeCompare(b.log.transactionHash, "en") ||
-        byIndex(a, b),
+        a.block - b.block ||
+        a.transactionHash.localeCompare(b.transactionHash, "en") ||
+        byIndex(a.logIndex, b.logIndex),
     )
-    .map(({ log }) => log);
+    .map(sourceLogOf);
 }
 
 /** The same for a caller that counts a transaction's logs in the list. A stray entry fails it. */
@@ -138,7 +115,7 @@ export function readCountableLogs(
   filter: EventFilter,
   range: BlockRange,
 ): readonly SourceLog[] {
-  const entries = entriesOf(answer, filter);
+  const entries = entriesOf(answer, filterOf(filter));
   if (entries.some((entry) => entry["removed"] === true)) throw malformed("has a removed log");
   const logs = readListedLogs(answer, filter, range, false);
   const places = entries.flatMap(({ transactionHash, blockNumber, logIndex }) => {
@@ -148,7 +125,8 @@ export function readCountableLogs(
       : `${parseHex(transactionHash)} ${quantityOrNull(blockNumber)} ${index}`;
   });
   if (new Set(places).size < places.length) throw malformed("has a log twice");
-  if (logs.length < listOf(answer).length) throw malformed("has a log that was not asked for");
+  if (logs.length < listOf(answer, "logs").length)
+    throw malformed("has a log that was not asked for");
   const hashes = entries.map(
     (entry): Pair => [quantityOrNull(entry["blockNumber"]), parseHex(entry["blockHash"])],
   );
@@ -174,8 +152,8 @@ export function readSourceReceipt(answer: unknown, filter: EventFilter): SourceR
   if (!isRecord(answer)) throw malformed("has a bad receipt");
   if (answer["blockHash"] === null || answer["blockNumber"] === null) return null;
   const transactionHash = readBytes(answer["transactionHash"], 32, "receipt transactionHash");
-  const block = Number(readQuantity(answer["blockNumber"], "receipt blockNumber"));
-  const entries = entriesOf(answer["logs"], filter);
+  const block = readHeight(answer["blockNumber"], "receipt blockNumber");
+  const entries = entriesOf(answer["logs"], filterOf(filter));
   if (
     entries.some((log) => (parseHex(log["transactionHash"]) ?? transactionHash) !== transactionHash)
   )
@@ -184,60 +162,33 @@ export function readSourceReceipt(answer: unknown, filter: EventFilter): SourceR
     throw malformed("has a receipt with a removed log");
   const isReverted = answer["status"] === false || quantityOrNull(answer["status"]) === 0n;
   if (isReverted && entries.length > 0) throw malformed("has a reverted receipt with logs");
-  if (listOf(answer["logs"]).length === 0 && bloomHas(answer["logsBloom"], filter) === true)
+  if (listOf(answer["logs"], "logs").length === 0 && bloomHas(answer["logsBloom"], filter) === true)
     throw malformed("has a receipt without the logs of its bloom");
-  const logs = entries.map((entry) => readLog(entry, block, transactionHash));
-  if (withoutRepeats(logs).length < logs.length) throw malformed("has a receipt with a log twice");
+  const place = { blockNumber: block, transactionHash, transactionIndex: null };
+  const logs = readLogs(entries.map((entry) => ({ ...entry, ...place })));
+  if (logs.length < entries.length) throw malformed("has a receipt with a log twice");
   return {
     transactionHash,
     block,
     blockHash: readBytes(answer["blockHash"], 32, "receipt blockHash"),
-    logs: logs.toSorted(byIndex).map(({ log }) => log),
+    logs: logs.map(sourceLogOf),
   };
 }
 
-/** Some chains write null for an empty list. */
-export function listOf(value: unknown): readonly unknown[] {
-  if (value === null) return [];
-  if (!Array.isArray(value)) throw malformed("has a bad list");
-  return value;
-}
+const sourceLogOf = ({ address, topics, data, block, transactionHash }: ChainLog): SourceLog => ({
+  address,
+  topics,
+  data,
+  block,
+  transactionHash,
+});
 
-/** The event's entries in a list of logs. The others may have any shape. */
-function entriesOf(list: unknown, { address, topic }: EventFilter): readonly Fields[] {
-  const wanted: readonly (Hex | null)[] = [topic].flat();
-  return listOf(list)
-    .filter(isRecord)
-    .filter((entry) => parseHex(entry["address"]) === address)
-    .filter(({ topics }) => Array.isArray(topics) && wanted.includes(parseHex(topics[0])));
-}
-
-function readLog(entry: Fields, block: number, transactionHash: Hex): IndexedLog {
-  const index = quantityOrNull(entry["logIndex"]);
-  const data = entry["data"] === "" ? "0x" : entry["data"];
-  return {
-    log: { ...readEvent({ ...entry, data }), block, transactionHash },
-    index: index === null ? null : Number(index),
-  };
-}
-
-function readLogOrPlace(entry: Fields, block: number, transactionHash: Hex): IndexedLog {
+function withoutBadContent(entry: Fields): Fields {
   try {
-    return readLog(entry, block, transactionHash);
+    readLogs([entry]);
+    return entry;
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
-    return readLog({ ...entry, topics: [], data: "0x" }, block, transactionHash);
+    return { ...entry, topics: [], data: "0x" };
   }
-}
-
-/** Logs without an index keep their order. */
-const byIndex = (a: IndexedLog, b: IndexedLog): number =>
-  a.index === null || b.index === null ? 0 : a.index - b.index;
-
-/** Equal logs with different indexes, or with none, are several events. */
-function withoutRepeats(logs: readonly IndexedLog[]): readonly IndexedLog[] {
-  const distinct = new Map(
-    logs.map((one, at) => [one.index === null ? at : JSON.stringify(one), one]),
-  );
-  return [...distinct.values()];
 }

@@ -1,6 +1,7 @@
 import { mkdir, rm, stat } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
+import { RpcFailure } from "@quorate/chain-evm/internal";
 import { formatValue, parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
@@ -64,7 +65,8 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
     const source = config === undefined ? named : await configuredLedger();
     // Exit code 1 accuses the ledger, so no other failure may end with it.
     const unfinished = (cause: unknown): never => {
-      throw new CliError(messageOf(cause), { exitCode: EXIT_CODES.UNFINISHED, cause });
+      const where = cause instanceof RpcFailure ? "the endpoint of --rpc: " : "";
+      throw new CliError(where + messageOf(cause), { exitCode: EXIT_CODES.UNFINISHED, cause });
     };
     if (values.selfTest) return await runSelfTest(source, out).catch(unfinished);
     const options = await optionsOf(rest).catch(unfinished);

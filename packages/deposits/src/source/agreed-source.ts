@@ -4,7 +4,7 @@ import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { FinalitySpread } from "./finality-spread.ts";
-import { type Lead, leadsOf } from "./lead.ts";
+import { type Findings, type Lead, leadsOf } from "./lead.ts";
 import { type Answer, Panel, type PanelDependencies } from "./panel.ts";
 import { logsOf, type Ruling, verifyBlock } from "./receipts.ts";
 
@@ -28,9 +28,8 @@ export interface Range extends Bounds {
   readonly logs: readonly SourceLog[];
 }
 
-interface Listing {
+interface Listing extends Findings {
   readonly bounds: Bounds;
-  readonly logs: readonly SourceLog[];
 }
 
 export type AgreedSourceDependencies = PanelDependencies;
@@ -131,9 +130,7 @@ export class AgreedSource {
       else panel.blame(answer.endpoint, "contradicted", problem);
     }
     this.#failed = null;
-    const listed = answers.map(
-      ({ endpoint, value }) => [panel.nameOf(endpoint), value.logs] as const,
-    );
+    const listed = answers.map(({ endpoint, value }) => [panel.nameOf(endpoint), value] as const);
     return { ...bounds, leads: leadsOf(new Map(listed)) };
   }
 
@@ -236,12 +233,15 @@ async function list(
   // changed parent, in this range or in the next.
   const { from, to } = range;
   const last = await endpoint.header(to, options);
-  const logs = await endpoint.logs(from, to, { ...options, keepsUnreadable: true });
+  // As leads, the transactions of a block that can't be listed are read one by one, and hold up no other.
+  const unlisted = new Map<number, readonly Hex[]>();
+  const onUnlisted = unlisted.set.bind(unlisted);
+  const logs = await endpoint.logs(from, to, { ...options, keepsUnreadable: true, onUnlisted });
   const parent = from === 0 ? null : await endpoint.header(from - 1, options);
   if (range.mayBePruned)
     await requireReceipts(endpoint, parent?.transactions?.length ? parent : last, options);
   const { hash, timeMs } = last;
-  return { bounds: { block: to, hash, timeMs, parentHash: parent?.hash ?? null }, logs };
+  return { bounds: { block: to, hash, timeMs, parentHash: parent?.hash ?? null }, logs, unlisted };
 }
 
 /** Some clients list no logs for pruned blocks, without an error. They prune the oldest blocks first. */

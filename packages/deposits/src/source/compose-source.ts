@@ -1,3 +1,4 @@
+import { majorityOf } from "@quorate/chain-evm/internal";
 import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Hex, Logger, MetricsFactory } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
@@ -26,6 +27,6 @@ export function composeSource(
   const endpoints = settings.rpcUrls.map(
     (url) => new LogEndpoint({ ...settings, url, topic: topic.value }, dependencies),
   );
-  const quorum = settings.quorum ?? Math.floor(endpoints.length / 2) + 1;
+  const quorum = settings.quorum ?? majorityOf(endpoints.length);
   return { topic: topic.value, source: new AgreedSource(endpoints, quorum, dependencies) };
 }

@@ -19,18 +19,29 @@ const NOTHING_LISTED = digestOf([]);
 export const witnessesOf = ({ listings }: Lead): number =>
   Object.values(listings).filter((digest) => digest !== NOTHING_LISTED).length;
 
-/** Each transaction that any endpoint has listed, in the order of the blocks. */
-export function leadsOf(listed: ReadonlyMap<string, readonly SourceLog[]>): readonly Lead[] {
-  const nothing = Object.fromEntries(listed.keys().map((name) => [name, NOTHING_LISTED]));
+/** What one endpoint has found in some blocks. */
+export interface Findings {
+  readonly logs: readonly SourceLog[];
+  /** All transactions of each block that it can't list, such as one with too many logs. */
+  readonly unlisted: ReadonlyMap<number, readonly Hex[]>;
+}
+
+/** Each transaction that any endpoint has found, in the order of the blocks. @param found by the endpoint's name */
+export function leadsOf(found: ReadonlyMap<string, Findings>): readonly Lead[] {
   const leads = new Map<string, Lead>();
-  for (const [name, logs] of listed) {
-    const byPlace = Map.groupBy(logs, (log) => `${log.block} ${log.transactionHash}`);
-    for (const [place, own] of byPlace) {
-      const [first] = own;
-      if (first === undefined) continue;
-      const listings = { ...(leads.get(place)?.listings ?? nothing), [name]: digestOf(own) };
-      leads.set(place, { block: first.block, transactionHash: first.transactionHash, listings });
-    }
+  const add = (block: number, transactionHash: Hex, own: Lead["listings"]): void => {
+    const place = `${block} ${transactionHash}`;
+    const listers = [...found].filter(([, { unlisted }]) => !unlisted.has(block));
+    const others =
+      leads.get(place)?.listings ??
+      Object.fromEntries(listers.map(([name]) => [name, NOTHING_LISTED]));
+    leads.set(place, { block, transactionHash, listings: { ...others, ...own } });
+  };
+  for (const [name, { logs, unlisted }] of found) {
+    for (const own of Map.groupBy(logs, (log) => `${log.block} ${log.transactionHash}`).values())
+      if (own[0] !== undefined)
+        add(own[0].block, own[0].transactionHash, { [name]: digestOf(own) });
+    for (const [block, hashes] of unlisted) for (const hash of hashes) add(block, hash, {});
   }
   return [...leads.values()].sort(
     (a, b) => a.block - b.block || a.transactionHash.localeCompare(b.transactionHash, "en"),

@@ -1,3 +1,4 @@
+import { agreeing } from "@quorate/chain-evm/internal";
 import { gather, type LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Counter } from "@quorate/ports";
 import { Doubt, messageOf } from "../errors.ts";
@@ -63,12 +64,8 @@ export class Panel {
   }
 
   /** The answers that a quorum gives alike. Empty if there is no such quorum. */
-  agreeing<T>(
-    answers: readonly Answer<T>[],
-    partOf: (value: T) => unknown = (value) => value,
-  ): readonly Answer<T>[] {
-    const groups = Map.groupBy(answers, ({ value }) => JSON.stringify(partOf(value)));
-    return groups.values().find((group) => group.length >= this.quorum) ?? [];
+  agreeing<T>(answers: readonly Answer<T>[], partOf?: (value: T) => unknown): readonly Answer<T>[] {
+    return agreeing(answers, this.quorum, partOf);
   }
 
   blame(endpoint: LogEndpoint, kind: "failed" | "contradicted", problem: string): void {

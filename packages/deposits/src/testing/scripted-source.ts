@@ -42,6 +42,8 @@ export interface ScriptedChain {
   /** In seconds since the Unix epoch. */
   timeOf?: (block: number) => number;
   logs: RawLog[];
+  /** Heights at which the chain has made no block. */
+  gaps?: readonly number[];
   /** How many transactions without the event each block has. */
   others: number;
   /** Each block's bloom admits every event. */
@@ -67,7 +69,7 @@ export class ScriptedEndpoint {
   serve: (logs: readonly RawLog[], blocks: number) => readonly object[] | null = (logs) => logs;
   /** Changes a receipt, in either method. */
   serveReceipt: (receipt: RawReceipt | null, hash: string) => object | null = (receipt) => receipt;
-  serveBlock: (block: object) => object = (block) => block;
+  serveBlock: (block: object) => object | null = (block) => block;
   /** Answers `eth_call`. */
   serveCall: (data: string, block: number) => string = () => "0x";
   /** The width of each `eth_getLogs`. */
@@ -108,6 +110,7 @@ export class ScriptedEndpoint {
       const isTag = first === "finalized" || first === "latest";
       return this.#block(isTag ? this.#chain.final + this.finalAhead : Number(first));
     }
+    if (method === "eth_getBlockByHash") return this.#block(Number(first) % 1e9);
     if (method === "eth_getTransactionReceipt") return this.#receipt(String(first));
     if (method === "eth_getTransactionByHash") {
       const blockNumber = this.#blockOf(String(first));
@@ -127,12 +130,16 @@ export class ScriptedEndpoint {
     );
   }
 
-  #block(number: number): object {
-    const { logs, isSaturated } = this.#chain;
+  #block(number: number): object | null {
+    const { logs, isSaturated, gaps = [] } = this.#chain;
+    if (gaps.includes(number)) return null;
+    let parent = number - 1;
+    while (gaps.includes(parent)) parent--;
     const admits = isSaturated || logs.some((log) => log.blockNumber === number);
     return this.serveBlock({
       number,
       hash: this.#hashOf(number),
+      parentHash: this.#hashOf(Math.max(0, parent)),
       timestamp: this.#chain.timeOf?.(number) ?? 1_700_000_000,
       logsBloom: admits ? FULL_BLOOM : OTHER_BLOOM,
       transactions: this.#transactions(number),

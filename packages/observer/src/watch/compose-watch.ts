@@ -1,5 +1,5 @@
 import type { Route } from "@quorate/chain-evm";
-import { type GuardOrigin, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import { type GuardOrigin, majorityOf, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
 import { LogEndpoint } from "@quorate/chain-evm/source";
 import {
   AgreedSource,
@@ -59,7 +59,7 @@ export function composeWatch(
   const endpoints = settings.watch.rpcUrls.map(
     (url) => new LogEndpoint({ ...options, url }, environment),
   );
-  const quorum = settings.watch.quorum ?? Math.floor(endpoints.length / 2) + 1;
+  const quorum = settings.watch.quorum ?? majorityOf(endpoints.length);
   const destination = new AgreedSource(endpoints, quorum, ofDestination);
   return {
     ...partOf("guard"),

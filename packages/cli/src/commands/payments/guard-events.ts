@@ -15,25 +15,28 @@ export interface Search {
   readonly kinds: readonly GuardEvent["kind"][];
   readonly fromBlock: number | undefined;
   /** An endpoint that serves few blocks a request can make a whole search take hours. */
-  readonly pagesMax?: number;
+  readonly isBrief?: boolean;
 }
 
 const PROGRESS_MS = 5_000;
+/** A brief search ends once it has had both. */
+const BRIEF = { pages: 100, ms: 20_000 } as const;
 
-/** The events in the chain's order. It warns if `pagesMax` has ended the search. */
+/** The events in the chain's order. It warns if a brief search has not reached the first block. */
 export async function searchEvents(
   { history, origin }: GuardAccess,
-  { kinds, fromBlock: given, pagesMax }: Search,
+  { kinds, fromBlock: given, isBrief = false }: Search,
   out: Output,
 ): Promise<{ readonly fromBlock: number; readonly events: readonly GuardEvent[] }> {
   const first = given ?? (await history.firstBlockOf(origin));
   const pages: (readonly GuardEvent[])[] = [];
   let fromBlock = first;
-  let notedMs = performance.now();
-  for await (const page of history.events({ fromBlock: first, kinds })) {
+  const startMs = performance.now();
+  let notedMs = startMs;
+  for await (const page of history.events({ kinds }, first)) {
     pages.push(page.found);
-    fromBlock = page.fromBlock;
-    if (pages.length === pagesMax) break;
+    fromBlock = page.from;
+    if (isBrief && pages.length >= BRIEF.pages && performance.now() - startMs >= BRIEF.ms) break;
     if (performance.now() - notedMs < PROGRESS_MS) continue;
     notedMs = performance.now();
     out.note(`searching events: ${fromBlock - first} blocks are left`);

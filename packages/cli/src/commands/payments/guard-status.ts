@@ -6,7 +6,6 @@ import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-event
 import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
 import { assetOf, durationOf, timeOf } from "./words.ts";
 
-const PAGES_MAX = 100;
 const HOLDS_SHOWN_MAX = 20;
 
 export const status = command({
@@ -28,8 +27,11 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
   const { destination, history, block, origin } = access;
   const { isPaused, recorder, clusterId, moves, owner, delaySeconds } = access.status;
   const kinds = ["held", "moved", "paused", "announced"] as const;
-  const limit = fromBlock === undefined ? { pagesMax: PAGES_MAX } : {};
-  const searched = await searchEvents(access, { kinds, fromBlock, ...limit }, out);
+  const searched = await searchEvents(
+    access,
+    { kinds, fromBlock, isBrief: fromBlock === undefined },
+    out,
+  );
   const pause = searched.events.findLast(({ kind }) => kind === "paused");
   const holds = await openHoldsAmong(searched.events, access);
   return {

@@ -120,7 +120,7 @@ export class DepositLookUp {
   async #paymentOf(key: Hex, log: ObservedLog, reads: Reads): Promise<LogStanding["payment"]> {
     const { history, signal } = reads;
     const payment = reads.consumer.facts.isGuard
-      ? await history.paymentOf(key, 0)
+      ? await history.paymentOf(key)
       : await history.spendingOf(key, log);
     if (payment === null) return null;
     const final = await this.#chain.finalBlock(this.#place.destination.finality, { signal });

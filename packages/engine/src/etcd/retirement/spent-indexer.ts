@@ -1,4 +1,5 @@
 import { DEFAULT_RETENTION, type Value } from "@quorate/core";
+import { BlockSpan } from "@quorate/core/internal";
 import {
   type Chain,
   ChainError,
@@ -7,10 +8,9 @@ import {
   type SpentCoverage,
   type SpentIndex,
 } from "@quorate/ports";
-import { type RecordedSpan, readRecorded } from "../../shared/contract/read-recorded.ts";
+import { min, type RecordedSpan, readRecorded } from "../../shared/contract/read-recorded.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import { forgetOldest } from "../../shared/util/lru.ts";
-import { BlockSpan, min } from "../../shared/contract/block-span.ts";
 
 export interface IndexerDependencies extends Uses<"clock"> {
   readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
@@ -159,7 +159,7 @@ export class SpentIndexer {
       index.add([], renewed);
       return renewed;
     }
-    const throughBlock = min(final, before.throughBlock + this.#spans.newer.blocks);
+    const throughBlock = min(final, before.throughBlock + BigInt(this.#spans.newer.blocks));
     const read = await this.#read("newer", fromBlock, throughBlock, options);
     if (read === null) return before;
     const { keys, hasDeployment } = read;
@@ -176,7 +176,7 @@ export class SpentIndexer {
   }
 
   async #readOlder(before: SpentCoverage, options: Options): Promise<SpentCoverage> {
-    const fromBlock = before.fromBlock - min(before.fromBlock, this.#spans.older.blocks);
+    const fromBlock = before.fromBlock - min(before.fromBlock, BigInt(this.#spans.older.blocks));
     const read = await this.#read("older", fromBlock, before.fromBlock - 1n, options);
     if (read === null) return before;
     const { keys, hasDeployment } = read;

@@ -1,6 +1,6 @@
+import type { BlockSpan } from "@quorate/core/internal";
 import type { Chain, RecordedKeys } from "@quorate/ports";
 import type { Options } from "../uses.ts";
-import type { BlockSpan } from "./block-span.ts";
 
 /** The final records of some blocks, both included. It has no blocks if the chain has not grown. */
 export interface RecordedSpan {
@@ -19,11 +19,7 @@ export interface RecordedRequest {
   readonly isCatchingUp: boolean;
 }
 
-/**
- * A larger answer is read again in narrower spans: some providers silently cut one at 1,000 logs, and
- * storing a large one blocks the event loop.
- */
-const KEYS_PER_READ = 900;
+export const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
 
 /** The `Recorded` events on which the endpoints agree. @returns null when the answer may have been cut */
 export async function readRecorded(
@@ -31,7 +27,7 @@ export async function readRecorded(
   { fromBlock, toBlock, span, isCatchingUp }: RecordedRequest,
   options: Options,
 ): Promise<RecordedKeys | null> {
-  const blocks = toBlock - fromBlock + 1n;
+  const blocks = Number(toBlock - fromBlock) + 1;
   const recordedIn = chain.recordedIn?.bind(chain);
   if (recordedIn === undefined) throw new Error("a spent index needs a chain with `recordedIn`");
   const ask = (): Promise<RecordedKeys> =>
@@ -42,8 +38,7 @@ export async function readRecorded(
     // up notices that when the result leaves etcd. One that catches up may have missed the moment.
     const isEmpty = read.keys.length === 0 && !read.hasDeployment;
     if (isEmpty && isCatchingUp) read = await ask();
-    span.onServed(blocks, read.keys.length);
-    return read.keys.length > KEYS_PER_READ && blocks > 1n ? null : read;
+    return span.onServed(blocks, read.keys.length) ? read : null;
   } catch (error) {
     span.onFailed(blocks);
     throw error;

@@ -1,7 +1,7 @@
+import { BlockSpan } from "@quorate/core/internal";
 import type { Chain, FinalityMode } from "@quorate/ports";
 import { Job, type Running } from "@quorate/runtime";
-import { BlockSpan, min } from "../../shared/contract/block-span.ts";
-import { readRecorded } from "../../shared/contract/read-recorded.ts";
+import { min, readRecorded } from "../../shared/contract/read-recorded.ts";
 import type { Options, Uses } from "../../shared/uses.ts";
 import type { RecordReview } from "./record-review.ts";
 
@@ -41,7 +41,7 @@ export class RecordReader implements Running {
     if (head === null) return;
     const final = head.number;
     const fromBlock = (review.throughBlock ?? final) + 1n;
-    const toBlock = min(final, fromBlock - 1n + this.#span.blocks);
+    const toBlock = min(final, fromBlock - 1n + BigInt(this.#span.blocks));
     const request = { fromBlock, toBlock, span: this.#span, isCatchingUp: toBlock < final };
     const read = fromBlock > final ? { keys: [] } : await readRecorded(chain, request, options);
     this.#isCatchingUp = read === null || toBlock < final;

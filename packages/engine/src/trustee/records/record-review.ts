@@ -16,8 +16,7 @@ import type {
 } from "@quorate/ports";
 import type { ReviewFile, ReviewProgress, SuspectRecord } from "@quorate/ports/internal";
 import { Job, type Running } from "@quorate/runtime";
-import { min } from "../../shared/contract/block-span.ts";
-import type { RecordedSpan } from "../../shared/contract/read-recorded.ts";
+import { min, type RecordedSpan } from "../../shared/contract/read-recorded.ts";
 import type { TrustedCharters } from "../../shared/contract/trusted-charters.ts";
 import type { Options } from "../../shared/uses.ts";
 import { growingLru } from "../../shared/util/lru.ts";

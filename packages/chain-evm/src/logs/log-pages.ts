@@ -1,0 +1,46 @@
+import type { BlockSpan } from "@quorate/core/internal";
+import { ChainError } from "@quorate/ports";
+import { RpcFailure } from "../rpc/json-rpc.ts";
+import { isAboutRate } from "./list-logs.ts";
+import type { BlockRange } from "./log-shapes.ts";
+
+/** All that some blocks have, in the chain's order. */
+export interface Page<T> extends BlockRange {
+  readonly found: readonly T[];
+}
+
+export interface Paging<T> {
+  /** Reads some blocks with `listEntries` or `listLogs`, at one endpoint or at several. */
+  readonly read: (range: BlockRange) => Promise<readonly T[]>;
+  readonly span: BlockSpan;
+  readonly isNewestFirst?: boolean;
+  /**
+   * Called after a failure that may be an outage. The reading goes on once it resolves, and ends if
+   * it rejects. Without it, the reading ends.
+   */
+  readonly outlast?: (error: RpcFailure | ChainError, range: BlockRange) => Promise<unknown>;
+}
+
+/** Reads any number of blocks, in pages that the endpoints serve whole. */
+export async function* pageLogs<T>(
+  { from, to }: BlockRange,
+  { read, span, isNewestFirst = false, outlast = (error) => Promise.reject(error) }: Paging<T>,
+): AsyncGenerator<Page<T>> {
+  while (from <= to) {
+    const blocks = Math.min(span.blocks, to - from + 1);
+    const range = isNewestFirst ? { from: to - blocks + 1, to } : { from, to: from + blocks - 1 };
+    const found = await read(range).catch(async (error: unknown) => {
+      if (!(error instanceof RpcFailure || error instanceof ChainError)) throw error;
+      const isRate = error instanceof RpcFailure && isAboutRate(error);
+      if (!isRate) span.onFailed(blocks);
+      if (isRate || error instanceof ChainError || error.kind === "unreachable")
+        await outlast(error, range);
+      else if (blocks === 1) throw error;
+      return null;
+    });
+    if (found === null || !span.onServed(blocks, found.length)) continue;
+    yield { ...range, found };
+    if (isNewestFirst) to -= blocks;
+    else from += blocks;
+  }
+}

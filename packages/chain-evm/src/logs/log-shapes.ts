@@ -1,0 +1,102 @@
+// Logs as endpoints list them. Only what is needed is read, and a quirk whose meaning is clear is
+// taken for that meaning.
+
+import { isRecord } from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import { parseHex } from "../rpc/hex.ts";
+import { malformed } from "../rpc/json-rpc.ts";
+import {
+  type EventShape,
+  quantityOrNull,
+  readBytes,
+  readEvent,
+  readHeight,
+} from "../rpc/rpc-shapes.ts";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** Both blocks are included. */
+export interface BlockRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** As `eth_getLogs` takes it: each place has a topic, several, or null for any. */
+export interface LogFilter {
+  readonly address: string;
+  readonly topics?: readonly (Hex | readonly Hex[] | null)[];
+}
+
+export interface ChainLog extends EventShape {
+  readonly block: number;
+  readonly transactionHash: Hex;
+  /** Honest endpoints differ in this and the next, so they are shown and never compared. */
+  readonly blockHash: Hex | null;
+  readonly logIndex: number | null;
+}
+
+/** Some chains write null for an empty list. */
+export function listOf(value: unknown, what: string): readonly unknown[] {
+  if (value === null) return [];
+  if (!Array.isArray(value)) throw malformed(`has a bad list of ${what}`);
+  return value;
+}
+
+/** Whether a log, read or unread, is one that the filter asks for. */
+export function matches(
+  log: { readonly address?: unknown; readonly topics?: unknown },
+  { address, topics = [] }: LogFilter,
+): boolean {
+  const own: readonly unknown[] = Array.isArray(log.topics) ? log.topics : [];
+  const hasTopic = (wanted: Hex | readonly Hex[] | null, at: number): boolean =>
+    wanted === null || [wanted].flat().some((topic) => topic === parseHex(own[at]));
+  return parseHex(log.address) === address.toLowerCase() && topics.every(hasTopic);
+}
+
+/** The filter's entries in a list of logs. The others may have any shape. */
+export const entriesOf = (list: unknown, filter: LogFilter): readonly Fields[] =>
+  listOf(list, "logs")
+    .filter(isRecord)
+    .filter((entry) => matches(entry, filter));
+
+/** The logs in the chain's order, without those that are removed, pending or repeated. */
+export function readLogs(entries: readonly unknown[]): readonly ChainLog[] {
+  const distinct = new Map<string | number, { log: ChainLog; place: number | null }>();
+  for (const [at, entry] of entries.entries()) {
+    if (!isRecord(entry)) throw malformed("has a bad log");
+    if (entry["removed"] === true || entry["blockNumber"] === null) continue;
+    const log = readLog(entry);
+    const { block, transactionHash, logIndex, topics, data } = log;
+    // Equal logs with different indexes, or with none, are several events.
+    const id = logIndex === null ? at : [block, transactionHash, logIndex, topics, data].join(" ");
+    distinct.set(id, { log, place: indexOf(entry["transactionIndex"]) });
+  }
+  // Some clients number the logs of each transaction from zero.
+  return [...distinct.values()]
+    .sort(
+      (a, b) =>
+        a.log.block - b.log.block ||
+        byIndex(a.place, b.place) ||
+        byIndex(a.log.logIndex, b.log.logIndex),
+    )
+    .map(({ log }) => log);
+}
+
+function readLog(entry: Fields): ChainLog {
+  return {
+    ...readEvent(entry["data"] === "" ? { ...entry, data: "0x" } : entry),
+    block: readHeight(entry["blockNumber"], "log blockNumber"),
+    transactionHash: readBytes(entry["transactionHash"], 32, "log transactionHash"),
+    blockHash: parseHex(entry["blockHash"]),
+    logIndex: indexOf(entry["logIndex"]),
+  };
+}
+
+function indexOf(value: unknown): number | null {
+  const index = quantityOrNull(value);
+  return index === null ? null : Number(index);
+}
+
+/** Logs without an index keep their order. */
+export const byIndex = (a: number | null, b: number | null): number =>
+  a === null || b === null ? 0 : a - b;
