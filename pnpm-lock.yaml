@@ -1113,6 +1113,9 @@ importers:
       '@quorate/devkit':
         specifier: workspace:*
         version: link:../../packages/devkit
+      '@quorate/chain-evm':
+        specifier: workspace:*
+        version: link:../../packages/chain-evm
       '@quorate/engine':
         specifier: workspace:*
         version: link:../../packages/engine

@@ -30,6 +30,8 @@ export {
 } from "./consumer/read-consumer.ts";
 export { RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
+export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
+export { stallGauges, StallMonitor } from "./stalls/stall-monitor.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
 export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";

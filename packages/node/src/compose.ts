@@ -7,6 +7,7 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
+import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
@@ -177,6 +178,11 @@ export function composeNode(
       tracer: tracing.tracer,
     },
   );
+  const stalls = new StallMonitor("chain", settings.chain, {
+    clock,
+    gauges: stallGauges(metrics),
+    report: (text) => shared.problems.advise("following the chain", text),
+  });
   const tasks = new Tasks({ logger, onFatal: fatal.resolve });
   const watching = tasks.untilStopped;
   const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());
@@ -248,6 +254,7 @@ export function composeNode(
       await startUp.reach(() => node.start(options), options);
       startUp.done();
       desk.start(watching.signal);
+      tasks.start("comparing heads", (until) => stalls.run(until));
       const folders = Object.entries({ journal: dirname(journal), ...order.folders });
       const disks = Object.fromEntries(folders.map(([name, path]) => [name, diskOf(path)]));
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });

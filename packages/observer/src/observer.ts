@@ -1,4 +1,5 @@
 import { ApiError } from "@quorate/api";
+import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import { isDoubt, ScanDriver, type Step, tasksOf } from "@quorate/deposits/internal";
 import type { Task } from "@quorate/runtime/internal";
 import type { ObserverSettings } from "@quorate/settings";
@@ -21,9 +22,10 @@ export class Observer {
   readonly #connections: Connections;
   readonly #scanner: ScanDriver;
   readonly #voter: Voter;
+  readonly #stalls: StallMonitor;
 
   constructor({ source }: ObserverSettings, state: ObserverState, connections: Connections) {
-    const { clock, metrics } = connections;
+    const { clock, metrics, health } = connections;
     const agenda = new Agenda(clock);
     agenda.add(state.openEvents());
     this.#connections = connections;
@@ -38,6 +40,11 @@ export class Observer {
       { ...connections, state: state.scan, sink },
     );
     this.#voter = new Voter({ ...connections, state, agenda });
+    this.#stalls = new StallMonitor("source", source, {
+      ...connections,
+      gauges: stallGauges(metrics),
+      report: (problem) => health.report("source heads", problem),
+    });
     const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;
     observerGauges(metrics, {
       lagSeconds: () => this.#scanner.lagSeconds,
@@ -55,6 +62,7 @@ export class Observer {
     const steps: Record<string, Step> = {
       reading: (signal) => this.read(signal),
       auditing: (signal) => this.audit(signal),
+      "comparing heads": (signal) => this.#stalls.look(signal),
       voting: (signal) => this.vote(signal),
       listening: (signal) => this.#listen(signal),
     };

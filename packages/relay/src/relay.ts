@@ -1,3 +1,4 @@
+import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import {
   ScanDriver,
@@ -31,6 +32,7 @@ export class Relay {
   readonly #scanner: ScanDriver;
   readonly #presenter: Presenter;
   readonly #gauges: RelayGauges;
+  readonly #stalls: Readonly<Record<"source" | "destination", StallMonitor>>;
   #failedRounds = 0;
   #balanceReadMs = Number.NEGATIVE_INFINITY;
 
@@ -52,12 +54,22 @@ export class Relay {
     const onStep = (entry: Entry, finding: Finding): void => this.#report(entry, finding);
     this.#presenter = new Presenter(settings, { ...connections, state, onStep });
     this.#gauges = relayGauges(connections.metrics);
+    const gauges = stallGauges(connections.metrics);
+    const monitorOf = (chain: "source" | "destination"): StallMonitor =>
+      new StallMonitor(chain, settings[chain], {
+        ...connections,
+        gauges,
+        report: (problem) => connections.health.report(`${chain} heads`, problem),
+      });
+    this.#stalls = { source: monitorOf("source"), destination: monitorOf("destination") };
   }
 
   tasks(): Record<string, Task> {
     const steps: Record<string, Step> = {
       reading: (signal) => this.read(signal),
       auditing: (signal) => this.#scanner.audit(signal),
+      "comparing the source's heads": (signal) => this.#stalls.source.look(signal),
+      "comparing the destination's heads": (signal) => this.#stalls.destination.look(signal),
       paying: (signal) => this.pay(signal),
     };
     return tasksOf(steps, this.#connections.clock);

@@ -109,6 +109,10 @@ const finality = z
       typeof depth === "number" ? { kind: "confirmations", blocks: depth } : { kind: depth },
   );
 
+const quiet = z.boolean().optional().meta({
+  help: "the chain makes no empty blocks, so a long time without a block raises no alert",
+});
+
 /** The contract, which says who the trustees are and what is recorded, and how it is read. */
 const chain = {
   rpcUrls: z
@@ -131,6 +135,7 @@ const chain = {
   finality: finality.meta({
     help: "when a block counts as final: finalized, safe, or a number of confirmations",
   }),
+  quiet,
   pollMs: whole(50, 60_000).default(1_000).meta({ help: "how often a new head is looked for" }),
   timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" }),
 };
@@ -229,6 +234,7 @@ export const FIELDS = {
   log: common.log,
   parsed,
   path,
+  quiet,
   signer,
   urlWithoutPassword,
   whole,

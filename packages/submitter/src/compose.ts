@@ -10,6 +10,7 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
+import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import { DATA_VERSIONS, DEFAULT_RETENTION, RULES_VERSION } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
@@ -238,6 +239,11 @@ export async function composeSubmitter(
   };
   const pruning = createHistoryPruning(pool);
   const violations = createViolationHistory(pool);
+  const stalls = new StallMonitor("chain", settings.chain, {
+    clock,
+    gauges: stallGauges(metrics),
+    report: (text) => problems.advise("following the chain", text),
+  });
   const tasks = new Tasks({ logger, onFatal: fatal.resolve });
   const startUp = new StartUp(shared);
   const server = createOpsServer({
@@ -290,6 +296,7 @@ export async function composeSubmitter(
       startUp.done();
       watchStorageGrowth(sizes, { ...shared, ...tasks.untilStopped });
       tasks.start("gauges", (until) => gauges.run(until));
+      tasks.start("comparing heads", (until) => stalls.run(until));
       for (const job of pruningJobs(retention, { ...shared, pruning }))
         tasks.start("pruning", (until) => job.run(until));
     },

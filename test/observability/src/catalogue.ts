@@ -1,3 +1,4 @@
+import { stallGauges } from "@quorate/chain-evm/internal";
 import {
   deliveryMetrics,
   garbageMetrics,
@@ -77,6 +78,11 @@ const SOURCES: readonly Source[] = [
     subject: "PostgreSQL, as seen by its clients",
     apps: ["submitter"],
     declare: (f) => postgresMetrics(f, { waitingCount: 0 }),
+  },
+  {
+    subject: "Chain endpoints",
+    apps: ["node", "submitter", "observer", "relay"],
+    declare: stallGauges,
   },
   { subject: "Source events", apps: ["observer"], declare: observerCounters },
   { subject: "Source events", apps: ["observer"], declare: observerGauges },

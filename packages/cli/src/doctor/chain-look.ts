@@ -20,6 +20,7 @@ export interface ChainWorld {
   /** Undefined while the charter is unknown. */
   readonly valueBits?: ValueBits | undefined;
   readonly feeCapWei: bigint;
+  readonly quiet?: boolean | undefined;
   /** Asks whichever endpoint answers. */
   readonly chain: Pick<
     FullChain,
@@ -108,7 +109,7 @@ export const highestOf = (values: readonly (bigint | null)[]): bigint | null =>
 const ageMsOf = ({ timestampSeconds }: BlockRef, clock: Clock): number =>
   clock.nowMs() - Number(timestampSeconds) * 1_000;
 
-function checkEndpoint({ clock, head: newest }: Look, report: EndpointReport): DoctorCheck {
+function checkEndpoint({ clock, quiet, head: newest }: Look, report: EndpointReport): DoctorCheck {
   const { endpoint, problem, head, finalized, latencyMs } = report;
   const { ok, warn, fail } = verdicts(`rpc ${endpoint}`);
   if (problem !== null || head === null)
@@ -122,7 +123,7 @@ function checkEndpoint({ clock, head: newest }: Look, report: EndpointReport): D
     ...(latencyMs === null ? [] : [`${Math.round(latencyMs)} ms`]),
   ].join(", ");
   const but = (why: string, advice: string) => warn(`${detail}; ${why}`, advice);
-  if (ageMsOf(head, clock) > HEAD_AGE_WARN_MS)
+  if (!quiet && ageMsOf(head, clock) > HEAD_AGE_WARN_MS)
     return but(
       `its head is ${Math.round(ageMsOf(head, clock) / 1_000)} s old`,
       "the endpoint has stopped following the chain, or this machine's clock is wrong; a chain that makes blocks only for transactions may rest so",

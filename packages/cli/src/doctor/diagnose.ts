@@ -25,6 +25,7 @@ import type { ApiKind, Env } from "../options.ts";
 import { checkCertificates } from "./certificates.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
+import { checkHeads } from "./events/heads.ts";
 import { lookAtNode } from "./node-look.ts";
 import { isObserverConfig, lookAtObserver } from "./events/observer-look.ts";
 import { isRelayConfig, lookAtRelay } from "./events/relay-look.ts";
@@ -113,6 +114,11 @@ async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly Docto
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {
+  const looks = [lookAtParts(settings, clock), checkHeads("chain", settings.chain, clock)];
+  return (await Promise.all(looks)).flat();
+}
+
+async function lookAtParts(settings: NodeSettings | SubmitterSettings, clock: Clock) {
   const { clusterId, etcd } = settings;
   if ("order" in settings && settings.order === "trustees")
     return await lookAtNode(settings, null, clock);

@@ -39,7 +39,7 @@ export async function lookAtSubmitter(
   clock: Clock,
 ): Promise<readonly DoctorCheck[]> {
   const { clusterId, api, sender } = settings;
-  const { rpcUrls, chainId, contractAddress, finality, pollMs } = settings.chain;
+  const { rpcUrls, chainId, contractAddress, finality, pollMs, quiet } = settings.chain;
   const dependencies = { clock, logger: SILENT };
   const timeoutMs = Math.min(settings.chain.timeoutMs, RPC_TIMEOUT_MS);
   const feePolicy = { minPriorityFeeWei: weiOfGwei(settings.chain.leastTipGwei ?? 0) };
@@ -56,6 +56,7 @@ export async function lookAtSubmitter(
       schemaName,
       finality,
       pollMs,
+      quiet,
 
       batchMax: sender.batchMax,
       valueBits: look.config.ok ? valueBitsOf(look.config.value.set) : undefined,

@@ -25,6 +25,28 @@ const refuse = () => {
 };
 const takeDown = (providers) => providers.map((one) => Object.assign(one, { serveBlock: refuse }));
 
+test.each([
+  ["destination", 1, false],
+  ["destination", 2, true],
+  ["source", 2, true],
+])("stalled endpoints of the %s are named: %i of three", async (chain, count, isBlind) => {
+  const stage = setUp();
+  await stage.step();
+  const providers = chain === "source" ? stage.sourceProviders : stage.guardProviders;
+  for (let steps = 0; steps < 25; steps++) {
+    for (const provider of providers.slice(0, count)) provider.finalAhead--;
+    await stage.step();
+  }
+  expect(stage.running[chain].health.checks()).toContainEqual({
+    name: "heads",
+    ok: false,
+    advisory: true,
+    detail: expect.stringMatching(/^endpoint 1 .* is stalled/),
+  });
+  expect(stage.running.watch.figures().lagSeconds > 120).toBe(isBlind);
+  expect(stage.pauses).toBe(0);
+});
+
 describe("a final receipt", () => {
   test.each(["paid", "held"])("verifies a true log that is %s", async (kind) => {
     const stage = setUp();

@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import { readPayment } from "@quorate/chain-evm/internal";
+import { readPayment, stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import {
   Doubt,
   type Evidence,
@@ -50,6 +50,7 @@ export class Watch {
   readonly #destination: ChainFollower;
   readonly #source: ChainFollower;
   readonly #witness: SourceWitness;
+  readonly #stalls: Readonly<Record<"source" | "destination", StallMonitor>>;
   #look: GuardLook | null = null;
   #lookedMs: number;
   /** Why a pause would fail, and why the last one did. */
@@ -78,6 +79,18 @@ export class Watch {
       source: dependencies.source.source,
       follower: this.#source,
     });
+    const gauges = stallGauges(dependencies.metrics);
+    const monitoring = (chain: "source" | "destination") => ({
+      ...dependencies,
+      gauges,
+      label: `watch ${chain}`,
+      report: (problem: string | null) => dependencies[chain].health.report("heads", problem),
+    });
+    const chainId = route.destinationChainId;
+    this.#stalls = {
+      source: new StallMonitor("source", source, monitoring("source")),
+      destination: new StallMonitor("watch", { ...watch, chainId }, monitoring("destination")),
+    };
   }
 
   /** The steps of the watch, in an order in which they can also take turns. */
@@ -87,6 +100,8 @@ export class Watch {
       "auditing the guard": (signal) => this.#destination.audit(signal),
       "reading the source": (signal) => this.#source.read(signal),
       "auditing the source": (signal) => this.#source.audit(signal),
+      "comparing the guard's heads": (signal) => this.#stalls.destination.look(signal),
+      "comparing the source's heads": (signal) => this.#stalls.source.look(signal),
       judging: (signal) => this.#judgeDue(signal),
       "checking the guardian": (signal) => this.#checkGuardian(signal),
     };
@@ -111,6 +126,8 @@ export class Watch {
         this.#destination.lagSeconds,
         this.#source.lagSeconds,
         this.#source.auditLagSeconds,
+        this.#stalls.destination.standstillSeconds,
+        this.#stalls.source.standstillSeconds,
         sinceLookMs / 1_000,
       ),
       unverified: unverified.count + overdue.count,

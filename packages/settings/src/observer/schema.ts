@@ -3,7 +3,7 @@ import { withoutBrackets } from "@quorate/ports";
 import { z } from "zod";
 import { FIELDS, type SubmitterSettings } from "../schemas.ts";
 
-const { finality, httpUrl, log, parsed, path, signer, urlWithoutPassword, whole } = FIELDS;
+const { finality, httpUrl, log, parsed, path, quiet, signer, urlWithoutPassword, whole } = FIELDS;
 
 const chainId = whole(1, Number.MAX_SAFE_INTEGER);
 
@@ -49,6 +49,7 @@ const source = z
     finality: finality.meta({
       help: "when a block counts as final: finalized, safe, or a number of confirmations",
     }),
+    quiet,
     pollMs: whole(50, 60_000)
       .default(2_000)
       .meta({ help: "how often a new final block is looked for" }),
@@ -87,6 +88,7 @@ const watch = z
       .meta({
         help: "a missing transaction refutes a payment once the source's final block is so much later; it covers the two chains' clocks",
       }),
+    quiet,
     pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often a new block is looked for" }),
     timeoutMs,
     rangeBlocksMax,

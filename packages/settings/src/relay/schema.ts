@@ -3,7 +3,7 @@ import { z } from "zod";
 import { observerSchema } from "../observer/schema.ts";
 import { FEE_CAP_GWEI_DEFAULT, FIELDS } from "../schemas.ts";
 
-const { finality, httpUrl, log, parsed, path, signer, whole } = FIELDS;
+const { finality, httpUrl, log, parsed, path, quiet, signer, whole } = FIELDS;
 
 const DAY_MS = 86_400_000;
 
@@ -24,6 +24,7 @@ const destination = z.strictObject({
   finality: finality.meta({
     help: "when a payment counts as final: finalized, safe, or a number of confirmations",
   }),
+  quiet,
   pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often that chain is read" }),
   timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" }),
 });

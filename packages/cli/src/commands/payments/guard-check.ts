@@ -16,7 +16,7 @@ import { CliError, exitCodeIf, usageError } from "../../failure.ts";
 import { table } from "../../render/table.ts";
 import type { Output } from "../../terminal.ts";
 import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
-import { type GuardAccess, openGuard, openSource, ROUTE } from "./route-access.ts";
+import { type GuardAccess, openGuard, openSource, ROUTE, warnOfStalls } from "./route-access.ts";
 import { assetOf } from "./words.ts";
 
 /**
@@ -61,6 +61,7 @@ export async function compareWithSource(
   out: Output,
 ): Promise<Check> {
   const judge = judgeOf(access);
+  await warnOfStalls(access, out);
   const kinds = ["paid", "unspent", "held", "moved"] as const;
   const searched = await searchEvents(access, { kinds, fromBlock }, out);
   const { paid } = claimsAmong(searched.events);

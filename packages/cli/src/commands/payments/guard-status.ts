@@ -3,7 +3,7 @@ import { command } from "../../command.ts";
 import { fields, table } from "../../render/table.ts";
 import type { Output, Style } from "../../terminal.ts";
 import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
-import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
+import { GUARD, type GuardAccess, openGuard, warnOfStalls } from "./route-access.ts";
 import { assetOf, durationOf, timeOf } from "./words.ts";
 
 const HOLDS_SHOWN_MAX = 20;
@@ -26,6 +26,7 @@ export const status = command({
 async function readStatus(access: GuardAccess, fromBlock: number | undefined, out: Output) {
   const { destination, history, block, origin } = access;
   const { isPaused, recorder, clusterId, moves, owner, delaySeconds } = access.status;
+  await warnOfStalls(access, out);
   const kinds = ["held", "moved", "paused", "announced"] as const;
   const searched = await searchEvents(
     access,

@@ -6,6 +6,7 @@ import {
   ConsumerHistory,
   type GuardOrigin,
   type GuardStatus,
+  HeadReader,
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
 import { composeSource, Health, type SourceConnection } from "@quorate/deposits/internal";
@@ -17,6 +18,7 @@ import { flag, type ValuesOf } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
 import { peekConfig } from "../../find-tokens.ts";
 import { httpUrls, parsedBy } from "../../options.ts";
+import type { Output } from "../../terminal.ts";
 import { chainIdAt } from "../cluster/chain-id.ts";
 
 export const ROUTE = {
@@ -47,6 +49,7 @@ export interface Destination {
   readonly consumer: EvmAddress;
   readonly finality: FinalityMode;
   readonly timeoutMs: number;
+  readonly quiet?: boolean | undefined;
 }
 
 export interface RoutePlace {
@@ -104,7 +107,7 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
   const rpcUrls = rpc ?? watch?.rpcUrls;
   if (rpcUrls === undefined)
     throw usageError(`${file} names no endpoint of chain ${destination.chainId}: give --rpc`);
-  return { source, destination: { ...USUAL, ...destination, rpcUrls }, watch };
+  return { source, destination: { ...USUAL, ...destination, rpcUrls, quiet: watch?.quiet }, watch };
 }
 
 function isRelays(tree: object): boolean {
@@ -133,6 +136,16 @@ export async function openGuard(given: ValuesOf<typeof GUARD>): Promise<GuardAcc
     );
   const status = await history.guard.status(block);
   return { destination, route, history, block, now: Number(head.timestampSeconds), origin, status };
+}
+
+/** Stalled endpoints show a guard as it was, without a later theft or pause. */
+export async function warnOfStalls(
+  { destination, route }: GuardAccess,
+  out: Output,
+): Promise<void> {
+  const section = route?.watch ? "watch" : "destination";
+  const problem = await new HeadReader(section, destination, toolDependencies()).lookOnce({});
+  if (problem !== null) out.warn(problem);
 }
 
 async function placeOfGuard(

@@ -14,7 +14,7 @@ const blockAt = (tag) => ({
   number: tag.startsWith("0x") ? tag : "0x64",
   hash: HASH,
   parentHash: HASH,
-  timestamp: "0x1",
+  timestamp: Math.floor(Date.now() / 1_000),
   transactions: [HASH],
 });
 
@@ -88,6 +88,22 @@ it("doctor names each part of an observer that fails", async () => {
   expect(await doctor(await saveConfig(hosts, observer))).toEqual(
     expected.map((line) => expect.stringMatching(line)),
   );
+});
+
+it("doctor names a stalled endpoint, and a chain that stands still unless it is quiet", async () => {
+  const oldAt = (newest) => (method, tag) =>
+    method === "eth_getBlockByNumber"
+      ? { ...blockAt(tag === "latest" ? newest : tag), timestamp: 1 }
+      : undefined;
+  const hosts = [await chain("0x1", oldAt("0x64")), await chain("0x1", oldAt("0x70"))];
+  const file = await saveConfig(hosts);
+  const headsOf = async (...flags) =>
+    (await doctor(file, ...flags)).filter((line) => line.includes("heads"));
+  const stalled = `^warn source heads: endpoint 1 .${hosts[0]}. .*stalled at block 100.*has block 112`;
+  expect(await headsOf()).toEqual([expect.stringMatching(`${stalled}.*may not be current`)]);
+  expect(await headsOf("--set", "source.quiet=true")).toEqual([
+    expect.stringMatching(`${stalled}(?!.*current)`),
+  ]);
 });
 
 it("doctor warns of a single endpoint, and of a ready observer's failing check", async () => {

@@ -16,6 +16,7 @@ import { createMetrics } from "@quorate/telemetry";
 import { askHealth } from "../../commands/healthcheck.ts";
 import { peekConfig } from "../../find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkHeads } from "./heads.ts";
 import { lookAtWatch } from "./watch-look.ts";
 
 /** By the keys that only an observer has, so that a faulty file is recognised too. */
@@ -48,6 +49,7 @@ async function lookAtRoute(route: RouteSettings, clock: Clock): Promise<readonly
   const { source } = route.settings;
   const checks = await Promise.all([
     ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value)),
+    checkHeads("source", source, clock),
     checkNode(source, composed.value),
     checkRoute(route, composed.value),
     lookAtWatch(route.settings, environment),

@@ -7,6 +7,7 @@ import { createMetrics } from "@quorate/telemetry";
 import { peekConfig } from "../../find-tokens.ts";
 import type { Env } from "../../options.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkHeads } from "./heads.ts";
 import { checkEndpoint, checkProcess } from "./observer-look.ts";
 
 /** An account that covers fewer of the costliest payments gets a warning. */
@@ -31,13 +32,16 @@ export async function lookAtRelay(
   if (!composed.ok) return [check("config", "fail", composed.problem)];
   const { source, destination } = settings;
   const aloneAdvice = "add endpoints: a log that the only one omits is not paid";
-  return await Promise.all([
+  const checks = await Promise.all([
     ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value, aloneAdvice)),
     ...destination.rpcUrls.map((url) => checkDestination(url, destination, composed.value)),
+    checkHeads("source", source, clock),
+    checkHeads("destination", destination, clock),
     checkConsumer(settings, composed.value),
     checkPayer(settings, composed.value),
     checkProcess(settings.api, "relay --follow"),
   ]);
+  return checks.flat();
 }
 
 async function checkDestination(

@@ -11,6 +11,7 @@ import {
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkHeads } from "./heads.ts";
 
 /** Whether a route's watch would see a theft, and could pause. It sends no transaction. */
 export async function lookAtWatch(
@@ -29,9 +30,11 @@ export async function lookAtWatch(
   if (!composed.ok)
     return [check("watch", "fail", composed.problem, "see watch.keyFile and watch.signer")];
   const connections = composed.value;
-  const endpoints = await Promise.all(
-    watch.rpcUrls.map((url, place) => checkEndpoint(url, place, watch, connections)),
-  );
+  const looks = await Promise.all([
+    ...watch.rpcUrls.map((url, place) => checkEndpoint(url, place, watch, connections)),
+    checkHeads("watch", { ...watch, chainId: destination.chainId }, environment.clock),
+  ]);
+  const endpoints = looks.flat();
   const { ok, warn, fail } = verdicts("watch guard");
   const guard = await probe(async (signal) => ({
     ...(await readOwnGuard(connections, signal)),

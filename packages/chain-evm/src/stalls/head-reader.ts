@@ -1,0 +1,142 @@
+import type { AbortOptions, BlockRef, Clock } from "@quorate/ports";
+import type { HttpPost } from "../rpc/http-post.ts";
+import { createRpcEndpoint, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
+import { majorityOf, pairOf } from "../rpc/quorum.ts";
+import { quantity, readBlock, readQuantity } from "../rpc/rpc-shapes.ts";
+import {
+  type Heights,
+  highestOf,
+  isStandstill,
+  reachedBy,
+  STALL_MS,
+  type Stalls,
+} from "./stall-rules.ts";
+
+/** One chain's settings. */
+export interface HeadOptions {
+  readonly rpcUrls: readonly string[];
+  readonly chainId: number;
+  readonly timeoutMs: number;
+  /** How many endpoints must agree, if the settings say so. */
+  readonly quorum?: number | undefined;
+  /** The chain makes no empty blocks. */
+  readonly quiet?: boolean | undefined;
+}
+
+/** Where such settings stand in a configuration, and the quorum by which their chain is read by default. */
+const QUORUM_OF_SECTION = {
+  source: majorityOf,
+  watch: majorityOf,
+  destination: pairOf,
+  chain: pairOf,
+};
+
+export type Section = keyof typeof QUORUM_OF_SECTION;
+
+export interface HeadDependencies {
+  readonly clock: Clock;
+  readonly post?: HttpPost | undefined;
+}
+
+/** A single look takes the usual gap from so many blocks. */
+const RECENT_BLOCKS = 100;
+
+/** Asks each endpoint for its own newest block. One that fails is left to the readers to name. */
+export class HeadReader {
+  readonly quorum: number;
+  readonly #section: Section;
+  readonly #options: HeadOptions;
+  readonly #clock: Clock;
+  readonly #endpoints: readonly RpcEndpoint[];
+  /** The endpoints that are known to serve the right chain. */
+  readonly #verified = new Set<RpcEndpoint>();
+
+  constructor(section: Section, options: HeadOptions, dependencies: HeadDependencies) {
+    const { rpcUrls, timeoutMs } = options;
+    this.quorum = options.quorum ?? QUORUM_OF_SECTION[section](rpcUrls.length);
+    this.#section = section;
+    this.#options = options;
+    this.#clock = dependencies.clock;
+    this.#endpoints = rpcUrls.map((url) => createRpcEndpoint({ url, timeoutMs }, dependencies));
+  }
+
+  async heights(options: AbortOptions): Promise<Heights> {
+    const heads = this.#endpoints.map((_, place) => this.#block(place, "latest", options));
+    return (await Promise.all(heads)).map((head) => (head === null ? null : Number(head.number)));
+  }
+
+  /** For a command, which can't wait a minute: it judges by the blocks' times. @returns null if all is well */
+  async lookOnce(options: AbortOptions): Promise<string | null> {
+    const heights = await this.heights(options);
+    const top = highestOf(heights);
+    const stalled: number[] = [];
+    for (const [place, height] of heights.entries()) {
+      if (height === null || height === top) continue;
+      const lackedMs = await this.#ageMs(heights.indexOf(top), height + 1, options);
+      if (lackedMs >= STALL_MS) stalled.push(place);
+    }
+    const standstillMs = await this.#standstillMs(heights, options);
+    return this.describe(heights, { stalled, standstillMs });
+  }
+
+  /** Null if all is well. */
+  describe(heights: Heights, { stalled, standstillMs }: Stalls): string | null {
+    const section = this.#section;
+    const top = highestOf(heights);
+    const nameOf = (place: number): string =>
+      `endpoint ${place + 1} (${this.#endpoints[place]?.label})`;
+    const problems = stalled.map(
+      (place) => `${nameOf(place)} of ${section}.rpcUrls is stalled at block ${heights[place]}`,
+    );
+    if (stalled.some((place) => heights[place] !== top))
+      problems.push(`${nameOf(heights.indexOf(top))} has block ${top}`);
+    if (standstillMs > 0) {
+      const advice =
+        stalled.length > 0 ? "" : `. If the chain makes no empty blocks, set ${section}.quiet`;
+      problems.push(
+        `no quorum of ${section}.rpcUrls has had a new block for ${Math.round(standstillMs / 1_000)} s, so what is read may not be current${advice}`,
+      );
+    }
+    return problems.join("; ") || null;
+  }
+
+  async #standstillMs(heights: Heights, options: AbortOptions): Promise<number> {
+    const reached = reachedBy(this.quorum, heights);
+    if (reached === null || this.#options.quiet) return 0;
+    const place = heights.indexOf(reached);
+    const stoodMs = await this.#ageMs(place, reached, options);
+    if (!isStandstill(stoodMs, 0)) return 0;
+    // Block 0 often has an arbitrary time.
+    const blocks = Math.max(0, Math.min(reached - 1, RECENT_BLOCKS));
+    const spanMs = (await this.#ageMs(place, reached - blocks, options)) - stoodMs;
+    return isStandstill(stoodMs, spanMs / Math.max(1, blocks)) ? stoodMs : 0;
+  }
+
+  /** Zero if the endpoint does not serve the block. */
+  async #ageMs(place: number, block: number, options: AbortOptions): Promise<number> {
+    const found = await this.#block(place, block, options);
+    return found === null ? 0 : this.#clock.nowMs() - 1_000 * Number(found.timestampSeconds);
+  }
+
+  /** Null if the endpoint fails, or serves another chain. */
+  async #block(
+    place: number,
+    at: number | "latest",
+    options: AbortOptions,
+  ): Promise<BlockRef | null> {
+    const endpoint = this.#endpoints[place];
+    if (endpoint === undefined) return null;
+    try {
+      if (!this.#verified.has(endpoint)) {
+        const chainId = readQuantity(await endpoint.call("eth_chainId", [], options), "chain id");
+        if (chainId !== BigInt(this.#options.chainId)) return null;
+        this.#verified.add(endpoint);
+      }
+      const tag = at === "latest" ? at : quantity(BigInt(at));
+      return readBlock(await endpoint.call("eth_getBlockByNumber", [tag, false], options));
+    } catch (error) {
+      if (error instanceof RpcFailure) return null;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,85 @@
+// When an endpoint is stalled, and when a reader can't tell whether it is current. These rules are
+// pure. They only name endpoints, and never lower a quorum: the endpoint ahead may be the liar.
+
+/** An endpoint is stalled once it lacks a block that another has had for so many ms. */
+export const STALL_MS = 60_000;
+/** A chain stands still after so many usual gaps without a block, and never before `leastMs`. */
+const STANDSTILL = { gaps: 20, leastMs: 120_000 } as const;
+/** The usual gap is the median of so many, so that one long pause does not stretch it. */
+const GAPS_KEPT = { min: 3, max: 15 } as const;
+/** A return to one of so many heights is no progress: a balancer may alternate between stalled nodes. */
+const HEIGHTS_KEPT = 8;
+
+/** Each endpoint's newest block, in the order of the configuration. Null if it has not answered. */
+export type Heights = readonly (number | null)[];
+
+export interface Stalls {
+  /** The places of the stalled endpoints. */
+  readonly stalled: readonly number[];
+  /** For how long the quorum's newest block has stood, in ms. Zero while that is usual. */
+  readonly standstillMs: number;
+}
+
+export const highestOf = (heights: Heights): number =>
+  Math.max(-1, ...heights.map((one) => one ?? -1));
+
+/** The newest block that so many endpoints have. Null if too few have answered. */
+export function reachedBy(quorum: number, heights: Heights): number | null {
+  return heights.filter((one) => one !== null).toSorted((a, b) => b - a)[quorum - 1] ?? null;
+}
+
+export const isStandstill = (stoodMs: number, usualGapMs: number): boolean =>
+  stoodMs >= Math.max(STANDSTILL.leastMs, STANDSTILL.gaps * usualGapMs);
+
+/** Judges a series of looks by the process's own clock, so no block's time can mislead it. */
+export class StallHistory {
+  readonly #quorum: number;
+  /** Each endpoint's last answer. */
+  #heights: Heights = [];
+  /** The highest block at each look, back to the last one that is `STALL_MS` old. */
+  #tops: { readonly height: number; readonly atMs: number }[] = [];
+  /** The quorum's last newest blocks, when the last of them came, and the gaps between them. */
+  #reached: number[] = [];
+  #movedMs: number;
+  #gapsMs: number[] = [];
+
+  constructor(quorum: number, startMs: number) {
+    this.#quorum = quorum;
+    this.#movedMs = startMs;
+  }
+
+  note(answers: Heights, nowMs: number): Stalls {
+    this.#heights = answers.map((height, place) => height ?? this.#heights[place] ?? null);
+    this.#noteProgress(nowMs);
+    const overdue = this.#noteTop(nowMs);
+    const stoodMs = nowMs - this.#movedMs;
+    const gapsMs =
+      this.#gapsMs.length < GAPS_KEPT.min ? [] : this.#gapsMs.toSorted((a, b) => a - b);
+    const usualGapMs = gapsMs[Math.floor((gapsMs.length - 1) / 2)] ?? 0;
+    return {
+      stalled: answers.flatMap((height, place) =>
+        height !== null && height < overdue ? place : [],
+      ),
+      standstillMs: isStandstill(stoodMs, usualGapMs) ? stoodMs : 0,
+    };
+  }
+
+  /** @returns the highest block that some endpoint has had at each look for `STALL_MS` */
+  #noteTop(nowMs: number): number {
+    this.#tops.push({ height: highestOf(this.#heights), atMs: nowMs });
+    const first = this.#tops.findLastIndex(({ atMs }) => nowMs - atMs >= STALL_MS);
+    if (first < 0) return -1;
+    this.#tops = this.#tops.slice(first);
+    return Math.min(...this.#tops.map(({ height }) => height));
+  }
+
+  #noteProgress(nowMs: number): void {
+    const height = reachedBy(this.#quorum, this.#heights);
+    if (height === null || this.#reached.includes(height)) return;
+    const blocks = height - (this.#reached.at(-1) ?? height);
+    if (blocks > 0)
+      this.#gapsMs = [...this.#gapsMs, (nowMs - this.#movedMs) / blocks].slice(-GAPS_KEPT.max);
+    this.#reached = [...this.#reached, height].slice(-HEIGHTS_KEPT);
+    this.#movedMs = nowMs;
+  }
+}
