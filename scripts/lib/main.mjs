@@ -27,6 +27,7 @@ Commands:
             named ones, and record that they passed. Until then test:all runs them too
   test:release
             play all long suites in full and in both orders, for hours, and print one table
+  freeze    make this commit a release: npm run freeze -- VERSION
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
   attacks, chaos, chaos:submitter, load, profiles, bench:chain
             one group of them each: attacks on a cluster, ways to break it, submitters that are
@@ -89,6 +90,7 @@ export const COMMANDS = {
   "test:all": (args) => withServers((tools) => runTests({ ...tools, args, all: true })),
   "test:gated": runGated,
   "test:release": (args) => runSource("test/suites/main.ts", args),
+  freeze: (args) => runSource("test/release/freeze.ts", args, SERVERS),
 };
 
 /** Runs one command; resolves to the exit code. */

@@ -2,7 +2,7 @@ import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { fixturesOf, readGzipped } from "./lib/fixtures.ts";
 import { openStateMachine } from "./lib/recorded-log.ts";
-import { CURRENT, FIRST, SECOND, type Tag } from "./lib/releases.ts";
+import { CURRENT, has, RELEASED, releaseOf, type Tag } from "./lib/releases.ts";
 
 async function expectSameVerdicts(tag: Tag) {
   const recorded = readGzipped(fixturesOf(tag).blocks);
@@ -14,7 +14,7 @@ async function expectSameVerdicts(tag: Tag) {
 }
 
 test("under rules version 1 each block has the validity and the effect that it had in 0.1.0", async () => {
-  const { recorded, state, tally } = await expectSameVerdicts(FIRST);
+  const { recorded, state, tally } = await expectSameVerdicts(releaseOf("0.1.0"));
 
   // What the recording covers.
   const violations = state.violationsAfter("", 1_000).map(({ type }) => type);
@@ -27,19 +27,24 @@ test("under rules version 1 each block has the validity and the effect that it h
   expect(tally.charter.epoch).toBe(4);
 });
 
-test("under rules version 2 each block has the validity, state hash and snapshot that it had in 0.2.0", async () => {
-  const { recorded, state, tally } = await expectSameVerdicts(SECOND);
+test.each(RELEASED.filter((tag) => has(tag, "rules-2")))(
+  "under rules version 2 each block has the validity, state hash and snapshot that it had in $version",
+  async (tag) => {
+    const { recorded, state, tally } = await expectSameVerdicts(tag);
 
-  // What the recording covers.
-  expect(tally.head.charters.map(({ charter }) => charter.rules.version)).toEqual([1, 2, 2, 2, 2]);
-  const valid = recorded.filter(({ verdict }) => verdict !== "invalid");
-  expect(recorded.length - valid.length).toBeGreaterThan(10);
-  expect(valid.filter(({ verdict }) => verdict.includes(" top/")).length).toBeGreaterThan(5);
-  for (const field of ['"expired":["', '"deliveries":[{', '"anchor":{'])
-    expect(
-      valid.some(({ block }) => block.payload.includes(field)),
-      field,
-    ).toBe(true);
-  expect(tally.tx("stuck-60").snapshot.record.reason).toBe("QUORUM_UNREACHABLE");
-  expect(new Set(state.violationsAfter("", 1_000).map(({ type }) => type)).size).toBe(3);
-});
+    // What the recording covers.
+    expect(tally.head.charters.map(({ charter }) => charter.rules.version)).toEqual([
+      1, 2, 2, 2, 2,
+    ]);
+    const valid = recorded.filter(({ verdict }) => verdict !== "invalid");
+    expect(recorded.length - valid.length).toBeGreaterThan(10);
+    expect(valid.filter(({ verdict }) => verdict.includes(" top/")).length).toBeGreaterThan(5);
+    for (const field of ['"expired":["', '"deliveries":[{', '"anchor":{'])
+      expect(
+        valid.some(({ block }) => block.payload.includes(field)),
+        field,
+      ).toBe(true);
+    expect(tally.tx("stuck-60").snapshot.record.reason).toBe("QUORUM_UNREACHABLE");
+    expect(new Set(state.violationsAfter("", 1_000).map(({ type }) => type)).size).toBe(3);
+  },
+);

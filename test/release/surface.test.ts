@@ -4,12 +4,12 @@ import { describe, expect, test } from "vitest";
 import { fixturesOf } from "./lib/fixtures.ts";
 import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
 import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
-import { CURRENT, RELEASED, SECOND, type Tag } from "./lib/releases.ts";
+import { CURRENT, LATEST, RELEASED, type Tag } from "./lib/releases.ts";
 import { breakingChanges, newExports, surfaceOf } from "./lib/surface.ts";
 
 const linesOf = (file: string) => readFileSync(file, "utf8").trimEnd().split("\n");
 const offeredBy = (tag: Tag) => linesOf(fixturesOf(tag).surface);
-const released = offeredBy(SECOND);
+const released = offeredBy(LATEST);
 const today = await surfaceOf(CURRENT);
 const { PRECHARTER_FLAGS } = await CURRENT.load("cli/src/precharter.ts");
 
@@ -54,6 +54,14 @@ test.each([
   "setting observer source.startBlock accepts number",
   'setting node order defaults to "etcd"',
   "solidity contracts/Quorate.sol function keyOf",
+  "abi QuorateGuard function pause() nonpayable",
+  "setting relay sender.standbyMs accepts number",
+  "json quorate records acknowledge $.left: number",
+  "csv quorate export column 4: chainTx",
+  "helm values.relay.port defaults to 7901",
+  "package exports ./client is ./dist/client/index.js",
+  "sql grant INSERT on backup_made to submitter",
+  "tag /quorate/CLUSTER/routes/1",
 ])("the removal of this is found: %s", (line) => {
   const current = released.filter((other) => other !== line);
   expect(breakingChanges(released, current)).toEqual([`removed: ${line}`]);
@@ -65,6 +73,7 @@ test.each([
   "command quorate vote requires --node",
   "setting node requires log.level",
   "export @quorate/core decide requires argument 4",
+  "package requires peerDependencies viem ^2",
 ])("this new demand is found: %s", (line) => {
   expect(breakingChanges(released, [...released, line])).toEqual([`new: ${line}`]);
 });

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { unwrap } from "@quorate/core";
 import { nodeVerify, realClock, testCluster } from "@quorate/testkit";
@@ -14,6 +14,7 @@ export const SIGNING = testCluster({ trustees: 4, threshold: 3, rules: { version
 
 /** The keys to ask a release's reader for. */
 function columnOf(file: string, query: string) {
+  if (!existsSync(file)) return [];
   using database = new DatabaseSync(file);
   return database.prepare(query).all().flatMap(Object.values);
 }
@@ -44,9 +45,11 @@ export const LATER_READERS: Readonly<Record<string, Reader>> = {
   "sender.db": async ({ load }, path) => {
     const { openSenderStore } = await load("node/src/sender-store/sqlite-sender-store.ts");
     const file = path(`${LOG_NODE}/blocks/sender.db`);
-    const [chainId, address] = columnOf(file, "SELECT id FROM account")[0].split("/");
-    const sender = { chainId: Number(chainId), address };
+    const [account] = columnOf(file, "SELECT id FROM account");
     const store = openSenderStore(file, realClock);
+    if (account === undefined) return await store.close();
+    const [chainId, address] = account.split("/");
+    const sender = { chainId: Number(chainId), address };
     const { submissions } = await store.list({ after: null, limit: 50 });
     const reading = [submissions, await store.senderState(sender), await store.liveSlots(sender)];
     await store.close();

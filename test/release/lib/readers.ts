@@ -1,9 +1,11 @@
 import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
 import { LATER_READERS } from "./later-readers.ts";
-import { FIRST, type Tag } from "./releases.ts";
+import { PAYMENT_READERS } from "./payment-readers.ts";
+import { has, type Release, type Tag } from "./releases.ts";
 
 /** The readers of a release's files, by name. */
-export const fileReadersOf = (tag: Tag) => ({
+export const fileReadersOf = (release: Tag | Release) => ({
   ...FILE_READERS,
-  ...(tag === FIRST ? FIRST_READERS : LATER_READERS),
+  ...(has(release, "rules-2") ? LATER_READERS : FIRST_READERS),
+  ...(has(release, "relay") && PAYMENT_READERS),
 });

@@ -8,7 +8,7 @@ import {
   simVoteSigner,
   testCluster,
 } from "@quorate/testkit";
-import { FIRST, type Release } from "./releases.ts";
+import { has, type Release } from "./releases.ts";
 
 export const DOMAIN = { chainId: 31_337, contract: addressOf("11") };
 export const CLUSTER = {
@@ -29,7 +29,8 @@ function plain(_key: string, value) {
 }
 
 /** A release's tally and ledger, on an empty state. */
-export async function openStateMachine({ load, version }: Release, directory: string) {
+export async function openStateMachine(release: Release, directory: string) {
+  const { load } = release;
   const { StateStore } = await load("ordering/src/storage/state-store.ts");
   const { ReplicatedTally } = await load("ordering/src/replicated/tally.ts");
   const { LogLedger } = await load("ordering/src/reports/log-ledger.ts");
@@ -45,10 +46,9 @@ export async function openStateMachine({ load, version }: Release, directory: st
   const tally = new ReplicatedTally(CLUSTER.set, state, shared);
   const ledger = await LogLedger.load({ ...shared, store: { state, tally } });
   const machine = { state, tally, ledger };
-  const apply =
-    version === FIRST.version
-      ? (block) => ledger.apply(tally.execute(block))
-      : (await load("ordering/src/replicated/apply-block.ts")).applyBlock;
+  const apply = has(release, "rules-2")
+    ? (await load("ordering/src/replicated/apply-block.ts")).applyBlock
+    : (block) => ledger.apply(tally.execute(block));
 
   let manifest = null;
   /** @returns its root, which is a hash of all its bytes, and the first trustee's signature */

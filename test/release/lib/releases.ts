@@ -43,15 +43,13 @@ export interface Tag {
 }
 
 export const RELEASES_FILE = join(import.meta.dirname, "..", "releases.json");
-/** Oldest first. An entry lists the features that came with it. */
-const LISTED: readonly (Tag & { readonly features: readonly string[] })[] = JSON.parse(
+/** Oldest first, each with the features that came with it. The last is this checkout, and has no commit. */
+export const LISTED: readonly (Tag & { readonly features: readonly string[] })[] = JSON.parse(
   readFileSync(RELEASES_FILE, "utf8"),
 );
 /** Oldest first. */
-export const RELEASED: readonly Tag[] = LISTED.filter(({ version }) =>
-  existsSync(join(import.meta.dirname, "..", "fixtures", version)),
-);
-export const LATEST: Tag = LISTED.at(-1);
+export const RELEASED: readonly Tag[] = LISTED.slice(0, -1);
+export const LATEST: Tag = RELEASED.at(-1);
 
 export function releaseOf(version: string): Tag {
   const tag = LISTED.find((one) => one.version === version);
@@ -59,11 +57,16 @@ export function releaseOf(version: string): Tag {
   return tag;
 }
 
+/** Whether a release has this version or a later one. */
+export function isSince({ version }: Tag | Release, first: string): boolean {
+  return LISTED.findIndex((one) => one.version === version) >= LISTED.indexOf(releaseOf(first));
+}
+
 /** Whether the feature came with this release or an earlier one. This checkout has every feature. */
-export function has({ version }: Tag | Release, feature: string): boolean {
-  const since = LISTED.findIndex(({ features }) => features.includes(feature));
-  if (since < 0) throw new Error(`${RELEASES_FILE} lists no feature ${feature}`);
-  return version === VERSION || LISTED.findIndex((one) => one.version === version) >= since;
+export function has(release: Tag | Release, feature: string): boolean {
+  const first = LISTED.find(({ features }) => features.includes(feature));
+  if (first === undefined) throw new Error(`${RELEASES_FILE} lists no feature ${feature}`);
+  return isSince(release, first.version);
 }
 
 export const FIRST = releaseOf("0.1.0");

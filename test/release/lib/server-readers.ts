@@ -60,6 +60,7 @@ export const SERVER_READERS: Readonly<Record<string, Reader>> = {
       reputations: await stores.createAuditLog(pool).reputations(),
       ledger: await stores.createLedgerDatabase(pool).head(),
       tables,
+      ...(await readObjects(pool)),
     };
   },
 };
@@ -75,6 +76,23 @@ async function readLaterKeys(store, client: Etcd3) {
     retiredThrough: await store.readRetiredThrough(),
     sentRequests: keys.filter(([, value]) => value.startsWith("quorate-abort-request/")),
     takenRequests: await store.takeAbortRequests(),
+  };
+}
+
+/** What operators' queries name besides the tables: each view's columns, and each function's result. */
+async function readObjects(pool) {
+  const mapOf = async (query: string) => {
+    const { rows } = await pool.query(query);
+    return new Map(rows.map(({ name, type }) => [name, type]));
+  };
+  return {
+    viewColumns: await mapOf(`SELECT table_name || '.' || column_name AS name, data_type AS type
+      FROM information_schema.views JOIN information_schema.columns USING (table_schema, table_name)
+      WHERE table_schema = current_schema`),
+    functions:
+      await mapOf(`SELECT format('%s(%s)', proname, pg_get_function_arguments(oid)) AS name,
+      pg_get_function_result(oid) AS type
+      FROM pg_proc WHERE pronamespace = current_schema::regnamespace AND prorettype <> 'trigger'::regtype`),
   };
 }
 

@@ -1,9 +1,12 @@
 import { execFileSync } from "node:child_process";
-import { hash } from "node:crypto";
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { inspect } from "node:util";
+import { parse } from "yaml";
 import { exportsOf } from "./exports.ts";
-import type { Release } from "./releases.ts";
+import { jsonOutputOf } from "./json-output.ts";
+import { has, isSince, type Release } from "./releases.ts";
+import { abiOf, packageOf, solidityOf, sqlOf, tagsOf } from "./shipped-files.ts";
 
 // A release's surface is a list of lines. Most lines offer something to a program, and must stay.
 // A line "SUBJECT requires X" demands something of it, and must not be added to a released subject.
@@ -24,17 +27,69 @@ export function breakingChanges(released: readonly string[], current: readonly s
 /** Reads the surface from a release's own code. */
 export async function surfaceOf(release: Release): Promise<string[]> {
   const { buildProgram } = await release.load("cli/src/program.ts");
+  const program = await buildProgram({});
+  const settings = await release.load("settings/src/index.ts");
   const lines = [
     ...apisOf(await release.load("api/src/index.ts")),
-    ...commandsOf("command quorate", await buildProgram({})),
+    ...commandsOf("command quorate", program),
     ...appFlagsOf(release),
-    ...settingsOf(await release.load("settings/src/index.ts")),
+    ...settingsOf(settings),
     ...metricsOf(await release.load("observability/src/catalogue.ts")),
     ...alertsOf(await release.load("observability/src/alert-rules.ts"), release.root),
     ...exportsOf(release.root),
     ...solidityOf(release.root),
+    ...sqlOf(release.root),
+    ...packageOf(release.root),
+    ...tagsOf(release.root),
+    ...flagDefaultsOf("command quorate", program),
   ];
+  if (has(release, "relay")) {
+    const { relaySchema } = await release.load("settings/src/internal.ts");
+    const { guardAbi } = await release.load("chain-evm/src/guard/guard.generated.ts");
+    lines.push(...settingsOf({ ...settings, relaySchema }), ...abiOf("QuorateGuard", guardAbi));
+  }
+  if (isSince(release, "0.3.0"))
+    lines.push(...helmValuesOf(release.root), ...(await outputOf(release)));
   return [...new Set(lines)].toSorted();
+}
+
+async function outputOf({ load, root }: Release): Promise<string[]> {
+  const { EXIT } = await load("cli/src/failure.ts");
+  const { FORMATS } = await load("cli/src/export/formats.ts");
+  return [
+    ...Object.entries(EXIT).map(([name, code]) => `exit code ${name} is ${code}`),
+    ...FORMATS.csv.header
+      .split(",")
+      .map((name, i) => `csv quorate export column ${i + 1}: ${name}`),
+    ...jsonOutputOf(root),
+  ];
+}
+
+function* helmValuesOf(root: string): Iterable<string> {
+  const textOf = (name: string) =>
+    readFileSync(join(root, "deploy/helm/quorate-trustee", name), "utf8");
+  const { definitions, ...schema } = JSON.parse(textOf("values.schema.json"));
+  const inlined = JSON.stringify(schema, (_key, value) =>
+    value?.$ref ? definitions[value.$ref.split("/").at(-1)] : value,
+  );
+  // What the schema requires has a default in values.yaml.
+  for (const line of fieldsOf("helm values", JSON.parse(inlined), "request"))
+    if (!line.includes(REQUIRES)) yield line;
+  yield* valuesIn("helm values", parse(textOf("values.yaml")));
+}
+
+function* valuesIn(path: string, value: unknown): Iterable<string> {
+  if (typeof value !== "object" || value === null)
+    yield `${path} defaults to ${JSON.stringify(value)}`;
+  else for (const [name, inner] of Object.entries(value)) yield* valuesIn(`${path}.${name}`, inner);
+}
+
+function* flagDefaultsOf(subject: string, command): Iterable<string> {
+  // The default of --operator is the name of this user and machine.
+  for (const { long, defaultValue } of command.options)
+    if (defaultValue !== undefined && long !== "--operator")
+      yield `${subject} ${long} defaults to ${inspect(defaultValue, { breakLength: Infinity })}`;
+  for (const child of command.commands) yield* flagDefaultsOf(`${subject} ${child.name()}`, child);
 }
 
 function* apisOf(api): Iterable<string> {
@@ -127,7 +182,7 @@ export function* appFlagsOf(release: Release): Iterable<string> {
 }
 
 function* settingsOf(settings): Iterable<string> {
-  for (const app of ["node", "submitter", "observer"]) {
+  for (const app of ["node", "submitter", "observer", "relay"]) {
     const schema = settings[`${app}Schema`];
     if (schema === undefined) continue;
     yield `setting ${app}`;
@@ -140,20 +195,6 @@ function* settingsOf(settings): Iterable<string> {
     }
   }
 }
-
-/** Consumers compile these files into their own contracts, so only comments and layout may change. */
-function* solidityOf(root: string): Iterable<string> {
-  for (const file of globSync("contracts/*.sol", { cwd: root })) {
-    const words = readFileSync(join(root, file), "utf8").matchAll(SOLIDITY_WORD);
-    const code = [...words].flatMap(([, word]) => word ?? []).join(" ");
-    for (const [, kind, name] of code.matchAll(/\b(function|event|error|modifier) (\w+)/g))
-      yield `solidity ${file} ${kind} ${name}`;
-    yield `solidity ${file} has the code ${hash("sha256", code).slice(0, 16)}`;
-  }
-}
-
-/** A comment, or in the group a string, a name or a sign. */
-const SOLIDITY_WORD = /\/\/.*|\/\*[^]*?\*\/|("(?:\\.|[^"\\])*"|\w+|\S)/g;
 
 /** The exports that no release has offered, as "ENTRY NAME". */
 export function newExports(released: readonly string[], current: readonly string[]): string[] {

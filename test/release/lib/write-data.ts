@@ -20,12 +20,12 @@ import { retiredIds } from "../../scenarios/lib/release/retired-ids.ts";
 import { snapshots } from "../../scenarios/lib/release/snapshots.ts";
 import type { ScenarioContext } from "../../scenarios/lib/scenario.ts";
 import { BATCH_IDS } from "./later-readers.ts";
-import { FIRST, type Release, type Tag } from "./releases.ts";
+import { has, type Release, type Tag } from "./releases.ts";
 
 /** Logs, and the folders that add no format. */
 const LEFT_OUT = /(\.log|-shm|\/\.gitignore|\/trustee-[234]|\/submitter-2)$/;
 
-const SINCE_SECOND = { valueBits: 256, submitterSettings: { retention: { intervalMs: 2_000 } } };
+const WIDE = { valueBits: 256, submitterSettings: { retention: { intervalMs: 2_000 } } };
 
 /** Runs a cluster of the old release, and copies what it has stored. */
 export async function writeClusterData(
@@ -34,10 +34,10 @@ export async function writeClusterData(
   order: Order,
   into: string,
 ) {
-  const drill = await startOldCluster(context, order, tag, tag === FIRST ? {} : SINCE_SECOND);
+  const drill = await startOldCluster(context, order, tag, has(tag, "wide-values") ? WIDE : {});
   const { old, cluster, nodes } = drill;
   await makeHistory(drill);
-  if (tag !== FIRST) await useLaterFormats(drill);
+  if (has(tag, "rules-2")) await useLaterFormats(drill);
   // A receipt, and a proposal that stays open.
   await expectBound(drill, nodes[0], RESULT.txId);
   await drill.cli(old, nodes[0]).run("trustee", "threshold", "4");

@@ -1,7 +1,11 @@
 import { hash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import type { StoredFormat } from "../formats.ts";
+import { LOG_NODE, ownerOf } from "./file-readers.ts";
 import { OLD_IDS, SIGNING } from "./later-readers.ts";
+import { openDesk } from "./payment-readers.ts";
 import type { Release } from "./releases.ts";
 
 /** The formats that a running cluster does not keep, by the release's own writers. */
@@ -69,4 +73,58 @@ export async function writeMadeFiles({ load }: Release, into: string): Promise<v
     startedAtMs: 1_000,
     formats: signFormats(set.clusterId, 1_000, nodes[0].signer),
   });
+}
+
+/** What a node has only for moments, or only after a forgery, by the release's own writers. */
+export async function writePassingFiles(release: Release, path: (name: string) => string) {
+  const hex = (byte: string, count = 32) => `0x${byte.repeat(count)}`;
+  const { createReviewFile } = await release.load("files/src/journals/review-file.ts");
+  const review = createReviewFile(path("made/votes.journal.records"), ownerOf(path));
+  review.open();
+  review.save(
+    { floor: 1n, throughBlock: 9n, lineage: "lineage", lossEpoch: 2, lapsedEpoch: 1 },
+    [2n, 3n, 4n].map((block) => ({
+      key: hex(`0${block}`),
+      value: 2n ** 255n + block,
+      block,
+      txHash: block === 3n ? null : hex("ab"),
+    })),
+  );
+  review.move("unjudged", "acknowledged", 2n);
+  review.move("unjudged", "unexplained", 3n);
+  review.close();
+
+  const { encodeJournal } = await release.load("ordering/src/storage/journal-codec.ts");
+  using log = new DatabaseSync(path(`${LOG_NODE}/blocks/log.db`), { readOnly: true });
+  const lock = JSON.parse(log.prepare("SELECT json FROM block ORDER BY height").get().json);
+  const { block, statements } = lock;
+  const [statement] = statements;
+  const proposal = {
+    kind: "proposal",
+    statement,
+    block,
+    changes: [statement],
+    prepares: statements,
+  };
+  const journal = { height: block.height, statements: [statement], proposal, lock };
+  writeFileSync(path("made/consensus-journal.bin"), encodeJournal(journal));
+
+  const { desk, hear, sent } = await openDesk(release);
+  const source = { sourceChainId: 1, source: hex("a1", 20), topic: hex("c3"), finality: "safe" };
+  const route = { ...source, destinationChainId: 8_453, consumer: hex("b2", 20) };
+  hear(Buffer.from(JSON.stringify({ routes: [{ ...route, block: 7, isReading: true }] })));
+  desk.start(AbortSignal.timeout(0));
+  writeFileSync(path("made/routes-notice.json"), JSON.stringify(sent[0]));
+}
+
+/** The fixtures of those formats that have a writer of their own. */
+export async function writeFormats(
+  release: Release,
+  formats: readonly StoredFormat[],
+  into: string,
+) {
+  for (const { file, write } of formats) {
+    mkdirSync(dirname(join(into, file)), { recursive: true });
+    await write?.(release, join(into, file));
+  }
 }

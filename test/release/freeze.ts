@@ -1,0 +1,35 @@
+import { Command } from "commander";
+import { printReport, runCommandLine, say } from "../lib/command-line.ts";
+import { inRunDirectory } from "../scenarios/lib/in-run-directory.ts";
+import { freeze, planRelease } from "./lib/freeze.ts";
+import { generate, PARTS } from "./lib/generators.ts";
+import { CURRENT } from "./lib/releases.ts";
+
+const program = new Command("npm run freeze --")
+  .description(
+    "Makes a commit a release: has it write its fixtures on real clusters, names it in the list of releases and the changelog, and raises the version. It takes some minutes, and commits nothing.",
+  )
+  .argument("<version>", `the version that the commit states, now ${CURRENT.version}`)
+  .option("--commit <commit>", "an earlier commit of this branch", "HEAD")
+  .option("--next <version>", "the version of the work that follows; else the next minor one")
+  .option("--dry-run", "only say what would be released")
+  .option("--json", "print one JSON document")
+  .action(async (version: string, options) => {
+    let plan;
+    try {
+      plan = planRelease(CURRENT.root, { version, ...options });
+    } catch (error) {
+      program.error(`${error.message}\nNothing was changed.`);
+    }
+    const { commit, next } = plan;
+    if (options.dryRun)
+      return printReport(options, plan, [`${commit} would be ${version}, and ${next} follow.`]);
+    process.exitCode = await inRunDirectory(undefined, async (directory, signal) => {
+      await freeze(CURRENT.root, plan, () => generate(plan, PARTS, { directory, signal }));
+      printReport(options, plan, [`${commit} is release ${version}. The version is now ${next}.`]);
+      say(`Next: npm test -- test/release && git add -A && git commit -m "Freeze ${version}"`);
+      return 0;
+    });
+  });
+
+await runCommandLine(program);

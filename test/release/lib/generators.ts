@@ -1,0 +1,93 @@
+import { execFileSync } from "node:child_process";
+import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { say } from "../../lib/command-line.ts";
+import { runScenarios } from "../../scenarios/lib/run-scenarios.ts";
+import { storedBy } from "../formats.ts";
+import { buildPackages, declarationsOf } from "./declarations.ts";
+import { fixturesOf, readFixture, writeGzipped } from "./fixtures.ts";
+import { compileTestsOf } from "./old-tests.ts";
+import { playPayments } from "./payments.ts";
+import { fileReadersOf } from "./readers.ts";
+import { recordBlocks } from "./record-blocks.ts";
+import { buildRelease, has, type Release, type Tag } from "./releases.ts";
+import { SERVER_READERS } from "./server-readers.ts";
+import { surfaceOf } from "./surface.ts";
+import { writeClusterData, writeDevState } from "./write-data.ts";
+import { writeFormats, writeMadeFiles, writePassingFiles } from "./write-made-files.ts";
+
+interface Run {
+  readonly directory: string;
+  readonly signal: AbortSignal;
+}
+
+/** What writes each part of a release's fixtures. `readings` needs `data`. */
+const GENERATORS = {
+  surface: writeSurface,
+  types: writeTypes,
+  blocks: async (tag, old) => writeGzipped(fixturesOf(tag).blocks, await recordBlocks(old)),
+  data: writeData,
+  readings: writeReadings,
+};
+
+export const PARTS: readonly string[] = Object.keys(GENERATORS);
+
+/** Builds a release from git history, and has it write these parts of its fixtures. */
+export async function generate(tag: Tag, parts: readonly string[], run: Run): Promise<void> {
+  const old = await buildRelease(tag, say);
+  mkdirSync(fixturesOf(tag).folder, { recursive: true });
+  for (const part of PARTS.filter((one) => parts.includes(one))) {
+    say(`${tag.version} writes its ${part}`);
+    await GENERATORS[part](tag, old, run);
+    run.signal.throwIfAborted();
+  }
+}
+
+async function writeSurface(tag: Tag, old: Release): Promise<void> {
+  writeFileSync(fixturesOf(tag).surface, `${(await surfaceOf(old)).join("\n")}\n`);
+}
+
+async function writeTypes(tag: Tag, old: Release): Promise<void> {
+  const { types, untypedLines } = fixturesOf(tag);
+  buildPackages(old.root);
+  writeGzipped(types, declarationsOf(old.root));
+  writeGzipped(untypedLines, [...(await compileTestsOf(tag, old)).keys()]);
+}
+
+async function writeData(tag: Tag, old: Release, { directory, signal }: Run): Promise<void> {
+  const data = join(directory, "data");
+  if (has(tag, "relay")) {
+    const checks = await playPayments(old, join(data, "payments"));
+    writeFileSync(join(data, "payments", "ready.json"), JSON.stringify(checks, null, 2));
+    for (const file of globSync(join(data, "payments", "{*.log,anvil-*}"))) rmSync(file);
+  }
+  const scenarios = (["etcd", "trustees"] as const).map((order) => ({
+    group: "fixtures",
+    scenario: {
+      name: `fixture-${order}`,
+      summary: `${old.version} writes its formats`,
+      short: false,
+      play: async (context) => {
+        await writeClusterData(context, tag, order, join(data, order));
+        return { problems: [], detail: {} };
+      },
+    },
+  }));
+  const options = { scenarios, directory, short: false, settings: {}, say, signal };
+  const failed = (await runScenarios(options)).filter(({ ok }) => !ok);
+  if (failed.length > 0) throw new Error(`a cluster has failed: ${JSON.stringify(failed)}`);
+  await writeDevState(old, join(data, "dev"));
+  if (has(tag, "migration")) await writeMadeFiles(old, join(data, "made"));
+  if (has(tag, "routes")) await writePassingFiles(old, (name) => join(data, name));
+  await writeFormats(old, storedBy(tag), data);
+  execFileSync("tar", ["-czf", fixturesOf(tag).data, "--owner=0", "--group=0", "-C", data, "."]);
+}
+
+async function writeReadings(tag: Tag, old: Release): Promise<void> {
+  const readings: Record<string, unknown> = {};
+  for (const [name, reader] of Object.entries({ ...fileReadersOf(tag), ...SERVER_READERS }))
+    readings[name] = await readFixture(tag, old, reader).catch((cause) => {
+      throw new Error(`${old.version} can't read ${name}: ${cause.message}`, { cause });
+    });
+  writeGzipped(fixturesOf(tag).readings, readings);
+}

@@ -1,0 +1,139 @@
+import { once } from "node:events";
+import { mkdir, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { attemptIdOf, DEPOSIT_EVENT, FIRST_ATTEMPT, logHashOf, logKeyOf } from "@quorate/chain-evm";
+import { freePort, startAnvil, waitUntil } from "@quorate/devkit";
+import { startApp } from "@quorate/localcluster";
+import { encodeFunctionData, getContractAddress } from "viem";
+import { metricOf } from "../../scenarios/lib/cluster/metrics.ts";
+import { jsonRpc } from "../../scenarios/lib/json-rpc.ts";
+import type { Release } from "./releases.ts";
+
+const CLUSTER_ID = "fixture";
+const RECIPIENT = `0xd0${"1".repeat(38)}`;
+const ALLOWANCE_WEI = 1_000n;
+const POLL_MS = 100;
+
+/**
+ * Runs a release's relay and watch in a folder. The relay pays one deposit, the guard holds one, and
+ * one is not recorded. Then the watch pauses the guard for a forged one. A mock records the results.
+ * @returns the checks in each process's `/ready`, by name
+ */
+export async function playPayments(release: Release, folder: string) {
+  await mkdir(folder, { recursive: true });
+  await using started = new AsyncDisposableStack();
+  const anvil = await startAnvil({ logFile: join(folder, "chain.log") });
+  started.defer(() => anvil.stop());
+  const { bridge, record } = await deploy(release, anvil);
+  const files = await filesOf(bridge.route, anvil, await startAbsentNode(started));
+  for (const [name, content] of Object.entries(files)) {
+    const text = typeof content === "string" ? content : JSON.stringify(content, null, 2);
+    await writeFile(join(folder, name), text, { mode: 0o600 });
+  }
+  const start = async (name: string, ...words: readonly string[]) => {
+    const program = [...release.programOf("@quorate/cli"), ...words];
+    const [configFile, logFile] = [".json", ".log"].map((end) => join(folder, name + end));
+    const running = await startApp({ program, name, configFile, logFile });
+    started.defer(() => running.stop());
+    return { url: `http://127.0.0.1:${files[`${name}.json`].api.port}` };
+  };
+  const observer = await start("observer", "observe");
+  const relay = await start("relay", "relay", "--follow");
+  const until = (what: string, holds: () => Promise<boolean>) =>
+    waitUntil(() => jsonRpc(anvil.rpcUrl, "evm_mine", []).then(holds), {
+      what,
+      timeoutMs: 120_000,
+      pollMs: 250,
+    });
+
+  await record(await bridge.deposit(RECIPIENT, 1n));
+  await record(await bridge.deposit(RECIPIENT, 2n * ALLOWANCE_WEI));
+  const unrecorded = await bridge.deposit(RECIPIENT, 2n);
+  for (const stage of ["paid", "held", "unrecorded"])
+    await until(`a log to be ${stage}`, async () => {
+      return (await metricOf(relay, "relay_open_logs", { stage })) === 1;
+    });
+  await until("the watch to verify two logs", async () => {
+    return (await metricOf(observer, "observer_watch_verified_total")) >= 2;
+  });
+  const forged = { ...unrecorded, ordinal: unrecorded.ordinal + 1 };
+  await record(forged);
+  await bridge.present(forged, FIRST_ATTEMPT);
+  await until("the watch to pause the guard", async () => {
+    return (await metricOf(observer, "observer_watch_guard_paused")) === 1;
+  });
+  return { observer: await checksOf(observer), relay: await checksOf(relay) };
+}
+
+async function deploy({ load }: Release, { rpcUrl, accounts }) {
+  const kit = await load("chain-evm/src/internal.ts");
+  const [owner, depositor, presenter, guardian] = accounts;
+  const send = async (call) => {
+    const hash = await jsonRpc(rpcUrl, "eth_sendTransaction", [{ from: owner.address, ...call }]);
+    const isMined = async () =>
+      (await jsonRpc(rpcUrl, "eth_getTransactionReceipt", [hash])) !== null;
+    await waitUntil(isMined, { what: "a block", timeoutMs: 30_000 });
+  };
+  await send({ data: kit.mockRecorderBytecode });
+  const recorder = getContractAddress({ from: owner.address, nonce: 0n }).toLowerCase();
+  const bridge = await kit.deployGuardedBridge({
+    source: { rpcUrl, ...depositor },
+    destination: { rpcUrl, ...presenter },
+    recorder,
+    clusterId: CLUSTER_ID,
+    fundsWei: 10n ** 18n,
+    owner: owner.address,
+    guardians: [guardian.address],
+    delaySeconds: 86_400,
+    allowanceWei: ALLOWANCE_WEI,
+    refillSeconds: 86_400,
+  });
+  const record = (log) => {
+    const id = attemptIdOf(logKeyOf(bridge.route, log), FIRST_ATTEMPT);
+    const args = [CLUSTER_ID, id, BigInt(logHashOf(bridge.route, log))];
+    const data = encodeFunctionData({ abi: kit.mockRecorderAbi, functionName: "setResult", args });
+    return send({ to: recorder, data });
+  };
+  return { bridge, record };
+}
+
+/** A watch works without its node. @returns the URL of a server that refuses every request */
+async function startAbsentNode(started: AsyncDisposableStack): Promise<string> {
+  const server = createServer((_request, response) => response.writeHead(503).end());
+  await once(started.use(server).listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
+async function filesOf(route, { rpcUrl, chainId, accounts }, nodeUrl: string) {
+  const chain = { rpcUrls: [rpcUrl], pollMs: POLL_MS };
+  const event = { address: route.source, event: DEPOSIT_EVENT, startBlock: 0 };
+  const source = { ...chain, ...event, chainId, finality: 1 };
+  const destination = { chainId, consumer: route.consumer };
+  const watch = { ...chain, startBlock: 0, marginMs: 0 };
+  return {
+    "vote.token": "0".repeat(64),
+    "guardian.key": accounts[3].privateKey,
+    "relay.key": accounts[4].privateKey,
+    "observer.json": {
+      node: { url: nodeUrl },
+      routes: [{ name: "vault", source, destination, watch, stateFile: "observer-vault.db" }],
+      api: { port: await freePort() },
+    },
+    "relay.json": {
+      source,
+      // No payment becomes final, so its row stays.
+      destination: { ...chain, ...destination, finality: 1_000 },
+      payerKeyFile: "relay.key",
+      api: { port: await freePort() },
+    },
+  };
+}
+
+/** An endpoint's check is named without its address. */
+async function checksOf({ url }: { readonly url: string }) {
+  const { checks } = await (await fetch(`${url}/ready`)).json();
+  return Object.fromEntries(
+    checks.map(({ name, advisory = false }) => [name.replace(/ \(.*\)$/, ""), { advisory }]),
+  );
+}
