@@ -4,8 +4,16 @@ import { TELEMETRY_LIMITS } from "./limits.ts";
 
 /** The machine's clock. A pending sleep or schedule keeps the process alive; abort or cancel it at stop. */
 export function systemClock(): Clock {
-  return { nowMs: () => Date.now(), monotonicMs: () => performance.now(), sleep, schedule };
+  return CLOCK;
 }
+
+/** One object, because the chain clients of one clock share each endpoint's budget of requests. */
+const CLOCK: Clock = {
+  nowMs: () => Date.now(),
+  monotonicMs: () => performance.now(),
+  sleep,
+  schedule,
+};
 
 async function sleep(ms: number, { signal }: AbortOptions = {}): Promise<void> {
   signal?.throwIfAborted();

@@ -8,6 +8,7 @@ import {
   type PoolDependencies,
 } from "../client/endpoint-pool.ts";
 import type { ReadContract } from "../consumer/consumer-views.ts";
+import type { Rank } from "../rpc/budget.ts";
 import { isRefusal } from "../rpc/json-rpc.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 
@@ -16,6 +17,7 @@ export interface AgreedChainOptions {
   readonly chainId: number;
   /** Bound of one RPC call, in ms. */
   readonly timeoutMs: number;
+  readonly rank?: Rank | undefined;
 }
 
 const UNHEALTHY_MS = 10_000;

@@ -7,6 +7,7 @@ import {
   type Logger,
   type SendOutcome,
 } from "@quorate/ports";
+import type { Rank } from "../rpc/budget.ts";
 import { gather } from "../rpc/gather.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
 import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
@@ -46,6 +47,7 @@ export type Work<T> = (call: RpcCall, label: string) => Promise<T>;
 export type EndpointPool = ReturnType<typeof createEndpointPool>;
 
 interface Member extends RpcEndpoint {
+  readonly url: string;
   /** Its chain id was seen to be right since it last failed. */
   verified: boolean;
   /** When it is asked again whether it is syncing, in monotonic ms. */
@@ -74,6 +76,7 @@ export function createEndpointPool(
     readonly timeoutMs: number;
     readonly unhealthyMs: number;
     readonly stopSignal?: AbortSignal;
+    readonly rank?: Rank | undefined;
   },
   dependencies: PoolDependencies,
 ) {
@@ -91,6 +94,7 @@ export function createEndpointPool(
     const troubles = { failed: 0, disagreed: 0 };
     return {
       ...endpoint,
+      url,
       label,
       verified: false,
       syncCheckDueMs: 0,
@@ -126,7 +130,7 @@ export function createEndpointPool(
   const inOrder = (): readonly EndpointIndex[] => {
     const all = [...members.keys()];
     const aside = (index: EndpointIndex): boolean =>
-      isAside(memberAt(index)) || memberAt(index).lag !== null;
+      isAside(memberAt(index)) || memberAt(index).lag !== null || memberAt(index).isLimited();
     return [...all.filter((index) => !aside(index)), ...all.filter(aside)];
   };
 
@@ -253,6 +257,8 @@ export function createEndpointPool(
     tips,
     /** Host and port of each endpoint; safe to log. */
     labels: members.map((member) => member.label),
+    /** It may hold a secret. */
+    urlOf: (label: string): string => memberAt(members.findIndex((one) => one.label === label)).url,
     read,
     /** Runs a read against one endpoint. Rejects only with the signal's reason and for bugs. */
     ask: <T>(...asked: Parameters<typeof ask<T>>) => track(ask(...asked)),

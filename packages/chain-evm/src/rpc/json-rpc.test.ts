@@ -61,7 +61,6 @@ describe("a JSON-RPC call", () => {
       "error",
     ],
     ["HTTP 500", http(500, "oops"), "unreachable"],
-    ["HTTP 429", http(429, "slow down"), "unreachable"],
     ["text that is not JSON", http(200, "<html>"), "malformed"],
     ["an answer to another request", json(200, { jsonrpc: "2.0", id: 99, result: 1 }), "malformed"],
     ["an answer without a result", json(200, { jsonrpc: "2.0", id: 1 }), "malformed"],

@@ -1,8 +1,16 @@
 import { isRecord, ok, parseJson } from "@quorate/core";
-import { type AbortOptions, type Clock, proxyAdvice, tlsProblemOf } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type Clock,
+  type Logger,
+  proxyAdvice,
+  tlsProblemOf,
+} from "@quorate/ports";
 
+import { budgetOf, type Rank } from "./budget.ts";
 import { DeadlineError, withDeadline } from "./deadline.ts";
 import { type HttpAnswer, type HttpPost, httpPost, type TlsFiles } from "./http-post.ts";
+import { isThrottling } from "./rpc-errors.ts";
 import { createRedactor, parseRpcUrl } from "./rpc-url.ts";
 
 // Not by viem: its http transport lets the caller's signal displace its own timeout,
@@ -30,6 +38,14 @@ const OTHER_BYTES_MAX = 128 * KIB;
 const TEXT_CHARS_MAX = 200;
 /** Longest text of an endpoint in which a reason is looked for, in characters. */
 const WORDS_CHARS_MAX = 2_000;
+
+/** These serve a transaction, whichever client asks. */
+const SENDING_METHODS: readonly string[] = [
+  "eth_estimateGas",
+  "eth_feeHistory",
+  "eth_getTransactionCount",
+  "eth_sendRawTransaction",
+];
 
 const PROXY_LOGIN_STATUS = 407;
 const PROXY_LOGIN = "the proxy refuses the login (HTTP 407): put user and password into its URL";
@@ -67,7 +83,12 @@ export const malformed = (how: string, cause?: unknown): RpcFailure =>
 export const isRefusal = (error: unknown): error is RpcFailure & { readonly kind: "error" } =>
   error instanceof RpcFailure && error.kind === "error";
 
-/** One JSON-RPC call. Rejects with RpcFailure, or with the signal's reason when aborted. Never retries. */
+const isThrottled = (error: unknown): boolean => error instanceof RpcFailure && isThrottling(error);
+
+/**
+ * One JSON-RPC call. Rejects with RpcFailure, or with the signal's reason when aborted. It is repeated
+ * only if the endpoint has refused it for its rate.
+ */
 export type RpcCall = (
   method: string,
   params: readonly unknown[],
@@ -78,9 +99,11 @@ export interface RpcEndpoint {
   /** Host and port; safe to log. */
   readonly label: string;
   readonly call: RpcCall;
+  /** Whether its requests wait for their turns, because it has refused some of late. */
+  readonly isLimited: () => boolean;
 }
 
-/** One HTTP JSON-RPC endpoint. Each call ends within `timeoutMs`, body included. */
+/** One HTTP JSON-RPC endpoint. Each request ends within `timeoutMs` of its turn, body included. */
 export function createRpcEndpoint(
   options: {
     readonly url: string;
@@ -93,11 +116,18 @@ export function createRpcEndpoint(
     readonly tls?: TlsFiles | undefined;
     /** Largest answer that is read, in bytes. Default: by the method. */
     readonly responseBytesMax?: number | undefined;
+    /** Its place in the endpoint's budget. Default: "read". */
+    readonly rank?: Rank | undefined;
   },
-  dependencies: { readonly clock: Clock; readonly post?: HttpPost | undefined },
+  dependencies: {
+    readonly clock: Clock;
+    readonly post?: HttpPost | undefined;
+    readonly logger?: Logger | undefined;
+  },
 ): RpcEndpoint {
-  const { post = httpPost } = dependencies;
+  const { post = httpPost, clock, logger } = dependencies;
   const target = parseRpcUrl(options.url);
+  const budget = budgetOf(target, clock);
   const headers: Record<string, string> = {
     "content-type": "application/json",
     // A few compressed kilobytes can hold as much as is read at all.
@@ -130,13 +160,18 @@ export function createRpcEndpoint(
     signal?.throwIfAborted();
     const id = ++lastId;
     const body = JSON.stringify({ jsonrpc: "2.0", id, method, params });
+    const signals = [signal, options.stopSignal];
+    const isSending = options.rank !== "pause" && SENDING_METHODS.includes(method);
+    const rank = isSending ? "transaction" : (options.rank ?? "read");
     try {
-      const [response, text] = await withDeadline((inner) => exchange(method, body, inner), {
-        clock: dependencies.clock,
-        timeoutMs: options.timeoutMs,
-        signals: [signal, options.stopSignal],
+      return await budget.spend({ rank, method, signals, isThrottled, logger }, async () => {
+        const [response, text] = await withDeadline((inner) => exchange(method, body, inner), {
+          clock,
+          timeoutMs: options.timeoutMs,
+          signals,
+        });
+        return readAnswer(response, text, id, clean);
       });
-      return readAnswer(response, text, id, clean);
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
       if (error instanceof RpcFailure) throw error;
@@ -145,7 +180,7 @@ export function createRpcEndpoint(
       throw new RpcFailure("unreachable", reason, { cause: error });
     }
   };
-  return { label: target.label, call };
+  return { label: target.label, call, isLimited: () => budget.isLimited };
 }
 
 /** What a server may repeat of the header it was sent: the header whole, what follows the scheme, and what that says. */
@@ -256,7 +291,7 @@ function textsOf(answer: unknown): readonly string[] {
 }
 
 /** Without what a terminal would act on, and what nobody would see: an endpoint's words go into logs and onto screens. */
-function printable(text: string): string {
+export function printable(text: string): string {
   return text
     .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ")
     .replaceAll(/\p{C}/gu, "")

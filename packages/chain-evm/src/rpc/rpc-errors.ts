@@ -190,3 +190,20 @@ export function isRateLimited(words: string): boolean {
     words,
   );
 }
+
+/** Whether the same request would pass if fewer came. A contract's revert may use such words too. */
+export function isThrottling(failure: {
+  readonly httpStatus: number | null;
+  readonly rpcCode: number | null;
+  readonly words: string;
+}): boolean {
+  const { httpStatus, rpcCode, words } = failure;
+  if (isRevert(rpcCode, words) || /\b(?:range|results|blocks|sender)\b/.test(words)) return false;
+  return (
+    httpStatus === 429 ||
+    rpcCode === 429 ||
+    /too many requests|rate ?limit|rate exceeded|request limit|requests? limited|per second/.test(
+      words,
+    )
+  );
+}

@@ -5,6 +5,7 @@ import { blockUpTo, receiptByHash } from "../logs/blocks.ts";
 import { isAboutRate, listEntries, requestLogs } from "../logs/list-logs.ts";
 import { pageLogs } from "../logs/log-pages.ts";
 import { type BlockRange, listOf } from "../logs/log-shapes.ts";
+import type { Rank } from "../rpc/budget.ts";
 import {
   createRpcEndpoint,
   isRefusal,
@@ -49,6 +50,7 @@ export interface LogEndpointOptions {
    * sender can make, or all that fail. A listing may omit logs, so a voter never sets this.
    */
   readonly listsInsteadOf?: "oversized" | "failed" | undefined;
+  readonly rank?: Rank | undefined;
 }
 
 interface ReceiptOptions extends AbortOptions {

@@ -19,7 +19,10 @@ export interface SourceConnection {
 
 /** Makes the client of the source. It sends no request. @throws SourceSettingError */
 export function composeSource(
-  settings: ObserverSettings["source"] & { readonly listsInsteadOf?: "oversized" },
+  settings: ObserverSettings["source"] & {
+    readonly listsInsteadOf?: "oversized";
+    readonly rank?: "watch";
+  },
   dependencies: AgreedSourceDependencies,
 ): SourceConnection {
   const topic = eventTopicOf(settings.event);

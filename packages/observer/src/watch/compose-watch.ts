@@ -46,7 +46,7 @@ export function composeWatch(
   const ofSource = partOf("source");
   // A thief can name a transaction whose receipt is too large to read, or send its calls in one.
   const { topic, source } = composeSource(
-    { ...settings.source, listsInsteadOf: "oversized" },
+    { ...settings.source, listsInsteadOf: "oversized", rank: "watch" },
     ofSource,
   );
 
@@ -55,7 +55,12 @@ export function composeWatch(
   const newest = { kind: "confirmations", blocks: 0 } as const;
   const events = { chainId, address: consumer, topic: PAYMENT_TOPICS, finality: newest };
   // The guard's events carry their own ordinals, so here a short listing can cause no false pause.
-  const options = { ...settings.watch, ...events, listsInsteadOf: "failed" } as const;
+  const options = {
+    ...settings.watch,
+    ...events,
+    listsInsteadOf: "failed",
+    rank: "watch",
+  } as const;
   const endpoints = settings.watch.rpcUrls.map(
     (url) => new LogEndpoint({ ...options, url }, environment),
   );

@@ -1,0 +1,172 @@
+import { memoryLogger, SimClock } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { createEndpointPool } from "../client/endpoint-pool.ts";
+import { createRpcEndpoint } from "./json-rpc.ts";
+
+const LATENCY_MS = 40;
+const TOO_MANY = { status: 429 };
+
+/** Providers in simulated time. `refusalOf` gives a status or an error, or nothing to serve the request. */
+function world(refusalOf) {
+  const [clock, logger, served, refused] = [new SimClock(), memoryLogger(), [], []];
+  const post = async (url, { body }) => {
+    const { id, method, params } = JSON.parse(body);
+    const { status = 200, error } = refusalOf(clock.monotonicMs(), method, url) ?? {};
+    (status === 200 && !error ? served : refused).push(params[0] ?? method);
+    await clock.sleep(LATENCY_MS);
+    const text = JSON.stringify({ id, error, result: "0x1" });
+    return { status, location: null, body: [Buffer.from(text)] };
+  };
+  const dependencies = { clock, logger, post };
+  const client = (rank) =>
+    createRpcEndpoint({ url: "http://127.0.0.1:1", timeoutMs: 1_000, rank }, dependencies);
+  const finish = async (work) => {
+    let isDone = false;
+    const end = () => (isDone = true);
+    work.then(end, end);
+    await clock.advance(0);
+    while (!isDone) await clock.advance(clock.untilNextMs ?? expect.fail("it waits for ever"));
+    return await work;
+  };
+  return { ...dependencies, dependencies, served, refused, client, finish };
+}
+
+const burst = ({ call }, count, name = "read", options = {}) =>
+  Promise.all(Array.from({ length: count }, () => call("eth_call", [name], options)));
+
+function bucket(perSecond, refusal = TOO_MANY) {
+  let [left, atMs] = [perSecond, 0];
+  return (nowMs) => {
+    left = Math.min(perSecond, left + ((nowMs - atMs) / 1_000) * perSecond);
+    atMs = nowMs;
+    if (left < 1) return refusal;
+    left--;
+  };
+}
+
+function window(count, ms) {
+  const used = [];
+  return (nowMs) => {
+    const index = Math.floor(nowMs / ms);
+    used[index] = (used[index] ?? 0) + 1;
+    if (used[index] > count) return TOO_MANY;
+  };
+}
+
+test("an endpoint that never refuses gets each request at once", async () => {
+  const { client, finish, clock, logger } = world(() => {});
+  await finish(burst(client(), 500));
+  expect([clock.monotonicMs(), logger.records]).toEqual([LATENCY_MS, []]);
+});
+
+test.each([
+  ["HTTP 429", 2, bucket(2)],
+  ["HTTP 429", 60, bucket(60)],
+  ["a window of a second", 25, window(25, 1_000)],
+  ["words", 10, bucket(10, { error: { code: -32_005, message: "request rate exceeded" } })],
+])("under %s at %d a second, all is served at half that rate or more", async (_, rate, limit) => {
+  const { client, finish, clock, served, refused, logger } = world(limit);
+  const endpoint = client();
+  const worker = async () => {
+    for (let i = 0; i < 2 * rate; i++) await endpoint.call("eth_call", []);
+  };
+  await finish(Promise.all(Array.from({ length: 20 }, worker)));
+  expect(served).toHaveLength(40 * rate);
+  expect(clock.monotonicMs()).toBeLessThan(2 * 40_000);
+  expect(refused.length).toBeLessThan(served.length);
+  expect(logger.records).toHaveLength(1);
+});
+
+test("work of more requests than a long window allows ends, once that window is learnt", async () => {
+  const { client, finish, clock } = world(window(10, 10_000));
+  const { call } = client();
+  const work = async () => {
+    for (let i = 0; i < 35; i++) await call("eth_call", []);
+  };
+  const retrying = async () => {
+    for (let failures = 0; failures < 10; failures++, await clock.sleep(2_000))
+      if ((await work().catch(() => "failed")) !== "failed") return "done";
+  };
+  expect(await finish(retrying())).toBe("done");
+});
+
+test("all clients of an endpoint are served by rank, and no rank starves", async () => {
+  const { client, finish, clock, served } = world(bucket(10));
+  const reading = burst(client(), 60);
+  await clock.advance(LATENCY_MS);
+  served.length = 0;
+  const others = ["watch", "transaction", "pause"].map((rank) => burst(client(rank), 16, rank));
+  await finish(Promise.all([reading, ...others]));
+  expect(served.slice(0, 16)).toEqual(Array(16).fill("pause"));
+  expect(served.indexOf("watch")).toBeGreaterThan(served.lastIndexOf("transaction"));
+  const meanwhile = served.slice(0, served.lastIndexOf("watch"));
+  expect(meanwhile.filter((one) => one === "read").length).toBeOneOf([3, 4, 5, 6]);
+});
+
+test("a transaction passes the reads of its own client", async () => {
+  const { client, finish, clock, served } = world(bucket(10));
+  const endpoint = client();
+  const reading = burst(endpoint, 60);
+  await clock.advance(LATENCY_MS);
+  served.length = 0;
+  await finish(Promise.all([reading, endpoint.call("eth_sendRawTransaction", ["raw"])]));
+  expect(served.indexOf("raw")).toBeLessThan(2);
+});
+
+test("a used-up quota fails its callers soon, and leaves no trace once it is back", async () => {
+  let refusal = TOO_MANY;
+  const { client, finish, clock } = world(() => refusal);
+  const endpoint = client();
+  const calls = Array.from({ length: 100 }, () => endpoint.call("eth_call", []));
+  const outcomes = await finish(Promise.allSettled(calls));
+  for (const { reason } of outcomes)
+    expect(reason).toMatchObject({ kind: "unreachable", message: "HTTP 429" });
+  expect(clock.monotonicMs()).toBeLessThan(3_000);
+  refusal = undefined;
+  await clock.advance(30_000);
+  const startMs = clock.monotonicMs();
+  await finish(burst(endpoint, 500));
+  expect(clock.monotonicMs() - startMs).toBe(LATENCY_MS);
+});
+
+test("a method that is always refused fails alone", async () => {
+  const { client, finish } = world((_, method) => (method === "eth_getLogs" ? TOO_MANY : null));
+  const listing = client("watch").call("eth_getLogs", []);
+  await expect(
+    finish(Promise.race([listing, burst(client(), 1).then(() => listing)])),
+  ).rejects.toThrow("429");
+  expect(await finish(burst(client(), 20))).toHaveLength(20);
+});
+
+test("a request that is given up leaves the queue", async () => {
+  const { client, finish, clock, served } = world(bucket(1));
+  const late = new AbortController();
+  const reading = burst(client(), 30, "read", { signal: late.signal });
+  await clock.advance(LATENCY_MS);
+  late.abort(new Error("not needed"));
+  await expect(reading).rejects.toThrow("not needed");
+  await finish(burst(client(), 1, "next"));
+  expect(served).toEqual(["read", "next"]);
+});
+
+test.each([
+  ["a revert", { error: { code: 3, message: "execution reverted: rate limit exceeded" } }],
+  ["a wide range", { status: 429, error: { code: 1, message: "block range too wide" } }],
+  ["a wrong key", { status: 401, error: { code: 1, message: "invalid API key" } }],
+])("%s slows nothing, and is not repeated", async (_, refusal) => {
+  const { client, finish, refused } = world(() => refusal);
+  await expect(finish(burst(client(), 1))).rejects.toThrow(refusal.error.message);
+  expect([refused.length, client().isLimited()]).toEqual([1, false]);
+});
+
+test("a read that any endpoint can answer avoids a limited one", async () => {
+  const limit = bucket(5);
+  const { dependencies, finish } = world((nowMs, _, url) =>
+    url.includes(":1/") ? limit(nowMs) : null,
+  );
+  const rpcUrls = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
+  const options = { rpcUrls, chainId: 1, timeoutMs: 1_000, unhealthyMs: 0 };
+  const pool = createEndpointPool(options, dependencies);
+  const read = () => finish(pool.read((call, label) => burst({ call }, 10).then(() => label)));
+  expect([await read(), await read()]).toEqual(["127.0.0.1:1", "127.0.0.1:2"]);
+});

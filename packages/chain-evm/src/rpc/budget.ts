@@ -1,0 +1,211 @@
+import type { Clock, Logger } from "@quorate/ports";
+import { DeadlineError, withDeadline } from "./deadline.ts";
+
+/** The order in which waiting requests are served. */
+const RANKS = ["pause", "transaction", "watch", "read"] as const;
+
+export type Rank = (typeof RANKS)[number];
+
+/** Requests a second: after the first refusal, and at least. */
+const RATE = { first: 50, min: 1 } as const;
+/** A refusal keeps this share of the rate, and each answer adds so many requests a second. */
+const RATE_CHANGE = { share: 0.7, step: 0.25 } as const;
+/** The longest pause after several refusals in a row, in ms. */
+const HOLD_MS_MAX = 500;
+/** A timer that is late by so many ms costs no turns. */
+const SLACK_MS = 50;
+/** Pacing ends so many ms after the last refusal. */
+const LIMITED_MS = 30_000;
+/** A method that is refused for so many ms longer than it was before is not served at all. */
+const PATIENCE_MS = 1_500;
+/** The longest wait of one request, in ms. Some providers count requests by the minute. */
+const WAIT_MS_MAX = 75_000;
+/** One turn of so many goes to the oldest request, so that no rank starves. A pause still comes first. */
+const TURNS_PER_OLDEST = 8;
+
+export interface BudgetRequest {
+  readonly rank: Rank;
+  readonly method: string;
+  readonly signals: readonly (AbortSignal | undefined)[];
+  /** Whether an error is the endpoint's refusal of too many requests. */
+  readonly isThrottled: (error: unknown) => boolean;
+  /** Told when pacing begins. */
+  readonly logger?: Pick<Logger, "warn"> | undefined;
+}
+
+interface Waiter {
+  readonly request: BudgetRequest;
+  /** Requests are numbered as they come. A repeated one keeps its number. */
+  readonly number: number;
+  readonly turn: PromiseWithResolvers<void>;
+}
+
+/** What is known of an endpoint's limit. Its times are of the monotonic clock. */
+interface Limit {
+  /** Requests a second. */
+  rate: number;
+  nextTurnMs: number;
+  refusal: unknown;
+  refusedMs: number;
+  /** Refusals since the last answer. */
+  streak: number;
+  /** The first and last refusal of each method that was not answered since. */
+  readonly refused: Map<string, { readonly firstMs: number; readonly lastMs: number }>;
+  /** The longest time for which a method was refused, and then answered. */
+  windowMs: number;
+}
+
+/**
+ * Shares one endpoint among all its users in a process.
+ *
+ * - *Open*: each request goes out at once. A refusal for its rate leads to *limited*.
+ * - *Limited*: requests take turns by rank, at a rate that refusals lower and answers raise. A
+ *   refused request is repeated, so its caller goes on where it stood. It fails only if the endpoint
+ *   refuses its method for good. Some time without a refusal leads to *open*.
+ */
+export class RequestBudget {
+  readonly #label: string;
+  readonly #clock: Clock;
+  readonly #waiters = new Set<Waiter>();
+  #limit: Limit | null = null;
+  #requests = 0;
+  #turns = 0;
+  /** Counts the refusals that were acted on. Those of requests that were under way then tell nothing new. */
+  #refusals = 0;
+  #isTimerSet = false;
+
+  constructor(label: string, clock: Clock) {
+    this.#label = label;
+    this.#clock = clock;
+  }
+
+  get isLimited(): boolean {
+    if (this.#limit === null) return false;
+    return this.#waiters.size > 0 || this.#clock.monotonicMs() - this.#limit.refusedMs < LIMITED_MS;
+  }
+
+  /** Asks in the request's turn. Rejects as `ask` does, or with the endpoint's last refusal. */
+  async spend<T>(request: BudgetRequest, ask: () => Promise<T>): Promise<T> {
+    const number = this.#requests++;
+    let untilMs: number | undefined;
+    for (;;) {
+      if (!this.isLimited) this.#limit = null;
+      if (this.#limit !== null) {
+        untilMs ??= this.#clock.monotonicMs() + WAIT_MS_MAX;
+        await this.#awaitTurn(this.#limit, { request, number }, untilMs);
+      }
+      const refusals = this.#refusals;
+      try {
+        const answer = await ask();
+        this.#noteAnswer(request.method);
+        return answer;
+      } catch (error) {
+        if (!request.isThrottled(error)) {
+          if (!request.signals.some((signal) => signal?.aborted)) this.#noteAnswer(request.method);
+          throw error;
+        }
+        const limit = this.#slowDown(request, error, refusals === this.#refusals);
+        this.#failIfHopeless(limit, request.method);
+      }
+    }
+  }
+
+  async #awaitTurn(limit: Limit, place: Omit<Waiter, "turn">, untilMs: number): Promise<void> {
+    const waiter = { ...place, turn: Promise.withResolvers<void>() };
+    const timeoutMs = untilMs - this.#clock.monotonicMs();
+    if (timeoutMs <= 0) throw limit.refusal;
+    const wait = (signal: AbortSignal): Promise<void> => {
+      signal.addEventListener("abort", () => waiter.turn.reject(signal.reason));
+      this.#waiters.add(waiter);
+      this.#giveTurns();
+      return waiter.turn.promise;
+    };
+    try {
+      await withDeadline(wait, { clock: this.#clock, timeoutMs, signals: place.request.signals });
+    } catch (error) {
+      throw error instanceof DeadlineError ? limit.refusal : error;
+    } finally {
+      this.#waiters.delete(waiter);
+    }
+  }
+
+  #giveTurns(): void {
+    const limit = this.#limit;
+    if (limit === null || this.#isTimerSet) return;
+    const nowMs = this.#clock.monotonicMs();
+    while (this.#waiters.size > 0 && limit.nextTurnMs <= nowMs) {
+      const waiter = this.#nextWaiter();
+      this.#waiters.delete(waiter);
+      waiter.turn.resolve();
+      limit.nextTurnMs = Math.max(limit.nextTurnMs, nowMs - SLACK_MS) + 1_000 / limit.rate;
+    }
+    if (this.#waiters.size === 0) return;
+    this.#isTimerSet = true;
+    this.#clock.schedule(Math.ceil(limit.nextTurnMs - nowMs), () => {
+      this.#isTimerSet = false;
+      this.#giveTurns();
+    });
+  }
+
+  #nextWaiter(): Waiter {
+    const ranks = ++this.#turns % TURNS_PER_OLDEST === 0 ? 1 : RANKS.length;
+    const rankOf = ({ request }: Waiter): number => Math.min(RANKS.indexOf(request.rank), ranks);
+    return this.#waiters
+      .values()
+      .reduce((a, b) => ((rankOf(a) - rankOf(b) || a.number - b.number) < 0 ? a : b));
+  }
+
+  #noteAnswer(method: string): void {
+    const limit = this.#limit;
+    if (limit === null) return;
+    limit.streak = 0;
+    limit.rate += RATE_CHANGE.step;
+    const { firstMs = 0, lastMs = 0 } = limit.refused.get(method) ?? {};
+    limit.windowMs = Math.max(limit.windowMs, lastMs - firstMs);
+    limit.refused.delete(method);
+  }
+
+  #slowDown({ method, logger }: BudgetRequest, refusal: unknown, isNews: boolean): Limit {
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#limit === null)
+      logger?.warn("an endpoint limits the rate of requests, so work is slower", {
+        endpoint: this.#label,
+      });
+    const times = { nextTurnMs: nowMs, refusedMs: nowMs, windowMs: 0 };
+    this.#limit ??= { ...times, rate: RATE.first, refusal, streak: 0, refused: new Map() };
+    const limit = this.#limit;
+    limit.refusal = refusal;
+    limit.refusedMs = nowMs;
+    limit.refused.set(method, { firstMs: nowMs, ...limit.refused.get(method), lastMs: nowMs });
+    if (!isNews) return limit;
+    this.#refusals++;
+    // An outage lowers the rate only once, so that work is not slow after it.
+    if (limit.streak === 0) limit.rate = Math.max(RATE.min, limit.rate * RATE_CHANGE.share);
+    const holdMs = Math.min(HOLD_MS_MAX, (2 ** limit.streak++ * 1_000) / limit.rate);
+    limit.nextTurnMs = Math.max(limit.nextTurnMs, nowMs + holdMs);
+    return limit;
+  }
+
+  /** An endpoint whose quota is used up must not hold its callers: they may have another one. */
+  #failIfHopeless({ refused, refusal, windowMs }: Limit, method: string): void {
+    const { firstMs = 0, lastMs = 0 } = refused.get(method) ?? {};
+    if (lastMs - firstMs < windowMs + PATIENCE_MS) return;
+    for (const { request, turn } of this.#waiters)
+      if (request.method === method) turn.reject(refusal);
+    throw refusal;
+  }
+}
+
+/** By clock, because a process has one, and each simulation has its own. */
+const budgets = new WeakMap<Clock, Map<string, RequestBudget>>();
+
+/** The one budget of an endpoint in this process. @param label is shown in place of the URL */
+export function budgetOf(
+  { url, label }: { readonly url: string; readonly label: string },
+  clock: Clock,
+): RequestBudget {
+  const byUrl = budgets.get(clock) ?? new Map<string, RequestBudget>();
+  const budget = byUrl.get(url) ?? new RequestBudget(label, clock);
+  budgets.set(clock, byUrl.set(url, budget));
+  return budget;
+}
