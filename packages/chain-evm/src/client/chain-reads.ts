@@ -6,7 +6,7 @@ import {
   type FinalityMode,
   type Hex,
 } from "@quorate/ports";
-import { decodeRecordEvent, decodeRevert, IN_FORCE } from "../recorder/recorder-codec.ts";
+import { decodeRecordEvent, IN_FORCE } from "../recorder/recorder-codec.ts";
 import { isRefusal, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import {
   isBlockMissing,
@@ -17,6 +17,7 @@ import {
 } from "../rpc/rpc-errors.ts";
 import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc/rpc-shapes.ts";
 import { lasting, passing, type Work } from "./endpoint-pool.ts";
+import { describeRevert } from "./revert.ts";
 import { checkNotSyncing } from "./sync-status.ts";
 
 // Reads against ONE endpoint; the pool decides against which.
@@ -199,8 +200,7 @@ export async function estimateGas(
         error,
       );
     if (!isRevert(error.rpcCode, error.words)) throw error;
-    const reason = decodeRevert(error.data) ?? error.message;
-    throw lasting("REVERTED", `the contract refuses it: ${reason}`, error);
+    throw lasting("REVERTED", `the contract refuses it: ${describeRevert(error)}`, error);
   }
 }
 

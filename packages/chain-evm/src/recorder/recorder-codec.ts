@@ -4,7 +4,6 @@ import {
   type Charter,
   type Epoch,
   fitsValueBits,
-  isRecord,
   LIMITS,
   parseBytes32,
   parseEpoch,
@@ -16,13 +15,8 @@ import {
   type ValueBits,
 } from "@quorate/core";
 import type { ChainRecord, CharterInForce, Delivery, Hex, RecordEvent } from "@quorate/ports";
-import {
-  decodeErrorResult,
-  decodeFunctionResult,
-  encodeEventTopics,
-  encodeFunctionData,
-} from "viem";
-import { addressHex, parseHex } from "../rpc/hex.ts";
+import { decodeFunctionResult, encodeEventTopics, encodeFunctionData } from "viem";
+import { addressHex } from "../rpc/hex.ts";
 import { malformed } from "../rpc/json-rpc.ts";
 import type { EventShape } from "../rpc/rpc-shapes.ts";
 import { recorderAbi as abi } from "./recorder.generated.ts";
@@ -166,33 +160,6 @@ function readWords(data: Hex, count: number, bits: ValueBits, what: string): big
     if (!fitsValueBits(word, bits)) throw malformed(`has a value beyond ${bits} bits`);
     return word;
   });
-}
-
-/**
- * The contract's custom error in the data of a failed call, as "Name(arguments)";
- * null when there is none (a plain revert, or an endpoint that hides the data).
- */
-export function decodeRevert(errorData: unknown): string | null {
-  const data = findRevertData(errorData);
-  if (data === null) return null;
-  try {
-    const { errorName, args } = decodeErrorResult({ abi, data });
-    return `${errorName}(${(args ?? []).map(String).join(", ")})`;
-  } catch {
-    return null;
-  }
-}
-
-const REVERT_DATA_DEPTH_MAX = 3;
-
-// Endpoints put the bytes in `data`, in `data.data`, or (nethermind, parity) behind a word: "Reverted 0x…".
-function findRevertData(value: unknown, depth = 0): Hex | null {
-  if (typeof value === "string") {
-    const hex = parseHex(value.replace(/^reverted\s+/i, ""));
-    return hex !== null && hex.length >= 10 ? hex : null;
-  }
-  if (!isRecord(value) || depth === REVERT_DATA_DEPTH_MAX) return null;
-  return findRevertData(value["data"] ?? value["originalError"], depth + 1);
 }
 
 export function decoding<T>(what: string, decode: () => T): T {
