@@ -121,9 +121,11 @@ describe("a single call", () => {
     ["0x6", /its nonce 5 is used.*repeat the command/],
     ["0x3", /waits behind nonce 3 .*--pay-with/],
   ])("under nonce 5 says why it waits in vain, when %s are mined", async (mined, why) => {
-    const { url } = await serve({
+    const { url, count } = await serve({
       "*": ({ method, params }) => {
-        if (method === "eth_getTransactionCount") return params[1] === "pending" ? "0x5" : mined;
+        const isSent = count("eth_sendRawTransaction") > 0;
+        if (method === "eth_getTransactionCount")
+          return isSent && params[1] !== "pending" ? mined : "0x5";
         if (method === "eth_sendRawTransaction") return keccak256(params[0]);
         return world.rpc(method, ...params);
       },

@@ -13,7 +13,7 @@ import { concatHex, getContractAddress } from "viem";
 import { codeAt } from "./client/chain-reads.ts";
 import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { checkNotSyncing } from "./client/sync-status.ts";
-import { createPayer, type PayerOptions } from "./payer.ts";
+import { chainOf, pay, type PayerOptions } from "./payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
 import { probeRecorderSupport } from "./recorder/recorder-support.ts";
 import { recorderCreationCode } from "./recorder/creation-code.ts";
@@ -75,9 +75,9 @@ export async function deployRecorder(
   dependencies: PoolDependencies,
   options: AbortOptions = {},
 ): Promise<DeployedRecorder> {
-  const payer = createPayer(payerOptions, dependencies);
+  const { pool } = chainOf(payerOptions, dependencies);
   const hasCode = (address: EvmAddress, block = "latest"): Promise<boolean> =>
-    payer.pool.read(async (call) => {
+    pool.read(async (call) => {
       if ((await codeAt(call, address, block)) !== "0x") return true;
       await checkNotSyncing(call);
       return false;
@@ -86,7 +86,7 @@ export async function deployRecorder(
   let factory = given ?? WELL_KNOWN_FACTORY;
   const expected = recorderAddressOf(first, factory);
   if (await hasCode(expected)) return { address: expected, factory, made: null };
-  const support = await payer.pool.read(
+  const support = await pool.read(
     (call) => probeRecorderSupport(call, valueBitsOf(first)),
     options,
   );
@@ -98,14 +98,15 @@ export async function deployRecorder(
   if (!(await hasCode(factory))) {
     if (given !== undefined)
       throw lasting("NO_CONTRACT", `there is no code at the factory's address ${factory}`);
-    const { created } = await payer.send({ to: null, data: FACTORY_CREATION_CODE }, options);
+    const creation = { to: null, data: FACTORY_CREATION_CODE };
+    const { created } = await pay(payerOptions, creation, dependencies, options);
     assert(created !== null, "a call to nobody makes a contract");
     factory = created;
     dependencies.logger.info("CREATE2 factory deployed", { factory });
   }
   const address = recorderAddressOf(first, factory);
   const call = { to: factory, data: concatHex([SALT, creationCodeOf(first)]) };
-  const { receipt } = await payer.send(call, options);
+  const { receipt } = await pay(payerOptions, call, dependencies, options);
   // At that block: of several endpoints behind one name another may answer, which is not there yet.
   if (!(await hasCode(address, quantity(receipt.blockNumber))))
     throw lasting(

@@ -1,11 +1,11 @@
 // For Quorate's own packages. These names are no offer, and may change in any release.
 export { AgreedChain } from "./calls/agreed-chain.ts";
 export {
-  type Call,
   CallSender,
   type CallSenderOptions,
   type Ending,
 } from "./calls/call-sender.ts";
+export { type Call, simulate } from "./calls/simulate.ts";
 export { LogProbe } from "./client/log-probe.ts";
 export { attemptsToSearch, firstAttempts, lookPauseMs } from "./consumer/attempts.ts";
 export {

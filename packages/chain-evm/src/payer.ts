@@ -4,17 +4,25 @@ import {
   ChainError,
   type ChainReceipt,
   type ChainSigner,
-  type Hex,
-  type UnsignedTransaction,
+  type SendOutcome,
+  SignerError,
 } from "@quorate/ports";
-import { bytesToHex, getContractAddress, keccak256 } from "viem";
-import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
-import { createEndpointPool, lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
-import { feesFor, readMarket } from "./client/fees.ts";
+import { getContractAddress } from "viem";
+import { AgreedChain } from "./calls/agreed-chain.ts";
+import { CallSender, type Ending, type Unmined } from "./calls/call-sender.ts";
+import { type Call, transactionOf } from "./calls/simulate.ts";
+import { readSeveral } from "./client/agreement.ts";
+import { estimateGas } from "./client/chain-reads.ts";
+import {
+  type EndpointPool,
+  lasting,
+  passing,
+  type PoolDependencies,
+} from "./client/endpoint-pool.ts";
 import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
 import { max, min } from "./rpc/figures.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
-import { toAccount } from "./signer/local-signer.ts";
+import { createLocalSigner } from "./signer/local-signer.ts";
 
 /** Who pays for single transactions, and through which endpoints. */
 export interface PayerOptions {
@@ -22,6 +30,10 @@ export interface PayerOptions {
   readonly chainId: number;
   /** In hexadecimal, as `loadKeyFile` gives it. */
   readonly privateKey: string;
+  /** No lower tip is offered, in gwei per gas. Default: what the chain asks for. */
+  readonly leastTipGwei?: number | undefined;
+  /** Most ever offered as max fee, in wei per gas. By default only the market's price bounds an offer. */
+  readonly feeCapWei?: bigint | undefined;
 }
 
 /** The same with a key that may be elsewhere. It can't deploy a contract. */
@@ -29,185 +41,163 @@ export type SignerPayerOptions = Omit<PayerOptions, "privateKey"> & {
   readonly signer: ChainSigner;
 };
 
-export interface OneCall {
-  /** Null makes a contract of `data`. */
-  readonly to: EvmAddress | null;
-  readonly data: Hex;
-}
-
-const TIMEOUT_MS = 10_000;
-const WAIT_MS = 120_000;
-/** A nonce that has been used, or that waits behind another, counts as such after so long. Receipts come late, and blocks slowly. */
-const SURE_MS = { overtaken: 10_000, blocked: 40_000 } as const;
+const SENDING = { timeoutMs: 10_000, bumpAfterMs: 12_000, rank: "transaction" } as const;
+const NO_CAP_WEI = 2n ** 128n;
+/** The cap while only one of several endpoints answers: 100 gwei. */
+const LONE_CAP_WEI = 100_000_000_000n;
+/** How long it waits, in ms: for endpoints to agree before it sends, behind another nonce, and for a block. */
+const WAIT_MS = { unsent: 5_000, blocked: 40_000, unmined: 120_000 } as const;
 const POLL_MS = 200;
-const COUNT_POLL_MS = 2_000;
-// From 0.001 gwei doubled each time: above what any known chain asks for.
-const OFFERS_MAX = 20;
 /** How often a call that ran out of gas is sent again with twice as much. Each try is paid for. */
 const GAS_RAISES_MAX = 3;
+/** After these answers the transaction may be in a pool, or get there when it is sent again. */
+const HOPEFUL: readonly SendOutcome["kind"][] = [
+  "accepted",
+  "already-known",
+  "nonce-too-low",
+  "unknown",
+  "unreachable",
+];
 
 /**
  * Sends one call from a key and waits until it is in a block (not until that is final). It is simulated first, so that what
  * the contract refuses costs nothing. Not idempotent by itself: a delivery and an advance are, by the contract.
- * @throws ChainError WRONG_CHAIN, RPC_UNREACHABLE, RPC_ERROR, or REVERTED with the contract's own error by name. When it
- * waited in vain the message names the hash: look there before sending again.
+ * @throws ChainError WRONG_CHAIN, RPC_UNREACHABLE, RPC_ERROR, RPC_DISAGREE, or REVERTED with the contract's own error by
+ * name. When it waited in vain the message names the hash: look there before sending again.
  */
 export async function sendCall(
   payer: PayerOptions | SignerPayerOptions,
-  call: OneCall,
+  call: Call,
   dependencies: PoolDependencies,
   options: AbortOptions = {},
 ): Promise<ChainReceipt> {
-  return (await createPayer(payer, dependencies).send(call, options)).receipt;
+  return (await pay(payer, call, dependencies, options)).receipt;
 }
 
-/** An account that sends transactions one by one, for a person who waits. The submitter's own way is another: it must not lose one. */
-export function createPayer(
-  options: PayerOptions | SignerPayerOptions,
+/** The endpoints of a payer. */
+export const chainOf = (
+  { rpcUrls, chainId }: Pick<PayerOptions, "rpcUrls" | "chainId">,
   dependencies: PoolDependencies,
-) {
-  const account = payingAccount(options);
-  const from = addressHex(account.address);
-  const { rpcUrls, chainId } = options;
-  const settings = { rpcUrls, chainId, timeoutMs: TIMEOUT_MS, unhealthyMs: 0 };
-  const pool = createEndpointPool(settings, dependencies);
+): AgreedChain => new AgreedChain({ rpcUrls, chainId, ...SENDING }, dependencies);
 
-  /** @returns the receipt with the events of `to`, and the contract that it made, if any */
-  const send = async ({ to, data }: OneCall, options: AbortOptions = {}) => {
-    const transaction = { from, data, ...(to === null ? {} : { to: addressHex(to) }) };
-    const estimates = await gatherEstimates(
-      pool,
-      (call) => estimateGas(call, transaction),
-      options,
-    );
-    const block = await blockGas(pool, options);
-    let needed = chooseEstimate(estimates, block);
-    for (let raises = 0; ; raises++) {
-      const gas =
-        block === null ? withHeadroom(needed) : min(withHeadroom(needed), max(block, needed));
-      const sent = await sendWith(gas, { to, data }, options);
-      const { hash, status, blockNumber, gasUsed } = sent.receipt;
-      if (status === "success") return sent;
-      const ranOutOfGas = gasUsed >= needed;
-      const canRaise = raises < GAS_RAISES_MAX && (block === null || gas < block);
-      if (!ranOutOfGas || !canRaise) {
-        const why = ranOutOfGas
-          ? `${gas} gas was too little, though the endpoints estimate less: use another endpoint`
-          : "the contract's state has changed since it was simulated";
-        throw lasting("REVERTED", `transaction ${hash} reverted in block ${blockNumber}: ${why}`);
-      }
-      dependencies.logger.warn("a transaction ran out of gas, and is sent again with more", {
-        hash,
-      });
-      needed = block === null ? 2n * gasUsed : min(2n * gasUsed, block);
+/** As `sendCall`. @returns also the contract that the call has made, if any */
+export async function pay(
+  payer: PayerOptions | SignerPayerOptions,
+  call: Call,
+  dependencies: PoolDependencies,
+  options: AbortOptions,
+): Promise<{ readonly receipt: ChainReceipt; readonly created: EvmAddress | null }> {
+  assert(call.to !== null || "privateKey" in payer, "a contract is deployed with a private key");
+  const signer = "privateKey" in payer ? createLocalSigner(payer) : payer.signer;
+  const from = addressHex(signer.address);
+  const { pool } = chainOf(payer, dependencies);
+  const transaction = transactionOf(from, call);
+  const estimates = await gatherEstimates(pool, (rpc) => estimateGas(rpc, transaction), options);
+  const block = await blockGas(pool, options);
+  const sender = await openSender({ ...payer, signer }, pool, dependencies, options);
+
+  let needed = chooseEstimate(estimates, block);
+  for (let raises = 0; ; raises++) {
+    const gas =
+      block === null ? withHeadroom(needed) : min(withHeadroom(needed), max(block, needed));
+    const { kind, receipt, nonce } = await sendOnce(sender, call, gas, dependencies, options);
+    const { hash, status, blockNumber, gasUsed } = receipt;
+    const changed = "the contract's state has changed since it was simulated";
+    if (kind === "cancelled") throw lasting("REVERTED", `${hash} has cancelled it: ${changed}`);
+    if (status === "success") {
+      const created = call.to === null ? toEvmAddress(getContractAddress({ from, nonce })) : null;
+      return { receipt, created };
     }
-  };
-
-  const sendWith = async (gas: bigint, { to, data }: OneCall, { signal }: AbortOptions) => {
-    const nonce = await pool.read((call) => transactionCountAt(call, from, "pending"), { signal });
-    const offer = async () => {
-      const fees = feesFor(await pool.read(readMarket, { signal }), pool.tips.leastWei);
-      const raw = await account.sign({ chainId, nonce, to, data, gasLimit: gas, fees }, { signal });
-      return { hash: keccak256(raw), outcome: await pool.sendRaw(raw, { signal }) };
-    };
-    let { hash, outcome } = await offer();
-    // Each refusal raises what is offered next; the last one is told.
-    for (let offers = 1; outcome.kind === "tip-too-low" && offers < OFFERS_MAX; offers++)
-      ({ hash, outcome } = await offer());
-    if (outcome.kind !== "accepted" && outcome.kind !== "already-known")
-      throw new ChainError("RPC_ERROR", `transaction ${hash} was not taken: ${outcome.detail}`, {
-        retryable: outcome.kind === "unreachable",
-      });
-    const created = to === null ? toEvmAddress(getContractAddress({ from, nonce })) : null;
-    const receipt = await receiptOf(hash, nonce, to ?? created, { signal });
-    return { receipt, created };
-  };
-
-  const receiptOf = async (
-    hash: Hex,
-    nonce: bigint,
-    contract: EvmAddress | null,
-    { signal }: AbortOptions,
-  ) => {
-    const { clock } = dependencies;
-    const to = contract === null ? null : addressHex(contract);
-    const deadlineMs = clock.monotonicMs() + WAIT_MS;
-    const watch = watchNonce(nonce, { signal });
-    for (;;) {
-      let problem = "";
-      let obstacle: string | null = null;
-      try {
-        const receipt = await pool.read((call) => canonicalReceipt(call, hash, to), { signal });
-        if (receipt !== null) return receipt;
-        obstacle = await watch();
-      } catch (error) {
-        // It is sent: an endpoint that fails now, or is still indexing, may tell in a moment.
-        if (!(error instanceof ChainError)) throw error;
-        problem = ` (${error.message})`;
-      }
-      if (obstacle !== null) throw lasting("RPC_ERROR", `transaction ${hash} ${obstacle}`);
-      if (clock.monotonicMs() >= deadlineMs)
-        throw lasting(
-          "RPC_ERROR",
-          `transaction ${hash} is in no block after ${WAIT_MS} ms; it may still come${problem}`,
-        );
-      await clock.sleep(POLL_MS, { signal });
+    const ranOutOfGas = gasUsed >= needed;
+    const canRaise = raises < GAS_RAISES_MAX && (block === null || gas < block);
+    if (!ranOutOfGas || !canRaise) {
+      const why = ranOutOfGas
+        ? `${gas} gas was too little, though the endpoints estimate less: use another endpoint`
+        : changed;
+      throw lasting("REVERTED", `transaction ${hash} reverted in block ${blockNumber}: ${why}`);
     }
-  };
-
-  /** A node may pay with the same key. @returns a function that tells why waiting is in vain, or null */
-  const watchNonce = (nonce: bigint, options: AbortOptions): (() => Promise<string | null>) => {
-    const { clock } = dependencies;
-    let readAtMs = clock.monotonicMs();
-    let mined = { count: -1n, sinceMs: readAtMs };
-    return async () => {
-      if (clock.monotonicMs() - readAtMs < COUNT_POLL_MS) return null;
-      readAtMs = clock.monotonicMs();
-      const all = await pool.read((call) => transactionCountAt(call, from, "latest"), options);
-      const count = min(all, nonce + 1n);
-      if (count !== mined.count) mined = { count, sinceMs: readAtMs };
-      const lastedMs = readAtMs - mined.sinceMs;
-      if (count > nonce && lastedMs >= SURE_MS.overtaken)
-        return `has no receipt, though its nonce ${nonce} is used. Most likely another transaction of this key took it: repeat the command`;
-      if (count < nonce && lastedMs >= SURE_MS.blocked)
-        return `waits behind nonce ${count} of this key, which is not being mined; it may still come. To get past that, pay with another key (--pay-with)`;
-      return null;
-    };
-  };
-
-  return { pool, send };
+    dependencies.logger.warn("a transaction ran out of gas, and is sent again with more", { hash });
+    needed = block === null ? 2n * gasUsed : min(2n * gasUsed, block);
+  }
 }
 
-interface PayingAccount {
-  readonly address: EvmAddress;
-  sign(
-    call: Omit<UnsignedTransaction, "to" | "valueWei"> & OneCall,
-    options: AbortOptions,
-  ): Promise<Hex>;
+/** @throws ChainError if gas costs more than the cap */
+async function openSender(
+  payer: SignerPayerOptions,
+  pool: EndpointPool,
+  dependencies: PoolDependencies,
+  options: AbortOptions,
+): Promise<CallSender> {
+  const { chainId, leastTipGwei, signer, feeCapWei: ownCapWei = NO_CAP_WEI } = payer;
+  const answering = await readSeveral(pool, async (_, label) => pool.urlOf(label), options);
+  // A dead endpoint must not stop a command, nor may the last one that answers name any price.
+  const isLone = answering.length === 1 && pool.labels.length > 1;
+  const rpcUrls = isLone ? answering : payer.rpcUrls;
+  const feeCapWei = isLone ? min(ownCapWei, LONE_CAP_WEI) : ownCapWei;
+  const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, feeCapWei, signer };
+  const sender = new CallSender({ ...settings, isForPayer: true }, dependencies);
+  if (feeCapWei === NO_CAP_WEI) return sender;
+  const { unaffordableGwei } = await sender.quote(0n, 0, options);
+  if (unaffordableGwei === null) return sender;
+  const why =
+    feeCapWei === ownCapWei
+      ? "which the fee cap does not allow: wait, or raise the cap"
+      : "but only one endpoint says so: wait until a second one answers, or name only that one";
+  throw passing("RPC_ERROR", `gas costs ${unaffordableGwei} gwei, ${why}`);
 }
 
-function payingAccount(payer: PayerOptions | SignerPayerOptions): PayingAccount {
-  if (!("privateKey" in payer))
-    return {
-      address: payer.signer.address,
-      sign: async ({ to, ...call }, options) => {
-        assert(to !== null, "a contract is deployed with a private key");
-        return bytesToHex((await payer.signer.sign({ ...call, to, valueWei: 0n }, options)).raw);
-      },
-    };
-  const account = toAccount(payer.privateKey);
-  return {
-    address: toEvmAddress(account.address),
-    sign: ({ chainId, nonce, to, data, gasLimit, fees }) =>
-      account.signTransaction({
-        type: "eip1559",
-        chainId,
-        nonce: Number(nonce),
-        data,
-        gas: gasLimit,
-        maxFeePerGas: fees.maxFeePerGasWei,
-        maxPriorityFeePerGas: fees.maxPriorityFeePerGasWei,
-        ...(to === null ? {} : { to: addressHex(to) }),
-      }),
-  };
+/** Uses one nonce, and never a second: the call may not be safe to repeat. */
+async function sendOnce(
+  sender: CallSender,
+  call: Call,
+  gas: bigint,
+  { clock }: PoolDependencies,
+  options: AbortOptions,
+): Promise<Exclude<Ending, { readonly kind: "lost" }>> {
+  const startMs = clock.monotonicMs();
+  const endings: Ending[] = [];
+  let before: Unmined | null = null;
+  for (;;) {
+    let problem: string | null = null;
+    try {
+      await sender.tend((ending) => endings.push(ending), options);
+      if (before === null) await sender.send(call, gas, options);
+    } catch (error) {
+      if (!(error instanceof ChainError || error instanceof SignerError)) throw error;
+      const mayPass = error.retryable && clock.monotonicMs() - startMs < WAIT_MS.unsent;
+      if (before === null && !mayPass) throw error;
+      problem = error.message;
+    }
+    const [ending] = endings;
+    if (ending !== undefined && ending.kind !== "lost") return ending;
+    const now = sender.oldest;
+    const waitedMs = clock.monotonicMs() - startMs;
+    if (before !== null) {
+      const obstacle =
+        now === null
+          ? `has no receipt, though its nonce ${before.nonce} is used. Most likely another transaction of this key took it: repeat the command`
+          : obstacleTo(now, problem === null && now.hash === before.hash, waitedMs);
+      if (obstacle !== null) {
+        const detail = problem === null ? "" : ` (${problem})`;
+        throw lasting("RPC_ERROR", `transaction ${before.hash} ${obstacle}${detail}`);
+      }
+    }
+    // A chain that mines at once has the receipt already.
+    const isJustSent = before === null && now !== null;
+    before = now;
+    if (!isJustSent) await clock.sleep(POLL_MS, options);
+  }
+}
+
+/** Why waiting is in vain, or null. @param isLastOffer the sender has had its turn, and offers no more */
+function obstacleTo(unmined: Unmined, isLastOffer: boolean, waitedMs: number): string | null {
+  const { nonce, nextNonce, outcome, mayBePooled } = unmined;
+  const isBehind = nonce > nextNonce;
+  // Some chains keep no transaction that is behind another.
+  const mayPass = HOPEFUL.includes(outcome.kind) || (isBehind && outcome.kind === "rejected");
+  if (isLastOffer && !mayPass && !mayBePooled) return `was not taken: ${outcome.detail}`;
+  if (isBehind && waitedMs >= WAIT_MS.blocked)
+    return `waits behind nonce ${nextNonce} of this key, which is not being mined; it may still come. To get past that, pay with another key (--pay-with)`;
+  if (waitedMs < WAIT_MS.unmined) return null;
+  return `is in no block after ${WAIT_MS.unmined} ms; it may still come. The last answer was ${outcome.detail}`;
 }

@@ -1,18 +1,22 @@
 import { createAnchorSender, createAnchorsAtBlocks, readKeyFile } from "@quorate/chain-evm";
 import type { Anchoring } from "@quorate/ordering";
-import type { NodeSettings } from "@quorate/settings";
+import { type NodeSettings, readFirstCharter } from "@quorate/settings";
+import { nodeFeeCapWei } from "@quorate/settings/internal";
 import type { OrderParts } from "./composed-order.ts";
 
 /** What the trustees' log needs to anchor its ledger. @throws KeyError */
 export function composeAnchoring(settings: NodeSettings, parts: OrderParts): Anchoring {
   const { anchorKeyFile, anchorMs = 3_600_000 } = settings.ledger;
   const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
+  const feeCapWei = nodeFeeCapWei(settings, readFirstCharter(settings));
   return {
     chain: parts.chain,
     certifier: parts.trusteeSigner,
     finality: settings.chain.finality,
     readAnchorAt: createAnchorsAtBlocks(settings.chain, parts),
-    send: privateKey ? createAnchorSender({ ...settings.chain, privateKey }, parts) : null,
+    send: privateKey
+      ? createAnchorSender({ ...settings.chain, privateKey, feeCapWei }, parts)
+      : null,
     anchorMs,
   };
 }

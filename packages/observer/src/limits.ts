@@ -40,6 +40,6 @@ export const WATCH_LIMITS = {
   bumpAfterMs: 12_000,
   /** After so many ms of waiting for a pause's block, the watch makes sure that it is still needed. */
   pauseWaitMs: 15_000,
-  /** Twice the gas of a pause. */
+  /** Twice the gas of a pause, for when it can't be simulated. */
   pauseGas: 100_000,
 } as const;

@@ -247,6 +247,8 @@ export interface Chain extends Lifecycle {
   emptyTransferGas(address: EvmAddress, options?: AbortOptions): Promise<bigint>;
   /** About the gas that one more new result adds to a batch, as the chain estimates it. Null if endpoints refuse to. */
   resultGas?(address: EvmAddress, options?: AbortOptions): Promise<bigint | null>;
+  /** What a rollup takes beside gas for a transaction with so much data, in wei. It is 0 on other chains. */
+  dataFeeWei?(dataBytes: number, options?: AbortOptions): Promise<bigint>;
   /** Sends raw bytes to every endpoint. Never rejects for what an endpoint answers. Sending again is harmless. */
   send(raw: Uint8Array, options?: AbortOptions): Promise<SendOutcome>;
   /** Calls back at each new head, the highest that any endpoint names; resolves when aborted. Heads may be skipped; never called concurrently. */

@@ -47,6 +47,7 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
     ...destination,
     ...settings.sender,
     signer,
+    rank: "transaction" as const,
     feeCapWei: weiOfGwei(settings.sender.feeCapGwei),
     gasMax: BigInt(settings.sender.paymentGasMax),
   };

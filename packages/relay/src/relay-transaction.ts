@@ -29,7 +29,7 @@ export interface TransactionRequest {
 }
 
 const UNDER_WAY: readonly Finding["stage"][] = ["new", "recorded", "sent"];
-/** Rounds in a row that may fail or be blocked. The first offer is often refused, and then raised. */
+/** Rounds in a row that may fail or be blocked, without a better offer. */
 const BAD_ROUNDS_MAX = 5;
 
 /**
@@ -41,7 +41,7 @@ export async function relayTransaction(
   connections: Connections,
   request: TransactionRequest,
 ): Promise<readonly LogReport[]> {
-  const { route, clock, health } = connections;
+  const { route, clock, health, sender } = connections;
   const { signal } = request;
   const { block, logs } = await finalLogsOf(settings, connections, request);
   const keyed = logs.map((log) => ({ ...log, key: logKeyOf(route, log) }));
@@ -66,12 +66,13 @@ export async function relayTransaction(
     const attemptsOf = (): readonly number[] => firstAttempts(request.attemptsMax);
     const presenter = new Presenter(atOnce, { ...connections, state, onStep, attemptsOf });
     for (let badRounds = 0; ; await clock.sleep(settings.destination.pollMs, { signal })) {
+      const offer = sender.oldest?.hash;
       const problem = await presenter.round({ signal }).then(
         () => presenter.problem ?? health.checks().find(isFailedLook)?.detail ?? null,
         (error: unknown) => (isRetryable(error) ? error.message : Promise.reject(error)),
       );
       if (!keyed.some(isUnderWay)) return keyed.flatMap(({ key }) => reports.get(key) ?? []);
-      badRounds = problem === null ? 0 : badRounds + 1;
+      badRounds = problem === null || sender.oldest?.hash !== offer ? 0 : badRounds + 1;
       if (badRounds === BAD_ROUNDS_MAX)
         throw new RelayError(`${problem}. It is safe to repeat the command`);
     }

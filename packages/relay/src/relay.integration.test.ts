@@ -303,6 +303,37 @@ describe("with a faulty provider, a relay", () => {
     await relay.until(() => isPaid(one));
   });
 
+  test("pays a backlog under a rate limit that one round exceeds", async () => {
+    const { deposit, startRelay } = await setStage();
+    const deposits = [];
+    for (let i = 0; i < 6; i++) deposits.push(await deposit(1n));
+    let [left, atMs, refused] = [0, 0, 0];
+    const limited = await provider(destination, () => {
+      left = Math.min(5, left + (performance.now() - atMs) / 25);
+      atMs = performance.now();
+      if (left < 1) return ++refused && refusal("too many requests");
+      left--;
+      return null;
+    });
+    const relay = await startRelay({ destination: limited });
+    await relay.until(() => isPaid(...deposits));
+    expect([refused > 0, await relay.count("latest")]).toEqual([true, 6]);
+  });
+
+  test("offers its least tip where a lower one is refused without a reason", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    const tips = [];
+    const gnosis = await provider(destination, (method, [raw]) => {
+      if (method !== "eth_sendRawTransaction") return null;
+      tips.push(parseTransaction(raw).maxPriorityFeePerGas);
+      return tips.at(-1) < 7n * GWEI ? refusal("Filtered") : null;
+    });
+    const relay = await startRelay({ destination: gnosis, sender: { leastTipGwei: 7 } });
+    await relay.until(() => isPaid(one));
+    expect(tips).toEqual([7n * GWEI]);
+  });
+
   test("estimates the gas again when it is refused as too low", async () => {
     const { deposit, startRelay } = await setStage();
     await deposit(1n);
@@ -409,6 +440,21 @@ describe("relaying one transaction", () => {
     expect(await outcomeOf(await deposit(1n, { code: REVERTS }))).toMatchObject({
       stage: "refused",
     });
+  });
+
+  test("raises a refused tip for as many rounds as that takes", async () => {
+    const { deposit, configure } = await setStage();
+    const { log } = await deposit(1n);
+    const tips = new Set();
+    const polygon = await provider(destination, (method, [raw]) => {
+      if (method === "eth_feeHistory" || method === "eth_maxPriorityFeePerGas")
+        return { result: "0x1" };
+      if (method !== "eth_sendRawTransaction") return null;
+      tips.add(parseTransaction(raw).maxPriorityFeePerGas);
+      return tips.size <= 8 ? refusal("transaction underpriced") : null;
+    });
+    const relay = await configure({ destination: polygon });
+    expect(await relayOne(relay, log.transactionHash)).toMatchObject([{ stage: "paid" }]);
   });
 
   test("does not name its cancellation as the payment", async () => {

@@ -227,10 +227,15 @@ const signer = z.discriminatedUnion(
   { error: "must be keyFile, keystore or remote" },
 );
 
+const leastTipGwei = z.number().min(0).max(1_000_000).optional().meta({
+  help: "no lower tip is offered, in gwei per gas; without it the chain says what is enough",
+});
+
 /** The kinds of settings that the observer and the relay share. */
 export const FIELDS = {
   finality,
   httpUrl,
+  leastTipGwei,
   log: common.log,
   parsed,
   path,
@@ -325,7 +330,7 @@ const node = z.strictObject({
   nodeId: parsed(parseNodeId).meta({ flag: "node-id", help: "this trustee's name" }),
   chain: z.strictObject({
     ...chain,
-    leastTipGwei: z.number().min(0).max(1_000_000).optional().meta({
+    leastTipGwei: leastTipGwei.meta({
       help: "with order trustees: no lower tip is offered, in gwei per gas; without it the chain says what is enough",
     }),
   }),
@@ -510,9 +515,7 @@ export const submitterSchema = z
     postgres,
     chain: z.strictObject({
       ...chain,
-      leastTipGwei: z.number().min(0).max(1_000_000).optional().meta({
-        help: "no lower tip is offered, in gwei per gas; without it the chain says what is enough",
-      }),
+      leastTipGwei,
     }),
     sender: sender.prefault({}),
     retention: retention.prefault({}),

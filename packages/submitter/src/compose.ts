@@ -142,6 +142,8 @@ export async function composeSubmitter(
     { ...settings.chain, clusterId, headPollIntervalMs, feePolicy },
     shared,
   );
+  const { feeCapGwei, batchMax, batchWindowMs, ...sender } = settings.sender;
+  const feeCapWei = weiOfGwei(feeCapGwei);
   const audit = createAuditLog(pool);
   const { keyFile, anchorKeyFile, anchorMs, sources } = settings.ledger;
   const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
@@ -158,7 +160,7 @@ export async function composeSubmitter(
           logSigner: createVoteSigner(readSeed(keyFile)),
           anchors: createAnchorReader(settings.chain, shared),
           sendAnchor: privateKey
-            ? createAnchorSender({ ...settings.chain, privateKey }, shared)
+            ? createAnchorSender({ ...settings.chain, privateKey, feeCapWei }, shared)
             : null,
         };
   const bare = { store, submissions, audit, chain, signer, ledger: writing };
@@ -168,7 +170,6 @@ export async function composeSubmitter(
     apiSubmissions: submissions,
   });
   const fatal = Promise.withResolvers<unknown>();
-  const { feeCapGwei, batchMax, batchWindowMs, ...sender } = settings.sender;
   const charters = new TrustedCharters(
     { clusterId, first: settings.charter, finality },
     {
@@ -206,7 +207,7 @@ export async function composeSubmitter(
       claims: { ...CLAIMS, ...settings.claims },
       certifier: { batchWindowMs },
       batchMax,
-      sender: { ...sender, feeCapWei: weiOfGwei(feeCapGwei) },
+      sender: { ...sender, feeCapWei },
       finality,
     },
     {

@@ -1,10 +1,9 @@
-import { bumpFees, capFees, type EvmAddress, highestOffer, ordinaryCap } from "@quorate/core";
+import { bumpFees, capFees, highestOffer, ordinaryCap } from "@quorate/core";
 import { chooseReplacement, REACTIONS } from "@quorate/core/internal";
 import {
   type AbortOptions,
   ChainError,
   type ChainReceipt,
-  type ChainSigner,
   type Fees,
   type Hex,
   type SendOutcome,
@@ -13,22 +12,25 @@ import { bytesToHex } from "viem";
 import { middleOf, readAgreed, readSeveral } from "../client/agreement.ts";
 import * as reads from "../client/chain-reads.ts";
 import type { PoolDependencies } from "../client/endpoint-pool.ts";
+import { dataFeeWei } from "../client/data-fee.ts";
 import { createMarketReader, feesFor } from "../client/fees.ts";
-import { chooseEstimate, gatherEstimates, transferGas } from "../client/gas.ts";
-import { max, min } from "../rpc/figures.ts";
+import { transferGas } from "../client/gas.ts";
+import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
-import { isRefusal } from "../rpc/json-rpc.ts";
-import { quantity } from "../rpc/rpc-shapes.ts";
+import type { CallSigner } from "../signer/local-signer.ts";
 import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
-
-export interface Call {
-  readonly to: EvmAddress;
-  readonly data: Hex;
-}
+import { type Call, type Refusal, type Simulation, simulate } from "./simulate.ts";
 
 export interface CallSenderOptions extends AgreedChainOptions {
-  /** No other process may send from its account. */
-  readonly signer: ChainSigner;
+  /** No other process may send from its account, unless `isForPayer` is set. */
+  readonly signer: CallSigner;
+  /**
+   * For `sendCall`, whose key a node may use meanwhile. A call then queues behind the pool's other
+   * transactions and outbids none, and its receipt has the recorder's events.
+   */
+  readonly isForPayer?: boolean;
+  /** No lower tip is offered, in gwei per gas. */
+  readonly leastTipGwei?: number | undefined;
   /** Most ever offered as max fee, in wei per gas. */
   readonly feeCapWei: bigint;
   /** A transaction that is unmined for so long is replaced, in ms. */
@@ -39,25 +41,38 @@ export interface CallSenderOptions extends AgreedChainOptions {
   readonly gasMax?: bigint;
 }
 
-export interface Refusal {
-  readonly kind: "refused";
-  readonly reason: string;
+/** What has used a call's nonce, in a block that need not be final. */
+export type Ending = {
+  readonly call: Call;
+  readonly nonce: bigint;
+} & /** The call itself. The receipt says whether it has reverted. */
+(
+  | { readonly kind: "mined"; readonly receipt: ChainReceipt }
+  /** The empty transfer that replaced it. */
+  | { readonly kind: "cancelled"; readonly receipt: ChainReceipt }
+  /** A transaction that this process has not signed, or whose receipt no endpoints agree on. */
+  | { readonly kind: "lost"; readonly receipt: null }
+);
+
+/** A call under way. */
+export interface Unmined {
+  readonly nonce: bigint;
+  /** The account's lowest unused nonce. */
+  readonly nextNonce: bigint;
+  /** Of its newest transaction. */
+  readonly hash: Hex;
+  readonly outcome: SendOutcome;
+  /** An endpoint has taken one of its transactions. */
+  readonly mayBePooled: boolean;
 }
 
-export type Simulation =
-  | { readonly kind: "passes"; readonly gasLimit: bigint }
-  /** It passes on the newest block, but not after the transactions that wait in the pool. */
-  | { readonly kind: "preempted" }
-  | Refusal;
-
-/** What has used a call's nonce, in a block that need not be final. */
-export type Ending =
-  /** The call itself. The receipt says whether it has reverted. */
-  | { readonly kind: "mined"; readonly call: Call; readonly receipt: ChainReceipt }
-  /** The empty transfer that replaced it. */
-  | { readonly kind: "cancelled"; readonly call: Call; readonly receipt: ChainReceipt }
-  /** A transaction that this process has not signed, or whose receipt no endpoints agree on. */
-  | { readonly kind: "lost"; readonly call: Call; readonly receipt: null };
+export interface Quote {
+  readonly balanceWei: bigint;
+  /** What the account must hold for the first offer, with a rollup's data fee. */
+  readonly costWei: bigint;
+  /** The price of gas, if the fee cap leaves no room for it. */
+  readonly unaffordableGwei: number | null;
+}
 
 interface Attempt {
   readonly hash: Hex;
@@ -75,6 +90,9 @@ interface Slot {
   /** Newest first. Any of them may be the one that is mined. */
   attempts: readonly [Attempt, ...Attempt[]];
   outcome: SendOutcome | null;
+  mayBePooled: boolean;
+  /** It was last sent while a lower nonce was unused. Some chains refuse or drop it then. */
+  wasSentEarly: boolean;
   signedMs: number;
   sentMs: number;
   /** Since when it is the lowest unused nonce, and endpoints may have a transaction for it. */
@@ -139,43 +157,49 @@ export class CallSender {
     if (this.#isCapped)
       return `a transaction can't be replaced within the fee cap of ${this.#options.feeCapWei} wei per gas: wait, or raise the cap`;
     if (head.outcome === null || REACTIONS[head.outcome.kind] === "wait") return null;
-    const advice = head.outcome.kind === "insufficient-funds" ? `. Fund ${this.#from}` : "";
+    const advices: Partial<Record<SendOutcome["kind"], string>> = {
+      "insufficient-funds": `. Fund ${this.#from}`,
+      unknown: ". If the chain demands a least tip, set leastTipGwei",
+    };
+    const advice = advices[head.outcome.kind] ?? "";
     return `no endpoint takes the transaction of nonce ${head.nonce}: ${head.outcome.detail}${advice}`;
   }
 
+  /** Null if none of its calls is under way. */
+  get oldest(): Unmined | null {
+    const [slot] = this.#slots.values();
+    if (slot === undefined || slot.outcome === null) return null;
+    const { nonce, outcome, mayBePooled, attempts } = slot;
+    return { nonce, nextNonce: this.#count, hash: attempts[0].hash, outcome, mayBePooled };
+  }
+
   /** Runs a call at the endpoints, which costs nothing. */
-  async simulate({ to, data }: Call, options: AbortOptions): Promise<Simulation> {
-    const { gasMax = null } = this.#options;
-    const limit = gasMax === null ? {} : { gas: quantity(gasMax) };
-    const transaction = { from: this.#from, to: addressHex(to), data, ...limit };
-    const tooCostly: Refusal = {
-      kind: "refused",
-      reason: `it needs more than ${gasMax ?? "a block's"} gas`,
+  simulate(call: Call, options: AbortOptions): Promise<Simulation> {
+    const { gasMax } = this.#options;
+    return simulate(this.#chain.pool, call, { from: this.#from, gasMax }, options);
+  }
+
+  /** What a call of this size would cost now. It may be asked at any time. */
+  async quote(gasLimit: bigint, dataBytes: number, options: AbortOptions): Promise<Quote> {
+    const [fees, dataWei, balanceWei] = await Promise.all([
+      this.#readFees(options),
+      dataFeeWei(this.#chain.pool, dataBytes, options),
+      this.#chain.balanceWei(this.#from, options),
+    ]);
+    const { maxFeePerGasWei } = capFees(fees, ordinaryCap(this.#options.feeCapWei));
+    // The market's max fee is twice the base fee, and the tip.
+    const priceWei = (fees.maxFeePerGasWei + fees.maxPriorityFeePerGasWei) / 2n;
+    return {
+      balanceWei,
+      costWei: gasLimit * maxFeePerGasWei + dataWei,
+      unaffordableGwei: priceWei > maxFeePerGasWei ? Number(priceWei) / 1e9 : null,
     };
-    try {
-      const estimates = await gatherEstimates(
-        this.#chain.pool,
-        (call) => reads.estimateGas(call, transaction),
-        options,
-      );
-      const needed = chooseEstimate(estimates, gasMax);
-      if (gasMax !== null && needed > gasMax) return tooCostly;
-      // The call may take another branch once it is mined, as when a guard pays what it would have held.
-      const wanted = 2n * needed;
-      return { kind: "passes", gasLimit: min(wanted, gasMax ?? wanted) };
-    } catch (error) {
-      if (!(error instanceof ChainError)) throw error;
-      if (error.code === "BATCH_TOO_LARGE") return tooCostly;
-      if (error.code !== "REVERTED") throw error;
-      // Some clients estimate on their pending block, which may hold this very call.
-      const isPreempted = await this.#passesOnNewestBlock(transaction, options);
-      return isPreempted ? { kind: "preempted" } : { kind: "refused", reason: error.message };
-    }
   }
 
   /** Sends a call with the lowest free nonce. Call `tend` first. If it rejects, nothing was sent. */
   async send(call: Call, gasLimit: bigint, options: AbortOptions): Promise<void> {
-    let nonce = this.#count;
+    const { isForPayer } = this.#options;
+    let nonce = max(this.#count, isForPayer ? await this.#pendingCount(options) : 0n);
     while (this.#slots.has(nonce)) nonce++;
     await this.#open(nonce, call, gasLimit, options);
   }
@@ -195,7 +219,8 @@ export class CallSender {
     this.#market = null;
     const used = [...this.#slots.values()].filter(({ nonce }) => nonce < this.#count);
     await Promise.all(used.map((slot) => this.#settle(slot, onEnding, options)));
-    await this.#watchVacancy(options);
+    if (!this.#options.isForPayer) await this.#watchVacancy(options);
+    await this.#resendEarly(options);
     for (const slot of this.#waiting()) await this.#push(slot, options);
   }
 
@@ -227,17 +252,6 @@ export class CallSender {
     }
   }
 
-  #passesOnNewestBlock(transaction: object, options: AbortOptions): Promise<boolean> {
-    return this.#chain.pool.read(
-      (call) =>
-        call("eth_call", [transaction, "latest"]).then(
-          () => true,
-          (error: unknown) => (isRefusal(error) ? false : Promise.reject(error)),
-        ),
-      options,
-    );
-  }
-
   /** The slots of unused nonces, lowest first. */
   #waiting(): readonly Slot[] {
     const waiting = [...this.#slots.values()].filter(({ nonce }) => nonce >= this.#count);
@@ -251,26 +265,27 @@ export class CallSender {
   ): Promise<void> {
     const { call, nonce } = slot;
     for (const { hash, isEmpty } of slot.attempts) {
-      const receipt = await this.#receiptOf(hash, options);
+      const receipt = await this.#receiptOf(hash, call, options);
       if (receipt === null) continue;
       this.#slots.delete(nonce);
-      if (call !== null) onEnding({ kind: isEmpty ? "cancelled" : "mined", call, receipt });
+      if (call !== null) onEnding({ kind: isEmpty ? "cancelled" : "mined", call, nonce, receipt });
       return;
     }
     const nowMs = this.#deps.clock.monotonicMs();
     slot.usedSinceMs ??= nowMs;
     if (nowMs - slot.usedSinceMs < RECEIPT_PATIENCE_MS) return;
     this.#slots.delete(nonce);
-    if (call !== null) onEnding({ kind: "lost", call, receipt: null });
+    if (call !== null) onEnding({ kind: "lost", call, nonce, receipt: null });
   }
 
   /** One receipt that can't be read must not hold up the other nonces. */
-  #receiptOf(hash: Hex, options: AbortOptions): Promise<ChainReceipt | null> {
+  #receiptOf(hash: Hex, call: Call | null, options: AbortOptions): Promise<ChainReceipt | null> {
+    const recorder = this.#options.isForPayer && call?.to ? addressHex(call.to) : null;
     return unlessFailed(
       readAgreed(
         this.#chain.pool,
         "receipt",
-        (call) => reads.canonicalReceipt(call, hash, null),
+        (rpc) => reads.canonicalReceipt(rpc, hash, recorder),
         options,
       ),
     );
@@ -303,20 +318,43 @@ export class CallSender {
     return middleOf(counts);
   }
 
+  /** Sends a transaction again once its nonce is next, and then those behind it that were refused. */
+  async #resendEarly(options: AbortOptions): Promise<void> {
+    for (let nonce = this.#count; ; nonce++) {
+      const slot = this.#slots.get(nonce);
+      if (slot === undefined || !slot.wasSentEarly) return;
+      if (nonce > this.#count && slot.mayBePooled) return;
+      // No block could have taken it yet, so its offer is not too low.
+      if (!slot.mayBePooled) slot.signedMs = this.#deps.clock.monotonicMs();
+      await this.#broadcast(slot, options);
+      if (slot.outcome?.kind !== "accepted") return;
+    }
+  }
+
   /** Replaces or resends the transaction of an unused nonce, if that is due. */
   async #push(slot: Slot, options: AbortOptions): Promise<void> {
     const { clock } = this.#deps;
-    const { bumpAfterMs, cancelAfterMs = Number.POSITIVE_INFINITY } = this.#options;
+    const {
+      bumpAfterMs,
+      cancelAfterMs = Number.POSITIVE_INFINITY,
+      isForPayer,
+      rank,
+    } = this.#options;
     const nowMs = clock.monotonicMs();
     const reaction = slot.outcome === null ? null : REACTIONS[slot.outcome.kind];
     const isHead = slot.nonce === this.#count;
     slot.usedSinceMs = null;
     slot.headSinceMs = isHead && reaction !== "nothing" ? (slot.headSinceMs ?? nowMs) : null;
     // "underpriced": a transaction of an earlier process holds the nonce, and has had its time.
-    const isLate = this.#isLate(slot.signedMs) || slot.outcome?.kind === "underpriced";
+    const isOutbid = slot.outcome?.kind === "underpriced" && !isForPayer;
+    const isLate = this.#isLate(slot.signedMs) || isOutbid;
     if (isHead) this.#isCapped = false;
     if (isLate || reaction === "offer-more") {
       const offered = highestOffer(slot.attempts.map(({ fees }) => fees));
+      // Gnosis refuses a low tip with a word that says nothing. A person or a theft can't wait for a setting.
+      const isShunned = isHead && reaction === "offer-later" && !slot.mayBePooled;
+      if (isShunned && (isForPayer || rank === "pause"))
+        this.#chain.pool.tips.refused(offered.maxPriorityFeePerGasWei, null);
       const { isEmpty } = slot.attempts[0];
       const isOverdue = nowMs - (slot.headSinceMs ?? nowMs) >= cancelAfterMs;
       const unmined = { offered, reaction, isEmpty, isDivisible: false, isHead, isLate, isOverdue };
@@ -378,6 +416,8 @@ export class CallSender {
       gasLimit,
       attempts: [attempt],
       outcome: null,
+      mayBePooled: false,
+      wasSentEarly: false,
       signedMs: nowMs,
       sentMs: nowMs,
       headSinceMs: null,
@@ -405,13 +445,21 @@ export class CallSender {
     const [{ hash, raw }] = slot.attempts;
     slot.sentMs = this.#deps.clock.monotonicMs();
     slot.outcome = await this.#chain.pool.sendRaw(raw, options);
+    slot.mayBePooled ||= slot.outcome.kind === "accepted" || slot.outcome.kind === "already-known";
+    slot.wasSentEarly = slot.nonce > this.#count;
     const fields = { nonce: slot.nonce.toString(), hash, outcome: slot.outcome.kind };
     this.#deps.logger.debug("chain transaction sent", fields);
   }
 
   async #marketFees(options: AbortOptions): Promise<Fees> {
-    this.#market ??= feesFor(await this.#readMarket(options), this.#chain.pool.tips.leastWei);
+    this.#market ??= await this.#readFees(options);
     return this.#market;
+  }
+
+  async #readFees(options: AbortOptions): Promise<Fees> {
+    const minPriorityFeeWei = BigInt(Math.round(1e9 * (this.#options.leastTipGwei ?? 0)));
+    const market = await this.#readMarket(options);
+    return feesFor(market, this.#chain.pool.tips.leastWei, { minPriorityFeeWei });
   }
 
   #isLate(sinceMs: number): boolean {

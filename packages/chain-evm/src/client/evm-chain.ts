@@ -24,6 +24,7 @@ import {
   summarize,
   type Work,
 } from "./endpoint-pool.ts";
+import { dataFeeWei } from "./data-fee.ts";
 import { DeliveryGas } from "./delivery-gas.ts";
 import { reportEndpoints } from "./endpoint-reports.ts";
 import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
@@ -123,6 +124,7 @@ export function createEvmChain(
       feesFor(await readMarket(how), pool.tips.leastWei, options.feePolicy),
     emptyTransferGas: (address, how = {}) => gas.transferGas(pool, address, how),
     resultGas: (address, how = {}) => gas.resultGas(pool, address, how),
+    dataFeeWei: (dataBytes, how = {}) => dataFeeWei(pool, dataBytes, how),
     send: (bytes, how) => {
       const raw = bytesToHex(bytes);
       deliveryGas.noteSent(raw);

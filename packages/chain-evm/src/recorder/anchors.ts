@@ -4,7 +4,7 @@ import { decodeFunctionResult, encodeFunctionData } from "viem";
 import { readAgreed } from "../client/agreement.ts";
 import { callContract } from "../client/chain-reads.ts";
 import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
-import { createPayer, type PayerOptions } from "../payer.ts";
+import { type PayerOptions, sendCall } from "../payer.ts";
 import { addressHex } from "../rpc/hex.ts";
 import type { RpcCall } from "../rpc/json-rpc.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
@@ -50,7 +50,6 @@ export function createAnchorSender(
   options: Place & PayerOptions,
   dependencies: PoolDependencies,
 ): SendAnchor {
-  const payer = createPayer(options, dependencies);
   return async ({ charter, size, root, signatures }, how) => {
     const args = [
       charterStruct(charter),
@@ -59,6 +58,7 @@ export function createAnchorSender(
       signatures.map(signatureStruct),
     ] as const;
     const data = encodeFunctionData({ abi, functionName: "anchor", args });
-    return (await payer.send({ to: options.contractAddress, data }, how)).receipt.blockNumber;
+    const call = { to: options.contractAddress, data };
+    return (await sendCall(options, call, dependencies, how)).blockNumber;
   };
 }

@@ -1,6 +1,12 @@
 import { secp256k1 } from "@noble/curves/secp256k1.js";
-import { assert } from "@quorate/core";
-import type { ChainSigner, Hex, SignedTerms, UnsignedTransaction } from "@quorate/ports";
+import { assert, type EvmAddress } from "@quorate/core";
+import type {
+  AbortOptions,
+  ChainSigner,
+  Hex,
+  SignedTerms,
+  UnsignedTransaction,
+} from "@quorate/ports";
 import {
   bytesToHex,
   hexToBytes,
@@ -55,6 +61,14 @@ export function toAccount(privateKey: string): PrivateKeyAccount {
   return privateKeyToAccount(parsePrivateKey(privateKey));
 }
 
+/** A `ChainSigner` that may be asked for a deployment, whose `to` is null. Only the local one signs that. */
+export interface CallSigner {
+  readonly address: EvmAddress;
+  sign(transaction: UnsignedCall, options?: AbortOptions): ReturnType<ChainSigner["sign"]>;
+}
+
+type UnsignedCall = Omit<UnsignedTransaction, "to"> & { readonly to: EvmAddress | null };
+
 /**
  * Signs EIP-1559 transactions with a key in memory. Deterministic (RFC 6979).
  * @throws KeyError KEY_INVALID.
@@ -65,13 +79,13 @@ export function createLocalSigner(options: { readonly privateKey: string }): Cha
   return {
     address,
     kind: "local",
-    sign: async (transaction, { signal } = {}) => {
+    sign: async (transaction: UnsignedCall, { signal } = {}) => {
       signal?.throwIfAborted();
       const fields = {
         type: "eip1559",
         chainId: transaction.chainId,
         nonce: safeNonceOf(transaction),
-        to: addressHex(transaction.to),
+        to: transaction.to && addressHex(transaction.to),
         data: transaction.data,
         value: transaction.valueWei,
         gas: transaction.gasLimit,
@@ -89,7 +103,7 @@ export function createLocalSigner(options: { readonly privateKey: string }): Cha
   };
 }
 
-export function safeNonceOf({ nonce }: UnsignedTransaction): number {
+export function safeNonceOf({ nonce }: { readonly nonce: bigint }): number {
   assert(nonce >= 0n && Number.isSafeInteger(Number(nonce)), "a nonce must fit a safe integer");
   return Number(nonce);
 }

@@ -24,7 +24,13 @@ export interface ChainWorld {
   /** Asks whichever endpoint answers. */
   readonly chain: Pick<
     FullChain,
-    "chainId" | "contractAddress" | "suggestFees" | "resultGas" | "finalizedHead" | "blockAt"
+    | "chainId"
+    | "contractAddress"
+    | "suggestFees"
+    | "resultGas"
+    | "dataFeeWei"
+    | "finalizedHead"
+    | "blockAt"
   >;
   /** One each, in the order of the configuration. */
   readonly endpoints: readonly Pick<Chain, "endpointReports" | "blockAt">[];
@@ -33,6 +39,9 @@ export interface ChainWorld {
 
 /** Blocks over which the time of one is taken. */
 const RECENT_BLOCKS = 1_000n;
+
+/** A key and a value, as a delivery carries them. */
+const RESULT_BYTES = 64;
 
 // Thresholds are for a person's attention only: nothing is decided by them.
 /** A head this old is no head: the slowest chain in use has a block every 12 s. */
@@ -79,9 +88,12 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
   const isUp = reports.some(({ problem }) => problem === null);
   const ask: Look["ask"] = async (question) => (isUp ? probe(question) : unasked(NO_ENDPOINT));
   const look = { ...world, reports, ask, head: newestOf(reports.map(({ head }) => head)) };
-  const [fees, resultGas, ...asked] = await Promise.all([
+  const [fees, resultGas, dataFee, ...asked] = await Promise.all([
     ask((signal) => world.chain.suggestFees({ signal })),
     ask((signal) => world.chain.resultGas(account, { signal })),
+    ask(
+      async (signal) => await world.chain.dataFeeWei?.(RESULT_BYTES * world.batchMax, { signal }),
+    ),
     checkAgreement(look),
     checkFinality(look),
     checkPolling(look),
@@ -94,7 +106,7 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
     ...endpoints,
     ...asked,
     checkFees(look, fees, batchGas),
-    checkBalance(look, fees, batchGas, key.ok),
+    checkBalance(look, fees, { batchGas, dataWei: (dataFee.ok && dataFee.value) || 0n }, key.ok),
   ];
   return { checks, reports };
 }
@@ -244,7 +256,7 @@ function checkFees(
 function checkBalance(
   { reports }: Look,
   fees: Probe<Fees>,
-  batchGas: bigint | null,
+  { batchGas, dataWei }: { readonly batchGas: bigint | null; readonly dataWei: bigint },
   hasKey: boolean,
 ) {
   const { ok, warn, fail, skip } = verdicts("balance");
@@ -255,7 +267,7 @@ function checkBalance(
   if (balanceWei === 0n) return fail("0 ETH", "send money to this account");
   if (!fees.ok) return warn(`${has}; fees are unknown: ${fees.problem}`);
   if (batchGas === null) return skip(`${has}; no endpoint estimates the gas of a result`);
-  const batches = balanceWei / (batchGas * fees.value.maxFeePerGasWei);
+  const batches = balanceWei / (batchGas * fees.value.maxFeePerGasWei + dataWei);
   const detail = `${has}, enough for about ${batches} full batches at present fees`;
   if (batches >= BATCHES_WARN) return ok(detail);
   return (batches === 0n ? fail : warn)(detail, "send money to this account");

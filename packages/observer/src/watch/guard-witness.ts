@@ -13,12 +13,6 @@ export interface GuardLook {
   readonly isArmed: boolean;
 }
 
-/** What the guardian has, and what gas costs. They only raise warnings, so they need not be exact. */
-export interface Funds {
-  readonly balanceGwei: number;
-  readonly baseFeeGwei: number;
-}
-
 type Read<T> = (guard: GuardReader, endpoint: LogEndpoint, options: AbortOptions) => Promise<T>;
 
 /**
@@ -55,18 +49,6 @@ export class GuardWitness {
       return { block, timeMs, isPaused, resumedAtMs: 1_000 * resumedAt, isArmed };
     };
     return await this.#readAgreed(block, read, signal);
-  }
-
-  funds({ block }: GuardLook, signal: AbortSignal): Promise<Funds> {
-    const read: Read<Funds> = async (_, endpoint, options) => {
-      const at = `0x${block.toString(16)}`;
-      const [balance, { baseFeePerGasWei }] = await Promise.all([
-        endpoint.request("eth_getBalance", [this.#guardian, at], options),
-        endpoint.block(block, options),
-      ]);
-      return { balanceGwei: Number(balance) / 1e9, baseFeeGwei: Number(baseFeePerGasWei) / 1e9 };
-    };
-    return this.#readAgreed(block, read, signal);
   }
 
   /** @param claim with the destination's block of its newest event */

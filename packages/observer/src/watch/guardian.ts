@@ -11,7 +11,7 @@ import {
 import { weiOfGwei } from "@quorate/settings";
 import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
 import { WATCH_LIMITS } from "../limits.ts";
-import type { Funds, GuardLook } from "./guard-witness.ts";
+import type { GuardLook } from "./guard-witness.ts";
 
 export type PauseOutcome =
   | { readonly kind: "paused"; readonly transactionHash: string }
@@ -23,7 +23,7 @@ export interface Guardian {
   readonly address: string;
   /** Waits a limited time for a block. After `failed`, the next call resumes the same transaction. */
   pause(signal: AbortSignal): Promise<PauseOutcome>;
-  /** Why its signer can't sign. Null if it can. */
+  /** Why it can't pay for a pause, or can't sign one. Null if it can. */
   probe(signal: AbortSignal): Promise<string | null>;
 }
 
@@ -41,16 +41,28 @@ export function openGuardian(
       timeoutMs: settings.timeoutMs,
       signer: key.signer,
       feeCapWei: weiOfGwei(settings.feeCapGwei),
+      leastTipGwei: settings.leastTipGwei,
       bumpAfterMs: WATCH_LIMITS.bumpAfterMs,
+      rank: "pause",
     },
     dependencies,
   );
+  const call = { to: consumer, data: guardCalls.pause() };
   const send = async (options: AbortOptions): Promise<PauseOutcome> => {
-    const sent = await sender.sendUntilMined({ to: consumer, data: guardCalls.pause() }, options);
+    const sent = await sender.sendUntilMined(call, options);
     if (sent.kind === "refused") return { kind: "refused", problem: sent.reason };
     const { hash, status } = sent.receipt;
     if (status === "success") return { kind: "paused", transactionHash: hash };
     return { kind: "refused", problem: `transaction ${hash} has reverted` };
+  };
+  const lackOfFunds = async (options: AbortOptions): Promise<string | null> => {
+    const simulation = await sender.simulate(call, options);
+    const gas = simulation.kind === "passes" ? simulation.gasLimit : BigInt(WATCH_LIMITS.pauseGas);
+    const { balanceWei, costWei, unaffordableGwei } = await sender.quote(gas, 4, options);
+    if (unaffordableGwei !== null)
+      return `gas costs ${unaffordableGwei} gwei, which watch.feeCapGwei does not allow. Raise that`;
+    if (balanceWei >= costWei) return null;
+    return `${key.signer.address} has ${balanceWei} wei, and a pause may need ${costWei}. Fund it`;
   };
   return {
     address: key.signer.address,
@@ -74,7 +86,7 @@ export function openGuardian(
     probe: async (signal) => {
       try {
         await key.probe({ signal });
-        return null;
+        return await lackOfFunds({ signal });
       } catch (error) {
         if (isOutage(error)) return error.message;
         throw error;
@@ -87,18 +99,11 @@ const isOutage = (error: unknown): error is Error =>
   error instanceof ChainError || error instanceof SignerError;
 
 /** Why a pause from this account would fail at present. Null if nothing is known against it. */
-export function obstacleToPause(
-  address: string,
+export async function obstacleToPause(
+  guardian: Guardian,
   { isArmed }: GuardLook,
-  { balanceGwei, baseFeeGwei }: Funds,
-  feeCapGwei: number,
-): string | null {
-  if (!isArmed)
-    return `${address} is no guardian, or has paused and is not re-armed. Ask the guard's owner`;
-  if (baseFeeGwei > feeCapGwei)
-    return `gas costs ${baseFeeGwei} gwei, which is above watch.feeCapGwei. Raise that`;
-  const neededGwei = WATCH_LIMITS.pauseGas * 2 * baseFeeGwei;
-  if (balanceGwei < neededGwei)
-    return `${address} has ${balanceGwei} gwei, and a pause may need ${Math.ceil(neededGwei)}. Fund it`;
-  return null;
+  signal: AbortSignal,
+): Promise<string | null> {
+  if (isArmed) return await guardian.probe(signal);
+  return `${guardian.address} is no guardian, or has paused and is not re-armed. Ask the guard's owner`;
 }

@@ -6,7 +6,6 @@ import { WATCH_LIMITS } from "../limits.ts";
 import { signal } from "../testing/stage.ts";
 import { claimOn, FINALITY_STEPS, MARGIN_MS, STEP_MS, WatchStage } from "../testing/watch-stage.ts";
 import { readOwnGuard } from "./compose-watch.ts";
-import { obstacleToPause } from "./guardian.ts";
 import { openWatchFile } from "./watch-file.ts";
 
 const TRUE = rawLog(2, 1);
@@ -411,16 +410,6 @@ test.each([
   await inSimulatedTime(stage.clock, () =>
     expect(readOwnGuard(stage.running, signal)).rejects.toThrow(message),
   );
-});
-
-test.each([
-  [false, 1e9, 1, /not re-armed/],
-  [true, 1e9, 3_000, /above watch.feeCapGwei/],
-  [true, 1e5, 1, /Fund it/],
-  [true, 1e6, 1, /null/],
-])("armed %s, with %d gwei, at %d a gas", (isArmed, balanceGwei, baseFeeGwei, obstacle) => {
-  const funds = { balanceGwei, baseFeeGwei };
-  expect(String(obstacleToPause("0x99", { isArmed }, funds, 2_000))).toMatch(obstacle);
 });
 
 test("a file that was made for another guard is emptied", () => {

@@ -256,13 +256,9 @@ export class Watch {
 
   async #checkGuardian(signal: AbortSignal): Promise<number> {
     const { guard, guardian, health } = this.#deps;
-    const { feeCapGwei, pollMs } = this.#settings;
+    const { pollMs } = this.#settings;
     try {
-      const look = await guard.look(signal);
-      const funds = await guard.funds(look, signal);
-      this.#obstacle =
-        obstacleToPause(guardian.address, look, funds, feeCapGwei) ??
-        (await guardian.probe(signal));
+      this.#obstacle = await obstacleToPause(guardian, await guard.look(signal), signal);
     } catch (error) {
       if (!(error instanceof Doubt)) throw error;
       this.#obstacle = error.message;

@@ -3,7 +3,18 @@ import { withoutBrackets } from "@quorate/ports";
 import { z } from "zod";
 import { FIELDS, type SubmitterSettings } from "../schemas.ts";
 
-const { finality, httpUrl, log, parsed, path, quiet, signer, urlWithoutPassword, whole } = FIELDS;
+const {
+  finality,
+  httpUrl,
+  leastTipGwei,
+  log,
+  parsed,
+  path,
+  quiet,
+  signer,
+  urlWithoutPassword,
+  whole,
+} = FIELDS;
 
 const chainId = whole(1, Number.MAX_SAFE_INTEGER);
 
@@ -83,6 +94,7 @@ const watch = z
       .max(1_000_000)
       .default(2_000)
       .meta({ help: "most ever offered for a pause, in gwei per gas" }),
+    leastTipGwei,
     marginMs: whole(0, 7 * 86_400_000)
       .default(600_000)
       .meta({

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { observerSchema } from "../observer/schema.ts";
 import { FEE_CAP_GWEI_DEFAULT, FIELDS } from "../schemas.ts";
 
-const { finality, httpUrl, log, parsed, path, quiet, signer, whole } = FIELDS;
+const { finality, httpUrl, leastTipGwei, log, parsed, path, quiet, signer, whole } = FIELDS;
 
 const DAY_MS = 86_400_000;
 
@@ -34,6 +34,7 @@ const sender = z
     feeCapGwei: z.number().positive().max(1_000_000).default(FEE_CAP_GWEI_DEFAULT).meta({
       help: "most ever offered as max fee, in gwei per gas",
     }),
+    leastTipGwei,
     paymentGasMax: whole(21_000, Number.MAX_SAFE_INTEGER).default(500_000).meta({
       help: "a payment that needs more gas is not sent",
     }),

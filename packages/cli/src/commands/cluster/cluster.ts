@@ -73,7 +73,7 @@ const deployContract = command({
     const directory = directoryToDeploy(named, update);
     const privateKey = await loadKeyFile(payWith);
     const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
-    const { chainId, contractAddress, factoryAddress } = settings.chain;
+    const { chainId, contractAddress, factoryAddress, leastTipGwei } = settings.chain;
     const rpcUrls = rpc ?? settings.chain.rpcUrls;
     if (expectedChain !== undefined && expectedChain !== chainId)
       throw new CliError(
@@ -89,7 +89,7 @@ const deployContract = command({
     const ownFactory = factoryAddress === WELL_KNOWN_FACTORY ? undefined : factoryAddress;
     const logger = createLogger({ level: "warn", pretty: false, destination: "stderr" });
     const { address, factory, made } = await deployRecorder(
-      { rpcUrls, chainId, privateKey },
+      { rpcUrls, chainId, privateKey, leastTipGwei },
       { first: charter, factory: ownFactory },
       { clock: systemClock(), logger },
     );

@@ -130,7 +130,7 @@ async function send(
 ): Promise<ChainReceipt | string> {
   const tools = toolDependencies();
   const fees = { feeCapWei: weiOfGwei(feeCapGwei), bumpAfterMs: BUMP_AFTER_MS };
-  const sender = new CallSender({ ...destination, ...fees, signer }, tools);
+  const sender = new CallSender({ ...destination, ...fees, signer, rank: "pause" }, tools);
   const call = { to: destination.consumer, data: guardCalls.pause() };
   const signal = AbortSignal.timeout(waitSeconds * 1_000);
   let told = "";

@@ -50,6 +50,10 @@ export interface Destination {
   readonly finality: FinalityMode;
   readonly timeoutMs: number;
   readonly quiet?: boolean | undefined;
+  readonly leastTipGwei?: number | undefined;
+  /** These two are known from a relay's configuration. */
+  readonly function?: string | undefined;
+  readonly gasMax?: bigint;
 }
 
 export interface RoutePlace {
@@ -90,9 +94,10 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
     if (route !== undefined) throw usageError("a relay has one route: leave out --route");
     const loaded = loadSettings({ schema: relaySchema, file, env });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
-    const { source, destination } = loaded.value;
+    const { source, destination, sender } = loaded.value;
     const rpcUrls = rpc ?? destination.rpcUrls;
-    return { source, destination: { ...destination, rpcUrls }, watch: null };
+    const sending = { leastTipGwei: sender.leastTipGwei, gasMax: BigInt(sender.paymentGasMax) };
+    return { source, destination: { ...destination, ...sending, rpcUrls }, watch: null };
   }
   const loaded = loadRoutes({ file, env });
   if (!loaded.ok) throw usageError(describeProblems(loaded.error));
@@ -107,7 +112,8 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
   const rpcUrls = rpc ?? watch?.rpcUrls;
   if (rpcUrls === undefined)
     throw usageError(`${file} names no endpoint of chain ${destination.chainId}: give --rpc`);
-  return { source, destination: { ...USUAL, ...destination, rpcUrls, quiet: watch?.quiet }, watch };
+  const { leastTipGwei, quiet } = watch ?? {};
+  return { source, destination: { ...USUAL, ...destination, rpcUrls, leastTipGwei, quiet }, watch };
 }
 
 function isRelays(tree: object): boolean {

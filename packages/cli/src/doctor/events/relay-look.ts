@@ -12,6 +12,8 @@ import { checkEndpoint, checkProcess } from "./observer-look.ts";
 
 /** An account that covers fewer of the costliest payments gets a warning. */
 const PAYMENTS_FUNDED_MIN = 20n;
+/** The data of a call that presents a usual log. */
+const PAYMENT_BYTES = 400;
 
 /** Unlike an observer's, its destination has endpoints. */
 export function isRelayConfig(file: string | null, env: Env): boolean {
@@ -85,19 +87,19 @@ function startBlockAdvice(startBlock: number, facts: ConsumerFacts): string | nu
 
 async function checkPayer(
   settings: RelaySettings,
-  { chain, payer, probeSigner }: Connections,
+  { sender, payer, probeSigner }: Connections,
 ): Promise<DoctorCheck> {
   const { ok, warn, fail, skip } = verdicts("payer");
   const signing = await probe((signal) => probeSigner({ signal }));
   if (!signing.ok) return fail(signing.problem, "see payerSigner");
-  const funds = await probe((signal) =>
-    Promise.all([chain.balanceWei(payer, { signal }), chain.head({ signal })]),
-  );
-  if (!funds.ok) return skip(funds.problem);
-  const [balanceWei, { baseFeePerGasWei }] = funds.value;
-  const paymentWei = BigInt(settings.sender.paymentGasMax) * 2n * baseFeePerGasWei;
+  const gas = BigInt(settings.sender.paymentGasMax);
+  const quote = await probe((signal) => sender.quote(gas, PAYMENT_BYTES, { signal }));
+  if (!quote.ok) return skip(quote.problem);
+  const { balanceWei, costWei: paymentWei, unaffordableGwei } = quote.value;
   const detail = `${payer} has ${balanceWei} wei`;
   if (balanceWei < paymentWei) return fail(detail, "fund it: one payment may cost more");
+  if (unaffordableGwei !== null)
+    return warn(`gas costs ${unaffordableGwei} gwei`, "payments wait: raise sender.feeCapGwei");
   if (balanceWei >= PAYMENTS_FUNDED_MIN * paymentWei) return ok(detail);
   return warn(detail, `fund it: that may pay for only ${balanceWei / paymentWei} payments`);
 }

@@ -46,7 +46,7 @@ export async function lookAtWatch(
   return [
     ...endpoints,
     look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
-    await checkGuardian(watch, connections),
+    await checkGuardian(connections),
   ];
 }
 
@@ -71,16 +71,11 @@ async function checkEndpoint(
   return warn(detail, "add endpoints: the only one can hide a theft, or cause a pause");
 }
 
-async function checkGuardian(
-  { feeCapGwei }: WatchSettings,
-  { guard, guardian }: WatchConnections,
-): Promise<DoctorCheck> {
+async function checkGuardian({ guard, guardian }: WatchConnections): Promise<DoctorCheck> {
   const { ok, fail, skip } = verdicts("watch guardian");
-  const obstacle = await probe(async (signal) => {
-    const look = await guard.look(signal);
-    const funds = await guard.funds(look, signal);
-    return obstacleToPause(guardian.address, look, funds, feeCapGwei) ?? guardian.probe(signal);
-  });
+  const obstacle = await probe(async (signal) =>
+    obstacleToPause(guardian, await guard.look(signal), signal),
+  );
   if (!obstacle.ok) return skip(obstacle.problem);
   if (obstacle.value !== null) return fail(obstacle.value);
   return ok(`${guardian.address} is armed, and can pay for a pause`);

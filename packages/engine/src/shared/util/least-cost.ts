@@ -2,7 +2,7 @@ import type { AbortOptions, Chain, ChainSigner, Clock, Logger } from "@quorate/p
 
 export interface LeastCostDependencies {
   readonly chain: Pick<Chain, "suggestFees"> &
-    Partial<Pick<Chain, "emptyTransferGas" | "resultGas">>;
+    Partial<Pick<Chain, "emptyTransferGas" | "resultGas" | "dataFeeWei">>;
   readonly signer: Pick<ChainSigner, "address">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -22,8 +22,11 @@ export class LeastCost {
 
   /** Null while no endpoint quotes fees. Never rejects. */
   async readWei(options: AbortOptions): Promise<bigint | null> {
-    const fees = await this.#deps.chain.suggestFees(options).catch(() => null);
-    return fees && (await this.#estimateGas(options)) * fees.maxFeePerGasWei;
+    const { chain } = this.#deps;
+    const fees = await chain.suggestFees(options).catch(() => null);
+    if (fees === null) return null;
+    const dataWei = (await chain.dataFeeWei?.(0, options).catch(() => null)) ?? 0n;
+    return (await this.#estimateGas(options)) * fees.maxFeePerGasWei + dataWei;
   }
 
   /** While endpoints give no estimate, the last one stands. */

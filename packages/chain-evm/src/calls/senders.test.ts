@@ -1,0 +1,212 @@
+import { memoryLogger, SimClock } from "@quorate/testkit";
+import { keccak256, parseTransaction, toHex } from "viem";
+import { describe, expect, test } from "vitest";
+import { sendCall } from "../payer.ts";
+import { createLocalSigner } from "../signer/local-signer.ts";
+import { hex, KEY } from "../testing/test-world.ts";
+import { CallSender } from "./call-sender.ts";
+
+const GWEI = 10n ** 9n;
+const CALL = { to: `0x${"c0".repeat(20)}`, data: "0x01" };
+const DEAD = { eth_chainId: () => Promise.reject(new Error("no route")) };
+const market = (baseFee, tip = baseFee) => ({
+  eth_feeHistory: () => ({
+    baseFeePerGas: [hex(baseFee)],
+    gasUsedRatio: [1],
+    reward: [[hex(tip)]],
+  }),
+});
+
+/**
+ * One account's chain in simulated time, with a block each second. Each endpoint may have its own
+ * answers. `refusalOf` gives the words with which all refuse a transaction.
+ */
+function world(endpoints, refusalOf = () => null) {
+  const clock = new SimClock();
+  const [offers, pool, mined] = [[], new Map(), new Map()];
+  const chain = { count: 0, strangers: 0, isMining: true };
+  const mine = () => {
+    if (chain.isMining && chain.strangers > 0)
+      [chain.count, chain.strangers] = [chain.strangers, 0];
+    while (chain.isMining && pool.has(chain.count)) mined.set(pool.get(chain.count++), true);
+    clock.schedule(1_000, mine);
+  };
+  mine();
+  const honest = {
+    ...market(GWEI),
+    eth_chainId: () => "0x1",
+    eth_syncing: () => false,
+    eth_getBlockByNumber: () => ({
+      number: "0x5",
+      hash: toHex(5, { size: 32 }),
+      timestamp: "0x1",
+      baseFeePerGas: "0x0",
+    }),
+    eth_estimateGas: () => hex(50_000),
+    eth_getBalance: () => "0x0",
+    eth_call: () => "0x",
+    eth_getTransactionCount: (_, at) =>
+      hex(at === "pending" ? chain.count + chain.strangers : chain.count),
+    eth_getTransactionReceipt: (hash) =>
+      mined.has(hash)
+        ? {
+            transactionHash: hash,
+            status: "0x1",
+            blockNumber: "0x5",
+            blockHash: toHex(5, { size: 32 }),
+            gasUsed: "0x1",
+            logs: [],
+          }
+        : null,
+    eth_sendRawTransaction: (raw) => {
+      const { nonce = 0, maxPriorityFeePerGas: tip = 0n } = parseTransaction(raw);
+      offers.push({ nonce, tip });
+      const message = refusalOf({ nonce, tip }, chain);
+      if (message) return { error: { code: -32_000, message } };
+      pool.set(nonce, keccak256(raw));
+      return keccak256(raw);
+    },
+  };
+  const post = async (url, { body }) => {
+    const { id, method, params } = JSON.parse(body);
+    const result = await { ...honest, ...endpoints[new URL(url).port - 1] }[method](...params);
+    const text = JSON.stringify({ id, result, error: result?.error });
+    return { status: 200, location: null, body: [Buffer.from(text)] };
+  };
+  const dependencies = { clock, logger: memoryLogger(), post };
+  const place = { rpcUrls: endpoints.map((_, i) => `http://127.0.0.1:${i + 1}`), chainId: 1 };
+  const finish = async (work) => {
+    let isDone = false;
+    const end = () => (isDone = true);
+    work.then(end, end);
+    while (!isDone) await clock.advance(200);
+    return await work;
+  };
+  const signer = createLocalSigner({ privateKey: KEY });
+  const usual = { ...place, signer, timeoutMs: 1_000, feeCapWei: 500n * GWEI, bumpAfterMs: 12_000 };
+  return {
+    chain,
+    clock,
+    offers,
+    finish,
+    tips: () => [...new Set(offers.map(({ tip }) => tip))],
+    pay: (more) => finish(sendCall({ ...place, privateKey: KEY, ...more }, CALL, dependencies)),
+    sender: (more) => new CallSender({ ...usual, ...more }, dependencies),
+  };
+}
+
+const LIAR = market(20_000n * GWEI);
+const below =
+  (least, words) =>
+  ({ tip }) =>
+    tip < least ? words : null;
+
+describe("a person's call", () => {
+  test.each([
+    ["the first of three", [LIAR, {}, {}]],
+    ["one of two", [LIAR, {}]],
+    ["one of two that are left", [LIAR, DEAD, {}]],
+  ])("ignores the price of %s", async (_, endpoints) => {
+    const { pay, tips } = world(endpoints);
+    await pay();
+    expect(tips()).toEqual([GWEI]);
+  });
+
+  test("believes the last endpoint that answers only up to a cap", async () => {
+    await expect(world([DEAD, {}]).pay()).resolves.toMatchObject({ status: "success" });
+    const { pay, offers } = world([LIAR, DEAD]);
+    await expect(pay()).rejects.toThrow("only one endpoint says so");
+    expect(offers).toEqual([]);
+  });
+
+  test("pays a dear chain's price without a setting, but none above a given cap", async () => {
+    const { pay, offers } = world([LIAR, LIAR]);
+    await expect(pay({ feeCapWei: 500n * GWEI })).rejects.toThrow("raise the cap");
+    expect(offers).toEqual([]);
+    await expect(pay()).resolves.toMatchObject({ status: "success" });
+  });
+
+  test("offers its least tip at once", async () => {
+    const { pay, tips } = world([{}], below(25n * GWEI, "Filtered"));
+    await pay({ leastTipGwei: 25 });
+    expect(tips()).toEqual([25n * GWEI]);
+  });
+
+  test.each(["transaction underpriced", "Filtered"])(
+    "raises a price that is refused by %s",
+    async (words) => {
+      const { pay, tips } = world([{}, {}], below(3n * GWEI, words));
+      await pay();
+      expect(tips()).toEqual([GWEI, 2n * GWEI, 4n * GWEI]);
+    },
+  );
+
+  test("stops raising at a cap, and says what the endpoint says", async () => {
+    const { pay, tips } = world([{}], () => "transaction underpriced");
+    await expect(pay()).rejects.toThrow(/was not taken: .*underpriced/);
+    expect(tips().at(-1)).toBe(50n * GWEI);
+  });
+
+  test.each([
+    ["keeps later nonces", () => null],
+    ["keeps none", ({ nonce }, { count }) => (nonce > count ? "nonce too high" : null)],
+  ])("waits behind a node's transactions on a chain that %s", async (_, refusalOf) => {
+    const { pay, chain, clock, offers } = world([{}], refusalOf);
+    Object.assign(chain, { strangers: 2, isMining: false });
+    clock.schedule(30_000, () => (chain.isMining = true));
+    await pay();
+    expect(new Set(offers.map(({ nonce }) => nonce))).toEqual(new Set([2]));
+  });
+
+  test.each(["replacement transaction underpriced", "insufficient funds"])(
+    "is not sent again after %s",
+    async (words) => {
+      const { pay, offers } = world([{}], () => words);
+      await expect(pay()).rejects.toThrow(words);
+      expect(offers).toHaveLength(1);
+    },
+  );
+});
+
+describe("the sender of single calls", () => {
+  test.each([
+    ["refuses", () => "nonce too high"],
+    ["has strange words for", () => "no"],
+  ])("sends a call a block to a chain that %s later nonces", async (_, words) => {
+    const { sender, clock, finish, chain, tips } = world([{}], ({ nonce }, { count }) =>
+      nonce > count ? words() : null,
+    );
+    const own = sender({ bumpAfterMs: 3_000 });
+    for (let i = 0; i < 8; i++) await finish(own.send({ ...CALL }, 1n, {}));
+    for (let blocks = 0; blocks < 8; blocks++) {
+      await clock.advance(1_000);
+      await own.tend(() => {}, {});
+      expect(own.problem).toBeNull();
+    }
+    expect([chain.count, tips()]).toEqual([8, [GWEI]]);
+  });
+
+  test("gets a pause past a least tip that no setting and no refusal names", async () => {
+    const { sender, finish } = world([{}], below(3n * GWEI, "Filtered"));
+    const sending = sender({ rank: "pause" }).sendUntilMined(CALL, {});
+    expect(await finish(sending)).toMatchObject({ kind: "mined" });
+  });
+
+  const oracle = (wei) => ({ eth_call: () => toHex(wei, { size: 32 }) });
+  test.each([
+    ["the tip where there is no base fee", [market(0n, 5n)], {}, 500n],
+    ["nothing where gas is free", [market(0n)], {}, 0n],
+    ["its least tip", [market(1n)], { leastTipGwei: 25 }, 100n * (25n * GWEI + 2n)],
+    ["a rollup's data fee", [{ ...market(1n), ...oracle(7_000n) }], {}, 300n + 14_000n],
+    [
+      "no data fee that one endpoint invents",
+      [{ ...market(1n), ...oracle(7_000n) }, market(1n)],
+      {},
+      300n,
+    ],
+  ])("quotes %s", async (_, endpoints, options, costWei) => {
+    const { sender, finish } = world(endpoints);
+    const quote = await finish(sender(options).quote(100n, 4, {}));
+    expect(quote).toEqual({ balanceWei: 0n, costWei, unaffordableGwei: null });
+  });
+});

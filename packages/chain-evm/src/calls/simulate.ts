@@ -1,0 +1,73 @@
+import type { EvmAddress } from "@quorate/core";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
+import { estimateGas } from "../client/chain-reads.ts";
+import type { EndpointPool } from "../client/endpoint-pool.ts";
+import { chooseEstimate, gatherEstimates } from "../client/gas.ts";
+import { min } from "../rpc/figures.ts";
+import { addressHex } from "../rpc/hex.ts";
+import { isRefusal } from "../rpc/json-rpc.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
+
+export interface Call {
+  /** Null makes a contract of `data`. Only a key in memory signs that. */
+  readonly to: EvmAddress | null;
+  readonly data: Hex;
+}
+
+export interface Refusal {
+  readonly kind: "refused";
+  readonly reason: string;
+}
+
+export type Simulation =
+  | { readonly kind: "passes"; readonly gasLimit: bigint }
+  /** It passes on the newest block, but not after the transactions that wait in the pool. */
+  | { readonly kind: "preempted" }
+  | Refusal;
+
+/** A call as `eth_estimateGas` takes it. */
+export const transactionOf = (
+  from: Hex,
+  { to, data }: Call,
+): Parameters<typeof estimateGas>[1] => ({
+  from,
+  data,
+  ...(to !== null && { to: addressHex(to) }),
+});
+
+/** Runs a call at the endpoints, which costs nothing. One that needs more than `gasMax` is refused. @throws ChainError */
+export async function simulate(
+  pool: EndpointPool,
+  call: Call,
+  { from, gasMax = null }: { readonly from: Hex; readonly gasMax?: bigint | null | undefined },
+  options: AbortOptions,
+): Promise<Simulation> {
+  const limit = gasMax === null ? {} : { gas: quantity(gasMax) };
+  const transaction = { ...transactionOf(from, call), ...limit };
+  const tooCostly: Refusal = {
+    kind: "refused",
+    reason: `it needs more than ${gasMax ?? "a block's"} gas`,
+  };
+  try {
+    const estimates = await gatherEstimates(pool, (rpc) => estimateGas(rpc, transaction), options);
+    const needed = chooseEstimate(estimates, gasMax);
+    if (gasMax !== null && needed > gasMax) return tooCostly;
+    // The call may take another branch once it is mined, as when a guard pays what it would have held.
+    const wanted = 2n * needed;
+    return { kind: "passes", gasLimit: min(wanted, gasMax ?? wanted) };
+  } catch (error) {
+    if (!(error instanceof ChainError)) throw error;
+    if (error.code === "BATCH_TOO_LARGE") return tooCostly;
+    if (error.code !== "REVERTED") throw error;
+    // Some clients estimate on their pending block, which may hold this very call.
+    const isPreempted = await pool.read(
+      (rpc) =>
+        rpc("eth_call", [transaction, "latest"]).then(
+          () => true,
+          (failure: unknown) => (isRefusal(failure) ? false : Promise.reject(failure)),
+        ),
+      options,
+    );
+    return isPreempted ? { kind: "preempted" } : { kind: "refused", reason: error.message };
+  }
+}
