@@ -31,6 +31,8 @@ const NEXT: Readonly<Record<Stage, string | null>> = {
   paid: null,
 };
 
+const NEXT_IF_REFUSED = "it can't be paid while that lasts. A relay tries again every few minutes";
+
 const deposit = command({
   inputs: {
     hash: argument(
@@ -60,6 +62,7 @@ const deposit = command({
   ],
   notes: `It reads only the two chains, and needs no node, token or key.
 A log's stage is: not final, unrecorded, recorded, held, matured, paused, paid, displaced or excluded.
+A payable log is simulated: if that fails, the line "refused" says why, and in JSON "refusal".
 Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
   run: async ({ hash, attemptsMax, wait, timeout, ...given }, out) => {
     const lookUp = new DepositLookUp(loadRoute(given), attemptsMax);
@@ -81,7 +84,9 @@ export const COMMANDS = { deposit };
 
 function progressOf({ logs }: Deposit): string | null {
   const open = logs.find(({ stage }) => stage !== "paid" && stage !== "excluded");
-  return open === undefined ? null : `log ${open.ordinal}: ${describeStage(open)}…`;
+  return open === undefined
+    ? null
+    : `log ${open.ordinal}: ${describeStage(open)}${open.refusal === null ? "" : `, but ${open.refusal}`}…`;
 }
 
 /** The source may yet mine the transaction, and endpoints may fail or differ for a while. */
@@ -96,7 +101,8 @@ function render(found: Deposit): string {
     ...found.logs.flatMap((log) => [
       [`log ${log.ordinal}`, describeStage(log)] as const,
       ["  id", log.id] as const,
-      ["  next", NEXT[log.stage]] as const,
+      ["  refused", log.refusal] as const,
+      ["  next", log.refusal === null ? NEXT[log.stage] : NEXT_IF_REFUSED] as const,
     ]),
   ]);
 }

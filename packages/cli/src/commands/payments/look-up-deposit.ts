@@ -3,9 +3,11 @@ import {
   AgreedChain,
   ConsumerAt,
   ConsumerHistory,
+  encodePresentation,
   firstAttempts,
   type Inclusion,
   readConsumerFacts,
+  simulate,
 } from "@quorate/chain-evm/internal";
 import {
   findTransaction,
@@ -14,7 +16,7 @@ import {
   routeOf,
   type SourceConnection,
 } from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import { ChainError, type Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { CliError } from "../../failure.ts";
 import { openSource, type RoutePlace } from "./route-access.ts";
@@ -33,6 +35,8 @@ export interface LogStanding {
   readonly id: string;
   /** Null under a pause too, because resuming restarts the delay. */
   readonly heldUntil: string | null;
+  /** Why presenting a recorded or matured log would fail now. Null if nothing is known against it. */
+  readonly refusal: string | null;
   /** The transaction that has spent its KEY. Null also if the endpoints can't tell. */
   readonly payment: (Inclusion & { readonly final: boolean }) | null;
 }
@@ -47,6 +51,9 @@ export interface Deposit {
   /** Until the transaction is final, these are one endpoint's word. */
   readonly logs: readonly LogStanding[];
 }
+
+/** An account without code or rights, as a relay's is. */
+const ANYONE: Hex = `0x${"a1".repeat(20)}`;
 
 /** The source may yet mine it. */
 export class UnknownTransaction extends CliError {}
@@ -79,12 +86,14 @@ export class DepositLookUp {
     const facts = await readConsumerFacts(read, routeOf(this.#place), this.#source.topic, number);
     const consumer = new ConsumerAt(read, facts, number);
     const logs: LogStanding[] = [];
-    for (const log of found.logs)
-      logs.push(
+    const reads = { consumer, history, signal };
+    for (const log of found.logs) {
+      const standing =
         found.kind === "final"
-          ? await this.#standingOf(log, found.block, { consumer, history, signal })
-          : this.#unseen(log, "not final"),
-      );
+          ? await this.#standingOf(log, found.block, reads)
+          : this.#unseen(log, "not final");
+      logs.push({ ...standing, refusal: await this.#refusalOf(log, standing, reads) });
+    }
     return {
       transactionHash,
       sourceChainId: source.chainId,
@@ -100,7 +109,15 @@ export class DepositLookUp {
     const route = routeOf(this.#place);
     const key = logKeyOf(route, log);
     const names = { key, logHash: logHashOf(route, log), id: attemptIdOf(key, 1) };
-    return { ordinal: log.ordinal, stage, ...names, attempt: null, heldUntil: null, payment: null };
+    return {
+      ordinal: log.ordinal,
+      stage,
+      ...names,
+      attempt: null,
+      heldUntil: null,
+      refusal: null,
+      payment: null,
+    };
   }
 
   async #standingOf(log: ObservedLog, block: number, reads: Reads): Promise<LogStanding> {
@@ -115,6 +132,30 @@ export class DepositLookUp {
       return { ...known, stage: stage.kind, heldUntil: timeOf(stage.untilMs / 1_000) };
     if (stage.kind !== "open") return { ...known, stage: stage.kind };
     return attempt === null ? known : { ...known, stage: "recorded" };
+  }
+
+  async #refusalOf(
+    log: ObservedLog,
+    { stage, attempt }: LogStanding,
+    { consumer, signal }: Reads,
+  ): Promise<string | null> {
+    const { destination } = this.#place;
+    const name = destination.function ?? (consumer.facts.isGuard ? "present" : null);
+    if (name === null || attempt === null || (stage !== "recorded" && stage !== "matured"))
+      return null;
+    const call = { to: destination.consumer, data: encodePresentation(name, log, attempt) };
+    try {
+      const simulation = await simulate(
+        this.#chain.pool,
+        call,
+        { ...destination, from: ANYONE },
+        { signal },
+      );
+      return simulation.kind === "refused" ? simulation.reason : null;
+    } catch (error) {
+      if (error instanceof ChainError) return null;
+      throw error;
+    }
   }
 
   async #paymentOf(key: Hex, log: ObservedLog, reads: Reads): Promise<LogStanding["payment"]> {

@@ -140,6 +140,21 @@ function serveFrugally() {
 }
 
 describe("quorate deposit", () => {
+  test("says why a recorded log can't be paid, for as long as that lasts", async () => {
+    const bridge = await stage();
+    const log = await bridge.finalDeposit(5n);
+    await cluster.record(bridge.route, log);
+    const setFunds = (wei) =>
+      askRpc(destination.rpcUrl, "anvil_setBalance", [bridge.route.consumer, wei]);
+    await setFunds("0x0");
+    await mine(destination, 1);
+    const { stdout } = await bridge.ask("deposit", log.transactionHash);
+    expect(stdout).toMatch(/refused .*TransferFailed\(0x\w+, 5\): the recipient refuses/);
+    await setFunds("0x5");
+    await mine(destination, 1);
+    expect(await bridge.standingOf(log)).toMatchObject({ stage: "recorded", refusal: null });
+  });
+
   test("follows a log through each stage at a guard, whatever its attempt", async () => {
     const bridge = await stage();
     const log = await bridge.deposit(RECIPIENT, 500n);
@@ -264,7 +279,7 @@ describe("quorate guard", () => {
   test("a pause outlasts a provider's refusals, and tells of each at once", async () => {
     const bridge = await stage();
     const refusals = new Map([
-      ["eth_estimateGas", "too many requests"],
+      ["eth_estimateGas", "internal error"],
       ["eth_sendRawTransaction", "transaction underpriced"],
     ]);
     const moody = await serve(async (request, response) => {
@@ -278,7 +293,7 @@ describe("quorate guard", () => {
     const key = save("guardian.key", guardians[0].privateKey);
     expect(await bridge.ask("guard", "pause", "--key-file", key, "--rpc", moody)).toMatchObject({
       code: 0,
-      stderr: expect.stringMatching(/too many requests[^]*transaction underpriced/),
+      stderr: expect.stringMatching(/internal error[^]*transaction underpriced/),
     });
   });
 
