@@ -25,6 +25,16 @@ export interface ContractAt {
 
 export const LOG_TUPLE = "(bytes32 transactionHash, uint32 ordinal, bytes32[] topics, bytes data)";
 
+type ViewName =
+  | "recorder"
+  | "clusterId"
+  | "sourceChainId"
+  | "source"
+  | "sourceEvent"
+  | "firstSourceBlock"
+  | "paused"
+  | "moves";
+
 const VIEWS = parseAbi([
   "function recorder() view returns (address)",
   "function clusterId() view returns (string)",
@@ -60,7 +70,7 @@ export function callAt({ read, address, block }: ContractAt, data: Hex): Promise
 /** Each view as text, with addresses in lower case. Null for one that the contract lacks. */
 export function readViews(
   consumer: ContractAt,
-  names: readonly (typeof VIEWS)[number]["name"][],
+  names: readonly ViewName[],
 ): Promise<readonly (string | null)[]> {
   const views = names.map(async (functionName) => {
     const data = await callAt(consumer, encodeFunctionData({ abi: VIEWS, functionName }));
