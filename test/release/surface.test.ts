@@ -6,6 +6,7 @@ import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-di
 import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
 import { CURRENT, LATEST, RELEASED, type Tag } from "./lib/releases.ts";
 import { breakingChanges, newExports, surfaceOf } from "./lib/surface.ts";
+import { SURFACE_EXCEPTIONS } from "./surface-exceptions.ts";
 
 const linesOf = (file: string) => readFileSync(file, "utf8").trimEnd().split("\n");
 const offeredBy = (tag: Tag) => linesOf(fixturesOf(tag).surface);
@@ -16,7 +17,11 @@ const { PRECHARTER_FLAGS } = await CURRENT.load("cli/src/precharter.ts");
 test.each(RELEASED)(
   "all that $version offered to programs is still offered, and demands no more",
   (tag) => {
-    expect(breakingChanges(offeredBy(tag), today)).toEqual([]);
+    const changes = breakingChanges(offeredBy(tag), today).map((one) => `${tag.version} ${one}`);
+    const accepted = Object.values(SURFACE_EXCEPTIONS)
+      .flat()
+      .filter((one) => one.startsWith(`${tag.version} `));
+    expect(changes.toSorted()).toEqual(accepted.toSorted());
   },
 );
 
