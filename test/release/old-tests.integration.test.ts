@@ -10,8 +10,9 @@ import { buildRelease, CURRENT, LATEST, RELEASED } from "./lib/releases.ts";
 import { TEST_EXCEPTIONS } from "./test-exceptions.ts";
 
 const SLOW = { tags: ["slow"], timeout: 3_600_000 };
-/** What users' programs import most, and what reads the chains for a payment. */
-const MOST_USED = /^packages\/(api|files|settings|observer)\//;
+/** Under a minute of what users' programs import most: clients, files, settings, and reading a chain. */
+const MOST_USED =
+  /^packages\/(api\/|files\/|settings\/src\/(?!all-)|chain-evm\/src\/consumer\/|(observer|deposits)\/src\/source\/)/;
 
 for (const tag of RELEASED)
   test(

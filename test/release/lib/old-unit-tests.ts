@@ -18,6 +18,10 @@ export interface Outcome {
 
 const RELATIVE_IMPORT = /^(import|export) \{([^}]*)\} from "(\.[^"]+)";/gm;
 const ENTRY_IMPORT = /(?<=from |import\()"(@quorate\/[^"]+)"/g;
+const ERROR_CLASS = /^export class \w+ extends Error \{/gm;
+/** A released function throws its own copy of an error class that no entry offers. */
+const MATCHED_BY_NAME =
+  "static [Symbol.hasInstance](error) { return error?.constructor?.name === this.name || super[Symbol.hasInstance](error); }";
 const RUN_MS_MAX = 30 * 60_000;
 /** The release's own options for unit tests, on one core and with Node's loader, which is quicker. */
 const CONFIG = `import released from "./vitest.config.ts";
@@ -65,6 +69,7 @@ export function redirectImports(root: string, offering: string): void {
       .readFileSync(file, "utf8")
       .replaceAll(RELATIVE_IMPORT, split)
       .replaceAll(ENTRY_IMPORT, (_, entry) => JSON.stringify(locate(entry)))
+      .replaceAll(ERROR_CLASS, `$& ${MATCHED_BY_NAME}`)
       // A generated page lists what is offered, which may grow. surface.test.ts guards that list.
       .replaceAll(".toMatchFileSnapshot(", ".not.toBe(");
     fs.writeFileSync(file, text);
