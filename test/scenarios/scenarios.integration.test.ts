@@ -6,6 +6,7 @@ import { json } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CHROMIUM } from "../lib/chromium.ts";
 import { say } from "../lib/command-line.ts";
+import { LATEST } from "../release/lib/releases.ts";
 import { findScenarios } from "./lib/find-scenarios.ts";
 import type { ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
@@ -30,7 +31,7 @@ const short = (await findScenarios()).filter(
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
 /** These judge no speed, and get a process each. The longest come first, so that both lanes end together. */
-const APART = [["upgrade-0.2.0-etcd"], ["bridge"], ["arbitrum"]];
+const APART = [[`upgrade-${LATEST.version}-etcd`], ["bridge"], ["arbitrum"]];
 /** These judge speed or depend on it, so they come last, with the machine to themselves. */
 const ALONE = ["baseline", "send-before-commit", "storm"];
 

@@ -1,7 +1,6 @@
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { readEtcdPrefix } from "@quorate/localcluster";
-import { jsonRpc } from "../../scenarios/lib/json-rpc.ts";
 import {
   backUp,
   exportFiles,
@@ -61,7 +60,7 @@ async function useLaterFormats(drill: OldCluster): Promise<void> {
 /** With one result on its way: signed and sent, but not mined. */
 async function saveServers(drill: OldCluster): Promise<void> {
   const { stage, cluster, oldApi, path } = drill;
-  await jsonRpc(cluster.places.rpcUrl, "evm_setIntervalMining", [0]);
+  await drill.chain.halt();
   await stage.vote(UNMINED);
   const submitter = oldApi.createSubmitterClient(cluster.submitter);
   await drill.until("a nonce", async () => {

@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import type { LocalNode } from "@quorate/localcluster";
-import { CURRENT, FIRST, type Release, SECOND, type Tag } from "../../release/lib/releases.ts";
+import {
+  CURRENT,
+  has,
+  LATEST,
+  RELEASED,
+  type Release,
+  type Tag,
+} from "../../release/lib/releases.ts";
 import { underWatches } from "../lib/bridge/watched-guard.ts";
-import type { ClusterOptions } from "../lib/cluster/cluster.ts";
 import type { Addition, AdditionSteps } from "../lib/release/addition.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";
 import { observers } from "../lib/release/observers.ts";
@@ -16,6 +22,7 @@ import {
   useOldCommandLine,
   useOldReaders,
 } from "../lib/release/old-programs.ts";
+import { payments } from "../lib/release/payments.ts";
 import { retiredIds } from "../lib/release/retired-ids.ts";
 import { snapshots } from "../lib/release/snapshots.ts";
 import { lostFields, readUnparsedRecords } from "../lib/release/stored-fields.ts";
@@ -23,96 +30,58 @@ import { switchOf } from "../lib/release/switches.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
 import { LOAD } from "../lib/under-load.ts";
 
-/** Where a drill starts. */
-interface Origin {
-  readonly tag: Tag;
-  readonly order: Order;
-  readonly options?: ClusterOptions;
-  readonly additions?: readonly Addition[];
+const ORDERS: readonly Order[] = ["etcd", "trustees"];
+
+export const scenarios: readonly Scenario[] = [...new Set([...RELEASED, LATEST])].flatMap((tag) =>
+  ORDERS.map((order) => ({
+    name: `upgrade-${tag.version}-${order}`,
+    summary: `a cluster of ${tag.version} ${order === "etcd" ? "with etcd" : "in the trustees' order"} is upgraded under load, and parts of it are rolled back: nothing is lost, old programs work, and what was saved restores`,
+    short: tag === LATEST && order === "etcd",
+    ...(order === "etcd" && { needs: "etcd" as const }),
+    settings: LOAD,
+    minutesMax: 20,
+    play: (context) => upgrade(context, tag, order),
+  })),
+);
+
+/** The features of a release that its drill carries through the upgrade. */
+function additionsOf(tag: Tag, order: Order): Addition[] {
+  const additions: Addition[] = [];
+  if (order === "etcd" && has(tag, "retired-ids")) additions.push(retiredIds);
+  if (order === "trustees" && has(tag, "rules-2")) additions.push(snapshots);
+  if (has(tag, "relay")) additions.push(payments);
+  else if (has(tag, "observer")) additions.push(observers);
+  return additions;
 }
-
-/** An observer needs 256 bits, and a retired id a collector that looks often. */
-const SINCE_SECOND: ClusterOptions = {
-  valueBits: 256,
-  submitterSettings: { retention: { intervalMs: 2_000 } },
-};
-
-export const scenarios: readonly Scenario[] = [
-  {
-    name: "upgrade-etcd",
-    summary: `a cluster of ${FIRST.version} is upgraded under load, one node rolled back, and etcd switched: nothing is lost, old programs work, the old backup restores`,
-    short: false,
-    needs: "etcd",
-    settings: LOAD,
-    play: (context) => upgrade(context, { tag: FIRST, order: "etcd" }),
-  },
-  {
-    name: "upgrade-trustees",
-    summary: `a cluster of ${FIRST.version} without servers is upgraded under load, one node rolled back, and the rules raised: nothing is lost, old programs work, a node rejoins without its blocks`,
-    short: false,
-    settings: LOAD,
-    play: (context) => upgrade(context, { tag: FIRST, order: "trustees" }),
-  },
-  {
-    name: "upgrade-0.2.0-etcd",
-    summary: `a cluster of ${SECOND.version} with observers and retired ids is upgraded under load, and a node, an observer and the submitters rolled back: nothing is lost, old programs work, the old backup restores`,
-    short: true,
-    needs: "etcd",
-    settings: LOAD,
-    minutesMax: 20,
-    play: (context) =>
-      upgrade(context, {
-        tag: SECOND,
-        order: "etcd",
-        options: SINCE_SECOND,
-        additions: [retiredIds, observers],
-      }),
-  },
-  {
-    name: "upgrade-0.2.0-trustees",
-    summary: `a cluster of ${SECOND.version} without servers, with observers and a snapshot, is upgraded under load, and a node and an observer rolled back: nothing is lost, old programs work, a node rejoins without its blocks`,
-    short: false,
-    settings: LOAD,
-    minutesMax: 20,
-    play: (context) =>
-      upgrade(context, {
-        tag: SECOND,
-        order: "trustees",
-        options: SINCE_SECOND,
-        additions: [snapshots, observers],
-      }),
-  },
-];
 
 /** How long the load runs on each mix of releases, except in the short form. */
 const MIX_MS = 5_000;
 /** The short form's share of the rate. */
 const SHORT_LOAD = 0.4;
 
-async function upgrade(context: ScenarioContext, origin: Origin): Promise<ScenarioOutcome> {
-  const { tag, order } = origin;
+async function upgrade(context: ScenarioContext, tag: Tag, order: Order): Promise<ScenarioOutcome> {
   // Bundling blocks this process, so it must not fall into the load.
   for (const app of ["node", "submitter", "cli"] as const) CURRENT.programOf(`@quorate/${app}`);
-  const drill = await startOldCluster(context, order, tag, origin.options);
-  // An observer needs a node of the second release at least.
-  if (context.short || tag === FIRST) return await playOn(drill, origin);
+  const drill = await startOldCluster(context, order, tag);
+  // Today's watches run beside the nodes of a release that has observers, and no watch of its own.
+  const borrowsWatches = has(tag, "observer") && !has(tag, "watch");
+  if (context.short || !borrowsWatches) return await playOn(drill, tag);
   const place = { context, anvil: drill.cluster.servers.anvil, nodes: drill.nodes };
-  const [outcome, payments] = await underWatches(place, () => playOn(drill, origin));
-  return { ...outcome, detail: { ...outcome.detail, "payments and holds of the guard": payments } };
+  const [outcome, count] = await underWatches(place, () => playOn(drill, tag));
+  return { ...outcome, detail: { ...outcome.detail, "payments and holds of the guard": count } };
 }
 
-async function playOn(drill: OldCluster, origin: Origin): Promise<ScenarioOutcome> {
-  const { tag, order } = origin;
-  const { old, stage, cluster, nodes } = drill;
+async function playOn(drill: OldCluster, tag: Tag): Promise<ScenarioOutcome> {
+  const { old, order, stage, cluster, nodes } = drill;
   const { context } = stage;
   await makeHistory(drill);
   const additions: AdditionSteps[] = [];
-  for (const add of origin.additions ?? []) additions.push(await add(drill));
+  for (const add of additionsOf(tag, order)) additions.push(await add(drill));
   await exportFiles(drill);
   if (order === "trustees") await copyKeys(drill);
   const past = await readPast(drill, nodes[0]);
   // In this order the first release names no chain transaction for a result, and later ones do.
-  if (order === "trustees" && tag === FIRST)
+  if (order === "trustees" && !has(tag, "rules-2"))
     for (const one of past.transactions) if (one.status === "CONFIRMED") delete one.chain;
   const oldRecords = readUnparsedRecords(drill, nodes[0]);
   const theSwitch = await switchOf(drill);
@@ -146,7 +115,7 @@ async function playOn(drill: OldCluster, origin: Origin): Promise<ScenarioOutcom
   if (order === "etcd") {
     await theSwitch?.expectBlocked(cluster.submitters);
     // The first release refuses the migrated schema. Later ones can be rolled back on it.
-    for (const release of tag === FIRST ? [CURRENT] : [CURRENT, old, CURRENT]) {
+    for (const release of has(tag, "schema-7") ? [CURRENT, old, CURRENT] : [CURRENT]) {
       await drill.replace(cluster.submitters, release);
       await expectWork();
     }
@@ -189,5 +158,5 @@ async function playOn(drill: OldCluster, origin: Origin): Promise<ScenarioOutcom
   await restoreOldBackup(drill);
   assert.partialDeepStrictEqual(await readPast(drill, nodes[0]), past);
   for (const { afterRestore } of additions) await afterRestore?.();
-  return outcome;
+  return { ...outcome, detail: { ...figures, ...stage.figures } };
 }

@@ -2,25 +2,26 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { AnvilServer } from "@quorate/devkit";
 import { jsonRpc, quantity } from "../json-rpc.ts";
 
-const BLOCK_MS = 500;
-
 /** An Anvil whose blocks and base fee a scenario controls. So a reorg stays above finality on any machine. */
 export class PacedChain {
   /** Of each new block. */
   baseFeeWei = 10n ** 9n;
   readonly #anvil: AnvilServer;
+  readonly #blockMs: number;
   #mining: { readonly stop: AbortController; readonly ended: Promise<void> } | null = null;
 
-  constructor(anvil: AnvilServer) {
+  constructor(anvil: AnvilServer, blockMs = 500) {
     this.#anvil = anvil;
+    this.#blockMs = blockMs;
   }
 
-  /** Mines two blocks a second until `halt`. */
+  /** Mines in place of Anvil, until `halt`. */
   async run(): Promise<void> {
     await this.call("evm_setAutomine", false);
+    await this.call("evm_setIntervalMining", 0);
     const stop = new AbortController();
     const keepMining = async (): Promise<void> => {
-      while (!stop.signal.aborted) await Promise.all([this.mine(), sleep(BLOCK_MS)]);
+      while (!stop.signal.aborted) await Promise.all([this.mine(), sleep(this.#blockMs)]);
     };
     const ended = keepMining();
     // `halt` reports a failure.

@@ -2,7 +2,8 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
 import { freePort, type LoggedProcess } from "@quorate/devkit";
-import { appCommand, startApp } from "@quorate/localcluster";
+import { startApp } from "@quorate/localcluster";
+import { CURRENT, type Release } from "../../../release/lib/releases.ts";
 import { metricOf } from "../cluster/metrics.ts";
 import { FINALITY } from "./observer-process.ts";
 
@@ -10,8 +11,11 @@ export interface RelayProcess {
   readonly name: string;
   readonly configFile: string;
   readonly process: () => LoggedProcess;
-  /** SIGKILL, and a new process. */
-  readonly restart: (options?: { readonly loseState: boolean }) => Promise<void>;
+  /** SIGKILL, and a new process. By default it is of the release that was started first. */
+  readonly restart: (options?: {
+    readonly loseState?: boolean;
+    readonly release?: Release;
+  }) => Promise<void>;
   /** Without the prefix `relay_`. 0 while it does not answer. */
   readonly metric: (name: string, labels?: Readonly<Record<string, string>>) => Promise<number>;
 }
@@ -25,6 +29,8 @@ export interface RelayRequest {
   readonly destinationUrls: readonly string[];
   /** Of a funded account that nothing else uses. */
   readonly privateKey: string;
+  /** Default this checkout. */
+  readonly release?: Release;
   /** Put over its settings, section by section. */
   readonly settings?: Readonly<Partial<Record<"source" | "destination" | "sender", object>>>;
 }
@@ -61,9 +67,10 @@ export async function startRelay(request: RelayRequest): Promise<RelayProcess> {
   await mkdir(fileOf(""), { recursive: true });
   await writeFile(fileOf("relay.key"), request.privateKey, { mode: 0o600 });
   await writeFile(configFile, JSON.stringify(config, null, 2));
-  const program = [...appCommand("@quorate/cli"), "relay", "--follow"];
-  const start = (): Promise<LoggedProcess> =>
-    startApp({ program, name, configFile, logFile: fileOf("relay.log") });
+  const start = (release = request.release ?? CURRENT): Promise<LoggedProcess> => {
+    const program = [...release.programOf("@quorate/cli"), "relay", "--follow"];
+    return startApp({ program, name, configFile, logFile: fileOf("relay.log") });
+  };
   let current = await start();
   return {
     name,
@@ -73,7 +80,7 @@ export async function startRelay(request: RelayRequest): Promise<RelayProcess> {
       await current.kill();
       const lost = options?.loseState ? ["relay.db", "relay.db-wal"] : [];
       for (const file of lost) await rm(fileOf(file));
-      current = await start();
+      current = await start(options?.release);
     },
     metric: (metric, labels) =>
       metricOf({ url: `http://127.0.0.1:${port}` }, `relay_${metric}`, labels),

@@ -5,7 +5,6 @@ import { type Hex, jsonRpc, quantity } from "../json-rpc.ts";
 import { FINALITY } from "./observer-process.ts";
 
 const DEPOSITS_A_BLOCK = 10;
-/** Each deposit is this and its serial number. */
 export const DEPOSIT_WEI = 10n ** 15n;
 
 /** The recipient of the n-th deposit that is sent. */
@@ -24,10 +23,10 @@ export class SourceChain {
     this.#vault = vault;
   }
 
-  /** Makes deposits, and then their blocks final. */
-  async deposit(count: number): Promise<void> {
+  /** Makes deposits, and then their blocks final. Each is `baseWei` and its serial number. */
+  async deposit(count: number, baseWei = DEPOSIT_WEI): Promise<void> {
     for (let left = count; left > 0; left -= DEPOSITS_A_BLOCK)
-      for (const [to, wei] of await this.#mineDeposits(Math.min(left, DEPOSITS_A_BLOCK)))
+      for (const [to, wei] of await this.#mineDeposits(Math.min(left, DEPOSITS_A_BLOCK), baseWei))
         this.owed.set(to, wei);
     await this.#call("anvil_mine", FINALITY);
   }
@@ -35,19 +34,25 @@ export class SourceChain {
   /** Shows a block of deposits that lacks one confirmation, and then removes it. */
   async reorg(meanwhile: () => Promise<void>): Promise<void> {
     const snapshot = await this.#call("evm_snapshot");
-    await this.#mineDeposits(DEPOSITS_A_BLOCK);
+    await this.#mineDeposits(DEPOSITS_A_BLOCK, DEPOSIT_WEI);
     await this.#call("anvil_mine", FINALITY - 1);
     await meanwhile();
     await this.#call("evm_revert", snapshot);
   }
 
-  async #mineDeposits(count: number): Promise<ReadonlyMap<string, bigint>> {
+  /** Moves the chain's clock, and makes a block of the new time final. */
+  async skip(seconds: number): Promise<void> {
+    await this.#call("evm_increaseTime", seconds);
+    await this.#call("anvil_mine", FINALITY + 1);
+  }
+
+  async #mineDeposits(count: number, baseWei: bigint): Promise<ReadonlyMap<string, bigint>> {
     await this.#call("evm_setAutomine", false);
     const made = new Map<string, bigint>();
     while (made.size < count) {
       const serial = ++this.#sent;
       const to = recipientOf(serial);
-      const wei = DEPOSIT_WEI + BigInt(serial);
+      const wei = baseWei + BigInt(serial);
       await this.#call("eth_sendTransaction", {
         from: this.#anvil.accounts[1]?.address,
         to: this.#vault,

@@ -4,11 +4,12 @@ import { type LocalApp, startLocalServers } from "@quorate/localcluster";
 import {
   buildRelease,
   commandLine,
-  FIRST,
+  has,
   type Release,
   type Tag,
 } from "../../../release/lib/releases.ts";
 import { Stage } from "../attack/stage.ts";
+import { PacedChain } from "../bridge/paced-chain.ts";
 import type { ClusterOptions } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
 
@@ -19,7 +20,15 @@ export type OldCluster = Awaited<ReturnType<typeof startOldCluster>>;
 export const OFFENDER = "trustee-5";
 /** Ids stay open for the whole drill, and no replaced node may miss a deadline. */
 const DEADLINE_MS = 1_200_000;
-const WAIT = { timeoutMs: 60_000, pollMs: 250 };
+/** Each step waits for a confirmation, and none judges a time. */
+const BLOCK_MS = 200;
+const WAIT = { timeoutMs: 120_000, pollMs: 250 };
+
+/** An observer needs 256 bits, and a retired id a collector that looks often. */
+export const optionsOf = (tag: Tag): ClusterOptions => ({
+  ...(has(tag, "wide-values") && { valueBits: 256 }),
+  ...(has(tag, "retired-ids") && { submitterSettings: { retention: { intervalMs: 2_000 } } }),
+});
 
 /**
  * Starts a cluster of five trustees, with t = 3, that an old release has created: keys,
@@ -28,8 +37,8 @@ const WAIT = { timeoutMs: 60_000, pollMs: 250 };
 export async function startOldCluster(
   context: ScenarioContext,
   order: Order,
-  tag: Tag = FIRST,
-  options: ClusterOptions = {},
+  tag: Tag,
+  options: ClusterOptions = optionsOf(tag),
 ) {
   const old = await buildRelease(tag, context.say);
   const { startCluster } = await old.load("localcluster/src/index.ts");
@@ -39,6 +48,9 @@ export async function startOldCluster(
     signal: context.signal,
   });
   context.atEnd(() => servers.stop());
+  const chain = new PacedChain(servers.anvil, BLOCK_MS);
+  await chain.run();
+  context.atEnd(() => chain.halt());
 
   /** The release of the next process that starts. */
   let installed = old;
@@ -62,7 +74,10 @@ export async function startOldCluster(
     order,
     stage,
     cluster,
+    chain,
     nodes: stage.honest,
+    /** The contracts that observers vote for. */
+    consumers: [] as string[],
     /** The client library of the old release. */
     oldApi: await old.load("api/src/index.ts"),
     /** A path in the cluster's folder. */

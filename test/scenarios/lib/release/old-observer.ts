@@ -9,12 +9,19 @@ import type { OldCluster } from "./old-cluster.ts";
 
 export type OldObserver = Awaited<ReturnType<typeof startOldObserver>>;
 
+/** Turns the watch on. */
+export interface Guardian {
+  readonly privateKey: string;
+  readonly marginMs: number;
+}
+
 /** Starts the old release's `quorate observe` beside a node. No upgrade changes its configuration. */
 export async function startOldObserver(
-  { old, stage, path }: OldCluster,
+  { old, stage, cluster, path }: OldCluster,
   node: LocalNode,
   route: Route,
   rpcUrl: string,
+  guardian?: Guardian,
 ) {
   const name = `the observer of ${node.name}`;
   const configFile = path(node.name, "observer.json");
@@ -33,7 +40,15 @@ export async function startOldObserver(
     },
     destination: { chainId: route.destinationChainId, consumer: route.consumer },
     api: { port },
+    watch: guardian && {
+      rpcUrls: [cluster.places.rpcUrl],
+      startBlock: 0,
+      marginMs: guardian.marginMs,
+      pollMs: 400,
+    },
   };
+  if (guardian)
+    await writeFile(path(node.name, "guardian.key"), guardian.privateKey, { mode: 0o600 });
   await writeFile(configFile, JSON.stringify(settings, null, 2));
 
   let running: LoggedProcess | null = null;

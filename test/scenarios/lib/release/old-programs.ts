@@ -67,7 +67,8 @@ async function readRoutes(drill: OldCluster, app: LocalApp, routes: object): Pro
   const [tx, peer, type] = evidenceId(drill).split("/");
   const checkpoint = await (await fetch(`${app.url}/ledger/checkpoint`)).text();
   const session = /\/(\d{4})\n/.exec(checkpoint)?.[1];
-  const parameters = { txId: LATER_RESULT.txId, tx, peer, type, session, sequence: "1" };
+  const [address] = drill.consumers;
+  const parameters = { txId: LATER_RESULT.txId, tx, peer, type, session, sequence: "1", address };
   const headers = { authorization: `Bearer ${app.token}` };
   for (const route of Object.values(routes)) {
     if (route.method !== "GET" || route.mediaType !== undefined) continue;
