@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { Command } from "commander";
 import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { thisMachine } from "./programs.ts";
 import { exitCodeOf, runSuites, tableOf } from "./run-suites.ts";
 import { type Suite, SUITES } from "./suites.ts";
 
@@ -61,6 +62,7 @@ async function run(words: readonly string[], options: Options): Promise<number> 
   const results = await runSuites({
     suites,
     launcher: [process.execPath, join(ROOT, "scripts", "bootstrap.mjs")],
+    machine: thisMachine(say, stopped.signal),
     directory: join(ROOT, ".cache", "suites"),
     readVersion,
     resume: options.resume === true,
@@ -84,6 +86,8 @@ const program = new Command("test:release")
   .addHelpText(
     "after",
     `
+As root on Debian it installs the programs that a suite needs. Elsewhere that suite fails, and names them.
+
 Logs and results stay in .cache/suites. A result counts only for its commit, with the same uncommitted changes.
 
 Exit code 0: every suite is ok. 1: one has failed. 2: wrong usage. 3: nothing failed, but something was not played.`,

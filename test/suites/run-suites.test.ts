@@ -16,8 +16,10 @@ function setUp() {
         name,
         order: name === "trustees" ? "trustees" : null,
         command: [`cd "${directory}"; printf '${name} ' >> played; ${line}`, NEW_FOLDER],
+        needs: name === "network" ? ["ip", "iptables"] : [],
       })),
       launcher: ["sh", "-c"],
+      machine: { has: () => true },
       directory,
       readVersion: () => "v1",
       resume: false,
@@ -45,6 +47,32 @@ test("every suite is played after a failure too, and the table names the log of 
   expect(readFileSync(path("v1/a.log"), "utf8")).toBe("why\n");
   const [, incomplete, , ok] = results;
   expect([results, [incomplete, ok], [ok]].map(exitCodeOf)).toEqual([1, 3, 0]);
+});
+
+test("a missing program is installed before its suite", async () => {
+  const { run, played } = setUp();
+  const installed = ["ip"];
+  const machine = {
+    has: (program) => installed.includes(program),
+    install: async (packages) => void installed.push(...packages),
+  };
+  expect(verdictsOf(await run({ network: "true" }, { machine }))).toEqual(["ok"]);
+  expect([installed, played()]).toEqual([["ip", "iptables"], "network"]);
+});
+
+test("a suite whose program can't be installed fails unplayed, and the table says what is missing", async () => {
+  const { run, played, path } = setUp();
+  const machine = {
+    has: (program) => program !== "ip",
+    install: () => Promise.reject(new Error("no root")),
+  };
+  const lines = { network: "true", disk: "echo '  NOT PLAYED: it needs a tmpfs'; exit 3" };
+  const results = await run(lines, { machine });
+  expect(tableOf(results.map((result) => ({ ...result, seconds: 0 }))).slice(1, 3)).toEqual([
+    "network  failed          0.0  it needs ip (no root): apt-get install iproute2",
+    `disk     incomplete      0.0  it needs a tmpfs; ${path("v1/disk.log")}`,
+  ]);
+  expect([played(), exitCodeOf(results)]).toEqual(["disk", 1]);
 });
 
 test("a suite gets its order, and a new folder each time", async () => {

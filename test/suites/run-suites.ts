@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { addAbortListener, once } from "node:events";
 import { mkdir, open, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { type Machine, provide } from "./programs.ts";
 import { NEW_FOLDER, type Suite } from "./suites.ts";
 
 /** A suite is incomplete when nothing failed, but this machine could not play all of it. */
@@ -13,6 +14,8 @@ export interface SuiteResult {
   readonly seconds: number;
   /** The file with its output. Null if it never began. */
   readonly log: string | null;
+  /** What this machine lacks for it. */
+  readonly missing?: string;
   /** An earlier run has played it. */
   readonly resumed: boolean;
 }
@@ -21,6 +24,7 @@ export interface SuiteRun {
   readonly suites: readonly Suite[];
   /** The program, with its first arguments, that a suite's command is given to. */
   readonly launcher: readonly [string, ...string[]];
+  readonly machine: Machine;
   /** Logs and results go into a folder below it, named by the version. */
   readonly directory: string;
   /** Names the code under test as it is now. */
@@ -85,12 +89,15 @@ async function readResult(file: string): Promise<SuiteResult | null> {
 }
 
 async function play(
-  { launcher: [program, ...first], signal }: SuiteRun,
-  { name, order, command }: Suite,
+  { launcher: [program, ...first], machine, signal }: SuiteRun,
+  { name, order, command, needs }: Suite,
   log: string,
   folder: string,
 ): Promise<SuiteResult> {
   const startedMs = performance.now();
+  const missing = await provide(needs, machine);
+  if (missing !== null)
+    return { name, verdict: "failed", seconds: 0, log: null, missing, resumed: false };
   await rm(folder, { recursive: true, force: true });
   await using output = await open(log, "w");
   const args = command.map((word) => (word === NEW_FOLDER ? folder : word));
@@ -103,8 +110,14 @@ async function play(
   using _stopping = addAbortListener(signal, () => child.kill("SIGTERM"));
   const [code] = await once(child, "exit");
   const seconds = Math.round((performance.now() - startedMs) / 1_000);
-  return { name, verdict: verdictOf(code), seconds, log, resumed: false };
+  const result = { name, verdict: verdictOf(code), seconds, log, resumed: false };
+  const reason =
+    code === INCOMPLETE ? NOT_PLAYED.exec(await readFile(log, "utf8"))?.[1] : undefined;
+  return reason === undefined ? result : { ...result, missing: reason };
 }
+
+/** How a scenario and the compose stack say what they have left out. */
+const NOT_PLAYED = /(?:NOT PLAYED|Nothing was tested): (.+)/;
 
 function verdictOf(exitCode: number | null): Verdict {
   if (exitCode === 0) return "ok";
@@ -121,8 +134,9 @@ export function tableOf(results: readonly SuiteResult[]): string[] {
   const width = Math.max("SUITE".length, ...results.map(({ name }) => name.length));
   const row = (name: string, verdict: string, minutes: string, note: string): string =>
     `${name.padEnd(width)}  ${verdict.padEnd(10)}  ${minutes.padStart(7)}  ${note}`.trimEnd();
-  const rows = results.map(({ name, verdict, seconds, log, resumed }) => {
-    const note = resumed ? "from an earlier run" : verdict === "ok" ? "" : (log ?? "");
+  const rows = results.map(({ name, verdict, seconds, log, missing, resumed }) => {
+    const trouble = [missing, log].filter(Boolean).join("; ");
+    const note = resumed ? "from an earlier run" : verdict === "ok" ? "" : trouble;
     return row(name, verdict, (seconds / 60).toFixed(1), note);
   });
   const totals = [...Map.groupBy(results, ({ verdict }) => verdict)].map(

@@ -3,7 +3,7 @@ import vitestConfig from "../../vitest.config.ts";
 import { read } from "../architecture/lint.ts";
 import { findScenarios } from "../scenarios/lib/find-scenarios.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
-import { SUITES } from "./suites.ts";
+import { MEASURING, SUITES } from "./suites.ts";
 
 const { scripts } = JSON.parse(read("package.json"));
 const { COMMANDS } = await import("../../scripts/lib/main.mjs");
@@ -30,13 +30,16 @@ test("bootstrap.mjs knows each command that a script or a suite gives it", () =>
   expect(given.filter((command) => !Object.hasOwn(COMMANDS, command))).toEqual([]);
 });
 
-test("test:release plays every group of scenarios, and names only those that exist", () => {
+test("test:release plays every scenario that checks something, and names only those that exist", () => {
   const played = SUITES.filter(({ command }) => command[0] === "scenarios").flatMap(({ command }) =>
     command.slice(1),
   );
   const groups = new Set(SCENARIOS.map(({ group }) => group));
   const names = new Set(SCENARIOS.map(({ scenario }) => scenario.name));
-  expect([...groups].filter((group) => !played.includes(group))).toEqual([]);
+  const leftOut = SCENARIOS.filter(
+    ({ group, scenario }) => !played.includes(group) && !played.includes(scenario.name),
+  );
+  expect(leftOut.map(({ scenario }) => scenario.name)).toEqual(MEASURING);
   expect(played.filter((word) => !groups.has(word) && !names.has(word))).toEqual([]);
 });
 

@@ -1,3 +1,5 @@
+import type { Program } from "./programs.ts";
+
 /** One run of an npm script that takes too long for CI. */
 export interface Suite {
   readonly name: string;
@@ -5,21 +7,27 @@ export interface Suite {
   readonly order: "etcd" | "trustees" | null;
   /** The script's name and its arguments. */
   readonly command: readonly string[];
+  /** Without one of these it would leave a check out. */
+  readonly needs: readonly Program[];
 }
 
 /** As an argument: a folder of the suite's own that does not exist yet. */
 export const NEW_FOLDER = "NEW_FOLDER";
 
-const suite = (name: string, order: Suite["order"], line: string): Suite => ({
+const suite = (name: string, order: Suite["order"], line: string, ...needs: Program[]): Suite => ({
   name: order === null ? name : `${name}-${order}`,
   order,
   command: line.split(" "),
+  needs,
 });
 
-const inBothOrders = (group: string): Suite[] => [
-  suite(group, "etcd", `scenarios ${group}`),
-  suite(group, "trustees", `scenarios ${group}`),
+const inBothOrders = (group: string, ...needs: Program[]): Suite[] => [
+  suite(group, "etcd", `scenarios ${group}`, ...needs),
+  suite(group, "trustees", `scenarios ${group}`, ...needs),
 ];
+
+/** Scenarios that only measure. `size` has their checks of results and of the audit. */
+export const MEASURING = ["ledger", "ledger-cost"];
 
 /** Roughly by the time that they take, so that a failure shows early. */
 export const SUITES: readonly Suite[] = [
@@ -36,18 +44,19 @@ export const SUITES: readonly Suite[] = [
   suite("sim-blocks", "trustees", "sim:log --blocks"),
   suite("release", null, "scenarios release"),
   ...inBothOrders("bridge"),
-  ...inBothOrders("incidents"),
+  ...inBothOrders("incidents", "chromium"),
   ...inBothOrders("profiles"),
   suite("compose", "etcd", "test:compose --all-recipes"),
   suite("compose", "trustees", "test:compose --order trustees"),
   ...inBothOrders("attacks"),
-  ...inBothOrders("chaos"),
+  ...inBothOrders("chaos", "ip", "iptables"),
   suite("submitter", "etcd", "scenarios submitter"),
   suite("load", "etcd", "scenarios load"),
-  suite("costs", "etcd", "scenarios bench"),
+  suite("costs", "etcd", "scenarios gas chain audit size"),
   suite("costs", "trustees", "scenarios size"),
-  suite("slow", null, "test --tags-filter=slow"),
-  suite("ci", null, "test:all"),
+  suite("slow", null, "test --tags-filter=slow", "chromium"),
+  // These parts of the benchmark are the only checks of results on large stores.
+  suite("newcomer", "trustees", "bench catch-up newcomer"),
+  suite("backlog", null, "bench backlog --rounds 1"),
   ...inBothOrders("soak"),
-  suite("bench", null, "bench"),
 ];
