@@ -29,8 +29,6 @@ export const TRUSTEES = ["trustee-1", "trustee-2", "trustee-3", "trustee-4", "tr
 const APPS = [...TRUSTEES, "submitter"];
 const CLOSED = [...APPS, "anvil", "gate"] as const;
 const SERVERS_CLOSED = ["etcd-1", "etcd-2", "etcd-3", "prometheus", "alertmanager"] as const;
-/** docker-compose.yml's `stop_grace_period`. */
-const GRACE_MS = 30_000;
 const KILLED = 137;
 const WAIT_MS = 120_000;
 const SCRAPED = 10;
@@ -162,8 +160,8 @@ export const STOP_STEP: Steps = {
       (one) => one.status !== "exited" || one.exitCode !== 0 || one.outOfMemory,
     );
     const said = bad.map((state) => `${state.service} ${describeState(state)}`).join(", ");
+    // The engine kills a container that outlasts its grace, which shows in the exit code.
     assert.equal(said, "", "every container ended with 0");
-    assert(tookMs < GRACE_MS, `stopping took ${tookMs} ms`);
     const servers = states.filter(({ service }) => !ONE_SHOT.includes(service));
     return `${servers.length} servers ended with 0 in ${(tookMs / 1_000).toFixed(1)} s`;
   },

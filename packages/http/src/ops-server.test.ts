@@ -225,16 +225,16 @@ test("at stop a request in flight finishes, a new one is refused, and no connect
   const socket = await server.open(head("GET /health").slice(0, -2));
   const connections = promisify(server.app.server.getConnections.bind(server.app.server));
   await expect.poll(() => connections()).toBe(2);
-  const stopped = server.stop({ signal: AbortSignal.timeout(5_000) });
+  // A stop that waited for the kept-alive connection would now outlast the test.
+  server.app.server.keepAliveTimeout = 3_600_000;
+  const stopped = server.stop();
   // The listening socket is gone while the request is still held.
   await expect.poll(() => server.address()).toBeUndefined();
   socket.write("\r\n");
   expect(await textOf(socket)).toMatch(/^HTTP\/1\.1 503 .*"code":"STOPPING"/s);
-  const releasedMs = performance.now();
   release();
   expect(await answered).toMatch(/^HTTP\/1\.1 200 .*done$/s);
   await stopped;
-  expect(performance.now() - releasedMs).toBeLessThan(1_000);
 });
 
 test("a stop whose signal aborts cuts the requests in flight and rejects with the reason", async () => {

@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { createConnection } from "node:net";
 import { concatBytes, hash, hexToBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
 import type { GossipEnvelope } from "@quorate/ports";
-import { memoryMetrics, nodeVerify } from "@quorate/testkit";
+import { memoryMetrics, nodeVerify, realClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
-import { GossipError, voteTopic } from "./options.ts";
+import { GOSSIP_LIMITS, GossipError, voteTopic } from "./options.ts";
 import { messageId } from "./router/envelope.ts";
 import { withLength } from "./testing/raw-peer.ts";
 import {
@@ -93,11 +93,12 @@ describe("lifecycle", () => {
     await expect(knock()).rejects.toMatchObject({ code: "ECONNREFUSED" });
   });
 
-  it("stops within 5 s while connected", async () => {
-    const [a, b] = await pair();
-    const before = performance.now();
-    await Promise.all([a.gossip.stop(), b.gossip.stop()]);
-    expect(performance.now() - before).toBeLessThan(5_000);
+  it("stops while connected, without waiting for its timeout", async () => {
+    const schedule = (ms: number, task: () => void) =>
+      ms === GOSSIP_LIMITS.stopTimeoutMs ? () => {} : realClock.schedule(ms, task);
+    const [a, b] = await pair({ clock: { ...realClock, schedule } });
+    await a.gossip.stop();
+    await eventually("the peer sees it leave", () => b.gossip.status().connections.length === 0);
   });
 });
 

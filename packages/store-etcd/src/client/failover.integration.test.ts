@@ -1,7 +1,8 @@
 import { freePort } from "@quorate/devkit";
 import { leaderIndex } from "@quorate/devkit/testing";
-import { realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
+import { memoryLogger, realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { createEtcdTallyStore } from "../etcd-tally-store.ts";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
 
 const cluster = await useEtcd(3);
@@ -71,11 +72,19 @@ describe("with three members", () => {
 describe("start", () => {
   test("rejects within the dial timeout and names the hosts when no etcd answers", async () => {
     const host = `http://127.0.0.1:${await freePort()}`;
-    const waits = { requestTimeoutMs: 10_000, dialTimeoutMs: 700 };
-    const store = storeAt([host], testClusterId("nobody"), waits);
-    const startedMs = performance.now();
+    // A start that waited for the request's timeout would outlast the test.
+    const waits = { requestTimeoutMs: 3_600_000, dialTimeoutMs: 700 };
+    let sleptMs = 0;
+    const sleep: typeof realClock.sleep = (ms, options) => {
+      sleptMs += ms;
+      return realClock.sleep(ms, options);
+    };
+    const store = createEtcdTallyStore(
+      { hosts: [host], clusterId: testClusterId("nobody"), ...waits },
+      { clock: { ...realClock, sleep }, logger: memoryLogger() },
+    );
     const failure = await store.start().catch((error: unknown) => error);
-    expect(performance.now() - startedMs).toBeLessThan(1_500);
+    expect(sleptMs).toBeLessThanOrEqual(waits.dialTimeoutMs);
     expect(failure).toMatchObject({ code: "UNAVAILABLE", retryable: true });
     expect(String(failure)).toContain(host);
     await store.stop();
