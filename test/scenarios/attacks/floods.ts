@@ -33,7 +33,7 @@ const BACKPRESSURE: Defence = {
 export const scenarios = [
   attack({
     name: "flood-trustee",
-    summary: `a trustee sends every node ${STALE_PER_SECOND} well-signed stale votes a second, 100 times the normal rate: honest throughput stays above 80 %, and at most the flooder loses its place`,
+    summary: `a trustee sends every node up to ${STALE_PER_SECOND} well-signed stale votes a second, 100 times the normal rate: honest throughput stays above 80 %, and at most the flooder loses its place`,
     measures: true,
     act: async (stage) => {
       await honestShareUnder(stage, "stale-votes", STALE_PER_SECOND);
@@ -43,7 +43,7 @@ export const scenarios = [
 
   attack({
     name: "flood-new-transactions",
-    summary: `a trustee opens ${LIMITS.votesPerFrameMax} transactions with each of ${FRAMES_PER_SECOND} sound messages a second: honest throughput stays above 80 %, and what is beyond its quota is refused`,
+    summary: `a trustee opens ${LIMITS.votesPerFrameMax} transactions with each of up to ${FRAMES_PER_SECOND} sound messages a second: honest throughput stays above 80 %, and what is beyond its quota is refused`,
     measures: true,
     act: async (stage) => {
       await honestShareUnder(stage, "new-transactions", FRAMES_PER_SECOND);
@@ -117,7 +117,7 @@ export const scenarios = [
   alone({
     name: "alone-gossip-ids",
     summary:
-      "a trustee floods one node with message ids: its stream is paused, and the node votes in time and within its memory",
+      "a trustee floods one node with message ids: its stream is paused, and the node votes on within its memory",
     without: [BACKPRESSURE],
     act: async (stage) => {
       await besiege(stage, [stage.key()], 22);
@@ -129,7 +129,7 @@ export const scenarios = [
   alone({
     name: "alone-outsiders",
     summary:
-      "sixteen outsiders without a key dial one node again and again, to flood it with message ids: none gets in, and the node votes in time and within its memory",
+      "sixteen outsiders without a key dial one node again and again, to flood it with message ids: none gets in, and the node votes on within its memory",
     short: true,
     without: [
       {

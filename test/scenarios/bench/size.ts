@@ -1,7 +1,7 @@
 import { globSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Stage } from "../lib/attack/stage.ts";
-import { rowsOf } from "../lib/check/ledger.ts";
+import { auditAt, rowsOf } from "../lib/check/ledger.ts";
 import { watchPeakMemory } from "../lib/cluster/peak-memory.ts";
 import { Surge } from "../lib/load/surge.ts";
 import type { Scenario } from "../lib/scenario.ts";
@@ -68,11 +68,13 @@ export const scenario: Scenario = {
     const offered =
       rate === 0 ? await saturate(stage, ids, context.signal) : await trickle(stage, ids, rate);
     const isConfirmed = () => stage.countBetween("confirmed", 0) >= offered;
-    await stage.comes(isConfirmed, "the chain", { timeoutMs: 120_000 });
+    await stage.comes(isConfirmed, "the chain", { timeoutMs: 600_000 });
 
     const peaks = endWatch();
     for (const { name, peakMiB } of peaks)
       stage.expect(peakMiB <= RESIDENT_MIB_MAX, `${name} took ${peakMiB} MiB`);
+    const { report } = await auditAt((stage.cluster.submitters[0] ?? nodes[0]).url);
+    stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
     const perId = (sizes: Iterable<[string, number]>) =>
       Object.fromEntries(
         Array.from(sizes, ([name, bytes]) => [name, Math.round(bytes / offered)] as const).filter(

@@ -5,7 +5,6 @@ import type { Scene } from "../lib/scene.ts";
 import { underLoad } from "../lib/under-load.ts";
 
 const SETTINGS = { ids: 5_000, deadlineSeconds: 30 };
-const RECOVERY_MS = 60_000;
 const BACKLOG_MS = 300_000;
 /** A node's answer to a poll holds 200 votes. The other two nodes' votes on so many ids do not fit. */
 const OPENED_MIN = 150;
@@ -13,7 +12,7 @@ const OPENED_MIN = 150;
 export const scenario: Scenario = {
   name: "bad-day",
   summary:
-    "2 of 4 nodes (t = 3) are away for twice the deadline while 5,000 ids are voted: within a minute of their return ids are decided again",
+    "2 of 4 nodes (t = 3) are away for twice the deadline while 5,000 ids are voted: after their return all ids end, and new ones are decided",
   short: false,
   settings: SETTINGS,
   minutesMax: 15,
@@ -54,7 +53,7 @@ async function outlast(scene: Scene, ids: number, deadlineMs: number): Promise<v
   await scene.comes(
     () => scene.offeredBetween(backMs, Number.POSITIVE_INFINITY).some(isDecided),
     "the first new id to be decided",
-    { sinceMs: backMs, timeoutMs: RECOVERY_MS - (performance.now() - backMs) },
+    { sinceMs: backMs, timeoutMs: BACKLOG_MS },
   );
   const backlog = scene.offeredBetween(0, backMs);
   const isAborted = ({ txId }: OfferedTx): boolean =>

@@ -21,7 +21,7 @@ export const scenario = chaos({
     ];
     const sinceMs = performance.now();
     await stage.watch(3_000);
-    stage.expect(stage.countBetween("decided", sinceMs) > 0, "nothing is decided after the bans");
+    await stage.decidesAfter(sinceMs, "after the bans");
     const open = banned.flatMap(({ peer }) => peer.admittedBy());
     stage.expect(open.length === 0, "the banned are still let in by some nodes");
     const type = "DOUBLE_VOTING";

@@ -49,7 +49,7 @@ async function tolerated(scene: Scene): Promise<void> {
   const sinceMs = performance.now();
   await scene.rest(4_000);
   const untilMs = performance.now() - 1_000;
-  scene.expect(scene.countBetween("decided", sinceMs, untilMs) > 0, "nothing is decided at 5 s");
+  await scene.decidesAfter(sinceMs, "at 5 s");
   await scene.allVote(scene.honest, { untilMs }, "at 5 s");
   const refusals = await stale(scene.honest);
   scene.expect(refusals === 0, `${refusals} votes were refused as stale at 5 s`);

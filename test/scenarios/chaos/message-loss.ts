@@ -7,11 +7,12 @@ import { IPTABLES, makeHalves, namespacesUnfit } from "../lib/cluster/namespaces
 import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
 import { LOAD, underLoad } from "../lib/under-load.ts";
+import { within } from "../lib/within.ts";
 
 const LOSS = 0.2;
 const LOSING_MS = 8_000;
-/** Time for what was published to be passed on. */
-const UNDER_WAY_MS = 3_000;
+/** Ends the wait for frames that never come. */
+const UNDER_WAY_MS = 60_000;
 /** Far above the 80 % that one copy has: whoever misses the author's own copy asks the others for it. */
 const DELIVERED_MIN = 0.97;
 const PRELOAD = join(import.meta.dirname, "..", "lib", "cluster", "preload-loss.ts");
@@ -61,12 +62,14 @@ async function losing(scene: Scene, name: string): Promise<void> {
   await scene.watch(LOSING_MS);
   const untilMs = performance.now() - 2_000;
   await scene.allVote(scene.honest, { sinceMs, untilMs }, `with ${name}`);
-  const waits = scene.offeredBetween(sinceMs, untilMs).map(({ txId, intendedMs }) => {
+  const due = scene.offeredBetween(sinceMs, untilMs);
+  const areDecided = () => due.every(({ txId }) => scene.progress.courses.get(txId)?.decided);
+  await scene.comes(areDecided, `all decisions with ${name}`);
+  const waits = due.map(({ txId, intendedMs }) => {
     const { decided = Number.POSITIVE_INFINITY } = scene.progress.courses.get(txId) ?? {};
     return Math.round(decided - intendedMs);
   });
   const slowestMs = Math.max(...waits);
-  scene.expect(Number.isFinite(slowestMs), `not everything was decided with ${name}`);
   const after = await dropped(scene);
   const [lost, arrived] = [after.lost - before.lost, after.arrived - before.arrived];
   scene.figures[name] = { lost, arrived, decided: waits.length, slowestMs };
@@ -78,11 +81,14 @@ async function delivered(scene: Scene): Promise<void> {
   const { load, honest } = scene;
   load.endOffers();
   await scene.comes(() => load.unanswered === 0, "answers to all votes");
-  await scene.watch(UNDER_WAY_MS);
   // Frames, not votes: a frame that is fetched again may come after etcd has shown its votes.
-  const own = await metricOf(honest, "gossipsub_messages_total", { direction: "out" });
-  const gossip = await metricOf(honest, "gossipsub_messages_total", { direction: "in" });
-  const share = gossip / (own * (honest.length - 1));
+  const readShare = async (): Promise<number> => {
+    const gossip = await metricOf(honest, "gossipsub_messages_total", { direction: "in" });
+    const own = await metricOf(honest, "gossipsub_messages_total", { direction: "out" });
+    return gossip / (own * (honest.length - 1));
+  };
+  await within(UNDER_WAY_MS, async () => (await readShare()) >= DELIVERED_MIN);
+  const share = await readShare();
   const percent = `${(100 * share).toFixed(2)} %`;
   scene.figures["frames heard by gossip"] = percent;
   scene.expect(share >= DELIVERED_MIN, `only ${percent} of the frames were heard by gossip`);

@@ -2,13 +2,17 @@ import { leaderIndex } from "@quorate/devkit/testing";
 import { createNodeClient } from "@quorate/api";
 import { readLogs } from "../lib/check/find.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
+import { readQuantity } from "../lib/json-rpc.ts";
+import { shareOfCapacity } from "../lib/load/capacity.ts";
 import type { Scene } from "../lib/scene.ts";
 import { chaos, LOAD } from "../lib/under-load.ts";
 
 const ETCD_DOWN_MS = 5_000;
-const POSTGRES_DOWN_MS = 8_000;
-/** What was sent before PostgreSQL is killed may still be mined: two blocks of a second. */
-const MINED_MS = 2_500;
+const POSTGRES_DOWN_MS = 5_500;
+/** What was sent before PostgreSQL is killed is mined within so many blocks. */
+const MINED_BLOCKS = 3n;
+/** The load beside a starved node: this share of the capacity, and at most so many times the usual load. */
+const HEAVY = { share: 0.2, timesMax: 10 };
 const SHORT_DEADLINE = { deadlineMs: 10_000 };
 
 export const scenarios = [
@@ -23,13 +27,13 @@ export const scenarios = [
   {
     name: "postgres-failure",
     summary:
-      "PostgreSQL is killed for 8 s: votes are decided, nothing new reaches the chain; submissions resume when it is back",
+      "PostgreSQL is killed: votes are decided, nothing new reaches the chain; submissions resume when it is back",
     needs: "PostgreSQL" as const,
     act: killPostgres,
   },
   {
     name: "slow-node",
-    summary: "ten times the load, and one node runs a tenth of the time: all its votes count",
+    summary: "up to ten times the load, and one node runs a tenth of the time: all its votes count",
     protocol: SHORT_DEADLINE,
     act: starveNode,
   },
@@ -79,9 +83,11 @@ async function killPostgres(scene: Scene): Promise<void> {
   await servers.postgres.kill();
   scene.say("PostgreSQL is killed");
   await scene.recovered("kill", killedMs);
-  await scene.watch(MINED_MS);
+  const head = () => readQuantity(places.rpcUrl, "eth_blockNumber", []);
+  const mined = (await head()) + MINED_BLOCKS;
+  await scene.comes(async () => (await head()) >= mined, "the blocks for what was sent before");
   const before = await recorded();
-  await scene.watch(POSTGRES_DOWN_MS - MINED_MS);
+  await scene.watch(POSTGRES_DOWN_MS);
   const sent = (await recorded()) - before;
   const upMs = performance.now();
   const decided = scene.countBetween("decided", killedMs, upMs);
@@ -103,13 +109,14 @@ async function starveNode(scene: Scene): Promise<void> {
   const slow = scene.node("trustee-5");
   scene.late.add(slow.name);
   const { rate } = { ...LOAD, ...scene.context.settings };
+  const heavy = await shareOfCapacity(scene, HEAVY.share, HEAVY.timesMax * rate);
   for (let second = 0; second < (1.5 * SHORT_DEADLINE.deadlineMs) / 1_000; second++) {
-    for (let i = 0; i < 9 * rate; i++) scene.load.offer(`more-${second}-${i}`);
+    for (let i = 0; i < heavy - rate; i++) scene.load.offer(`more-${second}-${i}`);
     await slow.pause();
     await scene.rest(900).finally(() => slow.resume());
     await scene.rest(100);
   }
-  await scene.allVote([slow], { untilMs: performance.now() }, "under ten times the load");
+  await scene.allVote([slow], { untilMs: performance.now() }, "under the heavy load");
 }
 
 async function restartSlowly(scene: Scene): Promise<void> {

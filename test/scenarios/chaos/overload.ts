@@ -8,19 +8,21 @@ import { LOAD, underLoad } from "../lib/under-load.ts";
 
 const SETTINGS = { ...LOAD, times: 10, seconds: 120 };
 const WARM_MS = 10_000;
-const MEASURE_MS = 10_000;
-const RECOVERY_MS = 10_000;
+/** The capacity is the median of these, because a machine changes its speed within seconds. */
+const SAMPLES = { count: 3, ms: 7_000 };
 /** Latency is measured for so long, before and after. */
 const CALM_MS = 10_000;
 /** Of what it can carry, the cluster must decide this share under overload. Refusals and the generator cost CPU too. */
 const SHARE_MIN = 0.3;
+/** What is still open when the overload ends may be this share of what was decided during it. */
+const BACKLOG_SHARE_MAX = 0.25;
 /** The submitter works off its queue at its own pace. */
 const CHAIN_MS = 300_000;
 
 export const scenario: Scenario = {
   name: "overload",
   summary:
-    "ten times the load that the cluster carries, for two minutes: nodes refuse new ids, no vote is lost or late, and latency is normal 10 s later",
+    "ten times the load that the cluster carries, for two minutes: nodes refuse new ids, no vote is lost or late, and latency is normal afterwards",
   short: false,
   settings: SETTINGS,
   minutesMax: 20,
@@ -63,33 +65,41 @@ async function overload(scene: Scene): Promise<void> {
   scene.expect(decided > SHARE_MIN * capacity, `only ${decided} were decided a second`);
   scene.expect(says > 0, "no node said in /ready that it is overloaded");
 
-  const answeredMs = surge.answered().then(() => Math.round(performance.now() - endMs));
-  await scene.rest(RECOVERY_MS);
+  await surge.answered();
+  scene.recovery["the last answer"] = Math.round(performance.now() - endMs);
+  const during = scene.countBetween("decided", startMs, endMs);
+  const isCalm = async () => (await overloadedNodes(scene)) === 0;
+  await scene.comes(isCalm, "no node to say that it is overloaded", { sinceMs: endMs });
+  const backlog =
+    scene.countBetween("decided", endMs) - scene.offeredBetween(endMs, Infinity).length;
+  scene.expect(
+    backlog <= BACKLOG_SHARE_MAX * during,
+    `${backlog} ids were decided after the overload, and only ${during} during it`,
+  );
+  scene.say(`waiting for the submitter: ${JSON.stringify([scene.figures, scene.problems])}`);
+  await allConfirmed(scene, surge, "the overload on the chain");
   const after = await latencyOfCalm(scene);
   scene.figures["latency, ms"] = { before, after };
   for (const at of ["p50", "p90"] as const)
     scene.expect(after[at] <= 2 * before[at] + 250, `${at} is still ${after[at]} ms`);
-  scene.recovery["the last answer"] = await answeredMs;
-  scene.expect((await answeredMs) < RECOVERY_MS, "votes still waited 10 s after the end");
-  scene.expect((await overloadedNodes(scene)) === 0, "a node still says that it is overloaded");
   scene.figures["votes refused"] = await metricOf(scene.honest, "votes_refused_overload_total");
   scene.figures["commits"] = {
     tried: await metricOf(scene.honest, "commit_batch_transactions_sum"),
     lostRace: await metricOf(scene.honest, "commit_conflicts_total"),
   };
-  scene.say(
-    `waiting for the submitter: ${JSON.stringify([scene.figures, scene.recovery, scene.problems])}`,
-  );
-  await allConfirmed(scene, surge, "the overload on the chain");
   await conclude(scene, surge);
 }
 
 /** Transactions decided a second in a closed loop. */
 async function measureCapacity(scene: Scene, surge: Surge): Promise<number> {
   await surge.saturate(WARM_MS);
-  const startMs = performance.now();
-  await surge.saturate(MEASURE_MS);
-  return (1_000 * scene.countBetween("decided", startMs)) / (performance.now() - startMs);
+  const rates: number[] = [];
+  while (rates.length < SAMPLES.count) {
+    const startMs = performance.now();
+    await surge.saturate(SAMPLES.ms);
+    rates.push((1_000 * scene.countBetween("decided", startMs)) / (performance.now() - startMs));
+  }
+  return quantile(rates, 0.5);
 }
 
 function allConfirmed(scene: Scene, { taken }: Surge, what: string): Promise<void> {

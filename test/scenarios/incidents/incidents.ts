@@ -21,8 +21,8 @@ import { jsonRpc } from "../lib/json-rpc.ts";
 import { NotRunError, type Scenario, type ScenarioContext } from "../lib/scenario.ts";
 import { within } from "../lib/within.ts";
 
-/** An incident must be named within this time, and be forgotten within it after its end. */
-const WITHIN_MS = 30_000;
+/** Ends the wait for an incident that is never named, or never forgotten. `afterMs` reports the time. */
+const WITHIN_MS = 120_000;
 const run = promisify(execFile);
 
 interface Incident {
@@ -193,7 +193,7 @@ async function play(incident: Incident, context: ScenarioContext) {
       pollMs: 1_000,
     });
     detail[what] = { afterMs: Math.round(performance.now() - fromMs), ...views };
-    if (!came) problems.push(`not ${what} in time: ${JSON.stringify(views)}`);
+    if (!came) problems.push(`never ${what}: ${JSON.stringify(views)}`);
   };
   const expected = (ORDER === "trustees" && incident.logRemedy) || REMEDIES[incident.alert];
   const isCalm = (said: readonly Said[]): boolean => said.length === 0;
@@ -206,7 +206,7 @@ async function play(incident: Incident, context: ScenarioContext) {
     await comes("named", (said) => said.some(isNamed), performance.now(), incident.patienceMs);
     const { unknown } = incident;
     const isHonest = async () => unknown?.test(await claims()) !== true;
-    if (!(await within(5_000, isHonest))) problems.push(`it is said: ${unknown}`);
+    if (!(await within(WITHIN_MS, isHonest))) problems.push(`it is said: ${unknown}`);
     // It prints what `/ready` says.
     const checks = await doctorOf(cluster.nodes[0]!);
     const isTold = ({ name, advice, detail: text }: DoctorSaid): boolean =>

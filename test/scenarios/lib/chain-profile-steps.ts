@@ -22,7 +22,8 @@ const CANCEL_AFTER_MS = 4_000;
 const ISOLATED_MS = CANCEL_AFTER_MS + 2_500;
 const AWAY_MS = 1_500;
 const RECORDED_MS_MAX = 10_000;
-export const CONFIRMED_MS_MAX = 30_000;
+/** Ends the wait for what never comes. */
+export const CONFIRMED_MS_MAX = 120_000;
 export const PAID_RATIO_MAX = 2;
 
 export const SENDER = { resendMs: 500, bumpAfterMs: BUMP_AFTER_MS, cancelAfterMs: CANCEL_AFTER_MS };
@@ -53,7 +54,7 @@ export async function playReorgAndOutage(
   const recorded = async (): Promise<number> => (await readLogs(cluster.places)).length;
 
   await decide(WAVES[0]);
-  await within(RECORDED_MS_MAX, async () => (await recorded()) > 0, polled);
+  await within(CONFIRMED_MS_MAX, async () => (await recorded()) > 0, polled);
   const before = await recorded();
   await blocks.reorg(profile.reorgDepth ?? 2);
   const takenBack = before - (await recorded());

@@ -17,8 +17,9 @@ export interface SceneOptions extends ClusterOptions {
   readonly seed?: number;
 }
 
-const STEP_TIMEOUT_MS = 30_000;
-const RECOVERY_TIMEOUT_MS = 60_000;
+/** These end the wait for what never comes. They judge no speed, so they are far above any healthy wait. */
+const STEP_TIMEOUT_MS = 60_000;
+const RECOVERY_TIMEOUT_MS = 120_000;
 const QUIET_TIMEOUT_MS = 90_000;
 const QUIET_POLL_MS = 250;
 const SHORT_PACE = 0.3;
@@ -141,6 +142,12 @@ export class Scene {
       this.context.signal.throwIfAborted();
       this.problems.push(error instanceof Error ? error.message : String(error));
     }
+  }
+
+  /** Waits for a decision after a moment. @param when completes "a decision …" */
+  decidesAfter(sinceMs: number, when: string): Promise<void> {
+    const hasDecided = () => this.countBetween("decided", sinceMs) > 0;
+    return this.comes(hasDecided, `a decision ${when}`, { sinceMs });
   }
 
   /** What was due in a span of this process's monotonic clock. */

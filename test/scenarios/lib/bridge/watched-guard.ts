@@ -51,7 +51,10 @@ export async function underWatches<T>(place: Place, work: () => Promise<T>): Pro
       await sleep(PAYMENT_MS, undefined, { signal });
     }
   };
-  const [result] = await Promise.all([work().finally(() => (hasEnded = true)), paying()]);
+  const both = [work().finally(() => (hasEnded = true)), paying()] as const;
+  // A failure of the payments must not cut the work's own checks off.
+  await Promise.allSettled(both);
+  const [result] = await Promise.all(both);
 
   const kinds = (await bridge.events()).map(({ kind }) => kind);
   const isDone = async (): Promise<boolean> =>

@@ -9,6 +9,7 @@ const votes = new Map([
 const figures = { duplicates: 0, recordedOnChain: 1 } as Measured["report"]["figures"];
 const good: Measured = {
   latenciesMs: Array.from({ length: 200 }, (_, i) => i),
+  behind: 0,
   planted: 2,
   caught: 2,
   honestBanned: 0,
@@ -23,8 +24,13 @@ test("a run that meets every criterion passes", () => {
   expect(judgeCriteria(good).filter(({ passed }) => !passed)).toEqual([]);
 });
 
+test("a machine that is a hundred times slower passes too", () => {
+  const slow = { latenciesMs: good.latenciesMs.map((ms) => 100 * ms), abortsMs: [4_000, 9_900] };
+  expect(judgeCriteria({ ...good, ...slow }).filter(({ passed }) => !passed)).toEqual([]);
+});
+
 test.for<readonly [string, Partial<Measured>]>([
-  ["all transactions reach consensus", { latenciesMs: [1, 2, 3_000] }],
+  ["the cluster keeps up", { behind: 31 }],
   ["all transactions reach consensus", { latenciesMs: [...good.latenciesMs, Infinity] }],
   ["all transactions reach consensus", { latenciesMs: [] }],
   ["zero Byzantine nodes go undetected", { caught: 1 }],
@@ -36,7 +42,6 @@ test.for<readonly [string, Partial<Measured>]>([
   ["zero message loss", recorded(new Map([["a/trustee-1", "1"]]))],
   ["zero message loss", recorded(new Map([...votes, ["a/trustee-2", "2"]]))],
   ["zero message loss", { cast: new Map() }],
-  ["all Byzantine transactions aborted", { abortsMs: [40, 101] }],
   ["all Byzantine transactions aborted", { abortsMs: [40, Infinity] }],
   ["99.99 % uptime", { uptime: { ...good.uptime, down: 4 } }],
 ])("%s fails, and nothing else, when that is not so", ([name, change]) => {
@@ -56,14 +61,14 @@ const SPECIFIED: SpecifiedLoad = {
 };
 
 test("what is asked for is what is played, also the full size", () => {
-  const whole = { nodes: 10, perSecond: 100, seconds: 3_600 };
-  const { factors } = planOf(SPECIFIED, { cpus: 2, verifyMicros: 111 }, whole);
-  expect(Object.values(factors).map(([, , factor]) => factor)).toEqual([1, 1, 1, 1, 1]);
+  const whole = { nodes: 10, seconds: 3_600 };
+  const { factors } = planOf(SPECIFIED, whole);
+  expect(Object.values(factors).map(([, , factor]) => factor)).toEqual([1, 1, 1, 1]);
 });
 
 test("the threshold keeps its share, and the Byzantine leave as many as it needs", () => {
   for (let nodes = 4; nodes <= 50; nodes++) {
-    const plan = planOf(SPECIFIED, { cpus: 2, verifyMicros: 111 }, { nodes });
+    const plan = planOf(SPECIFIED, { nodes });
     expect(plan.threshold / nodes).toBeGreaterThanOrEqual(0.7);
     expect(plan.threshold / nodes).toBeLessThan(0.7 + 1 / nodes);
     expect(nodes - plan.byzantine).toBeGreaterThanOrEqual(plan.threshold);

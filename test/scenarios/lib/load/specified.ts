@@ -1,9 +1,10 @@
 import { availableParallelism, loadavg } from "node:os";
 import type { Stage } from "../attack/stage.ts";
 import { chunksOf } from "../cluster/trustees.ts";
-import { measureMachine, sampleYardstick } from "../machine.ts";
+import { sampleYardstick } from "../machine.ts";
 import { onStage } from "../on-stage.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
+import { shareOfCapacity } from "./capacity.ts";
 import { judgeCriteria } from "./criteria.ts";
 import type { OpenLoad, OpenLoadOptions } from "./open-load.ts";
 import { planOf, type SpecifiedLoad } from "./plan.ts";
@@ -44,13 +45,12 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
     minutesMax: 2 * DAY_MINUTES,
     play: (context) => {
       const wanted = { ...context.settings };
-      const plan = planOf(load, measureMachine(), {
+      const plan = planOf(load, {
         ...(wanted["nodes"] && { nodes: wanted["nodes"] }),
-        ...(wanted["rate"] && { perSecond: wanted["rate"] }),
         ...(wanted["minutes"] && { seconds: 60 * wanted["minutes"] }),
         ...(context.short && SHORT),
       });
-      return play(context, plan);
+      return play(context, load, plan);
     },
   };
 }
@@ -71,8 +71,12 @@ async function warmUp(
   }
 }
 
-async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
-  const { perSecond, seconds, factors } = plan;
+async function play(
+  context: ScenarioContext,
+  full: SpecifiedLoad,
+  plan: ReturnType<typeof planOf>,
+) {
+  const { seconds, factors } = plan;
   const evil = Array.from({ length: plan.byzantine }, (_, i) => `trustee-${plan.nodes - i}`);
   await context.servers({
     etcdMembers: context.short || context.settings["etcdMembers"] === 1 ? 1 : 3,
@@ -87,6 +91,7 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
     stepsDirectory: null,
   };
   const measured = {
+    behind: 0,
     abortsMs: [] as number[],
     uptime: { looks: 0, down: 0, probes: 0, failed: 0 },
   };
@@ -98,6 +103,8 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       const seed = context.settings["seed"] ?? 1;
       const lingerMs = context.settings["lingerMs"] ?? 0;
       const warmMs = context.short ? 0 : 1_000 * (context.settings["warmSeconds"] ?? 0);
+      const wanted = context.short ? SHORT.perSecond : context.settings["rate"];
+      const perSecond = wanted || (await shareOfCapacity(stage, full.share, full.perSecond));
       await warmUp(stage, { rate: perSecond, seed, lingerMs }, warmMs / WARM_SHARES.length);
       const endProbe = probeUptime(stage.honest, stage.cluster.submitters, plan.threshold);
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
@@ -109,6 +116,8 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       await stallEtcd(stage, 1_000 * (context.settings["stallSeconds"] ?? 0));
       await stage.rest(untilMs - performance.now());
       load.endOffers();
+      const { courses } = stage.progress;
+      measured.behind = load.offered.filter(({ txId }) => !courses.get(txId)?.decided).length;
       stage.figures["verification under load, µs"] = endYardstick();
       measured.uptime = await endProbe();
     },
@@ -132,8 +141,8 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
         ),
         report,
       });
-      for (const { name, passed, measured: found, byClock } of criteria)
-        stage.expect(passed || (byClock === true && context.short), `${name}: ${found}`);
+      for (const { name, passed, measured: found, isShare } of criteria)
+        stage.expect(passed || (isShare === true && context.short), `${name}: ${found}`);
       const parts = chunksOf(latenciesMs, Math.ceil(latenciesMs.length / PARTS) || 1);
       stage.figures["p99 as the run went on, ms"] = parts.map((part) =>
         Math.round(quantile(part, 0.99)),
@@ -149,7 +158,7 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
   );
 }
 
-/** Shows whether the cluster catches up after a stall. The latency criterion then fails, as it should. */
+/** Shows whether the cluster catches up after a stall. */
 async function stallEtcd(stage: Stage, ms: number): Promise<void> {
   if (ms === 0) return;
   const { members } = stage.cluster.servers.etcd;

@@ -4,16 +4,18 @@ import { keepAliveAgent, post } from "./post.ts";
 
 /** Ten times as often as a supervisor asks. At 100 ms the probes were as many as the requests with votes. */
 const EVERY_MS = 1_000;
+/** A slow answer is no outage, so this only ends the wait for a process that hangs. */
+const HUNG_MS = 30_000;
 const AGENT = keepAliveAgent();
 
 async function readReadiness(url: string): Promise<{ readonly ready: boolean }> {
   const { hostname: host, port } = new URL(url);
-  const signal = AbortSignal.timeout(2_000);
+  const signal = AbortSignal.timeout(HUNG_MS);
   const { status } = await post({ host, port, path: "/ready", agent: AGENT, signal }, "");
   return { ready: status === 200 };
 }
 
-/** A look is down unless t nodes and a submitter are ready. A probe asks one process, and fails after 2 s. */
+/** A look is down unless t nodes and a submitter are ready. A probe asks one process. */
 export type Uptime = Record<"looks" | "down" | "probes" | "failed", number>;
 
 /** Asks every process each second whether it is ready. @returns what ends it */

@@ -7,9 +7,7 @@ import { countKeys, leftoverKeys, readKeys } from "./growth.ts";
 import type { Offers } from "./offers.ts";
 import { checkOutcomes, differences } from "./outcomes.ts";
 import { ABSENT, type SoakOrder } from "./soak-run.ts";
-
-/** How far the collector may be behind the retention. */
-const COLLECTOR_LAG_MS = 90_000;
+import { attempt, PATIENCE_MS, startPatiently } from "./steps.ts";
 
 /** The soak with etcd, PostgreSQL and submitters. Finished ids must leave etcd. */
 export class EtcdSoak implements SoakOrder {
@@ -33,17 +31,14 @@ export class EtcdSoak implements SoakOrder {
     return (await cluster.leader()) ?? cluster.submitter;
   }
 
-  start(app: LocalApp): Promise<void> {
-    return app.start();
-  }
-
   async bringBack(absent: LocalNode): Promise<void> {
     this.#scene.say(`${absent.name} returns`);
-    await absent.start();
+    await startPatiently(this.#scene, absent);
   }
 
+  /** Each id whose retention has run out by now must leave etcd while the load goes on. */
   async checkStores(): Promise<void> {
-    const leftover = await this.#leftoverKeys(this.#recordsMs + COLLECTOR_LAG_MS);
+    const leftover = await this.#awaitCollection(performance.now() - this.#recordsMs);
     this.#scene.problems.push(...differences("etcd's keys in the last third", [], leftover));
   }
 
@@ -53,16 +48,15 @@ export class EtcdSoak implements SoakOrder {
     const { results, aborts } = this.#offers;
     scene.say("waiting until all ids have left etcd");
     await scene.rest(this.#recordsMs);
-    const wait = { pollMs: 1_000, signal: scene.context.signal };
-    await within(COLLECTOR_LAG_MS, async () => (await this.#leftoverKeys(0)).length === 0, wait);
-    await this.#voteOnRetiredIds();
+    await attempt(scene, "the wait for the collector", () => this.#awaitCollection(Infinity));
+    await attempt(scene, "the votes on retired ids", () => this.#voteOnRetiredIds());
 
-    const decisions = [...(await scene.under("decisions/")).keys()];
     scene.say("comparing etcd, chain, PostgreSQL and ledger with what was offered");
+    scene.problems.push(...(await checkOutcomes(cluster.places, this.#offers)));
+    const decisions = [...(await scene.under("decisions/")).keys()];
     scene.problems.push(
-      ...differences("etcd's keys at the end", [], await this.#leftoverKeys(0)),
+      ...differences("etcd's keys at the end", [], await this.#leftoverKeys(Infinity)),
       ...differences("etcd's decisions", [...aborts], decisions),
-      ...(await checkOutcomes(cluster.places, this.#offers)),
     );
     const silent = `SELECT count(*) FROM byzantine_violations WHERE node_id = '${ABSENT}'`;
     const silences = Number((await rowsOf<"count">(cluster.places, silent))[0].count);
@@ -74,12 +68,19 @@ export class EtcdSoak implements SoakOrder {
     scene.problems.push(...(await checkLedger(cluster, { paid: results.map(({ txId }) => txId) })));
   }
 
-  /** @param keptMs how long after its end an id may still have keys */
-  async #leftoverKeys(keptMs: number): Promise<string[]> {
+  /** Waits until etcd has no key of an id that ended before a moment. @returns the keys that stay */
+  async #awaitCollection(endedBeforeMs: number): Promise<string[]> {
+    let leftover: string[] = [];
+    const isCollected = async () =>
+      (leftover = await this.#leftoverKeys(endedBeforeMs)).length === 0;
+    await within(PATIENCE_MS, isCollected, { pollMs: 5_000, signal: this.#scene.context.signal });
+    return leftover;
+  }
+
+  async #leftoverKeys(endedBeforeMs: number): Promise<string[]> {
     const offers = this.#offers;
-    const sinceMs = performance.now() - keptMs;
     const keys = await readKeys(this.#scene.cluster.places);
-    const live = offers.ids.filter((txId) => (offers.endOf(txId) ?? Infinity) > sinceMs);
+    const live = offers.ids.filter((txId) => (offers.endOf(txId) ?? Infinity) >= endedBeforeMs);
     return leftoverKeys(keys, new Set(live), offers.aborts);
   }
 

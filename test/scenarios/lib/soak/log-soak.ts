@@ -18,11 +18,10 @@ import { within } from "../within.ts";
 import type { Offers } from "./offers.ts";
 import { differences, eventsOf, readEvents } from "./outcomes.ts";
 import { ABSENT, type SoakOrder } from "./soak-run.ts";
+import { attempt, PATIENCE_MS, startPatiently } from "./steps.ts";
 
 /** A node keeps about 17 MB of blocks. SQLite's pages are not full. */
 const LOG_MB_MAX = 40;
-/** For a start, which may install a snapshot, and for the last blocks to reach every node. */
-const CATCH_UP_MS = 300_000;
 
 /** The soak in the trustees' order. Old blocks must be pruned, and every node must hold every outcome. */
 export class LogSoak implements SoakOrder {
@@ -46,20 +45,6 @@ export class LogSoak implements SoakOrder {
     return this.#scene.node("trustee-1");
   }
 
-  async start(app: LocalApp): Promise<void> {
-    const { signal } = this.#scene.context;
-    const isReady = () =>
-      fetch(`${app.url}/ready`, { signal }).then(
-        ({ ok }) => ok,
-        () => false,
-      );
-    // It gives up after a minute, while the node goes on.
-    await app.start({ signal }).catch(async (error: unknown) => {
-      if (!app.running || !(await within(CATCH_UP_MS, isReady, { pollMs: 1_000, signal })))
-        throw error;
-    });
-  }
-
   async bringBack(absent: LocalNode, latestMs: number): Promise<void> {
     const scene = this.#scene;
     const { short, signal } = scene.context;
@@ -71,9 +56,9 @@ export class LogSoak implements SoakOrder {
     scene.say(`${absent.name} returns; block ${next} is ${needsSnapshot ? "pruned" : "stored"}`);
     const sinceMs = performance.now();
     const height = Math.max(...this.#logs.map(storedIn));
-    await this.start(absent);
+    await startPatiently(scene, absent);
     const wait = { pollMs: 250, signal };
-    const hasCaughtUp = await within(CATCH_UP_MS, () => executedIn(own) >= height, wait);
+    const hasCaughtUp = await within(PATIENCE_MS, () => executedIn(own) >= height, wait);
     scene.expect(hasCaughtUp, `${absent.name} has not reached block ${height}`);
     scene.recovery[`${absent.name} caught up`] = Math.round(performance.now() - sinceMs);
     scene.figures["returned through a snapshot"] = needsSnapshot && hasCaughtUp;
@@ -92,17 +77,19 @@ export class LogSoak implements SoakOrder {
     const { cluster, context } = scene;
     const height = Math.max(...this.#logs.map(storedIn));
     const haveAll = () => this.#logs.every((one) => executedIn(one) >= height);
-    await within(CATCH_UP_MS, haveAll, { signal: context.signal });
+    await within(PATIENCE_MS, haveAll, { signal: context.signal });
     scene.say("comparing every node, the chain and the ledger with what was offered");
-    await this.#askForOldIds();
-    await this.#checkChain(steadyMs);
+    await attempt(scene, "the questions on old ids", () => this.#askForOldIds());
+    await attempt(scene, "the check of the chain", () => this.#checkChain(steadyMs));
     scene.expect((await metricOf(cluster.nodes, "log_diverged")) === 0, "a node has diverged");
     // Each block names its parent, so equal blocks here mean equal pruned ones.
     scene.problems.push(...differences("forks", [], forksIn(this.#logs).map(String)));
     scene.figures["blocks"] = { made: height, oldestStored: Math.min(...this.#logs.map(oldestIn)) };
     const returned = Object.create(cluster, { nodes: { value: [scene.node(ABSENT)] } });
     const paid = this.#offers.results.map(({ txId }) => txId);
-    scene.problems.push(...(await checkLedger(returned, { paid })));
+    await attempt(scene, "the check of the ledger", async () => {
+      scene.problems.push(...(await checkLedger(returned, { paid })));
+    });
     // Last, because it blocks this process, which would leave it with closed connections.
     this.#checkStates();
   }

@@ -1,5 +1,6 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeClient } from "@quorate/api";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
 import { residentMiBOf } from "../bench/usage.ts";
@@ -10,6 +11,7 @@ import { within } from "../within.ts";
 import { growthOf } from "./growth.ts";
 import type { Offers } from "./offers.ts";
 import { differences } from "./outcomes.ts";
+import { attempt, startPatiently } from "./steps.ts";
 
 export interface SoakPlan {
   readonly minutes: number;
@@ -24,8 +26,6 @@ export interface SoakOrder {
   sample(): Promise<Record<string, number>>;
   /** The process that now sends results to the chain. */
   deliverer(): Promise<LocalApp>;
-  /** Starts a stopped process, and resolves when it is ready. */
-  start(app: LocalApp): Promise<void>;
   /** Brings the absent trustee back. It may stay away until `latestMs`, by the monotonic clock. */
   bringBack(absent: LocalNode, latestMs: number): Promise<void>;
   /** Called three times in the last third, under load. */
@@ -50,6 +50,8 @@ export class SoakRun {
   readonly #startedMs = performance.now();
   /** Of the last third: the stores' sizes, and each process's resident MiB. */
   readonly #samples: Record<string, number>[] = [];
+  /** Aborted when a step has broken off. The rest of the load would show nothing. */
+  readonly #brokenOff = new AbortController();
 
   constructor(scene: Scene, plan: SoakPlan, offers: Offers, order: SoakOrder) {
     this.#scene = scene;
@@ -58,17 +60,28 @@ export class SoakRun {
     this.#order = order;
   }
 
+  /** Whatever breaks off under load, the checks of losses follow. */
   async play(): Promise<void> {
-    const endWatch = watchPeakMemory(this.#scene.cluster);
-    await Promise.all([this.#playFaults(), this.#makeAborts(), this.#sample()]);
-    for (const load of this.#scene.loads) load.endOffers();
-    this.#judgeGrowth();
+    const scene = this.#scene;
+    const endWatch = watchPeakMemory(scene.cluster);
+    const underLoad = async (what: string, step: () => Promise<void>): Promise<void> => {
+      const { signal } = this.#brokenOff;
+      const unlessCancelled = (error: unknown) => {
+        if (!signal.aborted) throw error;
+      };
+      if (!(await attempt(scene, what, () => step().catch(unlessCancelled))))
+        this.#brokenOff.abort();
+    };
+    await Promise.all([
+      underLoad("the faults", () => this.#playFaults()),
+      underLoad("the split votes", () => this.#makeAborts()),
+      underLoad("the samples", () => this.#sample()),
+    ]);
+    for (const load of scene.loads) load.endOffers();
+    if (this.#brokenOff.signal.aborted) await this.#startStopped();
+    else this.#judgeGrowth();
     await this.#drain();
-    // A check that breaks off must not lose the figures of a long run.
-    await this.#order.checkOutcomes(this.#timeOf(2 / 3)).catch((error: unknown) => {
-      this.#scene.context.signal.throwIfAborted();
-      this.#scene.problems.push(`the last checks broke off: ${String(error)}`);
-    });
+    await attempt(scene, "the last checks", () => this.#order.checkOutcomes(this.#timeOf(2 / 3)));
     await this.#judgeEnd();
     const peaks = endWatch().map(({ name, peakMiB }) => [name, peakMiB]);
     this.#scene.figures["peak, MiB"] = Object.fromEntries(peaks);
@@ -80,7 +93,17 @@ export class SoakRun {
   }
 
   #restUntil(share: number): Promise<void> {
-    return this.#scene.rest(this.#timeOf(share) - performance.now());
+    const signal = AbortSignal.any([this.#scene.context.signal, this.#brokenOff.signal]);
+    return sleep(Math.max(0, this.#timeOf(share) - performance.now()), undefined, { signal });
+  }
+
+  /** The open ids can end only with these processes. */
+  async #startStopped(): Promise<void> {
+    const scene = this.#scene;
+    const { nodes, submitters } = scene.cluster;
+    for (const app of [...nodes, ...submitters])
+      if (!app.running)
+        await attempt(scene, `the start of ${app.name}`, () => startPatiently(scene, app));
   }
 
   async #playFaults(): Promise<void> {
@@ -137,7 +160,7 @@ export class SoakRun {
     this.#scene.say(`${app.name}: ${how}, and start`);
     await app[how]();
     const sinceMs = performance.now();
-    await this.#order.start(app);
+    await startPatiently(this.#scene, app);
     this.#scene.recovery[`${app.name} ready`] = Math.round(performance.now() - sinceMs);
   }
 
@@ -148,11 +171,7 @@ export class SoakRun {
     await anvil.pause();
     try {
       await scene.rest(this.#plan.outageMs);
-      const sinceMs = performance.now();
-      await scene.comes(
-        () => scene.countBetween("decided", sinceMs) > 0,
-        "a decision without the chain",
-      );
+      await scene.decidesAfter(performance.now(), "without the chain");
     } finally {
       await anvil.resume();
     }
@@ -180,7 +199,7 @@ export class SoakRun {
     const { nodes, submitters } = scene.cluster;
     for (let count = 1; performance.now() + SAMPLE_MS < this.#timeOf(1); count++) {
       await scene.rest(SAMPLE_MS);
-      // The run has failed, so the rest of it would show nothing.
+      this.#brokenOff.signal.throwIfAborted();
       for (const app of scene.cluster.deaths)
         throw new Error(`${app.name} ended by itself: ${await app.logTail()}`);
       const sample = await this.#order.sample();
