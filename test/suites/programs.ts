@@ -9,7 +9,9 @@ const PACKAGES = {
   ip: "iproute2",
   iptables: "iptables",
 } as const;
-export type Program = keyof typeof PACKAGES;
+/** Debian lacks these. `.ci/servers` fetches them, and names their folder in TEST_KUBERNETES_BIN. */
+export const KUBERNETES = ["helm", "kube-apiserver", "kubectl"] as const;
+export type Program = keyof typeof PACKAGES | (typeof KUBERNETES)[number];
 
 /** Where programs are found and installed. */
 export interface Machine {
@@ -24,6 +26,9 @@ export async function provide(needs: readonly Program[], machine: Machine): Prom
   const packagesOf = (programs: readonly Program[]): string[] =>
     programs.map((program) => PACKAGES[program]);
   if (findMissing().length === 0) return null;
+  const unpackaged = findMissing().filter((program) => !(program in PACKAGES));
+  if (unpackaged.length > 0)
+    return `it needs ${unpackaged.join(" and ")}: .ci/servers npm run test:release`;
   const reason = await machine.install(packagesOf(findMissing())).then(
     () => "its package did not bring it",
     (error: Error) => error.message,
@@ -39,7 +44,8 @@ const OTHER_NAMES: Partial<Record<Program, readonly string[]>> = {
 };
 
 export function thisMachine(say: (text: string) => void, signal: AbortSignal): Machine {
-  const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin", "/sbin"];
+  const { PATH = "", TEST_KUBERNETES_BIN = [] } = process.env;
+  const folders = [PATH.split(delimiter), TEST_KUBERNETES_BIN, "/usr/sbin", "/sbin"].flat();
   return {
     has: (program) =>
       [program, ...(OTHER_NAMES[program] ?? [])].some((name) =>

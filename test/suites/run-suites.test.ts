@@ -16,7 +16,7 @@ function setUp() {
         name,
         order: name === "trustees" ? "trustees" : null,
         command: [`cd "${directory}"; printf '${name} ' >> played; ${line}`, NEW_FOLDER],
-        needs: name === "network" ? ["ip", "iptables"] : [],
+        needs: { network: ["ip", "iptables"], chart: ["helm"] }[name] ?? [],
       })),
       launcher: ["sh", "-c"],
       machine: { has: () => true },
@@ -63,13 +63,18 @@ test("a missing program is installed before its suite", async () => {
 test("a suite whose program can't be installed fails unplayed, and the table says what is missing", async () => {
   const { run, played, path } = setUp();
   const machine = {
-    has: (program) => program !== "ip",
+    has: (program) => program === "iptables",
     install: () => Promise.reject(new Error("no root")),
   };
-  const lines = { network: "true", disk: "echo '  NOT PLAYED: it needs a tmpfs'; exit 3" };
+  const lines = {
+    network: "true",
+    chart: "true",
+    disk: "echo '  NOT PLAYED: it needs a tmpfs'; exit 3",
+  };
   const results = await run(lines, { machine });
-  expect(tableOf(results.map((result) => ({ ...result, seconds: 0 }))).slice(1, 3)).toEqual([
+  expect(tableOf(results.map((result) => ({ ...result, seconds: 0 }))).slice(1, 4)).toEqual([
     "network  failed          0.0  it needs ip (no root): apt-get install iproute2",
+    "chart    failed          0.0  it needs helm: .ci/servers npm run test:release",
     `disk     incomplete      0.0  it needs a tmpfs; ${path("v1/disk.log")}`,
   ]);
   expect([played(), exitCodeOf(results)]).toEqual(["disk", 1]);

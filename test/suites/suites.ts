@@ -1,4 +1,4 @@
-import type { Program } from "./programs.ts";
+import { KUBERNETES, type Program } from "./programs.ts";
 
 /** One run of an npm script that takes too long for CI. */
 export interface Suite {
@@ -36,7 +36,7 @@ export const SUITES: readonly Suite[] = [
   suite("fuzz", null, "fuzz"),
   suite("planted", null, "check:planted"),
   suite("tla", null, "check:tla"),
-  suite("gated", null, "test:gated helm install tla tlog"),
+  suite("gated", null, "test:gated helm install tla tlog", ...KUBERNETES),
   suite("sim", "etcd", "sim"),
   suite("sim-mutants", "etcd", "sim --mutants"),
   suite("sim-consensus", "trustees", "sim:consensus"),
