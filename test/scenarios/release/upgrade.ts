@@ -115,7 +115,8 @@ async function playOn(drill: OldCluster, tag: Tag): Promise<ScenarioOutcome> {
   if (order === "etcd") {
     await theSwitch?.expectBlocked(cluster.submitters);
     // The first release refuses the migrated schema. Later ones can be rolled back on it.
-    for (const release of has(tag, "schema-7") ? [CURRENT, old, CURRENT] : [CURRENT]) {
+    const rollsBack = has(tag, "schema-7") && !context.short;
+    for (const release of rollsBack ? [CURRENT, old, CURRENT] : [CURRENT]) {
       await drill.replace(cluster.submitters, release);
       await expectWork();
     }

@@ -19,7 +19,7 @@ export async function observers(drill: OldCluster): Promise<AdditionSteps> {
 export async function upgradeObservers(
   drill: OldCluster,
   scene: ObservedBridge,
-): Promise<AdditionSteps> {
+): Promise<AdditionSteps & { readonly resume: () => Promise<void> }> {
   const { old, stage } = drill;
   const { all, deposit, until, awaitVotes, awaitConfirmed } = scene;
   const [staying, pausing, upgraded] = all;
@@ -30,6 +30,11 @@ export async function upgradeObservers(
   await awaitVotes(upgraded, voted);
 
   return {
+    /** In place of `whileMixed`: only the stopped observer is upgraded, and ends the open events. */
+    resume: async () => {
+      await pausing.start(CURRENT);
+      await awaitConfirmed();
+    },
     whileMixed: async () => {
       stage.say(`${upgraded.name} is upgraded with open events, and has voted on half of them`);
       await upgraded.node.stop();

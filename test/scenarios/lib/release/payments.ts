@@ -29,7 +29,8 @@ export async function payments(drill: OldCluster): Promise<AdditionSteps> {
   const observers = await upgradeObservers(drill, route.scene);
   return {
     whileMixed: async () => {
-      await observers.whileMixed();
+      // The short form is content with the upgrade and rollback of the watch's observer.
+      await (drill.stage.context.short ? observers.resume() : observers.whileMixed());
       await route.replaceWhileSending(CURRENT);
       await route.replaceWhileSending(drill.old);
     },
