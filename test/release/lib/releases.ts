@@ -69,8 +69,6 @@ export function has(release: Tag | Release, feature: string): boolean {
   return isSince(release, first.version);
 }
 
-export const FIRST = releaseOf("0.1.0");
-export const SECOND = releaseOf("0.2.0");
 export const PRECHARTER: Tag = {
   version: "precharter",
   commit: "6650e65a52f413e3c82363a27604646e67763bf4",

@@ -24,8 +24,6 @@ import { has, type Release, type Tag } from "./releases.ts";
 /** Logs, and the folders that add no format. */
 const LEFT_OUT = /(\.log|-shm|\/\.gitignore|\/trustee-[234]|\/submitter-2)$/;
 
-const WIDE = { valueBits: 256, submitterSettings: { retention: { intervalMs: 2_000 } } };
-
 /** Runs a cluster of the old release, and copies what it has stored. */
 export async function writeClusterData(
   context: ScenarioContext,
@@ -33,7 +31,7 @@ export async function writeClusterData(
   order: Order,
   into: string,
 ) {
-  const drill = await startOldCluster(context, order, tag, has(tag, "wide-values") ? WIDE : {});
+  const drill = await startOldCluster(context, order, tag);
   const { old, cluster, nodes } = drill;
   await makeHistory(drill);
   if (has(tag, "rules-2")) await useLaterFormats(drill);

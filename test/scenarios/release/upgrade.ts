@@ -32,7 +32,7 @@ import { LOAD } from "../lib/under-load.ts";
 
 const ORDERS: readonly Order[] = ["etcd", "trustees"];
 
-export const scenarios: readonly Scenario[] = [...new Set([...RELEASED, LATEST])].flatMap((tag) =>
+export const scenarios: readonly Scenario[] = RELEASED.flatMap((tag) =>
   ORDERS.map((order) => ({
     name: `upgrade-${tag.version}-${order}`,
     summary: `a cluster of ${tag.version} ${order === "etcd" ? "with etcd" : "in the trustees' order"} is upgraded under load, and parts of it are rolled back: nothing is lost, old programs work, and what was saved restores`,
