@@ -14,9 +14,12 @@ import { runScenarios } from "./lib/run-scenarios.ts";
 const RUN_MS_MAX = 2_400_000;
 /** CI has a quicker test of each one's kind. `npm run test:release` plays them in full. */
 const LEFT_OUT = [
+  "alone-charters",
+  "alone-confirmed",
   "alone-outsiders",
   "alone-row",
   "alone-threshold",
+  "bridge",
   "frame-replay",
   "malformed-frame",
   "load-balanced",
@@ -30,9 +33,9 @@ const short = (await findScenarios()).filter(
  * a double vote, crash-points.test.ts crashes, and submitter-gauges.test.ts an empty account.
  */
 const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
-/** These judge no speed, and get a process each. The longest come first, so that both lanes end together. */
-const APART = [[`upgrade-${LATEST.version}-etcd`], ["bridge"], ["arbitrum"]];
-/** These judge speed or depend on it, so they come last, with the machine to themselves. */
+/** These get a process each. The longest come first, so that both lanes end together. */
+const APART = [[`upgrade-${LATEST.version}-etcd`], ["arbitrum"]];
+/** These measure the machine or depend on its speed, so they come last, with no other cluster. */
 const ALONE = ["baseline", "send-before-commit", "storm"];
 
 /** Plays them in a process of its own, for a process has one order. */
@@ -69,8 +72,8 @@ beforeAll(async () => {
   const placed = [...WITH_TRUSTEES, ...APART.flat(), ...ALONE];
   const jobs = [
     () => playHere("beside", (name) => !placed.includes(name)),
-    () => playApart(WITH_TRUSTEES, "trustees", signal),
     ...APART.map((names) => () => playApart(names, "etcd", signal)),
+    () => playApart(WITH_TRUSTEES, "trustees", signal),
   ].values();
   // Each lane takes the next job from the one iterator.
   const lane = async () => {
