@@ -154,10 +154,29 @@ const ORDERING_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   host: [...LOG_BASE, "mempool", "delivery", "reports", "handover", "snapshots"],
 };
 
+/** The way to a chain, lowest first. The files at the top send a person's calls, or are entries. */
+const CHAIN_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  rpc: [],
+  signer: ["rpc"],
+  logs: ["rpc"],
+  stalls: ["rpc"],
+  source: ["rpc", "logs"],
+  consumer: ["rpc", "source"],
+  // The recorder's code and encodings. It sends no request.
+  recorder: ["rpc"],
+  client: ["rpc", "logs", "recorder"],
+  // A cluster's chain: it reads the recorder through the client.
+  records: ["rpc", "logs", "recorder", "client"],
+  calls: ["rpc", "signer", "consumer", "client"],
+  bridge: ["rpc", "signer", "consumer"],
+  guard: ["rpc", "logs", "consumer", "client", "calls", "bridge"],
+};
+
 /** The packages with rules for their folders. A folder may import only earlier folders, and `BASE_FILES`. */
 export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   engine: ENGINE_FOLDERS,
   ordering: ORDERING_FOLDERS,
+  "chain-evm": CHAIN_FOLDERS,
   deposits: { rules: [], source: [] },
   // The watch distrusts the cluster, so it shares no code with the voter.
   observer: { routes: [], voting: [], watch: [] },

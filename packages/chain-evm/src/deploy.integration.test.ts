@@ -4,7 +4,7 @@ import type { Hex } from "@quorate/ports";
 import { signedCharter } from "@quorate/testkit";
 import { keccak256 } from "viem";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { lookAtChain } from "./client/look-at-chain.ts";
+import { lookAtChain } from "./records/look-at-chain.ts";
 import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
 import { recorderRuntimeBytecode } from "./recorder/recorder.generated.ts";

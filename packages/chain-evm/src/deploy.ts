@@ -15,7 +15,7 @@ import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { checkNotSyncing } from "./client/sync-status.ts";
 import { chainOf, pay, type PayerOptions } from "./payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
-import { probeRecorderSupport } from "./recorder/recorder-support.ts";
+import { probeRecorderSupport } from "./records/recorder-support.ts";
 import { recorderCreationCode } from "./recorder/creation-code.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { quantity } from "./rpc/rpc-shapes.ts";

@@ -1,7 +1,7 @@
 export { payoutAbi, vaultAbi } from "./bridge/bridge.generated.ts";
 export { type Bridge, DEPOSIT_EVENT, deployBridge } from "./bridge/deploy-bridge.ts";
-export { createEvmChain } from "./client/evm-chain.ts";
-export { type ChainLook, lookAtChain } from "./client/look-at-chain.ts";
+export { createEvmChain } from "./records/evm-chain.ts";
+export { type ChainLook, lookAtChain } from "./records/look-at-chain.ts";
 export {
   attemptIdOf,
   FIRST_ATTEMPT,
@@ -17,9 +17,9 @@ export {
   createAnchorReader,
   createAnchorsAtBlocks,
   createAnchorSender,
-} from "./recorder/anchors.ts";
+} from "./anchors.ts";
 export { precharterRecorderAt } from "./recorder/precharter-recorder.ts";
-export { contractEventsAt, readRecordedEvents } from "./recorder/read-events.ts";
+export { contractEventsAt, readRecordedEvents } from "./records/read-events.ts";
 export { recorderAbi } from "./recorder/recorder.generated.ts";
 export { recorder256Abi } from "./recorder/recorder256.generated.ts";
 export { createCertificateSigner, recoverSigner } from "./signer/certificate-signer.ts";
@@ -27,4 +27,4 @@ export { loadKeyFile, readKeyFile } from "./signer/key-file.ts";
 export { createLocalSigner } from "./signer/local-signer.ts";
 export { openKey, openSigner } from "./signer/open-signer.ts";
 export { openTrusteeKey, type TrusteeKey } from "./signer/trustee-key.ts";
-export { createRecordFinder } from "./recorder/record-finder.ts";
+export { createRecordFinder } from "./records/record-finder.ts";

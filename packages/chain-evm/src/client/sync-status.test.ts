@@ -1,7 +1,7 @@
 import { realClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { deployRecorder } from "../deploy.ts";
-import { contractEventsAt } from "../recorder/read-events.ts";
+import { contractEventsAt } from "../records/read-events.ts";
 import * as on from "../testing/scripted-chain.ts";
 import { http, refusal } from "../testing/scripted-rpc.ts";
 import { hex, parts } from "../testing/test-world.ts";

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { AgreedChain } from "../calls/agreed-chain.ts";
 import { searchLogs } from "../client/agreed-logs.ts";
 import { ReceiptReader } from "../consumer/receipt-reader.ts";
-import { contractEventsAt } from "../recorder/read-events.ts";
+import { contractEventsAt } from "../records/read-events.ts";
 import { LogEndpoint } from "../source/log-endpoint.ts";
 import { listingChain, recordIn, word } from "../testing/listing-chain.ts";
 import { AGREED, CONTRACT, chainOf, LATEST, log } from "../testing/scripted-chain.ts";

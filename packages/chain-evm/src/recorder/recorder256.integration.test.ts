@@ -3,7 +3,7 @@ import { startAnvil } from "@quorate/devkit";
 import { deliveryOf } from "@quorate/testkit";
 import { createPublicClient, http, keccak256, toHex } from "viem";
 import { expect, onTestFinished, test } from "vitest";
-import { lookAtChain } from "../client/look-at-chain.ts";
+import { lookAtChain } from "../records/look-at-chain.ts";
 import { deployRecorder } from "../deploy.ts";
 import { sendCall } from "../payer.ts";
 import { evmCluster, useAnvilWorld } from "../testing/anvil-world.ts";

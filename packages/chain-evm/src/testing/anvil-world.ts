@@ -10,7 +10,7 @@ import {
   txIdOf,
 } from "@quorate/testkit";
 import { afterAll, expect } from "vitest";
-import { createEvmChain, type EvmChainOptions } from "../client/evm-chain.ts";
+import { createEvmChain, type EvmChainOptions } from "../records/evm-chain.ts";
 import { deployRecorder } from "../deploy.ts";
 import { parseHex } from "../rpc/hex.ts";
 import { createCertificateSigner, recoverSigner } from "../signer/certificate-signer.ts";

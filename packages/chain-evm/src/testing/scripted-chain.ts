@@ -3,7 +3,7 @@ import { ChainError, type ChainRecord, type Clock, type Delivery, type Hex } fro
 import { deliveryOf, memoryLogger, realClock, testCluster } from "@quorate/testkit";
 import { encodeFunctionResult, keccak256 } from "viem";
 import { expect, onTestFinished } from "vitest";
-import { createEvmChain, type EvmChainOptions } from "../client/evm-chain.ts";
+import { createEvmChain, type EvmChainOptions } from "../records/evm-chain.ts";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import { HANG, http, type Script, serve } from "./scripted-rpc.ts";
 import { failureAs, hex } from "./test-world.ts";

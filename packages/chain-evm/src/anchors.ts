@@ -1,15 +1,15 @@
 import { type EvmAddress, parseBytes32, unwrap } from "@quorate/core";
 import type { Anchor, AnchorReader, ReadAnchorAt, SendAnchor } from "@quorate/ports";
 import { decodeFunctionResult, encodeFunctionData } from "viem";
-import { readAgreed } from "../client/agreement.ts";
-import { callContract } from "../client/chain-reads.ts";
-import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
-import { type PayerOptions, sendCall } from "../payer.ts";
-import { addressHex } from "../rpc/hex.ts";
-import type { RpcCall } from "../rpc/json-rpc.ts";
-import { quantity } from "../rpc/rpc-shapes.ts";
-import { charterStruct, decoding, signatureStruct } from "./recorder-codec.ts";
-import { recorderAbi as abi } from "./recorder.generated.ts";
+import { readAgreed } from "./client/agreement.ts";
+import { callContract } from "./client/chain-reads.ts";
+import { createEndpointPool, type PoolDependencies } from "./client/endpoint-pool.ts";
+import { type PayerOptions, sendCall } from "./payer.ts";
+import { addressHex } from "./rpc/hex.ts";
+import type { RpcCall } from "./rpc/json-rpc.ts";
+import { quantity } from "./rpc/rpc-shapes.ts";
+import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
+import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
 
 interface Place extends Omit<PayerOptions, "privateKey"> {
   readonly contractAddress: EvmAddress;

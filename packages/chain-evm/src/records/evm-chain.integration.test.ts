@@ -2,7 +2,7 @@ import { freePort } from "@quorate/devkit";
 import type { Chain } from "@quorate/ports";
 import { txIdOf } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { readRecordedEvents } from "../recorder/read-events.ts";
+import { readRecordedEvents } from "./read-events.ts";
 import { useAnvilWorld } from "../testing/anvil-world.ts";
 import {
   AGREED,

@@ -9,9 +9,9 @@ import type { ChainLog } from "../logs/log-shapes.ts";
 import { parseHex } from "../rpc/hex.ts";
 import { createRpcEndpoint, type RpcCall } from "../rpc/json-rpc.ts";
 import { quantity, readBlock, readQuantity } from "../rpc/rpc-shapes.ts";
-import { decodeRecordEvent } from "./recorder-codec.ts";
-import { signersIn } from "./record-signers.ts";
-import { recorderAbi as abi } from "./recorder.generated.ts";
+import { decodeRecordEvent } from "../recorder/recorder-codec.ts";
+import { signersIn } from "../recorder/record-signers.ts";
+import { recorderAbi as abi } from "../recorder/recorder.generated.ts";
 
 export interface ReadRecordedEventsOptions {
   readonly rpcUrl: string;

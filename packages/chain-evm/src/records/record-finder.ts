@@ -12,7 +12,7 @@ import {
 import { LRUCache } from "lru-cache";
 import { searchLogs } from "../client/agreed-logs.ts";
 import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
-import type { EvmChainOptions } from "../client/evm-chain.ts";
+import type { EvmChainOptions } from "./evm-chain.ts";
 import type { ChainLog } from "../logs/log-shapes.ts";
 import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";

@@ -1,12 +1,12 @@
 import type { ValueBits } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
 
-import { blockByNumber, finalBlock, newestBlock } from "./chain-reads.ts";
+import { blockByNumber, finalBlock, newestBlock } from "../client/chain-reads.ts";
 import { createRpcEndpoint, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
-import { lasting, passing } from "./endpoint-pool.ts";
-import { probeRecorderSupport, type RecorderSupport } from "../recorder/recorder-support.ts";
-import { checkCaughtUp } from "./sync-status.ts";
+import { lasting, passing } from "../client/endpoint-pool.ts";
+import { probeRecorderSupport, type RecorderSupport } from "./recorder-support.ts";
+import { checkCaughtUp } from "../client/sync-status.ts";
 
 /** What an endpoint says of its chain, for those who choose settings for it. */
 export interface ChainLook {

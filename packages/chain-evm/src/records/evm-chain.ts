@@ -13,7 +13,12 @@ import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
 import { isIndexing } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
-import { type AccountCounts, nonceFloorOf, readAgreed, readAgreedFinal } from "./agreement.ts";
+import {
+  type AccountCounts,
+  nonceFloorOf,
+  readAgreed,
+  readAgreedFinal,
+} from "../client/agreement.ts";
 import {
   answersOf,
   createEndpointPool,
@@ -23,17 +28,17 @@ import {
   type PoolDependencies,
   summarize,
   type Work,
-} from "./endpoint-pool.ts";
-import { dataFeeWei } from "./data-fee.ts";
-import { DeliveryGas } from "./delivery-gas.ts";
-import { reportEndpoints } from "./endpoint-reports.ts";
-import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
-import { createHeadWatch } from "./head-watch.ts";
+} from "../client/endpoint-pool.ts";
+import { dataFeeWei } from "../client/data-fee.ts";
+import { DeliveryGas } from "../client/delivery-gas.ts";
+import { reportEndpoints } from "../client/endpoint-reports.ts";
+import { createMarketReader, type FeePolicy, feesFor } from "../client/fees.ts";
+import { createHeadWatch } from "../client/head-watch.ts";
 import { recordedIn } from "./recorded-in.ts";
-import { checkNotSyncing } from "./sync-status.ts";
+import { checkNotSyncing } from "../client/sync-status.ts";
 import * as codec from "../recorder/recorder-codec.ts";
-import * as reads from "./chain-reads.ts";
-import * as gas from "./gas.ts";
+import * as reads from "../client/chain-reads.ts";
+import * as gas from "../client/gas.ts";
 
 export interface EvmChainOptions {
   /** JSON-RPC endpoints over http(s), preferred first. They may hold secrets: only host and port are ever logged. */

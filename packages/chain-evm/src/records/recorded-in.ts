@@ -1,7 +1,7 @@
 import type { Hex, RecordedKeys } from "@quorate/ports";
 import { blockUpTo } from "../logs/blocks.ts";
 import { listLogs } from "../logs/list-logs.ts";
-import { eventOf } from "../recorder/read-events.ts";
+import { eventOf } from "./read-events.ts";
 import type { RpcCall } from "../rpc/json-rpc.ts";
 
 /** What one endpoint says that the contract recorded in these blocks, both included. */

@@ -5,7 +5,7 @@ import { blockGasLimit, estimateGas } from "../client/chain-reads.ts";
 import { checkNotSyncing } from "../client/sync-status.ts";
 import { isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isRateLimited } from "../rpc/rpc-errors.ts";
-import { recorderCreationCode } from "./creation-code.ts";
+import { recorderCreationCode } from "../recorder/creation-code.ts";
 
 /** Whether a chain can run the recorder. "unknown": the endpoint does not let it be tried. */
 export type RecorderSupport =
