@@ -45,8 +45,7 @@ export interface CallSenderOptions extends AgreedChainOptions {
 export type Ending = {
   readonly call: Call;
   readonly nonce: bigint;
-} & /** The call itself. The receipt says whether it has reverted. */
-(
+} /** The call itself. The receipt says whether it has reverted. */ & (
   | { readonly kind: "mined"; readonly receipt: ChainReceipt }
   /** The empty transfer that replaced it. */
   | { readonly kind: "cancelled"; readonly receipt: ChainReceipt }
