@@ -42,16 +42,15 @@ export interface CallSenderOptions extends AgreedChainOptions {
 }
 
 /** What has used a call's nonce, in a block that need not be final. */
-export type Ending = {
-  readonly call: Call;
-  readonly nonce: bigint;
-} /** The call itself. The receipt says whether it has reverted. */ & (
+export type Ending = { readonly call: Call; readonly nonce: bigint } & NonceUse;
+
+type NonceUse =
+  /** The call itself. The receipt says whether it has reverted. */
   | { readonly kind: "mined"; readonly receipt: ChainReceipt }
   /** The empty transfer that replaced it. */
   | { readonly kind: "cancelled"; readonly receipt: ChainReceipt }
   /** A transaction that this process has not signed, or whose receipt no endpoints agree on. */
-  | { readonly kind: "lost"; readonly receipt: null }
-);
+  | { readonly kind: "lost"; readonly receipt: null };
 
 /** A call under way. */
 export interface Unmined {
