@@ -4,7 +4,7 @@ import type { AdditionSteps } from "./addition.ts";
 import type { OldCluster } from "./old-cluster.ts";
 
 /** A snapshot follows each 512 KiB of blocks. Long ids fill these with few results. */
-const FILLING = { rate: 40, padding: "x".repeat(110) };
+const FILLING = { idsAtOnce: 40, padding: "x".repeat(110) };
 
 /** The old release takes a snapshot of its history, and both releases then add a layer to it. */
 export async function snapshots(drill: OldCluster): Promise<AdditionSteps> {
@@ -20,10 +20,16 @@ async function certifySnapshot(drill: OldCluster, name: string): Promise<void> {
   const newest = Math.max(...heldByEach().flatMap((held) => held.map(({ height }) => height)));
   const newByEach = () => heldByEach().map((held) => held.find(({ height }) => height > newest));
   stage.say("filling blocks for a snapshot");
-  const load = stage.putLoad({ rate: FILLING.rate, prefix: `${name}-${FILLING.padding}` });
+  const load = stage.putLoad({ rate: 0 });
   load.start();
-  await until("a snapshot", () => newByEach().some((snapshot) => snapshot !== undefined));
-  load.endOffers();
+  // The next ids wait for the answers to the last, so no machine is overloaded.
+  await until("a snapshot", () => {
+    if (newByEach().some((snapshot) => snapshot !== undefined)) return true;
+    if (load.unanswered > 0) return false;
+    for (let i = 0; i < FILLING.idsAtOnce; i++)
+      load.offer(`${name}-${FILLING.padding}-${load.offered.length}`);
+    return false;
+  });
   await until("a certified snapshot on each node", () =>
     newByEach().every((snapshot) => (snapshot?.signers ?? 0) >= quorumSizeOf(nodes.length)),
   );
