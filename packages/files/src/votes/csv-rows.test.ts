@@ -27,6 +27,10 @@ it.each([
     /^line 3: "Doe,Jo" may be one cell/,
   ],
   ["id,value,ref\na,7,\nb,1,500\n", /^line 3: "1,500" may be one number/],
+  ["id,value,ref\na,1,500\nb,2,250\nc,700,\n", /^line 2: "1,500" may be one number/],
+  ["id,value,payee\na,1,500\n", /^line 2: "1,500" may be one number/],
+  ["id,value,account_name\na,1,500\n", /^line 2: "1,500" may be one number/],
+  ["id,value,note,x\na,1,500,000\n", /^line 2: "1,500" may be one number, or the start of one/],
   ["id,value,ref\na,1,000\n", /^line 2: "1,000" may be one number/],
   ["id,value,ref\na,2000,15\nb,1,050\n", /^line 3: "1,050" may be one number/],
   ["id,name,hours,value,ref\na,Doe, Jo,12,1500\n", /^line 2: "Doe, Jo" may be one cell/],
@@ -72,7 +76,7 @@ it("finds a round number behind many right rows that look alike", async () => {
 });
 
 it("says how to go on with a doubted row, and both ways work", async () => {
-  expect(await read("id,value,note\na,1,500\n")).toMatch(/write 1500, and add .* quotes: "1"/);
+  expect(await read("id,value,note\na,1,500\n")).toMatch(/without commas, and end .* quotes: "1"/);
   expect(await read("id,value,note\na,1500,\n")).toBe("a=1500");
   expect(await read('id,value,note\na,"1",500\n')).toBe("a=1");
 });

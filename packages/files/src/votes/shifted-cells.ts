@@ -39,9 +39,11 @@ const LETTER = /\p{L}/u;
 const PADDED = /^0\d/;
 /** A column's name counts only if its other rows say nothing. */
 const NAME_OF_NUMBERS =
-  /amount|block|code|cost|count|fee|gas|hours|index|nonce|number|price|qty|quantity|rate|tax|total|weight/i;
+  /amount|block|code|cost|(?<!ac)count|fee|gas|hours|index|nonce|number|price|qty|quantity|rate|tax|total|weight/i;
 const NAME_OF_REMARKS =
-  /not[aei]|memo|remar|[ck]omm?ent|descri|reason|purpose|message|text|label|name|info|detail|merkung|zweck|observa/i;
+  /not[aei]|memo|remar|[ck]omm?ent|descri|reason|purpose|message|text|label|name|payee|recipient|info|detail|merkung|zweck|observa/i;
+/** One missing invoice number among many is no sign of a shift. */
+const EMPTY_SHARE_MIN = 0.1;
 /** Rows that are kept for each place and form of a split: as many as an error shows. */
 const SUSPECTS_MAX = 20;
 
@@ -50,7 +52,7 @@ const SUSPECTS_MAX = 20;
  * empty last cell, it has as many cells as the header, and its vote is wrong.
  *
  * A row is suspect if joining two of its cells gives another valid vote. The rest of the file then
- * decides: `a,1,500` stops it if the third column otherwise holds text, is mostly empty, or is named
+ * decides: `a,1,500` stops it if the third column otherwise holds text, is often empty, or is named
  * like a remark. A row that quotes its value is taken as written.
  */
 export class ShiftedCells {
@@ -148,7 +150,8 @@ export class ShiftedCells {
     if (this.#holdsNumbers(at)) return false;
     const { idAt, names } = this.#header;
     const { texts = 0, empty = 0 } = this.#columns[at] ?? {};
-    if (texts > 0 || empty >= this.#rowsInDoubt) return true;
+    const isOftenEmpty = empty >= EMPTY_SHARE_MIN * (empty + this.#rowsInDoubt);
+    if (texts > 0 || isOftenEmpty) return true;
     // An id may be a number. It is in doubt only if the row could have left out its last cell.
     return NAME_OF_REMARKS.test(names.at(at === idAt ? -1 : at) ?? "");
   }
@@ -163,6 +166,6 @@ function adviceOn({ text, form, value }: Suspect): string {
   const doubt =
     form === "phrase" || form === "words"
       ? "cell, which shifts the later ones: quote it"
-      : `number: write ${text.replace(",", "")}`;
-  return `"${text}" may be one ${doubt}, and add the row's last cell. If the row is right, put its value in quotes: "${value}"`;
+      : "number, or the start of one: write it without commas";
+  return `"${text}" may be one ${doubt}, and end the row with a delimiter for each empty cell. If the row is right, put its value in quotes: "${value}"`;
 }
