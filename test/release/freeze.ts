@@ -12,6 +12,7 @@ const program = new Command("npm run freeze --")
   .argument("<version>", `the version that the commit states, now ${CURRENT.version}`)
   .option("--commit <commit>", "an earlier commit of this branch", "HEAD")
   .option("--next <version>", "the version of the work that follows; else the next minor one")
+  .option("--dir <directory>", "keep the clusters' data and logs there")
   .option("--dry-run", "only say what would be released")
   .option("--json", "print one JSON document")
   .action(async (version: string, options) => {
@@ -24,10 +25,12 @@ const program = new Command("npm run freeze --")
     const { commit, next } = plan;
     if (options.dryRun)
       return printReport(options, plan, [`${commit} would be ${version}, and ${next} follow.`]);
-    process.exitCode = await inRunDirectory(undefined, async (directory, signal) => {
+    process.exitCode = await inRunDirectory(options.dir, async (directory, signal) => {
       await freeze(CURRENT.root, plan, () => generate(plan, PARTS, { directory, signal }));
       printReport(options, plan, [`${commit} is release ${version}. The version is now ${next}.`]);
-      say(`Next: npm test -- test/release && git add -A && git commit -m "Freeze ${version}"`);
+      if (options.commit !== "HEAD") say(`In CHANGELOG.md, move the later changes to ${next}.`);
+      say("Next: npm test -- test/release && .ci/servers npm run test:gated");
+      say(`Then: git add -A && git commit -m "Freeze ${version}"`);
       return 0;
     });
   });

@@ -83,8 +83,7 @@ test("a released program still compiles: its calls, and its own implementations 
 });
 
 test("no exception is stale", () => {
-  const frozen = accepted.filter((one) => RELEASED.some(({ version }) => one.startsWith(version)));
-  expect(frozen.filter((change) => !broken.has(change))).toEqual([]);
+  expect(accepted.filter((change) => !broken.has(change))).toEqual([]);
 });
 
 test("no exception excuses an unnamed change, or a port that demands more", () => {

@@ -20,7 +20,8 @@ const INTERRUPTED = 130;
 function readVersion(): string {
   const git = (...args: string[]) => execFileSync("git", args, { cwd: ROOT, maxBuffer: 2 ** 30 });
   const commit = String(git("rev-parse", "--short=12", "HEAD")).trim();
-  const changes = git("diff", "--binary", "HEAD");
+  // The suite `gated` rewrites gates.json.
+  const changes = git("diff", "--binary", "HEAD", "--", ":!test/suites/gates.json");
   if (changes.length === 0) return commit;
   return `${commit}+${createHash("sha256").update(changes).digest("hex").slice(0, 8)}`;
 }

@@ -40,7 +40,9 @@ export function planRelease(root: string, request: Request): Plan {
   const upcoming = listed.at(-1).version;
   if (used) throw new Error(`${version} is used: it is commit ${used}. The next is ${upcoming}.`);
   if (version !== upcoming)
-    throw new Error(`This checkout calls itself ${upcoming}, so it can only be released as that.`);
+    throw new Error(
+      `This checkout calls itself ${upcoming}, so it can only be released as that. --next names the version after it.`,
+    );
   const { next = `${major}.${Number(minor) + 1}.0` } = request;
   if (!VERSION.test(next) || next.localeCompare(version, "en", { numeric: true }) <= 0)
     throw new Error(`--next must be a version after ${version}, and is ${next}.`);
