@@ -32,7 +32,9 @@ export type HttpPost = (
 export const httpPost: HttpPost = (url, { headers, body, signal, tls }) =>
   new Promise((resolve, reject) => {
     const request = url.startsWith("https:") ? requestHttps : requestHttp;
-    request(url, { method: "POST", headers, signal, ...tls }, (response) => {
+    let isAnswered = false;
+    const sent = request(url, { method: "POST", headers, signal, ...tls }, (response) => {
+      isAnswered = true;
       const isPacked = /gzip|deflate/i.test(response.headers["content-encoding"] ?? "");
       resolve({
         status: response.statusCode ?? 0,
@@ -40,8 +42,13 @@ export const httpPost: HttpPost = (url, { headers, body, signal, tls }) =>
         // An error of either stream reaches the reader.
         body: isPacked ? pipeline(response, createUnzip(), () => {}) : response,
       });
-    })
-      .on("error", reject)
+    });
+    sent
+      .on("error", (error: NodeJS.ErrnoException) => {
+        // The server has closed an idle connection just as it was used again. That one is gone now.
+        if (isAnswered || !sent.reusedSocket || error.code !== "ECONNRESET") reject(error);
+        else resolve(httpPost(url, { headers, body, signal, tls }));
+      })
       // After "101 Switching Protocols" there is neither a response nor an error.
       .on("close", () => reject(new Error("the connection closed without an answer")))
       .end(body);
