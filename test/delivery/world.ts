@@ -53,6 +53,11 @@ export class DeliveryWorld {
   abortSigners = new Set();
   openStore = () => openSenderStore(":memory:", this.clock);
   probeFirstSigner = async () => {};
+  /** A trustee's funded account. */
+  payerOf = (address) => {
+    this.chain.fund(address, 10n ** 18n);
+    return memoryChainSigner(address);
+  };
   seats = [];
   /** Those who have said that they can't deliver. */
   #unable = new Set();
@@ -180,7 +185,7 @@ export class DeliveryWorld {
     const parts = {
       ...shared,
       metrics: memoryMetrics(),
-      signer: memoryChainSigner(address),
+      signer: this.payerOf(address),
       charters: { counting: () => charters.toReversed() },
       openStore: () => this.openStore(),
       isPresent: () => true,
@@ -192,7 +197,6 @@ export class DeliveryWorld {
       deliverer.attach(
         (outcomes, requests) => new NodeCourier(all, { ...parts, outcomes, requests }),
       );
-    chain.fund(address, 10n ** 18n);
     return { self, address, exchange, deliverer, metrics: parts.metrics };
   }
 

@@ -1,24 +1,7 @@
 import { createEvmChain, createLocalSigner } from "@quorate/chain-evm";
-import { LIMITS, signingDigest } from "@quorate/core";
-import { SubmitterService, TrustedCharters } from "@quorate/engine";
-import { StartUp } from "@quorate/settings";
-import {
-  castVotes,
-  createMemoryAuditLog,
-  createMemorySubmissionStore,
-  MemoryTallyStore,
-  memoryCharterFile,
-  memoryLogger,
-  memoryMetrics,
-  nodeAt,
-  nodeVerify,
-  SharedTally,
-  SimClock,
-  testCluster,
-  txIdOf,
-  vote,
-} from "@quorate/testkit";
+import { memoryLogger, SimClock, testCluster, txIdOf } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
+import { MemorySubmitter } from "../lib/memory-submitter.ts";
 import { jsonRpcFace } from "./json-rpc-face.ts";
 
 export const SECOND = 1_000;
@@ -28,22 +11,6 @@ export const UNDER_WAY = 3;
 const BLOCK_MS = 4 * SECOND;
 const RESULT_EVERY_MS = 20 * SECOND;
 const finality = { kind: "confirmations", blocks: 2 } as const;
-const SETTINGS = {
-  candidate: "submitter",
-  leaseTtlSeconds: 10,
-  claims: { windowMs: 10, batchMax: 100 },
-  certifier: { batchWindowMs: 100 },
-  batchMax: LIMITS.chainBatchMax,
-  sender: {
-    windowMax: LIMITS.nonceWindowDefault,
-    resendMs: 15 * SECOND,
-    bumpAfterMs: 60 * SECOND,
-    cancelAfterMs: 900 * SECOND,
-    feeCapWei: 500n * GWEI,
-    requeuesMax: 5,
-  },
-  finality,
-};
 
 /** What an endpoint says that is not so: a result, an `{ error }`, or a whole `Response`. Undefined where it says what is. */
 export type Lie = (method: string, params: unknown[], signal: AbortSignal) => unknown;
@@ -58,16 +25,12 @@ export const busy: Lie = () => new Response("", { status: 429 });
 export async function startSubmitter(lies: (Lie | null)[] = [null]) {
   // What outlives a process.
   const clock = new SimClock();
-  const tally = new SharedTally({ clock });
   const cluster = testCluster({ trustees: 1, threshold: 1 });
-  const trustee = new MemoryTallyStore(tally, { clock });
   const face = jsonRpcFace(cluster, clock);
-  const submissions = createMemorySubmissionStore({ nowMs: () => clock.nowMs() });
-  const file = memoryCharterFile();
   const signer = createLocalSigner({ privateKey: `0x${"42".repeat(32)}` });
-  const { set, recover } = cluster;
-  const { clusterId } = set;
-  const { chainId, contractAddress, domain } = face.chain;
+  const submitter = new MemorySubmitter(cluster, signer, clock);
+  const { clusterId } = cluster.set;
+  const { chainId, contractAddress } = face.chain;
   /** Methods that were asked for. */
   const asked = new Set<string>();
 
@@ -90,65 +53,21 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
   face.chain.fund(signer.address, 10n ** 18n);
   // The deployment is final when the first submitter starts.
   face.chain.mine(3);
-  await trustee.initCluster(set);
-
-  /** The trustee signs each batch that it is asked for. */
-  function signAll(signal: AbortSignal): Promise<void> {
-    const { certifier } = nodeAt(cluster, 0);
-    return trustee.watch(
-      0n,
-      async ({ changes }) => {
-        for (const change of changes) {
-          if (change.kind !== "batch" || change.batch === null) continue;
-          const signature = certifier.sign(signingDigest(change.id, domain));
-          await trustee.answer(change.id, certifier.address, signature);
-        }
-      },
-      { signal },
-    );
-  }
+  await submitter.createCluster();
 
   async function startProcess(isWaitedFor: boolean) {
-    const ended = new AbortController();
-    const { signal } = ended;
-    const [store, logger] = [new MemoryTallyStore(tally, { clock }), memoryLogger()];
     const rpcUrls = lies.map((_, index) => `http://chain-${index}.invalid`);
     const where = { rpcUrls, chainId, contractAddress, clusterId, timeoutMs: 10 * SECOND };
-    const chain = createEvmChain(where, { clock, logger, post });
-    const ports = { store, chain, recover, clock, logger };
-    const service = new SubmitterService(
-      { ...SETTINGS, clusterId },
-      {
-        ...ports,
-        election: store,
-        submissions,
-        audit: createMemoryAuditLog(),
-        charters: new TrustedCharters(
-          { clusterId, first: set.fingerprint, finality },
-          { ...ports, addressOf: () => contractAddress, file },
-        ),
-        signer,
-        verify: nodeVerify,
-        metrics: memoryMetrics(),
-        onFatal: (error) => {
-          throw error;
-        },
-      },
-    );
-    void signAll(signal);
-    // It waits for the chain, as the program does.
-    const started = new StartUp({ clock, logger })
-      .reach(() => chain.start({ signal }), { signal })
-      .then(() => service.start());
+    const chain = createEvmChain(where, { clock, logger: memoryLogger(), post });
+    const process = submitter.startProcess(chain, finality);
     await world.pass(BLOCK_MS);
-    if (isWaitedFor) await started;
+    if (isWaitedFor) await process.started;
     const stop = async (): Promise<void> => {
-      const stopped = service.stop();
-      ended.abort();
+      const stopped = process.stop();
       await clock.advance(20 * SECOND);
       await stopped;
     };
-    return { service, stop };
+    return { problems: process.problems, stop };
   }
 
   const world = {
@@ -167,10 +86,9 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
     /** The same, and the cluster goes on deciding. */
     async passDeciding(ms: number): Promise<void> {
       for (let at = 0; at < ms; at += RESULT_EVERY_MS) {
-        const [txId, nowMs] = [txIdOf(`tx-${world.decided++}`), clock.nowMs()];
+        const txId = txIdOf(`tx-${world.decided++}`);
         face.announce(txId);
-        const request = { txId, votes: [vote(cluster, 0, txId, 7, nowMs)], nowMs };
-        await castVotes(trustee, set, (await trustee.readConfig()).epochVersion, request);
+        await submitter.decide(txId);
         await world.pass(RESULT_EVERY_MS);
       }
     },
@@ -180,19 +98,14 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
       running = await startProcess(true);
     },
     recorded: async () => (await face.chain.recordedEvents(0n, face.chain.tip.number)).length,
-    async confirmed(): Promise<number> {
-      const reads = Array.from({ length: world.decided }, (_, i) =>
-        trustee.read(txIdOf(`tx-${i}`)),
-      );
-      return (await Promise.all(reads)).filter((one) => one.snapshot.status === "CONFIRMED").length;
-    },
-    /** What the submitter has against itself. */
-    problems: (): readonly object[] => running.service.checks().filter(({ ok }) => !ok),
+    confirmed: (): Promise<number> =>
+      submitter.confirmedOf(Array.from({ length: world.decided }, (_, i) => `tx-${i}`)),
+    problems: (): readonly object[] => running.problems(),
   };
   let running = await startProcess(lies.every((lie) => lie === null));
   onTestFinished(async () => {
     await running.stop();
-    await trustee.stop();
+    await submitter.stop();
   });
   return world;
 }

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { startAnvil } from "@quorate/devkit";
-import type { ChainProfile } from "./chain-profile.ts";
+import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
 import { jsonRpc, quantity } from "./json-rpc.ts";
 
 /** More than some endpoints let one read the events of at once. */

@@ -1,4 +1,4 @@
-import type { ChainProfile } from "./chain-profile.ts";
+import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
 import {
   CONFIRMED_MS_MAX,
   PAID_RATIO_MAX,

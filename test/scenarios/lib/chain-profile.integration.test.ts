@@ -1,6 +1,6 @@
 import { privateKeyToAccount } from "viem/accounts";
 import { afterAll, expect, test } from "vitest";
-import type { ChainProfile } from "./chain-profile.ts";
+import type { ChainProfile } from "../../matrix/profiles/chain-profile.ts";
 import { startBlocks } from "./chain-profile-blocks.ts";
 import { startProxy } from "./chain-profile-proxy.ts";
 import { jsonRpc, quantity } from "./json-rpc.ts";
@@ -9,6 +9,7 @@ const GWEI = 1_000_000_000n;
 /** Each rule once. Blocks come only when a test asks for one. */
 const PROFILE: ChainProfile = {
   summary: "a chain that refuses all that can be refused",
+  bearsOn: ["sending"],
   blockMs: 3_600_000,
   finalized: { blocksBack: 4 },
   baseFeeWei: GWEI,

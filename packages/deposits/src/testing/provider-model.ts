@@ -26,7 +26,7 @@ const listing =
   };
 
 /** These may be at one provider or at all. */
-const FAULTS: Readonly<Record<string, Fault>> = {
+const SHARED_FAULTS: Readonly<Record<string, Fault>> = {
   omissions: (random, logs) => {
     const omitted = someOf(random, logs);
     return listing((found) => found.filter((log) => !omitted.includes(log)));
@@ -85,6 +85,12 @@ function forgeReceipts(provider: Provider): void {
     receipt && { ...receipt, logs: receipt.logs.map((log) => ({ ...log, data: word(667) })) };
 }
 
+/** Every fault, by its name. The chain matrix plays each against every reader and sender. */
+export const FAULTS: Readonly<Record<string, Fault>> = {
+  ...SHARED_FAULTS,
+  "forged receipts": () => forgeReceipts,
+};
+
 export function drawLogs(random: SeededRandom): RawLog[] {
   const logs: RawLog[] = [];
   const transactions = 1 + random.below(6);
@@ -104,7 +110,7 @@ export function inflictFaults(
 ): string[] {
   const names: string[] = [];
   for (const [name, fault] of random
-    .shuffled(Object.entries(FAULTS))
+    .shuffled(Object.entries(SHARED_FAULTS))
     .slice(0, 1 + random.below(3))) {
     const victims = random.shuffled(providers).slice(0, 1 + random.below(providers.length));
     victims.forEach(fault(random, logs));

@@ -52,14 +52,20 @@ export class ScriptedNode {
   async start(): Promise<this> {
     const server = await loopbackServer((request, response) => {
       void text(request).then((body) => {
-        const answer = this.#answer(request.url ?? "", body);
-        if (answer instanceof Refusal)
-          response.writeHead(answer.status).end(JSON.stringify(answer.body));
-        else response.end(JSON.stringify(answer));
+        const answer = this.reply(request.url ?? "", body);
+        response.writeHead(answer.status).end(answer.body);
       });
     });
     this.url = server.url;
     return this;
+  }
+
+  /** Answers one HTTP request. */
+  reply(path: string, body: string): { status: number; body: string } {
+    const answer = this.#answer(path, body);
+    if (answer instanceof Refusal)
+      return { status: answer.status, body: JSON.stringify(answer.body) };
+    return { status: 200, body: JSON.stringify(answer) };
   }
 
   /** The three calls of a voter, without a server and without the client's checks. */

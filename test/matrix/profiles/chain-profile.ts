@@ -7,8 +7,27 @@ export interface Refusal {
   readonly status?: number;
 }
 
+/** The chain behind an endpoint: Anvil, or the node in memory. */
+export interface ChainBehind {
+  /** The newest block that is so old. */
+  readonly head: (ageMs?: number) => bigint;
+  /** Which of so many nodes gets a request. By default they take turns. */
+  readonly drawNode?: (count: number) => number;
+  /** Rejects with a `refusal` where the chain says no. */
+  readonly ask: (method: string, ...params: unknown[]) => Promise<unknown>;
+}
+
+/** What a user does with a chain. */
+export type Task = "reading" | "sending";
+
+/** Answers one JSON-RPC call, or rejects with a `refusal`. */
+export type Answer = (method: string, params: unknown[]) => Promise<unknown>;
+
+/** Makes an odd endpoint of an ordinary one. */
+export type Quirk = (ordinary: Answer, chain: ChainBehind) => Answer;
+
 /**
- * How one kind of chain or provider behaves towards those who send transactions. Fees and words are the real ones. Times
+ * How one kind of chain or provider behaves. Fees and words are the real ones. Times
  * and depths are scaled down, so that finality takes seconds.
  */
 export interface ChainProfile {
@@ -33,7 +52,7 @@ export interface ChainProfile {
   readonly dataGas?: bigint;
   /** Gas that a new storage slot costs beyond Anvil's price. Estimates and receipts include it. */
   readonly slotGas?: bigint;
-  /** The submitter's endpoints, each with what differs there. Default: one. */
+  /** A user's endpoints, each with what differs there. Default: one. */
   readonly endpoints?: readonly Partial<ChainProfile>[];
   /** Whether estimates leave `slotGas` out. */
   readonly underestimates?: boolean;
@@ -56,12 +75,47 @@ export interface ChainProfile {
   readonly blockBelow?: bigint;
   /** Where it speaks otherwise than geth. */
   readonly words?: Partial<typeof GETH_WORDS>;
-  /** Money of the submitter's account. Default 1,000 ether. */
+  /** Money of a paying account. Default 1,000 ether. */
   readonly fundsWei?: bigint;
   /** Somebody used the submitter's key while the submitter was away: the chain must be compared with the database. */
   readonly keyUsedElsewhere?: boolean;
-  /** What an operator has to set there, in the section `chain`. */
-  readonly settings?: Readonly<Record<string, unknown>>;
+  /** What an operator has to set there, as the section `chain` names it. */
+  readonly settings?: { readonly finality?: number; readonly leastTipGwei?: number };
+  /** Changes the endpoint's answers in any other way. */
+  readonly quirk?: Quirk;
+
+  // Only the matrix heeds the remaining fields.
+
+  /** CI plays it against the users with one of these tasks. Default: sending. */
+  readonly bearsOn: readonly Task[];
+  /** Each transaction costs so much beside its gas, for its data on the chain below. */
+  readonly dataFeeWei?: bigint;
+  /** One height of so many has no block. */
+  readonly nullRoundEvery?: number;
+  /** The endpoint follows the chain no further, and goes on answering. */
+  readonly isStalled?: boolean;
+  /** Deposits in the busiest block. Default 4. */
+  readonly burst?: number;
+  /** Empty blocks between the past's last transaction and a user's start. Default: until it is final. */
+  readonly quietBlocks?: number;
+}
+
+/** What a profile has unless it says otherwise. */
+const USUAL = {
+  blockMs: 400,
+  finalized: { blocksBack: 8 },
+  baseFeeWei: 1_000_000_000n,
+  marketTipWei: 100_000_000n,
+  leastTipWei: 1n,
+  bearsOn: ["sending"],
+} as const;
+
+export function profilesOf(
+  differences: Readonly<Record<string, Partial<ChainProfile> & { readonly summary: string }>>,
+): Readonly<Record<string, ChainProfile>> {
+  return Object.fromEntries(
+    Object.entries(differences).map(([name, profile]) => [name, { ...USUAL, ...profile }]),
+  );
 }
 
 export interface Node {

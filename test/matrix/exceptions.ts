@@ -1,0 +1,75 @@
+export interface Exception {
+  readonly users: readonly string[];
+  readonly profiles: readonly string[];
+  readonly reason: string;
+}
+
+/** Cells whose outcome can't be reached by design. They are skipped. */
+export const EXEMPTIONS: readonly Exception[] = [
+  {
+    users: ["audit", "payableLogs"],
+    profiles: [
+      "stalled-endpoint",
+      "settled-blooms-no-index",
+      "model-omissions",
+      "model-cuts",
+      "model-pruning",
+      "model-orphans",
+    ],
+    reason: "It takes one endpoint, and trusts that endpoint's lists of logs.",
+  },
+  {
+    users: ["payableLogs"],
+    profiles: ["model-forged-receipts", "model-delays"],
+    reason: "It takes one endpoint, and needs that endpoint's true receipts within ten seconds.",
+  },
+  {
+    users: ["deposit", "guard check"],
+    profiles: ["settled-blooms-no-index"],
+    reason: "A command reads no block's receipts, so it misses a log that no endpoint lists.",
+  },
+  {
+    users: ["deposit", "guard check"],
+    profiles: ["forgotten-hashes"],
+    reason: "It knows a deposit only by its hash, and reports one that is forgotten as missing.",
+  },
+  {
+    users: ["watch's doctor"],
+    profiles: ["settled-blooms-no-index"],
+    reason: "It rightly fails an endpoint that omits logs, and here all endpoints do.",
+  },
+];
+
+/** Cells in which the product fails. Each must fail, so that a mend has to remove its entry. */
+export const KNOWN_FAULTS: readonly Exception[] = [
+  {
+    users: ["audit", "guard check"],
+    profiles: ["cut-lists"],
+    reason: "A cut list passes for whole if logs that are marked as removed have filled it.",
+  },
+  {
+    users: ["deposit", "guard check", "guard pause", "watch's doctor"],
+    profiles: ["load-balanced"],
+    reason: "A command gives up if a node behind its only URL lacks the block that another named.",
+  },
+  {
+    users: ["anchors"],
+    profiles: ["stalled-endpoint"],
+    reason: "The anchor is read from the first endpoint that answers, also from a stalled one.",
+  },
+  {
+    users: ["sender's doctor"],
+    profiles: ["lying-base-fee"],
+    reason: "The check of fees takes the base fee from one endpoint's header.",
+  },
+  {
+    users: ["relay"],
+    profiles: ["gnosis"],
+    reason: "Without `sender.leastTipGwei`, it is slow to raise a tip that one word refuses.",
+  },
+  {
+    users: ["watch's doctor"],
+    profiles: ["bsc"],
+    reason: "A pause is priced by the fee history, which shows a fifth of the least tip.",
+  },
+];
