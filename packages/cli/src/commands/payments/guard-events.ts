@@ -20,7 +20,7 @@ export interface Search {
 
 const PROGRESS_MS = 5_000;
 /** A brief search ends once it has had both. */
-const BRIEF = { pages: 100, ms: 20_000 } as const;
+const BRIEF = { pages: 500, ms: 20_000 } as const;
 
 /** The events in the chain's order. It warns if a brief search has not reached the first block. */
 export async function searchEvents(
