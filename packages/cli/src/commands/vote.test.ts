@@ -18,28 +18,29 @@ it("a vote is retried while the node is overloaded, and the command says so", as
   });
 });
 
+const STATUS = {
+  clusterId: "c",
+  nodeId: "n",
+  peerId: "p",
+  version: "0.1.0",
+  epoch: 1,
+  charter: "x",
+  rules: { version: 1, policy: "strict-abort", settleMs: 1, deadlineMs: 30_000 },
+  threshold: 1,
+  totalNodes: 1,
+  faultBounds: { specified: 0, safety: 0, liveness: 0, warnings: [] },
+  ready: true,
+  checks: [],
+  trustees: [],
+  openTransactions: 0,
+  pendingVotes: 0,
+};
+
 it("no wide value is sent to a node of release 0.1.0, which tells no valueBits", async () => {
-  const status = {
-    clusterId: "c",
-    nodeId: "n",
-    peerId: "p",
-    version: "0.1.0",
-    epoch: 1,
-    charter: "x",
-    rules: { version: 1, policy: "strict-abort", settleMs: 1, deadlineMs: 30_000 },
-    threshold: 1,
-    totalNodes: 1,
-    faultBounds: { specified: 0, safety: 0, liveness: 0, warnings: [] },
-    ready: true,
-    checks: [],
-    trustees: [],
-    openTransactions: 0,
-    pendingVotes: 0,
-  };
   const paths = new Set();
   const url = await serve((request, response) => {
     paths.add(request.url);
-    response.end(JSON.stringify(status));
+    response.end(JSON.stringify(STATUS));
   });
   const vote = (...words) => quorate("vote", ...words, "--node", url);
   const file = scratch("votes.csv");
@@ -49,6 +50,28 @@ it("no wide value is sent to a node of release 0.1.0, which tells no valueBits",
   expect(await vote("--file", file)).toEqual(failure(2, "line 3"));
   expect([...paths]).toEqual(["/v1/status"]);
 });
+
+it.each([{ flags: [] }, { flags: ["--dry-run"] }])(
+  "vote --file $flags names the rows that could be read two ways",
+  async ({ flags }) => {
+    const url = await serve(({ url: path }, response) => {
+      if (path === "/v1/status") response.end(JSON.stringify(STATUS));
+      else response.writeHead(404).end('{"error":{"code":"NOT_FOUND"}}');
+    });
+    const file = scratch("votes.csv");
+    const warningsOn = async (rows) => {
+      writeFileSync(file, `id,value,invoice\n${rows}`);
+      const { stderr } = await quorate("vote", "--file", file, "--node", url, "--json", ...flags);
+      return stderr.split("\n").filter((line) => line.startsWith("warning:"));
+    };
+    expect(await warningsOn('a,4000,101\nb,"25",102\n')).toEqual([]);
+    expect(await warningsOn("a,25,101\nb,4000,102\nc,40,103\n")).toEqual([
+      expect.stringMatching(/two ways.* as written: lines 2, 4\./),
+    ]);
+    const many = Array.from({ length: 12 }, (_, at) => `a${at},25,101\n`).join("");
+    expect(await warningsOn(many)).toEqual([expect.stringContaining("10, 11 and 2 more.")]);
+  },
+);
 
 it("a vote on an aborted id is called recorded, because it can still get its trustee banned", async () => {
   const url = await serve((_request, response) =>

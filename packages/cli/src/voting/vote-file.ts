@@ -30,6 +30,8 @@ type NodeReport = FileCaster["counts"] & {
   readonly failures: readonly RowFailure[];
 };
 
+const LINES_NAMED_MAX = 10;
+
 export const nameOfInput = (path: string): string => (path === "-" ? "standard input" : path);
 
 /** Checks a whole file, and then casts it through each node. @returns the exit code */
@@ -45,8 +47,9 @@ export async function voteFile(
     valueBits: valueBitsOf(status),
   });
   if (!read.ok) throw usageError([`no vote was cast from ${name}:`, ...read.error].join("\n  "));
-  const { votes, duplicates } = read.value;
+  const { votes, duplicates, ambiguousLines } = read.value;
   out.note(`${name} is valid; votes: ${votes.length}, repeated rows: ${duplicates}`);
+  if (ambiguousLines !== undefined) out.warn(describeAmbiguous(ambiguousLines));
 
   if (options.dryRun) {
     const conflicts = await findConflicts(client, votes, out);
@@ -81,6 +84,12 @@ export async function voteFile(
       return exitCodeIf(nodes.every(({ stopped, failed }) => stopped === null && failed === 0));
     },
   );
+}
+
+function describeAmbiguous(lines: readonly number[]): string {
+  const named = `${lines.length === 1 ? "line" : "lines"} ${lines.slice(0, LINES_NAMED_MAX).join(", ")}`;
+  const more = lines.length > LINES_NAMED_MAX ? ` and ${lines.length - LINES_NAMED_MAX} more` : "";
+  return `rows that could be read two ways, like 1,500 as two cells or one, are taken as written: ${named}${more}. If a row is right, put its value in quotes`;
 }
 
 /** Never rejects: the report says how far it came. */

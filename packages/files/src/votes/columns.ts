@@ -15,6 +15,8 @@ export interface Columns {
 export interface Row {
   readonly line: number;
   readonly cells: Result<{ readonly id: string; readonly value: string }, string>;
+  /** Joining two of its cells would give another vote. */
+  readonly isAmbiguous?: boolean;
 }
 
 const ID_NAMES = ["id", "txid", "tx", "transaction", "transactionid"];

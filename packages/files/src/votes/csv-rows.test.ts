@@ -34,6 +34,15 @@ it.each([
   ["id,value,ref\na,1,000\n", /^line 2: "1,000" may be one number/],
   ["id,value,ref\na,2000,15\nb,1,050\n", /^line 3: "1,050" may be one number/],
   ["id,name,hours,value,ref\na,Doe, Jo,12,1500\n", /^line 2: "Doe, Jo" may be one cell/],
+  ["id,value,currency\np,12,500.00\n", /^line 2: "12,500.00" may be one number/],
+  ["id,value,reference\np,1,050\n", /^line 2: "1,050" may be one number/],
+  ["id,value,reference\np,1,050\nq,2,500\nr,3,750\n", /^line 2: "1,050" may be one number/],
+  ["id,value,fee\na,2000,150\nb,1,050\n", /^line 3: "1,050" may be one number/],
+  ["id,value,ref,memo\na,1,250,000\n", /^line 2: "1,250" may be one number/],
+  ["id,value,ref,memo\na,1,250,000\nb,2,125,500.00\n", /^line 2: "1,250" .*line 3: "2,125" /],
+  ["id,value,currency\na,1,050.00\nb,2,075.00\n", /^line 2: "1,050.00" .*line 3: "2,075.00" /],
+  ["id,gross,tare,value,ref\na,1,050,20,1030\n", /^line 2: "1,050" may be one number/],
+  ["id,payee,days,value,ref\na,Doe, Jo,12,1500\n", /^line 2: "Doe, Jo" may be one cell/],
 ])("%j is valid CSV, but stops the file", async (content, problem) => {
   expect(await read(content)).toMatch(problem);
 });
@@ -51,6 +60,8 @@ it.each([
   "id,first,last,value,memo\na,Jo,Doe,1,123456\n",
   'id,name,hours,value,note\na,"Doe, Jo",12,1,1500\n',
   "id, name, hours, value, note\na, Jo, 12, 1, 1500\n",
+  "id,first, last,value,ref\na,Jo, Doe,1,1500\n",
+  "id,value,fee\na,1,500.00\n",
 ])("%j is one vote", async (content) => {
   expect(await read(content)).toBe("a=1");
 });
@@ -68,6 +79,14 @@ it.each([
   "id,first,last,value,invoice\na,Jo, Doe,25,7\nb,Al, Roe,40,8\n",
 ])("%j is taken as written, because nothing else in it suggests a shift", async (content) => {
   expect(await read(content)).toBe("a=25,b=40");
+});
+
+it.each([
+  "id,value,invoice\na,25,099\nb,40,100\nc,4000,101\n",
+  "id,value,net\na,25,500.00\nb,40,250.00\nc,4000,9.50\n",
+  "id,value,invoice,status\na,25,101,200\nb,40,102,200\nc,4000,103,503\n",
+])("%j is taken as written, because its last row speaks for the others", async (content) => {
+  expect(await read(content)).toBe("a=25,b=40,c=4000");
 });
 
 it("finds a round number behind many right rows that look alike", async () => {

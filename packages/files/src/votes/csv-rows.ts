@@ -53,8 +53,8 @@ export async function* csvRows(
       if (problem !== null) parser.push({ line, cells: err(problem) });
       else if (isData(cells, header)) {
         const picked = pickCells(cells, header);
-        if (picked.ok) shifted.add(line, cells, raw);
-        parser.push({ line, cells: picked });
+        const isAmbiguous = picked.ok && shifted.add(line, cells, raw);
+        parser.push({ line, cells: picked, isAmbiguous });
       }
       return null;
     },
@@ -80,7 +80,8 @@ function findHeader(head: readonly string[], wanted: ColumnNames): Header {
       const columns = findColumns(names, wanted);
       if (columns === null) continue;
       if (!columns.ok) throw new InputError(`line ${at + 1}: ${columns.error}`);
-      return { ...columns.value, line: at + 1, delimiter, names };
+      const isSpaced = text.includes(`${delimiter} `);
+      return { ...columns.value, line: at + 1, delimiter, names, isSpaced };
     }
   throw new InputError(`it has no header with the columns ${wantedColumns(wanted)}`);
 }

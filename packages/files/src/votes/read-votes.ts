@@ -26,6 +26,8 @@ export interface VoteFile {
   readonly votes: readonly FileVote[];
   /** Rows that repeat an earlier id with the same value. */
   readonly duplicates: number;
+  /** The rows that could be read two ways, such as `a,1,500`, and were taken as written. Missing if there are none. */
+  readonly ambiguousLines?: readonly number[];
 }
 
 /** Every vote stays in memory, so that what is cast is what was checked. */
@@ -56,6 +58,7 @@ export async function readVotes(
 ): Promise<Result<VoteFile, readonly string[]>> {
   const votes = new Map<TxId, FileVote>();
   const problems: string[] = [];
+  const ambiguousLines: number[] = [];
   let badRows = 0;
   let duplicates = 0;
   try {
@@ -64,7 +67,10 @@ export async function readVotes(
       if (!vote.ok) {
         if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
       } else if (votes.has(vote.value.txId)) duplicates++;
-      else votes.set(vote.value.txId, vote.value);
+      else {
+        votes.set(vote.value.txId, vote.value);
+        if (row.isAmbiguous) ambiguousLines.push(row.line);
+      }
       if (votes.size > VOTES_MAX)
         throw new InputError(`it has more than ${VOTES_MAX} votes: split it`);
     }
@@ -75,7 +81,8 @@ export async function readVotes(
   if (badRows > PROBLEMS_SHOWN_MAX) problems.push(`and ${badRows - PROBLEMS_SHOWN_MAX} more`);
   if (problems.length > 0) return err(problems);
   if (votes.size === 0) return err(["it holds no votes"]);
-  return ok({ votes: [...votes.values()].sort((a, b) => (a.txId < b.txId ? -1 : 1)), duplicates });
+  const sorted = [...votes.values()].sort((a, b) => (a.txId < b.txId ? -1 : 1));
+  return ok({ votes: sorted, duplicates, ...(ambiguousLines.length > 0 && { ambiguousLines }) });
 }
 
 /** The content decides the format, because standard input has no name. */

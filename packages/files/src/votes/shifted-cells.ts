@@ -5,6 +5,8 @@ export interface Header extends Columns {
   readonly line: number;
   readonly delimiter: string;
   readonly names: readonly string[];
+  /** Whether it has a space after a delimiter. */
+  readonly isSpaced: boolean;
 }
 
 /** Two neighbouring cells that may be one. */
@@ -17,6 +19,8 @@ interface Split {
    * also how most good rows look.
    */
   readonly form: "number" | "padded" | "round" | "phrase" | "words";
+  /** The number goes on like an amount: 1,500.00 or 1,250,000. */
+  readonly isLong?: boolean;
 }
 
 interface Suspect extends Split {
@@ -31,9 +35,12 @@ interface Cells {
   padded: number;
   texts: number;
   empty: number;
+  /** The numbers of three digits. These are counted in all rows. */
+  groups: number;
 }
 
 const GROUPED_NUMBER = /^[1-9]\d{0,2},\d{3}(?:\.\d+)?$/;
+const GROUP = /^\d{3}(?:\.\d+)?$/;
 const NUMBER = /^-?(?:\d+(?:\.\d+)?|0x[\da-f]+)$/i;
 const LETTER = /\p{L}/u;
 const PADDED = /^0\d/;
@@ -44,6 +51,8 @@ const NAME_OF_REMARKS =
   /not[aei]|memo|remar|[ck]omm?ent|descri|reason|purpose|message|text|label|name|payee|recipient|info|detail|merkung|zweck|observa/i;
 /** One missing invoice number among many is no sign of a shift. */
 const EMPTY_SHARE_MIN = 0.1;
+/** Two numbers have the same width by chance. */
+const SAME_WIDTH_MIN = 3;
 /** Rows that are kept for each place and form of a split: as many as an error shows. */
 const SUSPECTS_MAX = 20;
 
@@ -53,30 +62,46 @@ const SUSPECTS_MAX = 20;
  *
  * A row is suspect if joining two of its cells gives another valid vote. The rest of the file then
  * decides: `a,1,500` stops it if the third column otherwise holds text, is often empty, or is named
- * like a remark. A row that quotes its value is taken as written.
+ * like a remark. A row with a sign of its own, such as `a,1,050`, stops it unless other rows speak
+ * for it. A row that quotes its value is taken as written.
  */
 export class ShiftedCells {
   readonly #header: Header;
   readonly #columns: readonly Cells[];
   readonly #suspects = new Map<string, Suspect[]>();
+  #rows = 0;
   #rowsInDoubt = 0;
 
   constructor(header: Header) {
     this.#header = header;
-    this.#columns = header.names.map(() => ({ numbers: 0, padded: 0, texts: 0, empty: 0 }));
+    this.#columns = header.names.map(() => ({
+      numbers: 0,
+      padded: 0,
+      texts: 0,
+      empty: 0,
+      groups: 0,
+    }));
   }
 
-  /** @param raw the row as it is written */
-  add(line: number, cells: readonly string[], raw: string): void {
+  /**
+   * @param raw the row as it is written
+   * @returns whether the row could be read two ways
+   */
+  add(line: number, cells: readonly string[], raw: string): boolean {
     const splits = this.#splitsOf(cells, raw);
     const value = cells[this.#header.valueAt] ?? "";
     for (const split of splits) {
-      const key = `${split.at} ${split.form}`;
+      const key = keyOf(split);
       const kept = this.#suspects.get(key) ?? [];
       if (kept.length < SUSPECTS_MAX) this.#suspects.set(key, [...kept, { ...split, line, value }]);
     }
-    if (splits.some(({ form }) => form !== "words")) this.#rowsInDoubt++;
+    this.#rows++;
+    for (const [at, column] of this.#columns.entries())
+      if (GROUP.test(cells[at] ?? "")) column.groups++;
+    const isInDoubt = splits.some(({ form }) => form !== "words");
+    if (isInDoubt) this.#rowsInDoubt++;
     else this.#count(cells);
+    return isInDoubt;
   }
 
   /** Call it after the last row. */
@@ -116,10 +141,12 @@ export class ShiftedCells {
 
   #splitAt(at: number, cells: readonly string[], raw: string): Split | null {
     const { delimiter, valueAt } = this.#header;
-    const [first = "", second = ""] = cells.slice(at, at + 2);
+    const [first = "", second = "", third = ""] = cells.slice(at, at + 3);
     const text = `${first}${delimiter}${second}`;
-    if (GROUPED_NUMBER.test(text))
-      return raw.includes(text) ? { at, text, form: formOfGroup(second) } : null;
+    if (GROUPED_NUMBER.test(text)) {
+      const isLong = second.includes(".") || GROUP.test(third);
+      return raw.includes(text) ? { at, text, form: formOfGroup(second), isLong } : null;
+    }
     if (at === valueAt || !LETTER.test(first) || second === "") return null;
     const phrase = `${first}${delimiter} ${second}`;
     const spacesEveryCell = raw.split(`${delimiter} `).length >= cells.length;
@@ -127,16 +154,30 @@ export class ShiftedCells {
     return LETTER.test(second) && raw.includes(text) ? { at, text, form: "words" } : null;
   }
 
-  #isShifted({ at, form }: Split): boolean {
+  #isShifted(split: Split): boolean {
+    const { at, form, isLong = false } = split;
     const { valueAt } = this.#header;
     const spilledInto = Math.max(at, valueAt) + 1;
     const hasTextAmongNumbers = this.#holdsNumbers(at + 1) && !this.#holdsNumbers(spilledInto);
     if (form === "words") return hasTextAmongNumbers;
     if (this.#holdsText(spilledInto)) return true;
-    if (form === "phrase") return hasTextAmongNumbers;
+    const expectsNumber = this.#holdsNumbers(spilledInto);
+    const isAlone = this.#suspects.get(keyOf(split))?.length === 1;
+    if (isLong && !expectsNumber) return true;
+    if (form === "number") return false;
+    if (form === "phrase")
+      return hasTextAmongNumbers || (isAlone && !expectsNumber && !this.#header.isSpaced);
     // A code may have leading zeros, but an amount has none.
-    if (at !== valueAt || this.#columns[spilledInto]?.padded !== 0) return false;
-    return form === "round" || (form === "padded" && this.#holdsNumbers(spilledInto));
+    if (this.#columns[at + 1]?.padded !== 0) return false;
+    if (form === "padded" && this.#hasOneWidth(at + 1)) return false;
+    const standsOut = form === "round" || isAlone;
+    return at === valueAt ? standsOut || expectsNumber : standsOut && !expectsNumber;
+  }
+
+  /** Whether every row has three digits here, also one that is beyond doubt. */
+  #hasOneWidth(at: number): boolean {
+    const { numbers = 0, groups = 0 } = this.#columns[at] ?? {};
+    return numbers > 0 && groups === this.#rows && groups >= SAME_WIDTH_MIN;
   }
 
   #holdsNumbers(at: number): boolean {
@@ -156,6 +197,8 @@ export class ShiftedCells {
     return NAME_OF_REMARKS.test(names.at(at === idAt ? -1 : at) ?? "");
   }
 }
+
+const keyOf = ({ at, form, isLong }: Split): string => `${at} ${form} ${isLong}`;
 
 function formOfGroup(digits: string): Split["form"] {
   if (digits.startsWith("000")) return "round";
