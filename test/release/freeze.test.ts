@@ -75,6 +75,16 @@ test("bad input is refused with its reason, and changes nothing", () => {
   }
 });
 
+test("a commit of another branch is refused, though it has the right version", () => {
+  const { root, write, git, commit } = repository();
+  git("checkout", "-qb", "other");
+  write("page.md", "Never merged.\n");
+  commit();
+  git("checkout", "-q", "-");
+  const request = { version: "1.9.0", commit: "other" };
+  expect(() => planRelease(root, request)).toThrow("other is no commit of this branch");
+});
+
 test("fixtures that fail halfway leave nothing behind", async () => {
   const { root, git, writeFixtures } = repository();
   const failing = () => writeFixtures().then(() => Promise.reject(new Error("no cluster")));

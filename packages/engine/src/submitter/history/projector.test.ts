@@ -336,3 +336,20 @@ test.each([
   await world.pass(1);
   await expectCaughtUp(4);
 });
+
+test("votes that arrive together with an outcome do not wait", async () => {
+  await world.votes("lone", "7777");
+  const revision = world.shared.revision + 1n;
+  const outcome = { kind: "status", txId: tx("lone"), status: "CONFIRMED", created: false };
+  const store = world.client();
+  const watch = store.watch.bind(store);
+  store.watch = async (_after, take, options) => {
+    await world.clock.sleep(10, options);
+    await take({ revision, changes: [...world.changes("vote"), outcome] });
+    await watch(revision, take, options);
+  };
+  world.shared.publish([]);
+  await start({ store, gatherMs: 400 });
+  await world.pass(20);
+  expect(audit.records().votes).toHaveLength(4);
+});
