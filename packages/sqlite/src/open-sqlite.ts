@@ -12,8 +12,9 @@ export interface SqliteFormat {
   readonly migrations: readonly string[];
   /**
    * SQL scripts that an older release need not know, so it still opens the file. Each runs once,
-   * after all migrations. Only ever append to this list. Their count is kept in `user_version`,
-   * so a file that release 0.1.0 opens can have none.
+   * after all migrations. So a migration must not touch their tables, which a new file lacks then.
+   * Only ever append to this list. Their count is kept in `user_version`, so a file that release
+   * 0.1.0 opens can have none.
    */
   readonly additions?: readonly string[];
   /** What the operator should do, by the kind of failure. */
