@@ -49,7 +49,10 @@ async function expectToPass(select: (file: string) => boolean) {
     const own = await runUnitTestsOf(LATEST, await buildRelease(LATEST, console.log), (file) =>
       files.has(file),
     );
-    for (const name of own.failed.keys()) unexplained.delete(name);
+    const unjudged = [...unexplained.keys()].filter((name) => own.failed.has(name));
+    for (const name of unjudged) unexplained.delete(name);
+    const title = `Not judged, because they fail on ${LATEST.version} too: ${unjudged.length}`;
+    console.log([`${title} (${passed} passed)`, ...unjudged].join("\n  "));
   }
   const advice = "Keep the released behaviour. A correction goes into test-exceptions.ts";
   expect(Object.fromEntries(unexplained), advice).toEqual({});
