@@ -11,14 +11,9 @@ import { getContractAddress } from "viem";
 import { AgreedChain } from "./calls/agreed-chain.ts";
 import { CallSender, type Ending, type Unmined } from "./calls/call-sender.ts";
 import { type Call, transactionOf } from "./calls/simulate.ts";
-import { readSeveral } from "./client/agreement.ts";
 import { estimateGas } from "./client/chain-reads.ts";
-import {
-  type EndpointPool,
-  lasting,
-  passing,
-  type PoolDependencies,
-} from "./client/endpoint-pool.ts";
+import { lasting, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
+import { LONE_CAP_WEI } from "./client/fees.ts";
 import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
 import { max, min } from "./rpc/figures.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
@@ -32,7 +27,7 @@ export interface PayerOptions {
   readonly privateKey: string;
   /** No lower tip is offered, in gwei per gas. Default: what the chain asks for. */
   readonly leastTipGwei?: number | undefined;
-  /** Most ever offered as max fee, in wei per gas. By default only the market's price bounds an offer. */
+  /** Most ever offered as max fee, in wei per gas. Default: none, but 100 gwei while only one of several endpoints answers. */
   readonly feeCapWei?: bigint | undefined;
 }
 
@@ -42,9 +37,8 @@ export type SignerPayerOptions = Omit<PayerOptions, "privateKey"> & {
 };
 
 const SENDING = { timeoutMs: 10_000, bumpAfterMs: 12_000, rank: "transaction" } as const;
+/** A node without a fee cap passes this one. */
 const NO_CAP_WEI = 2n ** 128n;
-/** The cap while only one of several endpoints answers: 100 gwei. */
-const LONE_CAP_WEI = 100_000_000_000n;
 /** How long it waits, in ms: for endpoints to agree before it sends, behind another nonce, and for a block. */
 const WAIT_MS = { unsent: 5_000, blocked: 40_000, unmined: 120_000 } as const;
 const POLL_MS = 200;
@@ -94,7 +88,7 @@ export async function pay(
   const transaction = transactionOf(from, call);
   const estimates = await gatherEstimates(pool, (rpc) => estimateGas(rpc, transaction), options);
   const block = await blockGas(pool, options);
-  const sender = await openSender({ ...payer, signer }, pool, dependencies, options);
+  const sender = await openSender({ ...payer, signer }, dependencies, options);
 
   let needed = chooseEstimate(estimates, block);
   for (let raises = 0; ; raises++) {
@@ -124,25 +118,18 @@ export async function pay(
 /** @throws ChainError if gas costs more than the cap */
 async function openSender(
   payer: SignerPayerOptions,
-  pool: EndpointPool,
   dependencies: PoolDependencies,
   options: AbortOptions,
 ): Promise<CallSender> {
-  const { chainId, leastTipGwei, signer, feeCapWei: ownCapWei = NO_CAP_WEI } = payer;
-  const answering = await readSeveral(pool, async (_, label) => pool.urlOf(label), options);
-  // A dead endpoint must not stop a command, nor may the last one that answers name any price.
-  const isLone = answering.length === 1 && pool.labels.length > 1;
-  const rpcUrls = isLone ? answering : payer.rpcUrls;
-  const feeCapWei = isLone ? min(ownCapWei, LONE_CAP_WEI) : ownCapWei;
-  const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, feeCapWei, signer };
+  const { rpcUrls, chainId, leastTipGwei, signer, feeCapWei = NO_CAP_WEI } = payer;
+  const hasCap = feeCapWei < NO_CAP_WEI;
+  const caps = { feeCapWei, loneCapWei: hasCap ? feeCapWei : LONE_CAP_WEI };
+  const settings = { ...SENDING, ...caps, rpcUrls, chainId, leastTipGwei, signer };
   const sender = new CallSender({ ...settings, isForPayer: true }, dependencies);
-  if (feeCapWei === NO_CAP_WEI) return sender;
+  if (!hasCap) return sender;
   const { unaffordableGwei } = await sender.quote(0n, 0, options);
   if (unaffordableGwei === null) return sender;
-  const why =
-    feeCapWei === ownCapWei
-      ? "which the fee cap does not allow: wait, or raise the cap"
-      : "but only one endpoint says so: wait until a second one answers, or name only that one";
+  const why = "which the fee cap does not allow: wait, or raise the cap";
   throw passing("RPC_ERROR", `gas costs ${unaffordableGwei} gwei, ${why}`);
 }
 

@@ -11,14 +11,15 @@ import {
 import { bytesToHex } from "viem";
 import { middleOf, readAgreed, readSeveral } from "../client/agreement.ts";
 import * as reads from "../client/chain-reads.ts";
-import type { PoolDependencies } from "../client/endpoint-pool.ts";
+import { passing, type PoolDependencies, type Work } from "../client/endpoint-pool.ts";
 import { dataFeeWei } from "../client/data-fee.ts";
-import { createMarketReader, feesFor } from "../client/fees.ts";
+import { createMarketReader, feesFor, type Market, priceOf, raisedMaxFee } from "../client/fees.ts";
 import { transferGas } from "../client/gas.ts";
 import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
 import type { CallSigner } from "../signer/local-signer.ts";
 import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
+import { currentCount, currentReceipt, isNonceLost } from "./payer-reads.ts";
 import { type Call, type Refusal, type Simulation, simulate } from "./simulate.ts";
 
 export interface CallSenderOptions extends AgreedChainOptions {
@@ -26,13 +27,15 @@ export interface CallSenderOptions extends AgreedChainOptions {
   readonly signer: CallSigner;
   /**
    * For `sendCall`, whose key a node may use meanwhile. A call then queues behind the pool's other
-   * transactions and outbids none, and its receipt has the recorder's events.
+   * transactions and outbids none, and its receipt has the recorder's events. It needs no quorum.
    */
   readonly isForPayer?: boolean;
   /** No lower tip is offered, in gwei per gas. */
   readonly leastTipGwei?: number | undefined;
   /** Most ever offered as max fee, in wei per gas. */
   readonly feeCapWei: bigint;
+  /** Takes its place if only one of several endpoints names a price. By default nothing is sent then. */
+  readonly loneCapWei?: bigint;
   /** A transaction that is unmined for so long is replaced, in ms. */
   readonly bumpAfterMs: number;
   /** One that offers enough is cancelled after so many ms. By default it never is. */
@@ -49,7 +52,7 @@ type NonceUse =
   | { readonly kind: "mined"; readonly receipt: ChainReceipt }
   /** The empty transfer that replaced it. */
   | { readonly kind: "cancelled"; readonly receipt: ChainReceipt }
-  /** A transaction that this process has not signed, or whose receipt no endpoints agree on. */
+  /** A transaction that this process has not signed, or, unless `isForPayer`, whose receipt no endpoints agree on. */
   | { readonly kind: "lost"; readonly receipt: null };
 
 /** A call under way. */
@@ -128,6 +131,7 @@ export class CallSender {
     readonly sinceMs: number;
     readonly hasStranger: boolean;
   } | null = null;
+  #capWei: bigint;
   #isCapped = false;
 
   constructor(options: CallSenderOptions, dependencies: PoolDependencies) {
@@ -135,7 +139,12 @@ export class CallSender {
     this.#options = options;
     this.#deps = dependencies;
     this.#from = addressHex(options.signer.address);
-    this.#readMarket = createMarketReader(this.#chain.pool);
+    const { feeCapWei, loneCapWei } = options;
+    this.#capWei = feeCapWei;
+    this.#readMarket = createMarketReader(
+      this.#chain.pool,
+      loneCapWei === undefined ? undefined : (market) => this.#believeOne(market, loneCapWei),
+    );
   }
 
   /** How many of its transactions wait for a block. */
@@ -153,7 +162,7 @@ export class CallSender {
     const [head] = this.#waiting();
     if (head === undefined) return null;
     if (this.#isCapped)
-      return `a transaction can't be replaced within the fee cap of ${this.#options.feeCapWei} wei per gas: wait, or raise the cap`;
+      return `a transaction can't be replaced within the fee cap of ${this.#capWei} wei per gas: wait, or raise the cap`;
     if (head.outcome === null || REACTIONS[head.outcome.kind] === "wait") return null;
     const advices: Partial<Record<SendOutcome["kind"], string>> = {
       "insufficient-funds": `. Fund ${this.#from}`,
@@ -184,9 +193,8 @@ export class CallSender {
       dataFeeWei(this.#chain.pool, dataBytes, options),
       this.#chain.balanceWei(this.#from, options),
     ]);
-    const { maxFeePerGasWei } = capFees(fees, ordinaryCap(this.#options.feeCapWei));
-    // The market's max fee is twice the base fee, and the tip.
-    const priceWei = (fees.maxFeePerGasWei + fees.maxPriorityFeePerGasWei) / 2n;
+    const { maxFeePerGasWei } = capFees(fees, ordinaryCap(this.#capWei));
+    const priceWei = priceOf(fees);
     return {
       balanceWei,
       costWei: gasLimit * maxFeePerGasWei + dataWei,
@@ -207,16 +215,12 @@ export class CallSender {
    * @param onEnding is told of each call once
    */
   async tend(onEnding: (ending: Ending) => void, options: AbortOptions): Promise<void> {
-    const { number } = await this.#chain.head(options);
-    this.#count = await readAgreed(
-      this.#chain.pool,
-      "transaction count",
-      (call) => reads.transactionCountAt(call, this.#from, number),
-      options,
-    );
+    this.#count = await this.#minedCount(options);
     this.#market = null;
-    const used = [...this.#slots.values()].filter(({ nonce }) => nonce < this.#count);
-    await Promise.all(used.map((slot) => this.#settle(slot, onEnding, options)));
+    const due = [...this.#slots.values()].filter(
+      ({ nonce }) => this.#options.isForPayer === true || nonce < this.#count,
+    );
+    await Promise.all(due.map((slot) => this.#settle(slot, onEnding, options)));
     if (!this.#options.isForPayer) await this.#watchVacancy(options);
     await this.#resendEarly(options);
     for (const slot of this.#waiting()) await this.#push(slot, options);
@@ -269,23 +273,26 @@ export class CallSender {
       if (call !== null) onEnding({ kind: isEmpty ? "cancelled" : "mined", call, nonce, receipt });
       return;
     }
+    if (nonce >= this.#count) return;
     const nowMs = this.#deps.clock.monotonicMs();
     slot.usedSinceMs ??= nowMs;
     if (nowMs - slot.usedSinceMs < RECEIPT_PATIENCE_MS) return;
+    if (this.#options.isForPayer) {
+      const use = { from: this.#from, nonce, hashes: slot.attempts.map(({ hash }) => hash) };
+      if ((await unlessFailed(isNonceLost(this.#chain.pool, use, options))) !== true) return;
+    }
     this.#slots.delete(nonce);
     if (call !== null) onEnding({ kind: "lost", call, nonce, receipt: null });
   }
 
   /** One receipt that can't be read must not hold up the other nonces. */
   #receiptOf(hash: Hex, call: Call | null, options: AbortOptions): Promise<ChainReceipt | null> {
-    const recorder = this.#options.isForPayer && call?.to ? addressHex(call.to) : null;
+    const { pool } = this.#chain;
+    const { isForPayer } = this.#options;
+    const recorder = isForPayer && call?.to ? addressHex(call.to) : null;
+    const read: Work<ChainReceipt | null> = (rpc) => reads.canonicalReceipt(rpc, hash, recorder);
     return unlessFailed(
-      readAgreed(
-        this.#chain.pool,
-        "receipt",
-        (rpc) => reads.canonicalReceipt(rpc, hash, recorder),
-        options,
-      ),
+      isForPayer ? currentReceipt(pool, read, options) : readAgreed(pool, "receipt", read, options),
     );
   }
 
@@ -307,7 +314,21 @@ export class CallSender {
     for (let gap = nonce; gap < lowest.nonce; gap++) await this.#open(gap, null, gasLimit, options);
   }
 
+  async #minedCount(options: AbortOptions): Promise<bigint> {
+    if (this.#options.isForPayer)
+      return await currentCount(this.#chain.pool, { from: this.#from, at: "latest" }, options);
+    const { number } = await this.#chain.head(options);
+    return await readAgreed(
+      this.#chain.pool,
+      "transaction count",
+      (call) => reads.transactionCountAt(call, this.#from, number),
+      options,
+    );
+  }
+
   async #pendingCount(options: AbortOptions): Promise<bigint> {
+    if (this.#options.isForPayer)
+      return await currentCount(this.#chain.pool, { from: this.#from, at: "pending" }, options);
     const counts = await readSeveral(
       this.#chain.pool,
       (call) => reads.transactionCountAt(call, this.#from, "pending"),
@@ -351,13 +372,17 @@ export class CallSender {
       const offered = highestOffer(slot.attempts.map(({ fees }) => fees));
       // Gnosis refuses a low tip with a word that says nothing. A person or a theft can't wait for a setting.
       const isShunned = isHead && reaction === "offer-later" && !slot.mayBePooled;
-      if (isShunned && (isForPayer || rank === "pause"))
+      const isUrgent = isForPayer === true || rank === "pause";
+      if (isShunned && isUrgent)
         this.#chain.pool.tips.refused(offered.maxPriorityFeePerGasWei, null);
+      const market = isUrgent
+        ? await this.#urgentFees(slot, offered, options)
+        : await this.#marketFees(options);
       const { isEmpty } = slot.attempts[0];
       const isOverdue = nowMs - (slot.headSinceMs ?? nowMs) >= cancelAfterMs;
       const unmined = { offered, reaction, isEmpty, isDivisible: false, isHead, isLate, isOverdue };
-      const kind = chooseReplacement(unmined, await this.#marketFees(options));
-      if (kind !== null && (await this.#replace(slot, kind, offered, options))) return;
+      const kind = chooseReplacement(unmined, market);
+      if (kind !== null && (await this.#replace(slot, kind, { offered, market }, options))) return;
     }
     if (nowMs - slot.sentMs >= Math.min(RESEND_MS, bumpAfterMs))
       await this.#broadcast(slot, options);
@@ -367,12 +392,11 @@ export class CallSender {
   async #replace(
     slot: Slot,
     kind: "BUMP" | "CANCEL",
-    offered: Fees,
+    { offered, market }: { readonly offered: Fees; readonly market: Fees },
     options: AbortOptions,
   ): Promise<boolean> {
-    const { feeCapWei } = this.#options;
-    const capWei = kind === "CANCEL" ? feeCapWei : ordinaryCap(feeCapWei);
-    const fees = bumpFees(offered, await this.#marketFees(options), capWei);
+    const capWei = kind === "CANCEL" ? this.#capWei : ordinaryCap(this.#capWei);
+    const fees = bumpFees(offered, market, capWei);
     if (fees === null) {
       this.#isCapped = true;
       return false;
@@ -405,7 +429,7 @@ export class CallSender {
     gasLimit: bigint,
     options: AbortOptions,
   ): Promise<void> {
-    const fees = capFees(await this.#marketFees(options), ordinaryCap(this.#options.feeCapWei));
+    const fees = capFees(await this.#marketFees(options), ordinaryCap(this.#capWei));
     const attempt = await this.#sign(nonce, call, gasLimit, fees, options);
     const nowMs = this.#deps.clock.monotonicMs();
     const slot: Slot = {
@@ -454,10 +478,36 @@ export class CallSender {
     return this.#market;
   }
 
+  /** The market's fees, with a higher max fee if that may be what keeps a transaction out. */
+  async #urgentFees(slot: Slot, offered: Fees, options: AbortOptions): Promise<Fees> {
+    const market = await this.#marketFees(options);
+    const isRefused = slot.outcome?.kind === "fee-too-low";
+    const isPassedOver = slot.nonce === this.#count && this.#isLate(slot.signedMs);
+    if (!isRefused && !isPassedOver) return market;
+    const wei = await unlessFailed(raisedMaxFee(this.#chain.pool, { offered, isRefused }, options));
+    if (wei === null || wei <= offered.maxFeePerGasWei) return market;
+    return { ...market, maxFeePerGasWei: max(market.maxFeePerGasWei, wei) };
+  }
+
   async #readFees(options: AbortOptions): Promise<Fees> {
+    return this.#feesFor(await this.#readMarket(options));
+  }
+
+  #feesFor(market: Market): Fees {
     const minPriorityFeeWei = BigInt(Math.round(1e9 * (this.#options.leastTipGwei ?? 0)));
-    const market = await this.#readMarket(options);
     return feesFor(market, this.#chain.pool.tips.leastWei, { minPriorityFeeWei });
+  }
+
+  /** A dead endpoint must not stop a command, nor may the last one that answers name any price. */
+  #believeOne(market: Market, loneCapWei: bigint): Market {
+    const priceWei = priceOf(this.#feesFor(market));
+    if (loneCapWei < this.#capWei && priceWei > ordinaryCap(loneCapWei))
+      throw passing(
+        "RPC_ERROR",
+        `gas costs ${Number(priceWei) / 1e9} gwei, but only one endpoint says so: wait until a second one answers, or name only that one in chain.rpcUrls. For anchors, sender.feeCapGwei lifts this limit`,
+      );
+    this.#capWei = loneCapWei;
+    return market;
   }
 
   #isLate(sinceMs: number): boolean {

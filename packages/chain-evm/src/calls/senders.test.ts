@@ -24,7 +24,7 @@ const market = (baseFee, tip = baseFee) => ({
 function world(endpoints, refusalOf = () => null) {
   const clock = new SimClock();
   const [offers, pool, mined] = [[], new Map(), new Map()];
-  const chain = { count: 0, strangers: 0, isMining: true };
+  const chain = { count: 0, strangers: 0, isMining: true, baseFee: 0n };
   const mine = () => {
     if (chain.isMining && chain.strangers > 0)
       [chain.count, chain.strangers] = [chain.strangers, 0];
@@ -59,17 +59,23 @@ function world(endpoints, refusalOf = () => null) {
           }
         : null,
     eth_sendRawTransaction: (raw) => {
-      const { nonce = 0, maxPriorityFeePerGas: tip = 0n } = parseTransaction(raw);
-      offers.push({ nonce, tip });
-      const message = refusalOf({ nonce, tip }, chain);
+      const {
+        nonce = 0,
+        maxPriorityFeePerGas: tip = 0n,
+        maxFeePerGas = 0n,
+      } = parseTransaction(raw);
+      offers.push({ nonce, tip, maxFeePerGas });
+      const message = refusalOf(offers.at(-1), chain);
       if (message) return { error: { code: -32_000, message } };
-      pool.set(nonce, keccak256(raw));
+      if (maxFeePerGas >= chain.baseFee) pool.set(nonce, keccak256(raw));
       return keccak256(raw);
     },
   };
-  const post = async (url, { body }) => {
+  const post = async (url, { body, signal }) => {
     const { id, method, params } = JSON.parse(body);
-    const result = await { ...honest, ...endpoints[new URL(url).port - 1] }[method](...params);
+    const endpoint = { ...honest, ...endpoints[new URL(url).port - 1] };
+    if (endpoint.isSilent?.(offers)) await clock.sleep(1e6, { signal });
+    const result = await endpoint[method](...params);
     const text = JSON.stringify({ id, result, error: result?.error });
     return { status: 200, location: null, body: [Buffer.from(text)] };
   };
@@ -79,7 +85,8 @@ function world(endpoints, refusalOf = () => null) {
     let isDone = false;
     const end = () => (isDone = true);
     work.then(end, end);
-    while (!isDone) await clock.advance(200);
+    while (!isDone && clock.monotonicMs() < 300_000) await clock.advance(200);
+    if (!isDone) expect.fail("it waits for ever");
     return await work;
   };
   const signer = createLocalSigner({ privateKey: KEY });
@@ -101,7 +108,79 @@ const below =
   ({ tip }) =>
     tip < least ? words : null;
 
+const failing = (message, ...methods) =>
+  Object.fromEntries(methods.map((one) => [one, () => ({ error: { code: -32_000, message } })]));
+const STALLED = {
+  eth_getTransactionCount: () => "0x0",
+  eth_getTransactionReceipt: () => null,
+  eth_sendRawTransaction: (raw) => keccak256(raw),
+};
+const INDEXING = failing("transaction indexing is in progress", "eth_getTransactionReceipt");
+const FEE_TOO_LOW = "max fee per gas less than block base fee";
+
 describe("a person's call", () => {
+  const reads = ["eth_getBlockByNumber", "eth_feeHistory", "eth_getTransactionCount"];
+  describe.each([
+    ["is stalled", STALLED],
+    ["is still indexing", INDEXING],
+    ["serves little but its chain id", failing("no", ...reads, "eth_getTransactionReceipt")],
+    ["is silent", { isSilent: () => true }],
+    ["goes silent after the broadcast", { isSilent: (offers) => offers.length > 0 }],
+  ])("beside an endpoint that %s", (_, odd) => {
+    test.each([
+      ["second", 0, [{}, odd]],
+      ["second", 3, [{}, odd]],
+      ["first", 3, [odd, {}]],
+    ])("and is the %s, is mined once under nonce %i", async (_, count, endpoints) => {
+      const { pay, chain, clock, offers } = world(endpoints);
+      chain.count = count;
+      await expect(pay()).resolves.toMatchObject({ status: "success" });
+      expect(new Set(offers.map(({ nonce }) => nonce))).toEqual(new Set([count]));
+      expect(clock.monotonicMs()).toBeLessThan(40_000);
+    });
+  });
+
+  test("ends with its receipt, though the count of its nonces lags", async () => {
+    const { pay } = world([{ eth_getTransactionCount: () => "0x0" }]);
+    await expect(pay()).resolves.toMatchObject({ status: "success" });
+  });
+
+  const NO_RECEIPT = { eth_getTransactionReceipt: () => null };
+  test.each([
+    ["both have no receipt", [NO_RECEIPT, NO_RECEIPT], "repeat the command"],
+    ["one can't tell", [NO_RECEIPT, INDEXING], "may still come"],
+    ["one is stalled", [NO_RECEIPT, STALLED], "may still come"],
+    ["the only one can't tell", [INDEXING], "may still come"],
+    ["two outvote the one with a receipt", [{}, NO_RECEIPT, NO_RECEIPT], "repeat the command"],
+  ])("is called lost only by agreement: %s", async (_, endpoints, words) => {
+    await expect(world(endpoints).pay()).rejects.toThrow(words);
+  });
+
+  test("believes the last endpoint up to a given cap, and two that are left without one", async () => {
+    const dear = market(150n * GWEI, GWEI);
+    const success = { status: "success" };
+    expect(await world([dear, DEAD]).pay({ feeCapWei: 500n * GWEI })).toMatchObject(success);
+    expect(await world([dear, DEAD, dear]).pay()).toMatchObject(success);
+    const capped = (feeCapWei) => world([dear, DEAD]).pay({ feeCapWei });
+    await expect(capped(120n * GWEI)).rejects.toThrow("raise the cap");
+    await expect(capped(2n ** 128n)).rejects.toThrow("name only that one in chain.rpcUrls");
+  });
+
+  test("raises no tip for strange words about a transaction that a pool has taken", async () => {
+    let answers = 0;
+    const { pay, chain, tips } = world([{}], () => (answers++ === 0 ? null : "Filtered"));
+    chain.isMining = false;
+    await expect(pay()).rejects.toThrow("may still come");
+    expect(answers).toBeGreaterThan(2);
+    expect(tips().at(-1)).toBeLessThanOrEqual(3n * GWEI);
+  });
+
+  test("stops raising a refused max fee at a cap", async () => {
+    const { pay, offers } = world([{}], () => FEE_TOO_LOW);
+    await expect(pay()).rejects.toThrow(`was not taken: 127.0.0.1:1: ${FEE_TOO_LOW}`);
+    expect(offers.at(-1).maxFeePerGas / (100n * GWEI)).toBe(1n);
+  });
+
   test.each([
     ["the first of three", [LIAR, {}, {}]],
     ["one of two", [LIAR, {}]],
@@ -168,6 +247,26 @@ describe("a person's call", () => {
   );
 });
 
+describe.each([
+  ["a person's call", ({ pay }) => pay()],
+  ["a pause", ({ sender, finish }) => finish(sender({ rank: "pause" }).sendUntilMined(CALL, {}))],
+])("one endpoint's low quote does not stop %s", (_, send) => {
+  test.each([
+    ["is refused", 10n, FEE_TOO_LOW],
+    ["is refused on a dear chain", 300n, FEE_TOO_LOW],
+    ["waits in a pool", 10n, null],
+  ])("that %s", async (_, gwei, words) => {
+    const baseFee = gwei * GWEI;
+    const here = world([market(baseFee, GWEI), market(1n)], ({ maxFeePerGas }) =>
+      maxFeePerGas < baseFee ? words : null,
+    );
+    here.chain.baseFee = baseFee;
+    await send(here);
+    expect(here.chain.count).toBe(1);
+    expect(here.tips().at(-1)).toBeLessThan(GWEI);
+  });
+});
+
 describe("the sender of single calls", () => {
   test.each([
     ["refuses", () => "nonce too high"],
@@ -190,6 +289,13 @@ describe("the sender of single calls", () => {
     const { sender, finish } = world([{}], below(3n * GWEI, "Filtered"));
     const sending = sender({ rank: "pause" }).sendUntilMined(CALL, {});
     expect(await finish(sending)).toMatchObject({ kind: "mined" });
+  });
+
+  test.each([{}, { rank: "pause" }])("sends nothing on one endpoint's word: %o", async (more) => {
+    const { sender, finish, offers } = world([{}, DEAD]);
+    await expect(finish(sender(more).sendUntilMined(CALL, {}))).rejects.toThrow("no two");
+    await expect(finish(sender(more).send(CALL, 1n, {}))).rejects.toThrow("two must");
+    expect(offers).toEqual([]);
   });
 
   const oracle = (wei) => ({ eth_call: () => toHex(wei, { size: 32 }) });

@@ -21,6 +21,8 @@ import {
 // How long a third endpoint is waited for once two have named their final block, in ms: the pair
 // may hold one that is stuck, and the third a later block; yet a dead one must not cost its timeout.
 const FINAL_GRACE_MS = 200;
+/** How long `readAvailable` waits for the endpoints that it can do without, in ms. */
+const AVAILABLE_GRACE_MS = 1_000;
 
 /**
  * Asks every endpoint at once and resolves with what two of them say alike, absence (null) included.
@@ -128,6 +130,24 @@ export async function readSeveral<T>(
 ): Promise<readonly T[]> {
   if (pool.labels.length === 1) return [await pool.read(work, { signal })];
   const replies = await gatherTwo(pool, pool.askAll(work, { signal }));
+  const answers = answersOf(replies);
+  if (answers.length === 0) throw summarize(failuresOf(replies));
+  return answers.map(({ value }) => value);
+}
+
+/** As `readSeveral`, but an endpoint that has failed of late is waited for only a moment. */
+export async function readAvailable<T>(
+  pool: EndpointPool,
+  work: Work<T>,
+  { signal }: AbortOptions,
+): Promise<readonly T[]> {
+  const enough = (there: readonly Reply<T>[]): boolean => {
+    const isAwaited = (_: string, index: number): boolean =>
+      pool.whyAside(index) === null && !there.some(({ from }) => from === index);
+    return answersOf(there).length >= (pool.labels.some(isAwaited) ? 2 : 1);
+  };
+  const rule = { enough, graceMs: AVAILABLE_GRACE_MS };
+  const replies = await gather(pool.askAll(work, { signal }), rule, pool.clock);
   const answers = answersOf(replies);
   if (answers.length === 0) throw summarize(failuresOf(replies));
   return answers.map(({ value }) => value);

@@ -47,7 +47,6 @@ export type Work<T> = (call: RpcCall, label: string) => Promise<T>;
 export type EndpointPool = ReturnType<typeof createEndpointPool>;
 
 interface Member extends RpcEndpoint {
-  readonly url: string;
   /** Its chain id was seen to be right since it last failed. */
   verified: boolean;
   /** When it is asked again whether it is syncing, in monotonic ms. */
@@ -94,7 +93,6 @@ export function createEndpointPool(
     const troubles = { failed: 0, disagreed: 0 };
     return {
       ...endpoint,
-      url,
       label,
       verified: false,
       syncCheckDueMs: 0,
@@ -257,8 +255,6 @@ export function createEndpointPool(
     tips,
     /** Host and port of each endpoint; safe to log. */
     labels: members.map((member) => member.label),
-    /** It may hold a secret. */
-    urlOf: (label: string): string => memberAt(members.findIndex((one) => one.label === label)).url,
     read,
     /** Runs a read against one endpoint. Rejects only with the signal's reason and for bugs. */
     ask: <T>(...asked: Parameters<typeof ask<T>>) => track(ask(...asked)),

@@ -3,7 +3,7 @@ import type { AbortOptions, Fees } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { quantityOrNull } from "../rpc/rpc-shapes.ts";
-import { middleOf, readSeveral } from "./agreement.ts";
+import { middleOf, readAvailable, readSeveral } from "./agreement.ts";
 import { newestBlock } from "./chain-reads.ts";
 import { type EndpointPool, passing } from "./endpoint-pool.ts";
 
@@ -25,6 +25,9 @@ const TIP_SHARE_OF_BASE_FEE = 10n;
 // least tip of any known chain (Polygon: 25 gwei). Where more is true an operator sets it.
 const ASKED_PRICES_MAX = 10n;
 const ASKED_TIP_WEI = 50_000_000_000n;
+
+/** One endpoint's word on the price of gas is believed up to 100 gwei, where no cap is set. */
+export const LONE_CAP_WEI = 100_000_000_000n;
 
 /** What a chain asks for at the moment, in wei per gas. */
 export interface Market {
@@ -50,6 +53,17 @@ export function feesFor(market: Market, leastTipWei: bigint, policy: FeePolicy =
   return { maxFeePerGasWei: BASE_FEE_MULTIPLIER * baseFeeWei + tip, maxPriorityFeePerGasWei: tip };
 }
 
+/** What gas costs by the fees of `feesFor`, whose max fee is twice the base fee, and the tip. */
+export const priceOf = (fees: Fees): bigint =>
+  (fees.maxFeePerGasWei + fees.maxPriorityFeePerGasWei) / 2n;
+
+function refuseOne(): never {
+  throw passing(
+    "RPC_DISAGREE",
+    "only one chain endpoint says what gas costs, and two must: the others do not answer",
+  );
+}
+
 function marketOf(of: (figure: keyof Market) => bigint): Market {
   return { baseFeeWei: of("baseFeeWei"), tipWei: of("tipWei"), lowestTipWei: of("lowestTipWei") };
 }
@@ -57,9 +71,13 @@ function marketOf(of: (figure: keyof Market) => bigint): Market {
 /**
  * Reads the market as several endpoints see it: of each figure the middle one. One that answers alone, where two or more are
  * configured, is believed up to twice what two supported last: the others may be busy because it wants them to be.
- * @throws ChainError RPC_DISAGREE when one answers alone and nothing was supported yet; as `readMarket`.
+ * @param believeOne judges the market of one that answers alone when nothing was supported yet
+ * @throws ChainError as `believeOne`, by default RPC_DISAGREE; as `readMarket`.
  */
-export function createMarketReader(pool: EndpointPool) {
+export function createMarketReader(
+  pool: EndpointPool,
+  believeOne: (market: Market) => Market = refuseOne,
+) {
   let verified: Market | null = null;
   return async (options?: AbortOptions): Promise<Market> => {
     const markets = await readSeveral(pool, readMarket, options);
@@ -68,14 +86,32 @@ export function createMarketReader(pool: EndpointPool) {
       verified = market;
       return market;
     }
-    if (verified === null)
-      throw passing(
-        "RPC_DISAGREE",
-        "only one chain endpoint says what gas costs, and two must: the others do not answer",
-      );
+    if (verified === null) return believeOne(market);
     const last = verified;
     return marketOf((figure) => min(market[figure], 2n * last[figure]));
   };
+}
+
+/**
+ * The max fee for an offer that may be below the base fee. Of two endpoints the lower one has named
+ * the first, and it must not veto a call. A higher max fee costs nothing unless the base fee is higher.
+ * @param isRefused no endpoint takes the offer, for its max fee
+ * @returns no more than was offered if nothing speaks for more
+ */
+export async function raisedMaxFee(
+  pool: EndpointPool,
+  { offered, isRefused }: { readonly offered: Fees; readonly isRefused: boolean },
+  options: AbortOptions,
+): Promise<bigint> {
+  const markets = await readAvailable(pool, readMarket, options);
+  const baseFeeWei = middleOf(
+    markets.map((one) => one.baseFeeWei),
+    "higher",
+  );
+  const doubledWei = 2n * offered.maxFeePerGasWei;
+  if (baseFeeWei <= offered.maxFeePerGasWei) return isRefused ? min(doubledWei, LONE_CAP_WEI) : 0n;
+  const quotedWei = BASE_FEE_MULTIPLIER * baseFeeWei + offered.maxPriorityFeePerGasWei;
+  return min(quotedWei, max(doubledWei, LONE_CAP_WEI));
 }
 
 /**

@@ -4,6 +4,7 @@ import { createEndpointPool } from "../client/endpoint-pool.ts";
 import { createRpcEndpoint } from "./json-rpc.ts";
 
 const LATENCY_MS = 40;
+const TIMEOUT_MS = 10_000;
 const TOO_MANY = { status: 429 };
 
 /** Providers in simulated time. `refusalOf` gives a status or an error, or nothing to serve the request. */
@@ -19,7 +20,7 @@ function world(refusalOf) {
   };
   const dependencies = { clock, logger, post };
   const client = (rank) =>
-    createRpcEndpoint({ url: "http://127.0.0.1:1", timeoutMs: 1_000, rank }, dependencies);
+    createRpcEndpoint({ url: "http://127.0.0.1:1", timeoutMs: TIMEOUT_MS, rank }, dependencies);
   const finish = async (work) => {
     let isDone = false;
     const end = () => (isDone = true);
@@ -111,6 +112,33 @@ test("a transaction passes the reads of its own client", async () => {
   served.length = 0;
   await finish(Promise.all([reading, endpoint.call("eth_sendRawTransaction", ["raw"])]));
   expect(served.indexOf("raw")).toBeLessThan(2);
+});
+
+test("a pause's transaction passes other transactions", async () => {
+  const { client, finish, clock, served } = world(bucket(10));
+  const sending = burst(client("transaction"), 60);
+  await clock.advance(LATENCY_MS);
+  served.length = 0;
+  await finish(Promise.all([sending, client("pause").call("eth_sendRawTransaction", ["raw"])]));
+  expect(served.indexOf("raw")).toBeLessThan(2);
+});
+
+test.each([
+  ["read", 300],
+  ["watch", 50],
+  ["pause", 50],
+])("a %s waits no longer than its timeout after %i s of refusals", async (rank, seconds) => {
+  let refusal = TOO_MANY;
+  const { client, finish, clock } = world(() => refusal);
+  const ask = () => finish(client(rank).call("eth_estimateGas", []));
+  for (; clock.monotonicMs() < 1_000 * seconds; await clock.advance(5_000))
+    await expect(ask()).rejects.toThrow("429");
+  refusal = undefined;
+  await ask();
+  refusal = TOO_MANY;
+  const startMs = clock.monotonicMs();
+  await expect(ask()).rejects.toThrow("429");
+  expect(clock.monotonicMs() - startMs).toBeLessThanOrEqual(TIMEOUT_MS + LATENCY_MS);
 });
 
 test("a used-up quota fails its callers soon, and leaves no trace once it is back", async () => {

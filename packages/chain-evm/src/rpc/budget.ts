@@ -20,6 +20,8 @@ const LIMITED_MS = 30_000;
 const PATIENCE_MS = 1_500;
 /** The longest wait of one request, in ms. Some providers count requests by the minute. */
 const WAIT_MS_MAX = 75_000;
+/** Refusals that last longer, in ms, are an outage and no window of a rate limit. */
+const WINDOW_MS_MAX = 65_000;
 /** One turn of so many goes to the oldest request, so that no rank starves. A pause still comes first. */
 const TURNS_PER_OLDEST = 8;
 
@@ -27,6 +29,8 @@ export interface BudgetRequest {
   readonly rank: Rank;
   readonly method: string;
   readonly signals: readonly (AbortSignal | undefined)[];
+  /** Its longest wait for turns, in ms, if it can't wait out a window. */
+  readonly waitMs?: number | undefined;
   /** Whether an error is the endpoint's refusal of too many requests. */
   readonly isThrottled: (error: unknown) => boolean;
   /** Told when pacing begins. */
@@ -87,13 +91,10 @@ export class RequestBudget {
   /** Asks in the request's turn. Rejects as `ask` does, or with the endpoint's last refusal. */
   async spend<T>(request: BudgetRequest, ask: () => Promise<T>): Promise<T> {
     const number = this.#requests++;
-    let untilMs: number | undefined;
+    const untilMs = this.#clock.monotonicMs() + (request.waitMs ?? WAIT_MS_MAX);
     for (;;) {
       if (!this.isLimited) this.#limit = null;
-      if (this.#limit !== null) {
-        untilMs ??= this.#clock.monotonicMs() + WAIT_MS_MAX;
-        await this.#awaitTurn(this.#limit, { request, number }, untilMs);
-      }
+      if (this.#limit !== null) await this.#awaitTurn(this.#limit, { request, number }, untilMs);
       const refusals = this.#refusals;
       try {
         const answer = await ask();
@@ -161,7 +162,8 @@ export class RequestBudget {
     limit.streak = 0;
     limit.rate += RATE_CHANGE.step;
     const { firstMs = 0, lastMs = 0 } = limit.refused.get(method) ?? {};
-    limit.windowMs = Math.max(limit.windowMs, lastMs - firstMs);
+    if (lastMs - firstMs <= WINDOW_MS_MAX)
+      limit.windowMs = Math.max(limit.windowMs, lastMs - firstMs);
     limit.refused.delete(method);
   }
 

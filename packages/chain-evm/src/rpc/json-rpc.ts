@@ -139,6 +139,9 @@ export function createRpcEndpoint(
   if (authorization !== null) headers["authorization"] = authorization;
   const redactHeader = createRedactor(secretsOf(authorization ?? ""));
   const clean = (text: string): string => redactHeader(target.redact(printable(text)));
+  // An endpoint that refuses must not hold up a verdict or a pause longer than a silent one.
+  const waitMs =
+    options.rank === "pause" || options.rank === "watch" ? options.timeoutMs : undefined;
   let lastId = 0;
 
   const exchange = async (method: string, body: string, signal: AbortSignal) => {
@@ -163,8 +166,9 @@ export function createRpcEndpoint(
     const signals = [signal, options.stopSignal];
     const isSending = options.rank !== "pause" && SENDING_METHODS.includes(method);
     const rank = isSending ? "transaction" : (options.rank ?? "read");
+    const request = { rank, method, signals, waitMs, isThrottled, logger } as const;
     try {
-      return await budget.spend({ rank, method, signals, isThrottled, logger }, async () => {
+      return await budget.spend(request, async () => {
         const [response, text] = await withDeadline((inner) => exchange(method, body, inner), {
           clock,
           timeoutMs: options.timeoutMs,

@@ -34,8 +34,9 @@ export const isStandstill = (stoodMs: number, usualGapMs: number): boolean =>
 /** Judges a series of looks by the process's own clock, so no block's time can mislead it. */
 export class StallHistory {
   readonly #quorum: number;
-  /** Each endpoint's last answer. */
+  /** Each endpoint's last answer. It expires after `STALL_MS`, because it may have been false. */
   #heights: Heights = [];
+  #answeredMs: readonly number[] = [];
   /** The highest block at each look, back to the last one that is `STALL_MS` old. */
   #tops: { readonly height: number; readonly atMs: number }[] = [];
   /** The quorum's last newest blocks, when the last of them came, and the gaps between them. */
@@ -49,7 +50,12 @@ export class StallHistory {
   }
 
   note(answers: Heights, nowMs: number): Stalls {
-    this.#heights = answers.map((height, place) => height ?? this.#heights[place] ?? null);
+    this.#answeredMs = answers.map((height, place) =>
+      height === null ? (this.#answeredMs[place] ?? nowMs) : nowMs,
+    );
+    this.#heights = this.#answeredMs.map((atMs, place) =>
+      nowMs - atMs < STALL_MS ? (answers[place] ?? this.#heights[place] ?? null) : null,
+    );
     this.#noteProgress(nowMs);
     const overdue = this.#noteTop(nowMs);
     const stoodMs = nowMs - this.#movedMs;

@@ -54,11 +54,14 @@ function setUp(views, { gapSeconds = 2, ...settings } = {}) {
 
 describe("after five minutes", () => {
   const foreign = Object.assign((newest) => 2 * newest, { chainId: 9 });
+  const boastful = (newest) => (newest < 1_010 ? 1e9 : null);
   test.each([
     ["all follow", [follows, follows, follows], [], false],
     ["one is a few blocks late", [follows, (newest) => newest - 5], [], false],
     ["one fails", [follows, follows, down], [], false],
     ["one is on another chain", [follows, follows, foreign], [], false],
+    ["one named a far block, and fails since", [follows, follows, boastful], [], false],
+    ["the same beside a stuck one", [follows, stuck, boastful], [2], true],
     ["one of three is stuck", [follows, stuck, follows], [2], false],
     ["one of two is stuck", [stuck, follows], [1], true],
     ["two of three are stuck", [stuck, stuck, follows], [1, 2], true],
