@@ -27,7 +27,7 @@ export interface PayerOptions {
   readonly privateKey: string;
   /** No lower tip is offered, in gwei per gas. Default: what the chain asks for. */
   readonly leastTipGwei?: number | undefined;
-  /** Most ever offered as max fee, in wei per gas. Default: none, but 100 gwei while only one of several endpoints answers. */
+  /** Most ever offered as max fee, in wei per gas. Default: none, but 100 gwei on the word of a lone endpoint. */
   readonly feeCapWei?: bigint | undefined;
 }
 

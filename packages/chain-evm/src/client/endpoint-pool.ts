@@ -255,6 +255,8 @@ export function createEndpointPool(
     tips,
     /** Host and port of each endpoint; safe to log. */
     labels: members.map((member) => member.label),
+    /** Whether an endpoint has refused requests for their rate of late. */
+    isLimited: (): boolean => members.some((member) => member.isLimited()),
     read,
     /** Runs a read against one endpoint. Rejects only with the signal's reason and for bugs. */
     ask: <T>(...asked: Parameters<typeof ask<T>>) => track(ask(...asked)),

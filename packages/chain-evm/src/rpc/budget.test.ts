@@ -1,11 +1,19 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { searchLogs } from "../client/agreed-logs.ts";
 import { createEndpointPool } from "../client/endpoint-pool.ts";
 import { createRpcEndpoint } from "./json-rpc.ts";
 
 const LATENCY_MS = 40;
 const TIMEOUT_MS = 10_000;
 const TOO_MANY = { status: 429 };
+const BLOCK = {
+  number: "0x1",
+  hash: `0x${"01".repeat(32)}`,
+  timestamp: "0x1",
+  baseFeePerGas: "0x1",
+};
+const RESULTS = { eth_syncing: false, eth_getLogs: [], eth_getBlockByNumber: BLOCK };
 
 /** Providers in simulated time. `refusalOf` gives a status or an error, or nothing to serve the request. */
 function world(refusalOf) {
@@ -15,7 +23,7 @@ function world(refusalOf) {
     const { status = 200, error } = refusalOf(clock.monotonicMs(), method, url) ?? {};
     (status === 200 && !error ? served : refused).push(params[0] ?? method);
     await clock.sleep(LATENCY_MS);
-    const text = JSON.stringify({ id, error, result: "0x1" });
+    const text = JSON.stringify({ id, error, result: RESULTS[method] ?? "0x1" });
     return { status, location: null, body: [Buffer.from(text)] };
   };
   const dependencies = { clock, logger, post };
@@ -89,6 +97,18 @@ test("work of more requests than a long window allows ends, once that window is 
       if ((await work().catch(() => "failed")) !== "failed") return "done";
   };
   expect(await finish(retrying())).toBe("done");
+});
+
+test.each([
+  ["waits out a limit by the minute", window(6, 60_000), "done"],
+  ["ends if a quota is used up", window(6, 1e9), expect.stringContaining("429")],
+])("a command's search for logs %s", async (_, limit, outcome) => {
+  const { dependencies, finish, refused } = world(limit);
+  const options = { rpcUrls: ["http://127.0.0.1:1"], chainId: 1, timeoutMs: 1_000, unhealthyMs: 0 };
+  const search = { what: "logs", filter: {}, from: 0, to: 1e8, decode: (logs) => logs };
+  const pages = Array.fromAsync(searchLogs(createEndpointPool(options, dependencies), search));
+  expect(await finish(pages).then(() => "done", String)).toEqual(outcome);
+  expect(refused).not.toEqual([]);
 });
 
 test("all clients of an endpoint are served by rank, and no rank starves", async () => {

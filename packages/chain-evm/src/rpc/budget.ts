@@ -21,7 +21,7 @@ const PATIENCE_MS = 1_500;
 /** The longest wait of one request, in ms. Some providers count requests by the minute. */
 const WAIT_MS_MAX = 75_000;
 /** Refusals that last longer, in ms, are an outage and no window of a rate limit. */
-const WINDOW_MS_MAX = 65_000;
+export const WINDOW_MS_MAX = 65_000;
 /** One turn of so many goes to the oldest request, so that no rank starves. A pause still comes first. */
 const TURNS_PER_OLDEST = 8;
 
