@@ -47,6 +47,7 @@ export const GATES = {
       "package.json",
       "pnpm-workspace.yaml",
       "scripts/bootstrap.mjs",
+      "scripts/lib/bundler.mjs",
       "scripts/lib/main.mjs",
       "scripts/lib/package-files.mjs",
       "scripts/lib/packages.mjs",
@@ -74,7 +75,7 @@ export function filesOf(inputs, root = ROOT) {
 }
 
 /** It changes when an input is edited, added, renamed or removed. */
-export function hashOf(inputs, root = ROOT) {
+function hashOf(inputs, root = ROOT) {
   const hash = createHash("sha256");
   for (const file of filesOf(inputs, root)) {
     const content = readFileSync(join(root, file));
@@ -91,7 +92,22 @@ export function dueGates(gates = GATES, root = ROOT) {
   return Object.keys(gates).filter((name) => hashOf(gates[name].inputs, root) !== passed[name]);
 }
 
-export function recordPass(name, hash, root = ROOT) {
-  const passed = { ...readPassed(root), [name]: hash };
-  writeFileSync(join(root, PASSED_FILE), `${JSON.stringify(passed, null, 2)}\n`);
+/**
+ * Has `runTest` run each named gate's test, and records those that pass with no test skipped.
+ * Resolves to the names of the others.
+ */
+export async function passGates(names, runTest, gates = GATES, root = ROOT) {
+  const unrecorded = [];
+  for (const name of names) {
+    // Before the test, so that an edit during its run leaves the gate due.
+    const hash = hashOf(gates[name].inputs, root);
+    const { failed, skipped } = await runTest(name);
+    if (failed > 0 || skipped > 0) {
+      unrecorded.push(name);
+      continue;
+    }
+    const passed = { ...readPassed(root), [name]: hash };
+    writeFileSync(join(root, PASSED_FILE), `${JSON.stringify(passed, null, 2)}\n`);
+  }
+  return unrecorded;
 }

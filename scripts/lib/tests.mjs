@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 
 import { capture, captureAtLowPriority, failureText, runAttached } from "./exec.mjs";
-import { dueGates, GATES, hashOf, PASSED_FILE, recordPass } from "./gates.mjs";
+import { dueGates, GATES, PASSED_FILE, passGates } from "./gates.mjs";
 import { elapsed, say } from "./log.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
@@ -15,6 +15,7 @@ const STATIC_CHECKS = [FORMAT, TYPES, LINT];
 const BROWSER = { name: "browser", file: "test/browser/main.ts" };
 /** A program's exit code when this machine lacks what it needs; it says what. */
 const NOT_RUN = 3;
+const NOT_SLOW = "--tags-filter=!slow";
 const TIMES_FILE = join(CACHE, "test-times.json");
 const SLOWEST_SHOWN = 10;
 const FAILURE_CHARS_SHOWN = 600;
@@ -30,18 +31,16 @@ export function runTests({ node, args, env, all }) {
   return runPlan(all ? runAll : runQuick, { node, env });
 }
 
-/** `npm run test:gated`. Runs the tests of these gates, and records each that passes whole. */
-export function runGates({ node, env, names }) {
+/** `npm run test:gated`. Resolves to the exit code. */
+export async function runGates({ node, env, names }) {
+  let unrecorded = [];
   const plan = async ({ gate }) => {
-    for (const name of names) {
-      const hash = hashOf(GATES[name].inputs);
-      const { failed, skipped } = await gate(name);
-      if (failed > 0) continue;
-      if (skipped > 0) say(`NOT RUN: ${skipped} tests of ${name}. Run this under .ci/servers`);
-      else recordPass(name, hash);
-    }
+    unrecorded = await passGates(names, gate);
   };
-  return runPlan(plan, { node, env });
+  const code = await runPlan(plan, { node, env });
+  if (code !== 0 || unrecorded.length === 0) return code;
+  say(`NOT RUN: tests of ${unrecorded.join(", ")} were skipped. Run this under .ci/servers`);
+  return NOT_RUN;
 }
 
 /** Gives the plan its steps, and then reports their results and times. Resolves to the exit code. */
@@ -61,11 +60,11 @@ async function runPlan(plan, { node, env }) {
     check: (check, run) => step(check.name, () => runCheck(check, env, run)),
     projects: (names, run) => {
       const projects = names.flatMap((name) => ["--project", name]);
-      return vitest(names.join("+"), [...projects, "--tags-filter=!slow"], run);
+      return vitest(names.join("+"), [...projects, NOT_SLOW], run);
     },
     gate: (name) => {
       const { test, env: own } = GATES[name];
-      const request = { node, label: name, extra: [test], run: runAttached };
+      const request = { node, label: name, extra: [test, NOT_SLOW], run: runAttached };
       return step(name, () => runVitest({ ...request, env: { ...env, ...own } }));
     },
     program: (program) => step(program.name, () => runProgram({ node, env, ...program })),
@@ -220,6 +219,8 @@ function readResults({ text, code }) {
       file.status === "failed" && !file.assertionResults.some(({ status }) => status === "failed"),
   ).length;
   const failed = report.numFailedTests + brokenFiles;
-  const skipped = report.numPendingTests;
+  const skipped = report.testResults
+    .flatMap((file) => file.assertionResults)
+    .filter(({ status, tags }) => status === "skipped" && !tags.includes("slow")).length;
   return { passed, failed: failed === 0 && code !== 0 ? 1 : failed, skipped, files };
 }

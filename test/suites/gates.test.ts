@@ -3,20 +3,13 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import {
-  dueGates,
-  filesOf,
-  GATES,
-  hashOf,
-  PASSED_FILE,
-  recordPass,
-} from "../../scripts/lib/gates.mjs";
+import { dueGates, filesOf, GATES, PASSED_FILE, passGates } from "../../scripts/lib/gates.mjs";
 import { SUITES } from "./suites.ts";
 
 const TWO_GATES = { chart: { inputs: ["chart"] }, model: { inputs: ["model"] } };
 
 /** A repository in which both gates have passed. */
-function passedRepository() {
+async function passedRepository() {
   const root = dirname(scratchFile("unused"));
   for (const file of ["chart/values", "chart/pod", "model/spec", PASSED_FILE]) {
     mkdirSync(dirname(join(root, file)), { recursive: true });
@@ -24,7 +17,7 @@ function passedRepository() {
   }
   execFileSync("sh", ["-c", "git init -q && git add ."], { cwd: root });
   expect(dueGates(TWO_GATES, root)).toEqual(["chart", "model"]);
-  for (const name of ["chart", "model"]) recordPass(name, hashOf([name], root), root);
+  await passGates(["chart", "model"], () => ({ failed: 0, skipped: 0 }), TWO_GATES, root);
   expect(dueGates(TWO_GATES, root)).toEqual([]);
   return root;
 }
@@ -34,9 +27,19 @@ test.for([
   ["added, and not yet committed", (file) => writeFileSync(`${file}.new`, "")],
   ["renamed", (file) => renameSync(file, `${file}.new`)],
   ["removed", (file) => rmSync(file)],
-])("a gate is due, and no other, once an input is %s", ([, change]) => {
-  const root = passedRepository();
+])("a gate is due, and no other, once an input is %s", async ([, change]) => {
+  const root = await passedRepository();
   change(join(root, "chart/values"));
+  expect(dueGates(TWO_GATES, root)).toEqual(["chart"]);
+});
+
+test.for([
+  { failed: 1, skipped: 0 },
+  { failed: 0, skipped: 1 },
+])("a gate stays due after a run with %j", async (result) => {
+  const root = await passedRepository();
+  writeFileSync(join(root, "chart/values"), "[]");
+  expect(await passGates(["chart"], () => result, TWO_GATES, root)).toEqual(["chart"]);
   expect(dueGates(TWO_GATES, root)).toEqual(["chart"]);
 });
 

@@ -60,10 +60,10 @@ export function* packageOf(root: string): Iterable<string> {
   yield "package";
   for (const field of ["bin", "exports"])
     for (const [name, file] of Object.entries(manifest[field] ?? {}))
-      yield `package ${field} ${name} is ${file}`;
+      yield `package ${field} ${name} is ${String(file)}`;
   for (const field of ["dependencies", "peerDependencies", "engines"])
     for (const [name, range] of Object.entries(manifest[field] ?? {}))
-      yield `package requires ${field} ${name} ${range}`;
+      yield `package requires ${field} ${name} ${String(range)}`;
 
   const listed: readonly string[] = manifest.files ?? [];
   const wanted = listed.filter((entry) => !entry.startsWith("!") && entry !== "dist");

@@ -7,7 +7,10 @@ export function rowsOf(file: string): Map<string, unknown[]> {
     .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name <> 'schema_version'")
     .all();
   return new Map(
-    tables.map(({ name }) => [name, database.prepare(`SELECT * FROM "${name}" ORDER BY 1`).all()]),
+    tables.map(({ name }) => [
+      name,
+      database.prepare(`SELECT * FROM "${String(name)}" ORDER BY 1`).all(),
+    ]),
   );
 }
 

@@ -57,7 +57,7 @@ async function outputOf({ load, root }: Release): Promise<string[]> {
   const { EXIT } = await load("cli/src/failure.ts");
   const { FORMATS } = await load("cli/src/export/formats.ts");
   return [
-    ...Object.entries(EXIT).map(([name, code]) => `exit code ${name} is ${code}`),
+    ...Object.entries(EXIT).map(([name, code]) => `exit code ${name} is ${String(code)}`),
     ...FORMATS.csv.header
       .split(",")
       .map((name, i) => `csv quorate export column ${i + 1}: ${name}`),

@@ -16,12 +16,12 @@ test.each([
   ["abaa", 2, [0, 2, 3]],
   ["aabb", 3, []],
 ])("of the answers %s a quorum of %i is %j", (answers, quorum, places) => {
-  expect(placesOf([...answers], quorum)).toEqual(places);
+  expect(placesOf(answers.split(""), quorum)).toEqual(places);
 });
 
 test("a later answer never changes what was agreed", () => {
-  expect(placesOf([..."abb"], 2)).toEqual([1, 2]);
-  expect(placesOf([..."abbaa"], 2)).toEqual([1, 2]);
+  expect(placesOf("abb".split(""), 2)).toEqual([1, 2]);
+  expect(placesOf("abbaa".split(""), 2)).toEqual([1, 2]);
 });
 
 test("only the needed fields are compared, in any order", () => {
