@@ -63,11 +63,6 @@ export const KNOWN_FAULTS: readonly Exception[] = [
     reason: "The check of fees takes the base fee from one endpoint's header.",
   },
   {
-    users: ["relay"],
-    profiles: ["gnosis"],
-    reason: "Without `sender.leastTipGwei`, it is slow to raise a tip that one word refuses.",
-  },
-  {
     users: ["watch's doctor"],
     profiles: ["bsc"],
     reason: "A pause is priced by the fee history, which shows a fifth of the least tip.",

@@ -343,10 +343,11 @@ export class CallSender {
       const slot = this.#slots.get(nonce);
       if (slot === undefined || !slot.wasSentEarly) return;
       if (nonce > this.#count && slot.mayBePooled) return;
-      // No block could have taken it yet, so its offer is not too low.
-      if (!slot.mayBePooled) slot.signedMs = this.#deps.clock.monotonicMs();
+      const wasRefused = !slot.mayBePooled;
       await this.#broadcast(slot, options);
       if (slot.outcome?.kind !== "accepted") return;
+      // Only its nonce kept it out of a block, so its offer is not known to be too low.
+      if (wasRefused) slot.signedMs = this.#deps.clock.monotonicMs();
     }
   }
 
