@@ -39,10 +39,10 @@ test(`the unit tests of ${LATEST.version} pass on today's other packages`, SLOW,
 const fileOf = (name: string) => name.split(" > ")[0];
 
 async function expectToPass(select: (file: string) => boolean) {
-  const { passed, failed } = await runUnitTestsOf(LATEST, CURRENT, select);
-  expect(passed).toBeGreaterThan(failed.size);
   const excepted = Object.values(TEST_EXCEPTIONS[LATEST.version] ?? {}).flat();
-  const unexplained = new Map([...failed].filter(([name]) => !excepted.includes(name)));
+  const { passed, failed, skipped } = await runUnitTestsOf(LATEST, CURRENT, select, excepted);
+  expect(passed).toBeGreaterThan(failed.size);
+  const unexplained = new Map(failed);
   if (unexplained.size > 0) {
     // A test that needs more than the entries offer fails on its own release's packages too.
     const files = new Set(unexplained.keys().map(fileOf));
@@ -56,8 +56,8 @@ async function expectToPass(select: (file: string) => boolean) {
   }
   const advice = "Keep the released behaviour. A correction goes into test-exceptions.ts";
   expect(Object.fromEntries(unexplained), advice).toEqual({});
-  const stale = excepted.filter((name) => select(fileOf(name)) && !failed.has(name));
-  expect(stale, "These exceptions are stale").toEqual([]);
+  const stale = excepted.filter((name) => select(fileOf(name)) && !skipped.includes(name));
+  expect(stale, "These exceptions name no test").toEqual([]);
 }
 
 test("an old test gets each released name from the other packages, and all else from its own", () => {

@@ -14,6 +14,8 @@ export interface Outcome {
   readonly passed: number;
   /** The messages by "FILE > TEST", or by "FILE" if that does not load. */
   readonly failed: ReadonlyMap<string, string>;
+  /** Each as "FILE > TEST". */
+  readonly skipped: readonly string[];
 }
 
 const RELATIVE_IMPORT = /^(import|export) \{([^}]*)\} from "(\.[^"]+)";/gm;
@@ -31,11 +33,15 @@ const experimental = { viteModuleRunner: false, nodeLoader: false };
 const execArgv = ["--conditions=@quorate/source"];
 export default { test: { ...test, tags, experimental, execArgv, maxWorkers: 1 } };`;
 
-/** @param select is given each test's file, such as packages/core/src/bytes.test.ts */
+/**
+ * @param select is given each test's file, such as packages/core/src/bytes.test.ts
+ * @param leftOut tests that are skipped, each as "FILE > TEST"
+ */
 export async function runUnitTestsOf(
   { commit }: Tag,
   packages: Release,
   select: (file: string) => boolean,
+  leftOut: readonly string[] = [],
 ): Promise<Outcome> {
   using scratch = fs.mkdtempDisposableSync(join(tmpdir(), "quorate-old-units-"));
   const root = fs.realpathSync(scratch.path);
@@ -46,7 +52,7 @@ export async function runUnitTestsOf(
     .globSync("packages/*/src/**/*.test.ts", { cwd: root })
     .filter((file) => !file.endsWith(".integration.test.ts") && select(file));
   if (files.length === 0) throw new Error(`no unit test of commit ${commit} is selected`);
-  return await runVitest(root, files);
+  return await runVitest(root, files, leftOut);
 }
 
 /** Rewrites a checkout, so that it takes each released name from the packages below `offering`. */
@@ -118,10 +124,26 @@ function lendLibraries(root: string, offering: string): void {
   lend(".");
 }
 
-async function runVitest(cwd: string, files: readonly string[]): Promise<Outcome> {
+/** A report joins the names of a test and its suites by spaces, and the filter by " > ". */
+function allBut(tests: readonly string[]): string {
+  const patternOf = (test: string): string =>
+    test
+      .slice(test.indexOf(" > ") + " > ".length)
+      .split(" ")
+      .map((word) => RegExp.escape(word))
+      .join(" (?:> )?");
+  return `^(?!(?:${tests.map(patternOf).join("|")})$)`;
+}
+
+async function runVitest(
+  cwd: string,
+  files: readonly string[],
+  leftOut: readonly string[],
+): Promise<Outcome> {
   const report = join(cwd, "report.json");
   fs.writeFileSync(join(cwd, "units.config.ts"), CONFIG);
   const flags = ["--config=units.config.ts", "--reporter=json", `--outputFile=${report}`];
+  flags.push(`--testNamePattern=${allBut(leftOut)}`);
   const args = [join(cwd, "node_modules/vitest/vitest.mjs"), "run", ...flags, ...files];
   const variables = Object.entries(process.env).filter(([name]) => !name.startsWith("VITEST"));
   const options = {
@@ -135,11 +157,13 @@ async function runVitest(cwd: string, files: readonly string[]): Promise<Outcome
   });
   const { numPassedTests, testResults } = JSON.parse(fs.readFileSync(report, "utf8"));
   const failed = new Map<string, string>();
+  const skipped: string[] = [];
   for (const { name, message, assertionResults } of testResults) {
     const file = relative(cwd, name);
     if (message) failed.set(file, message);
     for (const { status, fullName, failureMessages } of assertionResults)
       if (status === "failed") failed.set(`${file} > ${fullName}`, failureMessages.join("\n"));
+      else if (status === "skipped") skipped.push(`${file} > ${fullName}`);
   }
-  return { passed: numPassedTests, failed };
+  return { passed: numPassedTests, failed, skipped };
 }

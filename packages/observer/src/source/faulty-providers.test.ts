@@ -12,8 +12,9 @@ describe("two endpoints go on while the third serves blocks but no logs", () => 
 
   test("if one of them is a block behind", async () => {
     const log = rawLog(101, 1);
-    const { work, node, chain, endpoints } = await setStage([log], 3);
+    const { work, node, chain, endpoints, skipPauses } = await setStage([log], 3);
     await work();
+    skipPauses();
     endpoints[0].serve = refuse;
     endpoints[1].finalAhead = -1;
     for (chain.final = 102; chain.final < 106; chain.final++) await work();
@@ -22,8 +23,9 @@ describe("two endpoints go on while the third serves blocks but no logs", () => 
 
   test("if one of them serves narrow ranges", async () => {
     const log = rawLog(101, 1);
-    const { work, node, chain, endpoints } = await setStage([log], 3);
+    const { work, node, chain, endpoints, skipPauses } = await setStage([log], 3);
     await work();
+    skipPauses();
     endpoints[0].serve = refuse;
     endpoints[1].serve = (logs, blocks) => {
       if (blocks > 1) throw new Error("the range is too wide");

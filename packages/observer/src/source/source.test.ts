@@ -109,13 +109,15 @@ describe("reading the source", () => {
   );
 
   test("a rate limit does not narrow the range", async () => {
-    const { work, endpoints } = await setStage([]);
+    const { work, endpoints, skipPauses } = await setStage([]);
+    skipPauses();
     endpoints[0].serve = () => {
       throw new Error("too many requests");
     };
     await work();
     await work();
-    expect(endpoints[0].ranges).toEqual([10, 10]);
+    expect(endpoints[0].ranges.length).toBeGreaterThan(2);
+    expect(new Set(endpoints[0].ranges)).toEqual(new Set([10]));
   });
 
   test("a list that is silently cut at 1,000 logs loses none", async () => {

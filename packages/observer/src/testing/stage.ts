@@ -59,6 +59,16 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
     endpoints,
     node,
     settings,
+    /** From now on the short pauses of an endpoint's budget pass at once. Timeouts still don't. */
+    skipPauses: (): void => {
+      const schedule = clock.schedule.bind(clock);
+      let passing = Promise.resolve();
+      clock.schedule = (delayMs, task) => {
+        const cancel = schedule(delayMs, task);
+        if (delayMs <= 1_000) passing = passing.then(() => clock.advance(delayMs));
+        return cancel;
+      };
+    },
     connections: () => run.connections,
     state: () => run.state,
     metric: (name: string, labels?: Record<string, string>) =>

@@ -27,9 +27,8 @@ const chain = (id, change = (_method, _first) => undefined) =>
     if (changed !== undefined) return changed;
     if (method === "eth_getBlockByNumber") return blockAt(first);
     if (method === "eth_getCode") return first === ADDRESS ? "0x60" : "0x";
-    return { eth_chainId: id, eth_getLogs: [LOG], eth_getTransactionReceipt: { logs: [LOG] } }[
-      method
-    ];
+    if (method === "eth_getLogs") return [{ ...LOG, blockNumber: first.fromBlock }];
+    return { eth_chainId: id, eth_getTransactionReceipt: { logs: [LOG] } }[method];
   });
 
 const STATUS = {
@@ -116,7 +115,7 @@ it.each([
   [(method) => (method === "eth_getLogs" ? "off" : undefined), /^fail .*final block.*eth_getLogs/],
   [(method) => (method.includes("Receipt") ? null : undefined), /^fail .*no receipt/],
   [(_, first) => (first?.fromBlock === "0x0" ? [] : undefined), /^warn .*startBlock.*omits a log/],
-  [(_, first) => (first === "0x0" ? null : undefined), /^warn .*startBlock.*no such block/],
+  [(_, first) => (first === "0x0" ? null : undefined), /^warn .*startBlock.*no block 0/],
   [(_, first) => (first === "finalized" ? null : undefined), /^fail .*source\.finality/],
 ])("doctor reads old and new logs from an observer's endpoint: %#", async (change, line) => {
   const lines = await doctor(await saveConfig([await chain("0x1", change), await chain("0x1")]));
