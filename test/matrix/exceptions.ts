@@ -43,26 +43,6 @@ export const EXEMPTIONS: readonly Exception[] = [
 /** Cells in which the product fails. Each must fail, so that a mend has to remove its entry. */
 export const KNOWN_FAULTS: readonly Exception[] = [
   {
-    users: ["audit", "guard check"],
-    profiles: ["cut-lists"],
-    reason: "A cut list passes for whole if logs that are marked as removed have filled it.",
-  },
-  {
-    users: ["deposit", "guard check", "guard pause", "watch's doctor"],
-    profiles: ["load-balanced"],
-    reason: "A command gives up if a node behind its only URL lacks the block that another named.",
-  },
-  {
-    users: ["anchors"],
-    profiles: ["stalled-endpoint"],
-    reason: "The anchor is read from the first endpoint that answers, also from a stalled one.",
-  },
-  {
-    users: ["sender's doctor"],
-    profiles: ["lying-base-fee"],
-    reason: "The check of fees takes the base fee from one endpoint's header.",
-  },
-  {
     users: ["watch's doctor"],
     profiles: ["bsc"],
     reason: "A pause is priced by the fee history, which shows a fifth of the least tip.",

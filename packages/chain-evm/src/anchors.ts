@@ -1,15 +1,21 @@
 import { type EvmAddress, parseBytes32, unwrap } from "@quorate/core";
-import type { Anchor, AnchorReader, ReadAnchorAt, SendAnchor } from "@quorate/ports";
+import {
+  type Anchor,
+  type AnchorReader,
+  ChainError,
+  type ReadAnchorAt,
+  type SendAnchor,
+} from "@quorate/ports";
 import { decodeFunctionResult, encodeFunctionData } from "viem";
 import { readAgreed } from "./client/agreement.ts";
 import { callContract } from "./client/chain-reads.ts";
 import { createEndpointPool, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
+import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
+import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
 import { addressHex } from "./rpc/hex.ts";
 import type { RpcCall } from "./rpc/json-rpc.ts";
 import { quantity } from "./rpc/rpc-shapes.ts";
-import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
-import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
 
 interface Place extends Omit<PayerOptions, "privateKey"> {
   readonly contractAddress: EvmAddress;
@@ -22,7 +28,19 @@ export function createAnchorReader(
 ): AnchorReader {
   const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
   const contract = addressHex(options.contractAddress);
-  return { anchored: (how) => pool.read((call) => anchorAt(call, contract, "latest"), how) };
+  const newest = (call: RpcCall): Promise<Anchor> => anchorAt(call, contract, "latest");
+  return {
+    anchored: async (how) => {
+      // It takes two endpoints to outvote a stalled one. Without them, the first that answers counts.
+      if (pool.labels.length <= 2) return await pool.read(newest, how);
+      try {
+        return await readAgreed(pool, "anchor", newest, how);
+      } catch (error) {
+        if (!(error instanceof ChainError)) throw error;
+        return await pool.read(newest, how);
+      }
+    },
+  };
 }
 
 export function createAnchorsAtBlocks(

@@ -1,4 +1,6 @@
 // For Quorate's own packages. These names are no offer, and may change in any release.
+
+export { openWallet } from "./bridge/wallet.ts";
 export { AgreedChain } from "./calls/agreed-chain.ts";
 export {
   CallSender,
@@ -6,6 +8,7 @@ export {
   type Ending,
 } from "./calls/call-sender.ts";
 export { type Call, simulate } from "./calls/simulate.ts";
+export { DevNode } from "./client/dev-node.ts";
 export { LogProbe } from "./client/log-probe.ts";
 export { attemptsToSearch, firstAttempts, lookPauseMs } from "./consumer/attempts.ts";
 export {
@@ -28,13 +31,9 @@ export {
   passesChecksum,
   readConsumer,
 } from "./consumer/read-consumer.ts";
-export { RpcFailure } from "./rpc/json-rpc.ts";
-export { agreeing, majorityOf } from "./rpc/quorum.ts";
-export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
-export { stallGauges, StallMonitor } from "./stalls/stall-monitor.ts";
-export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
 export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
+export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
 export {
   type Allowance,
   callHashOf,
@@ -59,7 +58,9 @@ export {
   type GuardStatus,
   type HoldTimes,
 } from "./guard/guard-reader.ts";
-export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
-export { openWallet } from "./bridge/wallet.ts";
-export { DevNode } from "./client/dev-node.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
+export { outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
+export { agreeing, majorityOf } from "./rpc/quorum.ts";
+export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
+export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
+export { StallMonitor, stallGauges } from "./stalls/stall-monitor.ts";

@@ -3,12 +3,18 @@ import { ALLOWANCE_WEI, CLUSTER, PAUPER, PAYER } from "../chain/bridge.ts";
 import type { Stage } from "../stage.ts";
 import { quorate, relayConfig, watchConfig } from "./programs.ts";
 
+/** Makes the past final, also at a provider's slowest node. */
+async function openForAllNodes(stage: Stage): Promise<void> {
+  stage.open();
+  if (stage.profile.nodes) await stage.world.pass(4 * stage.source.blockMs);
+}
+
 /** Finds the transaction that has paid an old deposit, and sees that another is only recorded. */
 export async function deposit(stage: Stage): Promise<void> {
   stage.playPast({ arePaid: true });
   const recorded = stage.deposit(1);
   stage.record(recorded);
-  stage.open();
+  await openForAllNodes(stage);
   const { transactionHash } = stage.deposits[0]!;
   const payment = stage.destination.node.transactions.find(({ logs }) =>
     logs.some(({ topics }) => topics.includes(transactionHash)),
@@ -28,7 +34,7 @@ export async function guardReading(stage: Stage): Promise<void> {
   const [first, second] = stage.deposit(2);
   const paid = stage.forge(first!, 500n);
   const held = stage.forge(second!, 2n * ALLOWANCE_WEI);
-  stage.open();
+  await openForAllNodes(stage);
   const guard = (...words: string[]) => quorate(stage, watchConfig(stage), "guard", ...words);
   // Without a first block, `status` searches only so far back.
   const all = ["--from-block", String(stage.deployedAt)];

@@ -9,8 +9,8 @@ import {
   type BlockRange,
   type ChainLog,
   entriesOf,
-  listOf,
   type LogFilter,
+  listOf,
   matches,
   readLogs,
 } from "./log-shapes.ts";
@@ -21,6 +21,8 @@ const NO_EVENT: Hex = `0x${"0".repeat(64)}`;
 
 /** Gives the entries of a block that can't be listed whole. @param cut its list, if there is one */
 type StandIn = (block: number, cut: readonly unknown[] | null) => Promise<readonly unknown[]>;
+
+const mayBeCut = ({ length }: readonly unknown[]): boolean => length > 0 && length % CUT_LOGS === 0;
 
 /** One request. Its answer may be cut. */
 export async function requestLogs(
@@ -44,7 +46,7 @@ export async function listEntries(
 ): Promise<readonly unknown[]> {
   if (range.from < range.to) return await requestLogs(call, filter, range);
   const listed = await listBlock(call, filter, range.from);
-  const isWhole = listed !== null && (listed.length === 0 || listed.length % CUT_LOGS > 0);
+  const isWhole = listed !== null && !mayBeCut(listed);
   return isWhole ? listed : await standIn(range.from, listed);
 }
 
@@ -54,11 +56,16 @@ export async function listLogs(
   filter: LogFilter,
   range: BlockRange,
 ): Promise<readonly ChainLog[]> {
-  const logs = readLogs(await listEntries(call, filter, range));
+  const entries = await listEntries(call, filter, range);
+  const logs = readLogs(entries);
   // The endpoint may have ignored the range, and so left out the logs that were asked for.
   if (logs.some(({ block }) => block < range.from || block > range.to))
     throw malformed("has a log of a block that was not asked for");
-  return logs.filter((log) => matches(log, filter));
+  const wanted = logs.filter((log) => matches(log, filter));
+  // `BlockSpan` counts only the logs that are returned. A refusal narrows it too.
+  if (range.from < range.to && mayBeCut(entries) && wanted.length < entries.length)
+    throw new RpcFailure("error", `its list of ${entries.length} logs may be cut`);
+  return wanted;
 }
 
 /** Narrower ranges would mean more requests, and make such a refusal worse. */

@@ -10,7 +10,7 @@ import {
 import { budgetOf, type Rank } from "./budget.ts";
 import { DeadlineError, withDeadline } from "./deadline.ts";
 import { type HttpAnswer, type HttpPost, httpPost, type TlsFiles } from "./http-post.ts";
-import { isThrottling } from "./rpc-errors.ts";
+import { isBlockMissing, isIndexing, isThrottling } from "./rpc-errors.ts";
 import { createRedactor, parseRpcUrl } from "./rpc-url.ts";
 
 // Not by viem: its http transport lets the caller's signal displace its own timeout,
@@ -46,6 +46,9 @@ const SENDING_METHODS: readonly string[] = [
   "eth_getTransactionCount",
   "eth_sendRawTransaction",
 ];
+
+const LAG_ATTEMPTS_MAX = 16;
+const LAG_RETRY_MS = 100;
 
 const PROXY_LOGIN_STATUS = 407;
 const PROXY_LOGIN = "the proxy refuses the login (HTTP 407): put user and password into its URL";
@@ -87,7 +90,7 @@ const isThrottled = (error: unknown): boolean => error instanceof RpcFailure && 
 
 /**
  * One JSON-RPC call. Rejects with RpcFailure, or with the signal's reason when aborted. It is repeated
- * only if the endpoint has refused it for its rate.
+ * only if the endpoint has refused it for its rate, or as `outlastingLag` says.
  */
 export type RpcCall = (
   method: string,
@@ -123,6 +126,8 @@ export function createRpcEndpoint(
     readonly clock: Clock;
     readonly post?: HttpPost | undefined;
     readonly logger?: Logger | undefined;
+    /** Set by `outlastingLag`. */
+    readonly outlastsLag?: boolean;
   },
 ): RpcEndpoint {
   const { post = httpPost, clock, logger } = dependencies;
@@ -184,7 +189,41 @@ export function createRpcEndpoint(
       throw new RpcFailure("unreachable", reason, { cause: error });
     }
   };
-  return { label: target.label, call, isLimited: () => budget.isLimited };
+  return {
+    label: target.label,
+    call: dependencies.outlastsLag === true ? repeatedInLag(call, clock) : call,
+    isLimited: () => budget.isLimited,
+  };
+}
+
+/**
+ * The dependencies of a command's clients. One node behind a URL may name a block that the next one
+ * lacks yet. A service meets that by its next round, so only a command repeats such a read for a moment.
+ */
+export const outlastingLag = <T extends { readonly clock: Clock }>(dependencies: T): T => ({
+  ...dependencies,
+  outlastsLag: true,
+});
+
+function repeatedInLag(call: RpcCall, clock: Clock): RpcCall {
+  /** Heights at which the endpoint has shown a block. Others may rightly have none. */
+  const shown = new Set<unknown>();
+  return async (method, params, options) => {
+    const isBlock = method === "eth_getBlockByNumber";
+    for (let attempt = 1; attempt < LAG_ATTEMPTS_MAX; attempt++) {
+      try {
+        const answer = await call(method, params, options);
+        if (isBlock && isRecord(answer)) shown.add(answer["number"]);
+        if (!isBlock || answer !== null || !shown.has(params[0])) return answer;
+      } catch (error) {
+        if (!isRefusal(error)) throw error;
+        const lacksState = method === "eth_call" && isBlockMissing(error.words);
+        if (!lacksState && !isIndexing(error.words)) throw error;
+      }
+      await clock.sleep(LAG_RETRY_MS, options);
+    }
+    return await call(method, params, options);
+  };
 }
 
 /** What a server may repeat of the header it was sent: the header whole, what follows the scheme, and what that says. */

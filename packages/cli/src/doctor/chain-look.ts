@@ -224,7 +224,7 @@ async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorC
 }
 
 function checkFees(
-  { head, feeCapWei }: Look,
+  { reports, feeCapWei }: Look,
   fees: Probe<Fees>,
   batchGas: bigint | null,
 ): DoctorCheck {
@@ -232,7 +232,11 @@ function checkFees(
   if (!fees.ok) return skip(fees.problem);
   const { maxFeePerGasWei, maxPriorityFeePerGasWei } = fees.value;
   if (maxFeePerGasWei === 0n) return ok("gas costs nothing here");
-  const baseFeeWei = head?.baseFeePerGasWei ?? 0n;
+  // The lower median, as the sender takes it.
+  const baseFees = reports
+    .flatMap(({ head }) => (head === null ? [] : [head.baseFeePerGasWei]))
+    .toSorted((a, b) => Number(a - b));
+  const baseFeeWei = baseFees[Math.floor((baseFees.length - 1) / 2)] ?? 0n;
   const detail = `base fee ${gweiOf(baseFeeWei)} gwei; offers a tip of ${gweiOf(maxPriorityFeePerGasWei)} and ${gweiOf(maxFeePerGasWei)} at most`;
   if (baseFeeWei + maxPriorityFeePerGasWei > feeCapWei)
     return fail(

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import { openKey } from "@quorate/chain-evm";
 import { CallSender, guardCalls } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
@@ -147,7 +146,7 @@ async function send(
       const why = signal.aborted ? (sender.problem ?? "it is in no block yet") : messageOf(error);
       if (signal.aborted || !isRetryable(error)) return `${why}. It is safe to repeat the command`;
       tell(why);
-      await sleep(RETRY_MS);
+      await tools.clock.sleep(RETRY_MS);
     }
   }
 }

@@ -6,6 +6,7 @@ import {
   encodePresentation,
   firstAttempts,
   type Inclusion,
+  outlastingLag,
   readConsumerFacts,
   simulate,
 } from "@quorate/chain-evm/internal";
@@ -69,7 +70,7 @@ export class DepositLookUp {
     this.#place = place;
     this.#attempts = firstAttempts(attemptsMax);
     this.#source = openSource(place);
-    this.#chain = new AgreedChain(place.destination, toolDependencies());
+    this.#chain = new AgreedChain(place.destination, outlastingLag(toolDependencies()));
   }
 
   /** @throws CliError, ConsumerError, and ChainError or Doubt in an outage */

@@ -7,6 +7,7 @@ import {
   type GuardOrigin,
   type GuardStatus,
   HeadReader,
+  outlastingLag,
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
 import { composeSource, Health, type SourceConnection } from "@quorate/deposits/internal";
@@ -123,7 +124,7 @@ function isRelays(tree: object): boolean {
 }
 
 export function openSource({ source }: RoutePlace): SourceConnection {
-  const tools = toolDependencies();
+  const tools = outlastingLag(toolDependencies());
   const counters = { endpointFaults: { inc: (): void => {} } };
   return composeSource(source, { ...tools, health: new Health(tools), counters });
 }
@@ -131,7 +132,7 @@ export function openSource({ source }: RoutePlace): SourceConnection {
 /** @throws CliError, ChainError */
 export async function openGuard(given: ValuesOf<typeof GUARD>): Promise<GuardAccess> {
   const { route, destination } = await placeOfGuard(given);
-  const chain = new AgreedChain(destination, toolDependencies());
+  const chain = new AgreedChain(destination, outlastingLag(toolDependencies()));
   const head = await chain.head({});
   const block = Number(head.number);
   const history = new ConsumerHistory(chain, destination.consumer, block, {});

@@ -1,4 +1,4 @@
-import { LogProbe } from "@quorate/chain-evm/internal";
+import { LogProbe, outlastingLag } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import type { Environment } from "@quorate/deposits/internal";
 import {
@@ -24,7 +24,7 @@ export async function lookAtWatch(
     composeWatch(
       { ...settings, watch },
       openGuardian(watch, destination, environment),
-      environment,
+      outlastingLag(environment),
     ),
   );
   if (!composed.ok)
@@ -58,7 +58,7 @@ async function checkEndpoint(
 ): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts(`watch ${hostOf(url)}`);
   const newest = await probe(async (signal) => {
-    const logs = new LogProbe({ url, timeoutMs }, { clock }, { signal });
+    const logs = new LogProbe({ url, timeoutMs }, outlastingLag({ clock }), { signal });
     await destination.source.panel.endpoints[place]?.verify({ signal });
     const block = await logs.newestBlock();
     if (block < startBlock) throw new Error(`its newest block ${block} is before watch.startBlock`);
