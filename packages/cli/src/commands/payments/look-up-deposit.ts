@@ -152,7 +152,10 @@ export class DepositLookUp {
         { ...destination, from: ANYONE },
         { signal },
       );
-      return simulation.kind === "refused" ? simulation.reason : null;
+      if (simulation.kind !== "refused") return null;
+      // The simulation sees a newer block than the stage. A relay may have presented the log since.
+      const isOvertaken = /\b(StillHeld|AlreadySpent)\(/.test(simulation.reason);
+      return isOvertaken ? null : simulation.reason;
     } catch (error) {
       if (error instanceof ChainError) return null;
       throw error;
