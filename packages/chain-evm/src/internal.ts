@@ -31,6 +31,7 @@ export {
   passesChecksum,
   readConsumer,
 } from "./consumer/read-consumer.ts";
+export { type AssetUnit, NATIVE_UNIT, readAssetUnit, readTokenBalance } from "./guard/assets.ts";
 export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
 export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";

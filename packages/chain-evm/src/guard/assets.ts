@@ -1,0 +1,54 @@
+// What a guard pays with: an ERC-20 token, or the chain's own coin.
+
+import { decodeAbiParameters, encodeFunctionData, erc20Abi, hexToString, size } from "viem";
+import { callAt, type ContractAt } from "../consumer/consumer-views.ts";
+import { checkedHex, type Hex } from "../consumer/ids.ts";
+import { NATIVE_ASSET } from "./guard-calls.ts";
+
+/** How people write an asset's amounts. It is the token's own word, so no rule may rest on it. */
+export interface AssetUnit {
+  /** Null if the address names none, as one without code. */
+  readonly decimals: number | null;
+  /** Null unless it is safe to print: a short word in ASCII. */
+  readonly symbol: string | null;
+}
+
+export const NATIVE_UNIT: AssetUnit = { decimals: 18, symbol: "native" };
+
+/** 10^77 is the largest power of ten in 256 bits. */
+const DECIMALS_MAX = 77n;
+/** It begins with a letter, so that it reads neither as a part of the amount nor as a formula. */
+const SYMBOL = /^[A-Za-z][A-Za-z0-9._-]{0,15}$/;
+
+/** @param asset with a token's address, or `NATIVE_ASSET` */
+export async function readAssetUnit(asset: ContractAt): Promise<AssetUnit> {
+  if (asset.address === NATIVE_ASSET) return NATIVE_UNIT;
+  const view = (functionName: "decimals" | "symbol"): Promise<Hex> =>
+    callAt(asset, encodeFunctionData({ abi: erc20Abi, functionName }));
+  const [decimalsData, symbolData] = await Promise.all([view("decimals"), view("symbol")]);
+  const decimals = wordOf(decimalsData);
+  const symbol = textOf(symbolData);
+  return {
+    decimals: decimals !== null && decimals <= DECIMALS_MAX ? Number(decimals) : null,
+    symbol: SYMBOL.test(symbol) && symbol.toLowerCase() !== NATIVE_UNIT.symbol ? symbol : null,
+  };
+}
+
+/** In the smallest unit. Null if the address is no ERC-20 token. */
+export async function readTokenBalance(token: ContractAt, holder: string): Promise<bigint | null> {
+  const args = [checkedHex("holder", holder, 20)] as const;
+  const data = encodeFunctionData({ abi: erc20Abi, functionName: "balanceOf", args });
+  return wordOf(await callAt(token, data));
+}
+
+const wordOf = (data: Hex): bigint | null => (size(data) < 32 ? null : BigInt(data.slice(0, 66)));
+
+/** Early tokens, such as MKR, answer with 32 bytes in place of a string. */
+function textOf(data: Hex): string {
+  if (size(data) === 32) return hexToString(data, { size: 32 });
+  try {
+    return decodeAbiParameters([{ type: "string" }], data)[0];
+  } catch {
+    return "";
+  }
+}

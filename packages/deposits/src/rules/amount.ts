@@ -1,0 +1,48 @@
+// Amounts as people read and write them. No digit is ever rounded away. These rules are pure.
+
+import type { AssetUnit } from "@quorate/chain-evm/internal";
+import { err, ok, type Result } from "@quorate/core";
+
+/** Stands for any asset's symbol. */
+const ANY_SYMBOL = "tokens";
+const AMOUNT = /^(\d{1,78})(?:\.(\d{1,78}))?(?: ?([A-Za-z][\w.-]*))?$/;
+
+/** In whole tokens, for programs: "30000.5". */
+export function decimalOf(amount: bigint, decimals: number): string {
+  const scale = 10n ** BigInt(decimals);
+  const fraction = String(amount % scale)
+    .padStart(decimals, "0")
+    .replace(/0+$/, "");
+  return `${amount / scale}${fraction === "" ? "" : "."}${fraction}`;
+}
+
+/** For people: "30,000.5 OUSD". Without decimals it is in the smallest unit: "500 units". */
+export function formatAmount(amount: bigint, { decimals, symbol }: AssetUnit): string {
+  const grouped = decimalOf(amount, decimals ?? 0).replace(/^\d+/, (whole) =>
+    BigInt(whole).toLocaleString("en-US"),
+  );
+  return `${grouped} ${decimals === null ? "units" : (symbol ?? ANY_SYMBOL)}`;
+}
+
+/**
+ * A bare number is in the smallest unit. With the asset's symbol or "tokens" after it, it is in whole
+ * tokens. The error continues a sentence about the text.
+ * @returns the amount in the smallest unit
+ */
+export function parseAmount(text: string, { decimals, symbol }: AssetUnit): Result<bigint, string> {
+  const [, whole, fraction = "", suffix] = AMOUNT.exec(text.trim()) ?? [];
+  const example = `such as "0.5 ${ANY_SYMBOL}"`;
+  // A comma is the decimal mark in half of the world, so "1,500" can't be read.
+  if (whole === undefined)
+    return err(`must be a number in the smallest unit, or whole tokens ${example}, without commas`);
+  if (suffix === undefined)
+    return fraction === "" ? ok(BigInt(whole)) : err(`has a fraction, so needs a unit, ${example}`);
+  const suffixes = symbol === null ? [ANY_SYMBOL] : [ANY_SYMBOL, symbol];
+  if (!suffixes.some((one) => one.toLowerCase() === suffix.toLowerCase()))
+    return err(`has the unit ${suffix}, but this asset takes ${suffixes.join(" or ")}`);
+  if (decimals === null)
+    return err("is in whole tokens, but the asset names no decimals: check its address");
+  const digits = fraction.replace(/0+$/, "");
+  if (digits.length > decimals) return err(`has more than the asset's ${decimals} decimals`);
+  return ok(BigInt(whole + digits.padEnd(decimals, "0")));
+}
