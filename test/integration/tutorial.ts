@@ -10,6 +10,12 @@ const PRELUDE = `set -e
 trap 'if [ -f running.pid ]; then tail *.log; kill $(cat running.pid); fi; wait' EXIT
 `;
 
+/** An ellipsis stands for one word. At the end of a line it stands for the rest of that line. */
+function patternOf(shown: string): RegExp {
+  const parts = shown.split("…").map((part) => RegExp.escape(part));
+  return new RegExp(`^${parts.join("\\S+").replaceAll("\\S+\\n", "\\S.*\\n")}`);
+}
+
 /** The tutorial as one shell script without its installation, and what each step must print. */
 export function readTutorial() {
   const [installation, ...blocks] = readFileSync(PAGE, "utf8").matchAll(BLOCK);
@@ -22,8 +28,7 @@ export function readTutorial() {
       script += `${text}echo ${STEP_END}`;
       step++;
     } else if (language === "text") {
-      const parts = text.split("…").map((part) => RegExp.escape(part));
-      outputs.push({ step, pattern: new RegExp(`^${parts.join("\\S+")}`) });
+      outputs.push({ step, pattern: patternOf(text) });
     } else throw new Error(`the tutorial has a block that no test runs:\n${text}`);
   }
   return { installation: installation[3], script, outputs };

@@ -155,6 +155,27 @@ describe("quorate deposit", () => {
     expect(await bridge.standingOf(log)).toMatchObject({ stage: "recorded", refusal: null });
   });
 
+  test.for([
+    ["held", 500n],
+    ["paid", 5n],
+  ])("names no refusal for a log that is %s while it looks", async ([, amount]) => {
+    const bridge = await stage();
+    const log = await bridge.finalDeposit(amount);
+    await cluster.record(bridge.route, log);
+    const before = await askRpc(destination.rpcUrl, "eth_getBlockByNumber", ["latest", false]);
+    await bridge.present(log, 1);
+    const overtaken = await serve(async (request, response) => {
+      const { id, method, params } = JSON.parse(await text(request));
+      const isHead = method === "eth_getBlockByNumber" && params[0] === "latest";
+      const answer = isHead ? before : await askRpc(destination.rpcUrl, method, params);
+      response.end(JSON.stringify({ ...answer, jsonrpc: "2.0", id }));
+    });
+    expect(await bridge.standingOf(log, "--rpc", overtaken)).toMatchObject({
+      stage: "recorded",
+      refusal: null,
+    });
+  });
+
   test("follows a log through each stage at a guard, whatever its attempt", async () => {
     const bridge = await stage();
     const log = await bridge.deposit(RECIPIENT, 500n);
