@@ -167,7 +167,7 @@ const CHAIN_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   client: ["rpc", "logs", "recorder"],
   // A cluster's chain: it reads the recorder through the client.
   records: ["rpc", "logs", "recorder", "client"],
-  calls: ["rpc", "signer", "consumer", "client"],
+  calls: ["rpc", "signer", "stalls", "consumer", "client"],
   bridge: ["rpc", "signer", "consumer"],
   guard: ["rpc", "logs", "consumer", "client", "calls", "bridge"],
 };

@@ -1,15 +1,10 @@
 import { type EvmAddress, parseBytes32, unwrap } from "@quorate/core";
-import {
-  type Anchor,
-  type AnchorReader,
-  ChainError,
-  type ReadAnchorAt,
-  type SendAnchor,
-} from "@quorate/ports";
+import type { Anchor, AnchorReader, ReadAnchorAt, SendAnchor } from "@quorate/ports";
 import { decodeFunctionResult, encodeFunctionData } from "viem";
+import { readCurrent } from "./calls/payer-reads.ts";
 import { readAgreed } from "./client/agreement.ts";
 import { callContract } from "./client/chain-reads.ts";
-import { createEndpointPool, type PoolDependencies } from "./client/endpoint-pool.ts";
+import { createEndpointPool, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
 import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
 import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
@@ -31,14 +26,9 @@ export function createAnchorReader(
   const newest = (call: RpcCall): Promise<Anchor> => anchorAt(call, contract, "latest");
   return {
     anchored: async (how) => {
-      // It takes two endpoints to outvote a stalled one. Without them, the first that answers counts.
-      if (pool.labels.length <= 2) return await pool.read(newest, how);
-      try {
-        return await readAgreed(pool, "anchor", newest, how);
-      } catch (error) {
-        if (!(error instanceof ChainError)) throw error;
-        return await pool.read(newest, how);
-      }
+      const anchor = await readCurrent(pool, newest, { ...how });
+      if (anchor !== null) return anchor;
+      throw passing("RPC_DISAGREE", "no two chain endpoints show the same newest anchor");
     },
   };
 }

@@ -1,32 +1,73 @@
-// What a call that a person starts reads of its account. An endpoint that is dead or stalled must not
-// stop such a call, so each read does with the endpoints that answer. Of two it believes the one
-// that is further.
+// What anchors and the calls that a person starts read of the chain. An endpoint that is dead or
+// stalled must not stop them, so each read does with the others. No endpoint is believed against
+// one that follows the chain.
 
 import type { AbortOptions, ChainReceipt, Hex } from "@quorate/ports";
 import { middleOf, readAgreed, readAvailable } from "../client/agreement.ts";
-import { canonicalReceipt, transactionCountAt } from "../client/chain-reads.ts";
-import type { EndpointPool, Work } from "../client/endpoint-pool.ts";
+import { canonicalReceipt, newestBlock, transactionCountAt } from "../client/chain-reads.ts";
+import { type EndpointPool, passing, type Work } from "../client/endpoint-pool.ts";
 import { agreeing, pairOf } from "../rpc/quorum.ts";
+import { STALL_MS } from "../stalls/stall-rules.ts";
 
+/**
+ * The answers of the endpoints that work. Of two, one is left out if it is behind the other and its
+ * head is a minute old. Of three none is, because two outvote a third.
+ */
+async function readUnstalled<T>(
+  pool: EndpointPool,
+  work: Work<T>,
+  options: AbortOptions,
+): Promise<readonly { readonly value: T }[]> {
+  if (pool.labels.length === 1) return [{ value: await pool.read(work, options) }];
+  const answers = await readAvailable(
+    pool,
+    async (call, label) => ({ value: await work(call, label), head: await newestBlock(call) }),
+    options,
+  );
+  const [ahead, behind] = answers.toSorted((a, b) => Number(b.head.number - a.head.number));
+  if (ahead === undefined || behind === undefined || answers.length > 2) return answers;
+  const ageMs = pool.clock.nowMs() - 1_000 * Number(behind.head.timestampSeconds);
+  return behind.head.number < ahead.head.number && ageMs >= STALL_MS ? [ahead] : answers;
+}
+
+/** What two endpoints say alike, or the only one that works. Null while they differ. */
+export async function readCurrent<T>(
+  pool: EndpointPool,
+  work: Work<T>,
+  options: AbortOptions & { readonly partOf?: (value: T) => unknown },
+): Promise<T | null> {
+  const answers = await readUnstalled(pool, work, options);
+  return agreeing(answers, pairOf(answers.length), options.partOf)[0]?.value ?? null;
+}
+
+/**
+ * The median count. The pending one becomes a nonce, and a false one would leave a signed call in
+ * the pools for good, so of two endpoints both must name it.
+ * @throws ChainError RPC_DISAGREE
+ */
 export async function currentCount(
   pool: EndpointPool,
   { from, at }: { readonly from: Hex; readonly at: "latest" | "pending" },
   options: AbortOptions,
 ): Promise<bigint> {
-  const counts = await readAvailable(pool, (call) => transactionCountAt(call, from, at), options);
-  return middleOf(counts, "higher");
+  const answers = await readUnstalled(pool, (call) => transactionCountAt(call, from, at), options);
+  const counts = answers.map(({ value }) => value);
+  if (at === "latest" || counts.length !== 2 || counts[0] === counts[1]) return middleOf(counts);
+  throw passing(
+    "RPC_DISAGREE",
+    `two endpoints name the next nonces ${counts.join(" and ")} for ${from}, so nothing was sent: wait until its transactions are mined, or add a third endpoint to chain.rpcUrls`,
+  );
 }
 
-/** The receipt that two endpoints have. One endpoint's counts too, unless two others have none. */
-export async function currentReceipt(
+export function currentReceipt(
   pool: EndpointPool,
   read: Work<ChainReceipt | null>,
   options: AbortOptions,
 ): Promise<ChainReceipt | null> {
-  const answers = (await readAvailable(pool, read, options)).map((value) => ({ value }));
-  const found = answers.filter(({ value }) => value !== null);
-  const [agreed] = agreeing(found, pairOf(pool.labels.length));
-  return (agreed ?? (answers.length - found.length < 2 ? found[0] : null))?.value ?? null;
+  return readCurrent(pool, read, {
+    ...options,
+    partOf: (receipt) => receipt && [receipt.status, receipt.blockHash, receipt.events],
+  });
 }
 
 /**

@@ -1,6 +1,7 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { keccak256, parseTransaction, toHex } from "viem";
 import { describe, expect, test } from "vitest";
+import { createAnchorReader } from "../anchors.ts";
 import { sendCall } from "../payer.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
 import { hex, KEY } from "../testing/test-world.ts";
@@ -15,6 +16,21 @@ const market = (baseFee, tip = baseFee) => ({
     gasUsedRatio: [1],
     reward: [[hex(tip)]],
   }),
+});
+
+const blockOf = (number, timeMs) => ({
+  number: hex(number),
+  hash: toHex(number, { size: 32 }),
+  timestamp: hex(Math.floor(timeMs / 1_000)),
+  baseFeePerGas: "0x0",
+});
+const receiptOf = (transactionHash, status = "0x1") => ({
+  transactionHash,
+  status,
+  blockNumber: "0x5",
+  blockHash: toHex(5, { size: 32 }),
+  gasUsed: hex(50_000),
+  logs: [],
 });
 
 /**
@@ -36,28 +52,13 @@ function world(endpoints, refusalOf = () => null) {
     ...market(GWEI),
     eth_chainId: () => "0x1",
     eth_syncing: () => false,
-    eth_getBlockByNumber: () => ({
-      number: "0x5",
-      hash: toHex(5, { size: 32 }),
-      timestamp: "0x1",
-      baseFeePerGas: "0x0",
-    }),
+    eth_getBlockByNumber: () => blockOf(5, clock.nowMs()),
     eth_estimateGas: () => hex(50_000),
     eth_getBalance: () => "0x0",
     eth_call: () => "0x",
     eth_getTransactionCount: (_, at) =>
       hex(at === "pending" ? chain.count + chain.strangers : chain.count),
-    eth_getTransactionReceipt: (hash) =>
-      mined.has(hash)
-        ? {
-            transactionHash: hash,
-            status: "0x1",
-            blockNumber: "0x5",
-            blockHash: toHex(5, { size: 32 }),
-            gasUsed: "0x1",
-            logs: [],
-          }
-        : null,
+    eth_getTransactionReceipt: (hash) => (mined.has(hash) ? receiptOf(hash) : null),
     eth_sendRawTransaction: (raw) => {
       const {
         nonce = 0,
@@ -98,6 +99,10 @@ function world(endpoints, refusalOf = () => null) {
     finish,
     tips: () => [...new Set(offers.map(({ tip }) => tip))],
     pay: (more) => finish(sendCall({ ...place, privateKey: KEY, ...more }, CALL, dependencies)),
+    anchor: () => {
+      const options = { ...place, contractAddress: CALL.to, timeoutMs: 1_000 };
+      return finish(createAnchorReader(options, dependencies).anchored());
+    },
     sender: (more) => new CallSender({ ...usual, ...more }, dependencies),
   };
 }
@@ -111,6 +116,7 @@ const below =
 const failing = (message, ...methods) =>
   Object.fromEntries(methods.map((one) => [one, () => ({ error: { code: -32_000, message } })]));
 const STALLED = {
+  eth_getBlockByNumber: () => blockOf(4, 0),
   eth_getTransactionCount: () => "0x0",
   eth_getTransactionReceipt: () => null,
   eth_sendRawTransaction: (raw) => keccak256(raw),
@@ -143,6 +149,49 @@ describe("a person's call", () => {
   test("ends with its receipt, though the count of its nonces lags", async () => {
     const { pay } = world([{ eth_getTransactionCount: () => "0x0" }]);
     await expect(pay()).resolves.toMatchObject({ status: "success" });
+  });
+
+  describe.each([
+    ["first", (odd) => [odd, {}]],
+    ["second", (odd) => [{}, odd]],
+  ])("if the %s of two endpoints", (_, beside) => {
+    test.each([
+      ["a success that is in no block", "0x1", false],
+      ["that a mined call ran out of gas", "0x0", true],
+    ])("claims %s, it is not believed", async (_, status, isMining) => {
+      const liar = { eth_getTransactionReceipt: (hash) => receiptOf(hash, status) };
+      const { pay, chain, offers } = world(beside(liar));
+      chain.isMining = isMining;
+      await expect(pay()).rejects.toThrow("may still come");
+      expect(new Set(offers.map(({ nonce }) => nonce))).toEqual(new Set([0]));
+    });
+
+    test.each([2, 4])("names the false nonce %i, nothing is signed", async (nonce) => {
+      const { pay, chain, offers } = world(beside({ eth_getTransactionCount: () => hex(nonce) }));
+      chain.count = 3;
+      await expect(pay()).rejects.toThrow("nothing was sent");
+      expect(offers).toEqual([]);
+    });
+
+    test("has only just stalled, it is passed over after a minute", async () => {
+      const startMs = new SimClock().nowMs();
+      const odd = { ...STALLED, eth_getBlockByNumber: () => blockOf(4, startMs) };
+      const { pay, chain } = world(beside(odd));
+      chain.count = 3;
+      await expect(pay()).resolves.toMatchObject({ status: "success" });
+    });
+
+    const anchored = (size) => ({ eth_call: () => toHex(size, { size: 32 }) });
+    test("is stalled, the other one's anchor is read", async () => {
+      const endpoints = beside({ ...STALLED, ...anchored(3) });
+      const { anchor } = world(endpoints.map((one) => ({ ...anchored(7), ...one })));
+      expect(await anchor()).toMatchObject({ size: 7 });
+    });
+
+    test("invents an anchor, none is read", async () => {
+      const { anchor } = world(beside(anchored(9)).map((one) => ({ ...anchored(7), ...one })));
+      await expect(anchor()).rejects.toThrow("no two");
+    });
   });
 
   const NO_RECEIPT = { eth_getTransactionReceipt: () => null };
