@@ -36,10 +36,10 @@ export type SignerPayerOptions = Omit<PayerOptions, "privateKey"> & {
   readonly signer: ChainSigner;
 };
 
-const SENDING = { timeoutMs: 10_000, bumpAfterMs: 12_000, rank: "transaction" } as const;
+const SENDING = { timeoutMs: 10_000, bumpAfterMs: 12_000, rank: "transaction", needed: 1 } as const;
 /** A node without a fee cap passes this one. */
 const NO_CAP_WEI = 2n ** 128n;
-/** How long it waits, in ms: for endpoints to agree before it sends, behind another nonce, and for a block. */
+/** How long it waits, in ms: for a failure to pass before it sends, behind another nonce, and for a block. */
 const WAIT_MS = { unsent: 5_000, blocked: 40_000, unmined: 120_000 } as const;
 const POLL_MS = 200;
 /** How often a call that ran out of gas is sent again with twice as much. Each try is paid for. */
@@ -151,7 +151,9 @@ async function sendOnce(
       if (before === null) await sender.send(call, gas, options);
     } catch (error) {
       if (!(error instanceof ChainError || error instanceof SignerError)) throw error;
-      const mayPass = error.retryable && clock.monotonicMs() - startMs < WAIT_MS.unsent;
+      // An endpoint that has just stalled disagrees for a minute, and is passed over then.
+      const patienceMs = error.code === "RPC_DISAGREE" ? WAIT_MS.unmined : WAIT_MS.unsent;
+      const mayPass = error.retryable && clock.monotonicMs() - startMs < patienceMs;
       if (before === null && !mayPass) throw error;
       problem = error.message;
     }

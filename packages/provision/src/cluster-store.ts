@@ -5,10 +5,18 @@ import { createLogger, systemClock } from "@quorate/telemetry";
 
 const TIMEOUT_MS = 5_000;
 
+interface ToolDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** A tool has no next round, so its chain clients wait for a provider's rate limit to end. */
+  readonly waitsOutLimits?: boolean;
+}
+
 /** What an adapter needs in an operator's tool. Only errors are logged, on stderr. */
-export const toolDependencies = (): { readonly clock: Clock; readonly logger: Logger } => ({
+export const toolDependencies = (): ToolDependencies => ({
   clock: systemClock(),
   logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
+  waitsOutLimits: true,
 });
 
 /**

@@ -18,6 +18,8 @@ export interface AgreedChainOptions {
   /** Bound of one RPC call, in ms. */
   readonly timeoutMs: number;
   readonly rank?: Rank | undefined;
+  /** How many endpoints its user needs at least. Default: a pair. */
+  readonly needed?: number | undefined;
 }
 
 const UNHEALTHY_MS = 10_000;

@@ -1,9 +1,8 @@
 import { BlockSpan } from "@quorate/core/internal";
-import { type AbortOptions, ChainError } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/ports";
 import { listLogs } from "../logs/list-logs.ts";
 import { type Page, pageLogs } from "../logs/log-pages.ts";
 import type { BlockRange, ChainLog, LogFilter } from "../logs/log-shapes.ts";
-import { WINDOW_MS_MAX } from "../rpc/budget.ts";
 import { readAgreed, readAgreedFinal } from "./agreement.ts";
 import { newestBlock } from "./chain-reads.ts";
 import type { EndpointPool } from "./endpoint-pool.ts";
@@ -20,7 +19,6 @@ export interface LogSearch<T> extends BlockRange, AbortOptions {
 
 /** Few requests search a whole chain where the providers allow it. */
 const FIRST_BLOCKS = 1_000_000;
-const RETRY_MS = 1_000;
 
 /** Logs as two endpoints agree on them, the newest page first. @throws ChainError */
 export function searchLogs<T>(pool: EndpointPool, search: LogSearch<T>): AsyncGenerator<Page<T>> {
@@ -35,21 +33,6 @@ export function searchLogs<T>(pool: EndpointPool, search: LogSearch<T>): AsyncGe
       }),
     // A cut list shows as a disagreement, and a limit as a timeout. In an outage the head fails too.
     outlast: (error, { from, to }) =>
-      from === to ? Promise.reject(error) : awaitHead(pool, { signal }),
+      from === to ? Promise.reject(error) : readAgreedFinal(pool, newestBlock, { signal }),
   });
-}
-
-/** Some providers count requests by the minute, so a rate limit is waited out. @throws ChainError */
-async function awaitHead(pool: EndpointPool, options: AbortOptions): Promise<void> {
-  const untilMs = pool.clock.monotonicMs() + WINDOW_MS_MAX;
-  for (;;) {
-    try {
-      await readAgreedFinal(pool, newestBlock, options);
-      return;
-    } catch (error) {
-      const mayPass = error instanceof ChainError && error.retryable && pool.isLimited();
-      if (!mayPass || pool.clock.monotonicMs() >= untilMs) throw error;
-    }
-    await pool.clock.sleep(RETRY_MS, options);
-  }
 }

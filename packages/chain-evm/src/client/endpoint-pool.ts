@@ -11,6 +11,7 @@ import type { Rank } from "../rpc/budget.ts";
 import { gather } from "../rpc/gather.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
 import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
+import { pairOf } from "../rpc/quorum.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
 import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
@@ -76,6 +77,8 @@ export function createEndpointPool(
     readonly unhealthyMs: number;
     readonly stopSignal?: AbortSignal;
     readonly rank?: Rank | undefined;
+    /** How many endpoints its user needs at least. Default: a pair. */
+    readonly needed?: number | undefined;
   },
   dependencies: PoolDependencies,
 ) {
@@ -84,8 +87,12 @@ export function createEndpointPool(
   // The same URL twice is one endpoint: it must not agree with itself.
   const urls = new Map(options.rpcUrls.map((url) => [parseRpcUrl(url).url, url]));
   const hosts = new Map<string, number>();
-  const members = [...urls.values()].map((url): Member => {
-    const endpoint = createRpcEndpoint({ ...options, url }, dependencies);
+  const { needed = pairOf(urls.size) } = options;
+  const members = [...urls.values()].map((url, place): Member => {
+    const isNeeded = (): boolean =>
+      members.filter((other, at) => at !== place && !other.isLimited() && !isAside(other)).length <
+      needed;
+    const endpoint = createRpcEndpoint({ ...options, url, isNeeded }, dependencies);
     // Two with one host differ in a part that can't be shown.
     const nth = (hosts.get(endpoint.label) ?? 0) + 1;
     hosts.set(endpoint.label, nth);
@@ -228,11 +235,11 @@ export function createEndpointPool(
 
   /** A least tip is learnt from two endpoints that ask for one, where two are configured: one alone must not set the price. */
   const learnTip = (raw: Hex, said: readonly Said[]): void => {
-    const needed = Math.min(2, members.length);
+    const pair = pairOf(members.length);
     const refusals = said.filter(({ kind }) => kind === "tip-too-low");
     const takers = said.filter(({ kind }) => kind === "accepted");
-    if (refusals.length >= needed) tips.refused(offeredTip(raw), leastTipOf(refusals, needed));
-    else if (takers.length >= needed && tips.leastWei > 0n) tips.accepted(offeredTip(raw));
+    if (refusals.length >= pair) tips.refused(offeredTip(raw), leastTipOf(refusals, pair));
+    else if (takers.length >= pair && tips.leastWei > 0n) tips.accepted(offeredTip(raw));
   };
 
   /** Sets aside the endpoints on another chain. @throws ChainError WRONG_CHAIN when all are; RPC_UNREACHABLE when none is left. */
@@ -255,8 +262,6 @@ export function createEndpointPool(
     tips,
     /** Host and port of each endpoint; safe to log. */
     labels: members.map((member) => member.label),
-    /** Whether an endpoint has refused requests for their rate of late. */
-    isLimited: (): boolean => members.some((member) => member.isLimited()),
     read,
     /** Runs a read against one endpoint. Rejects only with the signal's reason and for bugs. */
     ask: <T>(...asked: Parameters<typeof ask<T>>) => track(ask(...asked)),

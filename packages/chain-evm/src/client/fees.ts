@@ -2,6 +2,7 @@ import { isRecord } from "@quorate/core";
 import type { AbortOptions, Fees } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { pairOf } from "../rpc/quorum.ts";
 import { quantityOrNull } from "../rpc/rpc-shapes.ts";
 import { middleOf, readAvailable, readSeveral } from "./agreement.ts";
 import { newestBlock } from "./chain-reads.ts";
@@ -82,7 +83,7 @@ export function createMarketReader(
   return async (options?: AbortOptions): Promise<Market> => {
     const markets = await readSeveral(pool, readMarket, options);
     const market = marketOf((figure) => middleOf(markets.map((one) => one[figure])));
-    if (markets.length >= Math.min(2, pool.labels.length)) {
+    if (markets.length >= pairOf(pool.labels.length)) {
       verified = market;
       return market;
     }

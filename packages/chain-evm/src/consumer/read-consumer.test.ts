@@ -47,6 +47,7 @@ test.each([
   ["foreign", "unknown"],
   ["wrong limited", "unknown"],
   ["wrong wrong right right", "unknown"],
+  ["wrong wrong foreign foreign", "unknown"],
 ])("endpoints that are %s show: %s", async (names, found) => {
   const start = (name) =>
     loopbackServer((request, response) => {

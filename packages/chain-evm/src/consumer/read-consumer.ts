@@ -1,7 +1,7 @@
 import type { AbortOptions, Clock } from "@quorate/ports";
 import { isAddress } from "viem";
 import { createRpcEndpoint, isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
-import { agreeing, majorityOf, pairOf } from "../rpc/quorum.ts";
+import { agreeing, majorityOf } from "../rpc/quorum.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import { type ReadContract, readViews } from "./consumer-views.ts";
@@ -37,7 +37,7 @@ export function passesChecksum(address: string): boolean {
 
 /**
  * Reads a consumer's views at the newest block. It never rejects. An answer counts if most of the
- * endpoints that answer give it, and of several endpoints never one alone (I12).
+ * configured endpoints give it, as for every reader of a route (I12).
  */
 export async function readConsumer(
   { rpcUrls, chainId }: ConsumerChain,
@@ -52,7 +52,7 @@ export async function readConsumer(
     }),
   );
   const answers = settled.filter((one) => one.status === "fulfilled");
-  const quorum = Math.max(pairOf(rpcUrls.length), majorityOf(answers.length));
+  const quorum = majorityOf(rpcUrls.length);
   return agreeing(answers, quorum)[0]?.value ?? { found: "unknown", views: null };
 }
 

@@ -11,6 +11,7 @@ import type { FullChain } from "@quorate/ports/internal";
 import { bytesToHex } from "viem";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
+import { pairOf } from "../rpc/quorum.ts";
 import { isIndexing } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
 import {
@@ -186,7 +187,7 @@ export function createEvmChain(
       const failures = failuresOf(replies);
       if (counts.length === 0) throw summarize(failures);
       // A nonce is never given back: what one says while the others are busy must not count.
-      if (counts.length < Math.min(2, pool.labels.length))
+      if (counts.length < pairOf(pool.labels.length))
         throw passing(
           "RPC_DISAGREE",
           `only one chain endpoint says which nonces the account has used, and two must: ${summarize(failures).message}`,

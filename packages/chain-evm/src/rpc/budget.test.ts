@@ -103,12 +103,31 @@ test.each([
   ["waits out a limit by the minute", window(6, 60_000), "done"],
   ["ends if a quota is used up", window(6, 1e9), expect.stringContaining("429")],
 ])("a command's search for logs %s", async (_, limit, outcome) => {
-  const { dependencies, finish, refused } = world(limit);
+  const { refused, finish, clock, logger, post } = world(limit);
+  const dependencies = { clock, logger, post, waitsOutLimits: true };
   const options = { rpcUrls: ["http://127.0.0.1:1"], chainId: 1, timeoutMs: 1_000, unhealthyMs: 0 };
   const search = { what: "logs", filter: {}, from: 0, to: 1e8, decode: (logs) => logs };
   const pages = Array.fromAsync(searchLogs(createEndpointPool(options, dependencies), search));
   expect(await finish(pages).then(() => "done", String)).toEqual(outcome);
   expect(refused).not.toEqual([]);
+});
+
+test.each([
+  ["its only endpoint", 1, {}, true],
+  ["one of two", 2, {}, true],
+  ["one of three", 3, {}, false],
+  ["one of two, if it needs only one", 2, { needed: 1 }, false],
+  ["a pause's only endpoint", 1, { rank: "pause" }, false],
+])("a command waits for the limit of %s only if it must", async (_, count, more, waits) => {
+  const { dependencies, finish, clock, logger } = world((nowMs, _, url) =>
+    url.includes(":1/") && nowMs < 60_000 ? TOO_MANY : null,
+  );
+  const rpcUrls = Array.from({ length: count }, (_, i) => `http://127.0.0.1:${i + 1}`);
+  const options = { rpcUrls, chainId: 1, timeoutMs: TIMEOUT_MS, unhealthyMs: 0, ...more };
+  const pool = createEndpointPool(options, { ...dependencies, waitsOutLimits: true });
+  const { kind } = await finish(pool.ask(0, (call) => burst({ call }, 8)));
+  expect([kind, clock.monotonicMs() > 3_000]).toEqual([waits ? "answer" : "failure", waits]);
+  expect(logger.records.filter(({ level }) => level === "error")).toHaveLength(Number(waits));
 });
 
 test("all clients of an endpoint are served by rank, and no rank starves", async () => {

@@ -18,10 +18,10 @@ const SLACK_MS = 50;
 const LIMITED_MS = 30_000;
 /** A method that is refused for so many ms longer than it was before is not served at all. */
 const PATIENCE_MS = 1_500;
-/** The longest wait of one request, in ms. Some providers count requests by the minute. */
-const WAIT_MS_MAX = 75_000;
+/** The longest wait of a request, in ms. Some providers count by the minute, and a command may need several. */
+const WAIT_MS_MAX = { usual: 75_000, patient: 600_000 } as const;
 /** Refusals that last longer, in ms, are an outage and no window of a rate limit. */
-export const WINDOW_MS_MAX = 65_000;
+const WINDOW_MS_MAX = 65_000;
 /** One turn of so many goes to the oldest request, so that no rank starves. A pause still comes first. */
 const TURNS_PER_OLDEST = 8;
 
@@ -31,10 +31,12 @@ export interface BudgetRequest {
   readonly signals: readonly (AbortSignal | undefined)[];
   /** Its longest wait for turns, in ms, if it can't wait out a window. */
   readonly waitMs?: number | undefined;
+  /** Given by a command, which has no next round. While this holds, it waits for a window to end. */
+  readonly isPatient?: (() => boolean) | undefined;
   /** Whether an error is the endpoint's refusal of too many requests. */
   readonly isThrottled: (error: unknown) => boolean;
-  /** Told when pacing begins. */
-  readonly logger?: Pick<Logger, "warn"> | undefined;
+  /** Told when pacing begins, and when a command begins to wait. */
+  readonly logger?: Pick<Logger, "warn" | "error"> | undefined;
 }
 
 interface Waiter {
@@ -57,6 +59,7 @@ interface Limit {
   readonly refused: Map<string, { readonly firstMs: number; readonly lastMs: number }>;
   /** The longest time for which a method was refused, and then answered. */
   windowMs: number;
+  hasToldOfWait?: boolean;
 }
 
 /**
@@ -91,7 +94,8 @@ export class RequestBudget {
   /** Asks in the request's turn. Rejects as `ask` does, or with the endpoint's last refusal. */
   async spend<T>(request: BudgetRequest, ask: () => Promise<T>): Promise<T> {
     const number = this.#requests++;
-    const untilMs = this.#clock.monotonicMs() + (request.waitMs ?? WAIT_MS_MAX);
+    const { waitMs = WAIT_MS_MAX[request.isPatient ? "patient" : "usual"] } = request;
+    const untilMs = this.#clock.monotonicMs() + waitMs;
     for (;;) {
       if (!this.isLimited) this.#limit = null;
       if (this.#limit !== null) await this.#awaitTurn(this.#limit, { request, number }, untilMs);
@@ -106,7 +110,7 @@ export class RequestBudget {
           throw error;
         }
         const limit = this.#slowDown(request, error, refusals === this.#refusals);
-        this.#failIfHopeless(limit, request.method);
+        this.#failIfHopeless(limit, request);
       }
     }
   }
@@ -189,9 +193,19 @@ export class RequestBudget {
   }
 
   /** An endpoint whose quota is used up must not hold its callers: they may have another one. */
-  #failIfHopeless({ refused, refusal, windowMs }: Limit, method: string): void {
+  #failIfHopeless(limit: Limit, { method, isPatient, logger }: BudgetRequest): void {
+    const { refused, refusal, windowMs } = limit;
     const { firstMs = 0, lastMs = 0 } = refused.get(method) ?? {};
     if (lastMs - firstMs < windowMs + PATIENCE_MS) return;
+    if (lastMs - firstMs <= WINDOW_MS_MAX && isPatient?.() === true) {
+      // A command logs only errors, and a silent minute looks like a hang.
+      if (!limit.hasToldOfWait)
+        logger?.error("an endpoint refuses requests for their rate: waiting up to a minute", {
+          endpoint: this.#label,
+        });
+      limit.hasToldOfWait = true;
+      return;
+    }
     for (const { request, turn } of this.#waiters)
       if (request.method === method) turn.reject(refusal);
     throw refusal;

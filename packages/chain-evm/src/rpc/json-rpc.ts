@@ -121,6 +121,8 @@ export function createRpcEndpoint(
     readonly responseBytesMax?: number | undefined;
     /** Its place in the endpoint's budget. Default: "read". */
     readonly rank?: Rank | undefined;
+    /** Whether the work can't be done without this endpoint now. Default: always. */
+    readonly isNeeded?: () => boolean;
   },
   dependencies: {
     readonly clock: Clock;
@@ -128,6 +130,8 @@ export function createRpcEndpoint(
     readonly logger?: Logger | undefined;
     /** Set by `outlastingLag`. */
     readonly outlastsLag?: boolean;
+    /** Set for a command: it waits for a rate limit's window to end, where a service tries again later. */
+    readonly waitsOutLimits?: boolean;
   },
 ): RpcEndpoint {
   const { post = httpPost, clock, logger } = dependencies;
@@ -145,8 +149,10 @@ export function createRpcEndpoint(
   const redactHeader = createRedactor(secretsOf(authorization ?? ""));
   const clean = (text: string): string => redactHeader(target.redact(printable(text)));
   // An endpoint that refuses must not hold up a verdict or a pause longer than a silent one.
-  const waitMs =
-    options.rank === "pause" || options.rank === "watch" ? options.timeoutMs : undefined;
+  const isUrgent = options.rank === "pause" || options.rank === "watch";
+  const waitMs = isUrgent ? options.timeoutMs : undefined;
+  const { isNeeded = () => true } = options;
+  const isPatient = dependencies.waitsOutLimits && !isUrgent ? isNeeded : undefined;
   let lastId = 0;
 
   const exchange = async (method: string, body: string, signal: AbortSignal) => {
@@ -171,7 +177,7 @@ export function createRpcEndpoint(
     const signals = [signal, options.stopSignal];
     const isSending = options.rank !== "pause" && SENDING_METHODS.includes(method);
     const rank = isSending ? "transaction" : (options.rank ?? "read");
-    const request = { rank, method, signals, waitMs, isThrottled, logger } as const;
+    const request = { rank, method, signals, waitMs, isPatient, isThrottled, logger } as const;
     try {
       return await budget.spend(request, async () => {
         const [response, text] = await withDeadline((inner) => exchange(method, body, inner), {

@@ -16,7 +16,7 @@ import {
 } from "@quorate/ledger";
 import { auditIntoCopy, createLedgerDirectory, ledgerAt, openAuditIndex } from "@quorate/ledger-io";
 import type { LedgerFiles } from "@quorate/ports";
-import { systemClock } from "@quorate/telemetry";
+import { toolDependencies } from "@quorate/provision";
 import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
 import { argument, command, flag, toggle } from "../command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
@@ -134,13 +134,12 @@ async function optionsOf(
   if (!/^\d+$/.test(fromBlock)) throw new Error("--from-block must be a whole number");
   const fingerprint = parseBytes32(charter);
   const file = charter === undefined || fingerprint.ok ? null : await readCharterFile(charter);
-  const clock = systemClock();
   return {
     policy: policy?.value,
     charter: fingerprint.ok ? fingerprint.value : file?.fingerprint,
     since: since === undefined ? undefined : await open(since),
     chain: rpcUrl
-      ? contractEventsAt({ rpcUrl, fromBlock: BigInt(fromBlock) }, { clock })
+      ? contractEventsAt({ rpcUrl, fromBlock: BigInt(fromBlock) }, toolDependencies())
       : undefined,
   };
 }

@@ -6,9 +6,14 @@ const TIMEOUT_MS = 10_000;
 
 /** The first answer counts. The chain client then refuses endpoints of any other chain. */
 export async function chainIdAt(urls: readonly string[]): Promise<number> {
-  const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, toolDependencies()));
+  const found = new AbortController();
+  const looks = urls.map((url) =>
+    lookAtChain({ url, timeoutMs: TIMEOUT_MS }, toolDependencies(), { signal: found.signal }),
+  );
   const { chainId } = await Promise.any(looks).catch(({ errors }: AggregateError) => {
     throw new CliError(`no endpoint of --rpc answers: ${errors.map(messageOf).join("; ")}`);
   });
+  // A look that waits for a rate limit to end would keep the process alive.
+  found.abort();
   return chainId;
 }

@@ -6,9 +6,9 @@ import {
   WELL_KNOWN_FACTORY,
 } from "@quorate/chain-evm";
 import { hostOf } from "@quorate/core";
-import { initCluster } from "@quorate/provision";
+import { initCluster, toolDependencies } from "@quorate/provision";
 import { securityOf } from "@quorate/settings";
-import { createLogger, systemClock } from "@quorate/telemetry";
+import { createLogger } from "@quorate/telemetry";
 import { argument, command, flag, group, required } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
 import { httpUrls, wholeNumber } from "../../options.ts";
@@ -91,7 +91,7 @@ const deployContract = command({
     const { address, factory, made } = await deployRecorder(
       { rpcUrls, chainId, privateKey, leastTipGwei },
       { first: charter, factory: ownFactory },
-      { clock: systemClock(), logger },
+      { ...toolDependencies(), logger },
     );
     // A chain without the well-known factory has the contract elsewhere than `cluster create` could know.
     if (factory !== WELL_KNOWN_FACTORY)

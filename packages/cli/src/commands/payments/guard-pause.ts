@@ -53,7 +53,7 @@ export const pause = command({
 Only the owner can end a pause. The guardian can't pause again until the owner re-arms it.
 Exit code 0: the guard is paused, by this guardian or another.`,
   run: async (given, out) => {
-    const access = await openGuard(given);
+    const access = await openGuard(given, "pause");
     if (given.prints) return printCalls(access, [atOnce(access, guardCalls.pause())], out);
     const guard = access.destination.consumer;
     const pausedAlready = (): void =>

@@ -129,10 +129,13 @@ export function openSource({ source }: RoutePlace): SourceConnection {
   return composeSource(source, { ...tools, health: new Health(tools), counters });
 }
 
-/** @throws CliError, ChainError */
-export async function openGuard(given: ValuesOf<typeof GUARD>): Promise<GuardAccess> {
+/** @param rank a pause waits out no rate limit @throws CliError, ChainError */
+export async function openGuard(
+  given: ValuesOf<typeof GUARD>,
+  rank?: "pause",
+): Promise<GuardAccess> {
   const { route, destination } = await placeOfGuard(given);
-  const chain = new AgreedChain(destination, outlastingLag(toolDependencies()));
+  const chain = new AgreedChain({ ...destination, rank }, outlastingLag(toolDependencies()));
   const head = await chain.head({});
   const block = Number(head.number);
   const history = new ConsumerHistory(chain, destination.consumer, block, {});
@@ -151,7 +154,8 @@ export async function warnOfStalls(
   out: Output,
 ): Promise<void> {
   const section = route?.watch ? "watch" : "destination";
-  const problem = await new HeadReader(section, destination, toolDependencies()).lookOnce({});
+  const { clock } = toolDependencies();
+  const problem = await new HeadReader(section, destination, { clock }).lookOnce({});
   if (problem !== null) out.warn(problem);
 }
 
