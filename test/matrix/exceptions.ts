@@ -41,10 +41,4 @@ export const EXEMPTIONS: readonly Exception[] = [
 ];
 
 /** Cells in which the product fails. Each must fail, so that a mend has to remove its entry. */
-export const KNOWN_FAULTS: readonly Exception[] = [
-  {
-    users: ["watch's doctor"],
-    profiles: ["bsc"],
-    reason: "A pause is priced by the fee history, which shows a fifth of the least tip.",
-  },
-];
+export const KNOWN_FAULTS: readonly Exception[] = [];

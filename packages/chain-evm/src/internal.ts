@@ -46,9 +46,11 @@ export {
 } from "./guard/guard-calls.ts";
 export {
   type GuardEvent,
+  NOTICE_TOPICS,
   PAYMENT_TOPICS,
   type PaymentEvent,
   readGuardEvents,
+  readNotice,
   readPayment,
 } from "./guard/guard-events.ts";
 export {
@@ -60,7 +62,7 @@ export {
   type HoldTimes,
 } from "./guard/guard-reader.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
-export { outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
+export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
 export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";

@@ -3,7 +3,14 @@ export { Doubt, isDoubt, messageOf } from "./errors.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
 export { decimalOf, formatAmount, parseAmount } from "./rules/amount.ts";
-export { type Evidence, evidenceOn, judge, type Judgement, type Standing } from "./rules/judge.ts";
+export {
+  type Evidence,
+  evidenceOn,
+  judge,
+  type Judgement,
+  patienceMsOf,
+  type Standing,
+} from "./rules/judge.ts";
 export { isRaise, paymentsToUnspend } from "./rules/owner.ts";
 export { mismatchesOf, routeOf, withIds } from "./rules/route.ts";
 export { isExcluded, type LogStage, readStage } from "./rules/stage.ts";

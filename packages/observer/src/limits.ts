@@ -40,6 +40,18 @@ export const WATCH_LIMITS = {
   bumpAfterMs: 12_000,
   /** After so many ms of waiting for a pause's block, the watch makes sure that it is still needed. */
   pauseWaitMs: 15_000,
-  /** Twice the gas of a pause, for when it can't be simulated. */
+  /** Twice the gas of a pause on Ethereum. A simulation may raise it. */
   pauseGas: 100_000,
+  /** The most that the gap between two failed looks adds to the time asked in vain, in ms. A longer one was spent on other work. */
+  inVainStepMsMax: 60_000,
+  /** A watch stops counting once a duty is so many ms late. A shorter outage raises no alert. */
+  lapseMs: 120_000,
+  /** A watch that is behind the guard's events for so many ms is blind. It covers most first readings. */
+  behindMsMax: 900_000,
+  /** Endpoints whose newest block is older, in ms, are not current, unless their chain is quiet. */
+  newestAgeMsMax: 600_000,
+  /** What a report names, so that it stays small. */
+  suspectsMax: 5,
+  announcementsMax: 16,
+  callCharsMax: 200,
 } as const;

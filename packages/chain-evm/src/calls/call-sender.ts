@@ -15,7 +15,7 @@ import { passing, type PoolDependencies, type Work } from "../client/endpoint-po
 import { dataFeeWei } from "../client/data-fee.ts";
 import { createMarketReader, feesFor, type Market, priceOf, raisedMaxFee } from "../client/fees.ts";
 import { transferGas } from "../client/gas.ts";
-import { max } from "../rpc/figures.ts";
+import { max, min } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
 import type { CallSigner } from "../signer/local-signer.ts";
 import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
@@ -42,6 +42,12 @@ export interface CallSenderOptions extends AgreedChainOptions {
   readonly cancelAfterMs?: number;
   /** A call that needs more gas is refused. */
   readonly gasMax?: bigint;
+  /**
+   * For a caller that knows better than a simulation that its call is needed. The call goes out
+   * with at least this gas limit, and is never cancelled. While no block takes it, its tip doubles up
+   * to the fee cap and the account's balance.
+   */
+  readonly insistsWithGas?: bigint;
 }
 
 /** What has used a call's nonce, in a block that need not be final. */
@@ -69,7 +75,7 @@ export interface Unmined {
 
 export interface Quote {
   readonly balanceWei: bigint;
-  /** What the account must hold for the first offer, with a rollup's data fee. */
+  /** What the account must hold for the first offer, or `RAISES_QUOTED`, with a rollup's data fee. */
   readonly costWei: bigint;
   /** The price of gas, if the fee cap leaves no room for it. */
   readonly unaffordableGwei: number | null;
@@ -106,6 +112,8 @@ const RECEIPT_PATIENCE_MS = 10_000;
 /** Pools drop transactions, so the same bytes go out again at least this often, in ms. */
 const RESEND_MS = 15_000;
 const POLL_MS = 250;
+/** A call that insists must afford so many raises: a chain may name its least tip only in a refusal. */
+const RAISES_QUOTED = 3;
 
 /**
  * Sends calls that are safe to repeat, because the contract refuses a second one. So, unlike the
@@ -161,6 +169,8 @@ export class CallSender {
   get problem(): string | null {
     const [head] = this.#waiting();
     if (head === undefined) return null;
+    if (this.#isCapped && this.#options.insistsWithGas !== undefined)
+      return `its transaction offers all that the fee cap and the balance allow: raise the cap, or fund ${this.#from}`;
     if (this.#isCapped)
       return `a transaction can't be replaced within the fee cap of ${this.#capWei} wei per gas: wait, or raise the cap`;
     if (head.outcome === null || REACTIONS[head.outcome.kind] === "wait") return null;
@@ -193,7 +203,10 @@ export class CallSender {
       dataFeeWei(this.#chain.pool, dataBytes, options),
       this.#chain.balanceWei(this.#from, options),
     ]);
-    const { maxFeePerGasWei } = capFees(fees, ordinaryCap(this.#capWei));
+    let offer = fees;
+    const raises = this.#options.insistsWithGas === undefined ? 0 : RAISES_QUOTED;
+    for (let left = raises; left > 0; left--) offer = withDoubledTip(offer, fees);
+    const { maxFeePerGasWei } = capFees(offer, ordinaryCap(this.#capWei));
     const priceWei = priceOf(fees);
     return {
       balanceWei,
@@ -244,7 +257,7 @@ export class CallSender {
       const ending = endings.find((one) => isOwn(one.call));
       if (ending?.kind === "mined") return ending;
       if (!this.#slots.values().some((slot) => isOwn(slot.call))) {
-        const simulation = await this.simulate(call, options);
+        const simulation = await this.#simulateOrInsist(call, options);
         if (simulation.kind === "refused") return simulation;
         if (simulation.kind === "passes") await this.send(call, simulation.gasLimit, options);
       }
@@ -252,6 +265,14 @@ export class CallSender {
       if (problem !== null) onProblem?.(problem);
       await this.#deps.clock.sleep(POLL_MS, options);
     }
+  }
+
+  async #simulateOrInsist(call: Call, options: AbortOptions): Promise<Simulation> {
+    const { insistsWithGas } = this.#options;
+    if (insistsWithGas === undefined) return await this.simulate(call, options);
+    const simulation = await unlessFailed(this.simulate(call, options));
+    const simulated = simulation?.kind === "passes" ? simulation.gasLimit : 0n;
+    return { kind: "passes", gasLimit: max(simulated, insistsWithGas) };
   }
 
   /** The slots of unused nonces, lowest first. */
@@ -369,6 +390,10 @@ export class CallSender {
     const isOutbid = slot.outcome?.kind === "underpriced" && !isForPayer;
     const isLate = this.#isLate(slot.signedMs) || isOutbid;
     if (isHead) this.#isCapped = false;
+    const isInsisting = this.#options.insistsWithGas !== undefined;
+    // No pool has it, so it can start anew, at a price that the account may be able to pay by now.
+    if (isInsisting && isLate && slot.outcome?.kind === "insufficient-funds" && !slot.mayBePooled)
+      return await this.#open(slot.nonce, slot.call, slot.gasLimit, options);
     if (isLate || reaction === "offer-more") {
       const offered = highestOffer(slot.attempts.map(({ fees }) => fees));
       // Gnosis refuses a low tip with a word that says nothing. A person or a theft can't wait for a setting.
@@ -376,9 +401,11 @@ export class CallSender {
       const isUrgent = isForPayer === true || rank === "pause";
       if (isShunned && isUrgent)
         this.#chain.pool.tips.refused(offered.maxPriorityFeePerGasWei, null);
-      const market = isUrgent
+      const asked = isUrgent
         ? await this.#urgentFees(slot, offered, options)
         : await this.#marketFees(options);
+      const isPassedOver = isInsisting && isHead && this.#isLate(slot.signedMs);
+      const market = isPassedOver ? withDoubledTip(offered, asked) : asked;
       const { isEmpty } = slot.attempts[0];
       const isOverdue = nowMs - (slot.headSinceMs ?? nowMs) >= cancelAfterMs;
       const unmined = { offered, reaction, isEmpty, isDivisible: false, isHead, isLate, isOverdue };
@@ -396,7 +423,7 @@ export class CallSender {
     { offered, market }: { readonly offered: Fees; readonly market: Fees },
     options: AbortOptions,
   ): Promise<boolean> {
-    const capWei = kind === "CANCEL" ? this.#capWei : ordinaryCap(this.#capWei);
+    const capWei = kind === "CANCEL" ? this.#capWei : await this.#offerCapWei(slot, options);
     const fees = bumpFees(offered, market, capWei);
     if (fees === null) {
       this.#isCapped = true;
@@ -404,7 +431,8 @@ export class CallSender {
     }
     const wanted = kind === "BUMP" ? slot.call : null;
     // Without an answer the call stays as it is: a stuck nonce holds up all later ones.
-    const simulation = wanted === null ? null : await unlessFailed(this.simulate(wanted, options));
+    const simulation =
+      wanted === null ? null : await unlessFailed(this.#simulateOrInsist(wanted, options));
     // An empty transfer is cheaper than a call that has become needless.
     const call = simulation?.kind === "refused" ? null : wanted;
     // A rollup charges for data in gas, at a price that moves.
@@ -430,7 +458,8 @@ export class CallSender {
     gasLimit: bigint,
     options: AbortOptions,
   ): Promise<void> {
-    const fees = capFees(await this.#marketFees(options), ordinaryCap(this.#capWei));
+    const market = await this.#marketFees(options);
+    const fees = capFees(market, await this.#offerCapWei({ call, gasLimit }, options));
     const attempt = await this.#sign(nonce, call, gasLimit, fees, options);
     const nowMs = this.#deps.clock.monotonicMs();
     const slot: Slot = {
@@ -448,6 +477,23 @@ export class CallSender {
     };
     this.#slots.set(nonce, slot);
     await this.#broadcast(slot, options);
+  }
+
+  /** The most that a call may offer, in wei per gas. One that insists needs no room for a cancellation. */
+  async #offerCapWei(
+    { call, gasLimit }: Pick<Slot, "call" | "gasLimit">,
+    options: AbortOptions,
+  ): Promise<bigint> {
+    if (this.#options.insistsWithGas === undefined || call === null)
+      return ordinaryCap(this.#capWei);
+    const [balanceWei, dataWei] = await Promise.all([
+      unlessFailed(this.#chain.balanceWei(this.#from, options)),
+      unlessFailed(dataFeeWei(this.#chain.pool, (call.data.length - 2) / 2, options)),
+    ]);
+    const affordableWei = ((balanceWei ?? 0n) - (dataWei ?? 0n)) / gasLimit;
+    // Below the price the balance is no guide: an endpoint may lie, and a true lack shows as a refusal.
+    const isGuide = affordableWei > 0n && affordableWei >= priceOf(await this.#marketFees(options));
+    return isGuide ? min(this.#capWei, affordableWei) : this.#capWei;
   }
 
   async #sign(
@@ -514,6 +560,17 @@ export class CallSender {
   #isLate(sinceMs: number): boolean {
     return this.#deps.clock.monotonicMs() - sinceMs >= this.#options.bumpAfterMs;
   }
+}
+
+/** The market's fees, with twice the tip that was offered. Where gas is free it stays so. */
+function withDoubledTip(offered: Fees, market: Fees): Fees {
+  // A tip of a few wei would take dozens of doublings to matter.
+  const tipWei = max(2n * offered.maxPriorityFeePerGasWei, market.maxFeePerGasWei / 8n);
+  const moreWei = max(0n, tipWei - market.maxPriorityFeePerGasWei);
+  return {
+    maxFeePerGasWei: market.maxFeePerGasWei + moreWei,
+    maxPriorityFeePerGasWei: market.maxPriorityFeePerGasWei + moreWei,
+  };
 }
 
 /** Null if the endpoints fail. */

@@ -67,6 +67,28 @@ export function readPayment(log: {
   }
 }
 
+/** What a watch only reports: who has paused or resumed, and what the owner has announced. */
+export type GuardNotice =
+  | { readonly kind: "paused" | "resumed"; readonly by: Hex }
+  | { readonly kind: "announced"; readonly callHash: Hex; readonly call: Hex };
+
+export const NOTICE_TOPICS: readonly Hex[] = (["paused", "resumed", "announced"] as const).map(
+  topicOf,
+);
+
+/** Null unless the log is a well-formed one of `NOTICE_TOPICS`. */
+export function readNotice(log: Pick<ChainLog, "topics" | "data">): GuardNotice | null {
+  try {
+    const { eventName, args } = decode(log);
+    if (eventName === "Announced") return { kind: "announced", ...args };
+    if (eventName !== "Paused" && eventName !== "Unpaused") return null;
+    const by = checkedHex("an address", args.account);
+    return { kind: eventName === "Paused" ? "paused" : "resumed", by };
+  } catch {
+    return null;
+  }
+}
+
 /** Which of a guard's events to read. By default all. */
 export interface EventChoice {
   readonly kinds?: readonly GuardEvent["kind"][];

@@ -95,7 +95,7 @@ export class GuardReader {
         this.#view("movedAtBlock", [], block),
         this.#view("resumedAtBlock", [], block),
         this.isPaused(block),
-        this.#view("delaySeconds", [], block),
+        this.delaySeconds(block),
         this.#view("owner", [], block),
       ]);
     return {
@@ -112,6 +112,10 @@ export class GuardReader {
 
   isPaused(block: GuardBlock = "latest"): Promise<boolean> {
     return this.#view("paused", [], block);
+  }
+
+  delaySeconds(block: GuardBlock = "latest"): Promise<number> {
+    return this.#view("delaySeconds", [], block);
   }
 
   /** When the last pause ended, in seconds since the Unix epoch. Zero before the first. */

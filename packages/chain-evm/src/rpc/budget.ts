@@ -43,6 +43,8 @@ interface Waiter {
   readonly request: BudgetRequest;
   /** Requests are numbered as they come. A repeated one keeps its number. */
   readonly number: number;
+  /** The endpoint has not seen it yet. */
+  readonly isFirst: boolean;
   readonly turn: PromiseWithResolvers<void>;
 }
 
@@ -80,6 +82,8 @@ export class RequestBudget {
   /** Counts the refusals that were acted on. Those of requests that were under way then tell nothing new. */
   #refusals = 0;
   #isTimerSet = false;
+  #answers = 0;
+  #crowdedOut = 0;
 
   constructor(label: string, clock: Clock) {
     this.#label = label;
@@ -91,14 +95,20 @@ export class RequestBudget {
     return this.#waiters.size > 0 || this.#clock.monotonicMs() - this.#limit.refusedMs < LIMITED_MS;
   }
 
+  /** How many requests have given up before their first turn, while the endpoint answered others. */
+  get crowdedOut(): number {
+    return this.#crowdedOut;
+  }
+
   /** Asks in the request's turn. Rejects as `ask` does, or with the endpoint's last refusal. */
   async spend<T>(request: BudgetRequest, ask: () => Promise<T>): Promise<T> {
     const number = this.#requests++;
     const { waitMs = WAIT_MS_MAX[request.isPatient ? "patient" : "usual"] } = request;
     const untilMs = this.#clock.monotonicMs() + waitMs;
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       if (!this.isLimited) this.#limit = null;
-      if (this.#limit !== null) await this.#awaitTurn(this.#limit, { request, number }, untilMs);
+      if (this.#limit !== null)
+        await this.#awaitTurn(this.#limit, { request, number, isFirst }, untilMs);
       const refusals = this.#refusals;
       try {
         const answer = await ask();
@@ -119,6 +129,7 @@ export class RequestBudget {
     const waiter = { ...place, turn: Promise.withResolvers<void>() };
     const timeoutMs = untilMs - this.#clock.monotonicMs();
     if (timeoutMs <= 0) throw limit.refusal;
+    const answers = this.#answers;
     const wait = (signal: AbortSignal): Promise<void> => {
       signal.addEventListener("abort", () => waiter.turn.reject(signal.reason));
       this.#waiters.add(waiter);
@@ -128,7 +139,9 @@ export class RequestBudget {
     try {
       await withDeadline(wait, { clock: this.#clock, timeoutMs, signals: place.request.signals });
     } catch (error) {
-      throw error instanceof DeadlineError ? limit.refusal : error;
+      if (!(error instanceof DeadlineError)) throw error;
+      if (place.isFirst && this.#answers > answers) this.#crowdedOut++;
+      throw limit.refusal;
     } finally {
       this.#waiters.delete(waiter);
     }
@@ -163,6 +176,7 @@ export class RequestBudget {
   #noteAnswer(method: string): void {
     const limit = this.#limit;
     if (limit === null) return;
+    this.#answers++;
     limit.streak = 0;
     limit.rate += RATE_CHANGE.step;
     const { firstMs = 0, lastMs = 0 } = limit.refused.get(method) ?? {};

@@ -10,7 +10,7 @@ import {
 import { budgetOf, type Rank } from "./budget.ts";
 import { DeadlineError, withDeadline } from "./deadline.ts";
 import { type HttpAnswer, type HttpPost, httpPost, type TlsFiles } from "./http-post.ts";
-import { isBlockMissing, isIndexing, isThrottling } from "./rpc-errors.ts";
+import { isBlockMissing, isIndexing, isPruned, isThrottling } from "./rpc-errors.ts";
 import { createRedactor, parseRpcUrl } from "./rpc-url.ts";
 
 // Not by viem: its http transport lets the caller's signal displace its own timeout,
@@ -86,6 +86,10 @@ export const malformed = (how: string, cause?: unknown): RpcFailure =>
 export const isRefusal = (error: unknown): error is RpcFailure & { readonly kind: "error" } =>
   error instanceof RpcFailure && error.kind === "error";
 
+/** Whether the endpoint says that it has dropped that part of the chain's history. EIP-4444 names the code. */
+export const isPrunedHistory = (error: unknown): boolean =>
+  isRefusal(error) && (error.rpcCode === 4_444 || isPruned(error.words));
+
 const isThrottled = (error: unknown): boolean => error instanceof RpcFailure && isThrottling(error);
 
 /**
@@ -104,6 +108,8 @@ export interface RpcEndpoint {
   readonly call: RpcCall;
   /** Whether its requests wait for their turns, because it has refused some of late. */
   readonly isLimited: () => boolean;
+  /** As `RequestBudget.crowdedOut`. */
+  readonly crowdedOut: () => number;
 }
 
 /** One HTTP JSON-RPC endpoint. Each request ends within `timeoutMs` of its turn, body included. */
@@ -199,6 +205,7 @@ export function createRpcEndpoint(
     label: target.label,
     call: dependencies.outlastsLag === true ? repeatedInLag(call, clock) : call,
     isLimited: () => budget.isLimited,
+    crowdedOut: () => budget.crowdedOut,
   };
 }
 

@@ -87,6 +87,8 @@ const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
 export class LogEndpoint {
   /** Host and port. */
   readonly label: string;
+  /** How many requests of this process have never had their turn under the endpoint's rate limit. */
+  readonly crowdedOut: () => number;
   readonly #options: LogEndpointOptions;
   readonly #call: RpcCall;
   readonly #clock: Clock;
@@ -100,6 +102,7 @@ export class LogEndpoint {
       dependencies,
     );
     this.label = rpc.label;
+    this.crowdedOut = rpc.crowdedOut;
     this.#call = rpc.call;
     this.#clock = dependencies.clock;
     this.#options = options;

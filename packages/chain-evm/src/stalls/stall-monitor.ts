@@ -49,6 +49,8 @@ export class StallMonitor {
   readonly #heads: HeadReader;
   readonly #history: StallHistory;
   #standstillSeconds = 0;
+  #isQuorumStalled = false;
+  #isCurrent = true;
 
   constructor(section: Section, options: HeadOptions, dependencies: MonitorDependencies) {
     this.#label = dependencies.label ?? section;
@@ -63,6 +65,16 @@ export class StallMonitor {
     return this.#standstillSeconds;
   }
 
+  /** Too few endpoints for a quorum keep up with the one ahead, which may be lying. */
+  get isQuorumStalled(): boolean {
+    return this.#isQuorumStalled;
+  }
+
+  /** False in a standstill. On a quiet chain that takes an endpoint with a later block. */
+  get isCurrent(): boolean {
+    return this.#isCurrent;
+  }
+
   /** @returns the pause before the next look, in ms */
   async look(signal: AbortSignal): Promise<number> {
     const { clock, gauges, report } = this.#deps;
@@ -71,6 +83,9 @@ export class StallMonitor {
     const found = this.#history.note(heights, clock.monotonicMs());
     const standstillMs = this.#isQuiet ? 0 : found.standstillMs;
     this.#standstillSeconds = standstillMs / 1_000;
+    const keepingUp = heights.filter((height) => height !== null).length - found.stalled.length;
+    this.#isQuorumStalled = found.stalled.length > 0 && keepingUp < this.#heads.quorum;
+    this.#isCurrent = found.standstillMs === 0 || (this.#isQuiet && !this.#isQuorumStalled);
     gauges.standstillSeconds.set({ chain }, this.#standstillSeconds);
     for (const place of heights.keys())
       gauges.stalled.set(

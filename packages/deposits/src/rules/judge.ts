@@ -26,16 +26,30 @@ export interface Circumstances {
   /** The destination's present time. */
   readonly nowMs: number;
   readonly resumedAtMs: number;
+  /** The guard's present delay. A hold has its own. */
+  readonly delayMs: number;
   /** Covers the difference between the two chains' clocks. */
   readonly marginMs: number;
+  /** When this watch first saw the claim. */
+  readonly seenMs: number;
+  /** For how long this watch has asked the source for it in vain. */
+  readonly inVainMs: number;
+  /** A quorum of the source's endpoints answers other requests. */
+  readonly isSourceUp: boolean;
 }
 
 export type Judgement =
   | { readonly kind: "verified" | "void" }
-  /** `refuted` and `overdue` demand a pause. `overdue` is a hold that is unverified at half of its delay. */
+  /** Both demand a pause. */
   | { readonly kind: "refuted" | "overdue"; readonly why: string }
-  /** `overdueInMs` is infinite for a payment. */
-  | { readonly kind: "unverified"; readonly why: string; readonly overdueInMs: number };
+  /** `overdueInMs` is the soonest that it can be overdue, and null if it never can. */
+  | { readonly kind: "unverified"; readonly why: string; readonly overdueInMs: number | null };
+
+/** For how long a watch asks in vain before it pauses, in ms: at most, and for a hold that is about to mature. */
+const PATIENCE_MS = { max: 900_000, nearMaturity: 60_000 } as const;
+
+/** No shorter outage pauses a guard with this delay, unless a hold is about to mature. */
+export const patienceMsOf = (delayMs: number): number => Math.min(PATIENCE_MS.max, delayMs / 4);
 
 export function evidenceOn(
   claim: Claim,
@@ -56,8 +70,9 @@ export function evidenceOn(
 export function judge(
   evidence: Evidence,
   standing: Standing,
-  { nowMs, resumedAtMs, marginMs }: Circumstances,
+  circumstances: Circumstances,
 ): Judgement {
+  const { resumedAtMs, marginMs } = circumstances;
   if (evidence.kind === "verified") return evidence;
   if (standing.kind === "void") return standing;
   // By resuming, the owner has accepted what was paid. A hold can still be paid, so it counts.
@@ -66,8 +81,28 @@ export function judge(
   if (evidence.kind === "absent" && evidence.readUntilMs > standing.atMs + marginMs)
     return { kind: "refuted", why: "the source has no such transaction" };
   const why = evidence.kind === "absent" ? "the source has no receipt of it so far" : evidence.why;
-  if (standing.kind === "paid") return { kind: "unverified", why, overdueInMs: Infinity };
-  const overdueInMs = (standing.sinceMs + standing.untilMs) / 2 - nowMs;
-  if (overdueInMs > 0) return { kind: "unverified", why, overdueInMs };
-  return { kind: "overdue", why: `half of its delay has passed, and ${why}` };
+  const overdueInMs =
+    standing.kind === "held"
+      ? holdOverdueInMs(standing, circumstances)
+      : paymentOverdueInMs(standing.atMs, circumstances);
+  if (overdueInMs === null || overdueInMs > 0) return { kind: "unverified", why, overdueInMs };
+  return { kind: "overdue", why: `half of the delay has passed, and ${why}` };
+}
+
+function holdOverdueInMs(
+  { sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number },
+  { nowMs, inVainMs }: Circumstances,
+): number {
+  const usualMs = patienceMsOf(untilMs - sinceMs);
+  const isNearMaturity = nowMs < untilMs && untilMs - nowMs <= usualMs;
+  const patienceMs = isNearMaturity ? Math.min(usualMs, PATIENCE_MS.nearMaturity) : usualMs;
+  return Math.max((sinceMs + untilMs) / 2 - nowMs, patienceMs - inVainMs);
+}
+
+function paymentOverdueInMs(atMs: number, circumstances: Circumstances): number | null {
+  const { nowMs, delayMs, seenMs, inVainMs, isSourceUp } = circumstances;
+  // A new watch reads all history, of which its endpoints may have lost some.
+  if (seenMs - atMs > delayMs) return null;
+  if (!isSourceUp) return Infinity;
+  return Math.max(atMs + delayMs / 2 - nowMs, patienceMsOf(delayMs) - inVainMs);
 }

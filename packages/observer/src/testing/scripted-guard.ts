@@ -100,6 +100,7 @@ export class ScriptedGuard {
       "source()": () => `0x${VAULT.slice(2).padStart(64, "0")}`,
       "sourceEvent()": () => TOPIC,
       "paused()": () => word(Number(this.#last(block, "paused", "resumed")?.kind === "paused")),
+      "delaySeconds()": () => word(this.delaySeconds),
       "resumedAt()": () => word(resumedAt),
       "isArmed(address)": () =>
         word(Number(this.#last(block, "paused", "rearmed")?.kind !== "paused")),

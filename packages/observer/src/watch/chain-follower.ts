@@ -42,6 +42,8 @@ export class ChainFollower {
   readonly #state: ScanState;
   readonly #scanner: ScanDriver;
   #readUntilMs = 0;
+  #scans = 0;
+  #hasCaughtUp = false;
   /** When the audit last had no untried block. */
   #auditedMs: number;
   /** When the audit last let `readUntilMs` follow the cursor. */
@@ -59,7 +61,10 @@ export class ChainFollower {
     };
     const policy = {
       check: "reading",
-      onScanned: (): void => this.#setMark(),
+      onScanned: (): void => {
+        this.#scans++;
+        this.#setMark();
+      },
       rewind: (): void => this.#goBack(),
     };
     this.#scanner = new ScanDriver(options, policy, { ...dependencies, state: this.#state, sink });
@@ -67,6 +72,11 @@ export class ChainFollower {
 
   get lagSeconds(): number {
     return this.#scanner.lagSeconds;
+  }
+
+  /** Whether it has once been level with its endpoints since the start. */
+  get hasCaughtUp(): boolean {
+    return this.#hasCaughtUp;
   }
 
   /** For how long a block that fails its audit has held `readUntilMs` back, beyond the usual wait. */
@@ -99,8 +109,11 @@ export class ChainFollower {
     return this.#state.blocksOfLeads(transactionHash);
   }
 
-  read(signal: AbortSignal): Promise<number> {
-    return this.#scanner.read(signal);
+  async read(signal: AbortSignal): Promise<number> {
+    const scans = this.#scans;
+    const pauseMs = await this.#scanner.read(signal);
+    this.#hasCaughtUp ||= pauseMs > 0 && this.#scans > scans;
+    return pauseMs;
   }
 
   /**

@@ -1,10 +1,13 @@
-import type { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { backoffMs } from "@quorate/core";
 import type { Claim, Judgement, Standing } from "@quorate/deposits/internal";
 import type { Clock } from "@quorate/ports";
 import { WATCH_LIMITS } from "../limits.ts";
 
-/** Each has its own share of a round, so that a backlog of payments does not delay a hold. */
+/**
+ * Each has its own share of a round, so that a backlog of payments does not delay a hold. A payment
+ * that can never be overdue waits among the void claims.
+ */
 const QUEUES: readonly Standing["kind"][] = ["held", "paid", "void"];
 
 export interface OpenClaim extends Claim {
@@ -17,10 +20,16 @@ export interface OpenClaim extends Claim {
   /** Since when it has had that judgement, by the wall clock. */
   readonly sinceMs: number;
   readonly looks: number;
+  /** When this watch first saw it, by the wall clock. */
+  readonly seenMs: number;
+  readonly inVainMs: number;
+  /** Up to when `inVainMs` is counted, by the monotonic clock. Null unless the last look was in vain. */
+  readonly countedMs: number | null;
 }
 
-const COLUMNS = `key, log_hash AS logHash, transaction_hash AS transactionHash, ordinal, block,
-  queue, judgement, why, since_ms AS sinceMs, looks`;
+const SELECT = `SELECT key, log_hash AS logHash, transaction_hash AS transactionHash, ordinal, block,
+  queue, judgement, why, since_ms AS sinceMs, looks, seen_ms AS seenMs, in_vain_ms AS inVainMs,
+  counted_ms AS countedMs FROM claim CROSS JOIN asking USING (log_hash)`;
 
 /**
  * The claims that the source has not verified, and when each is looked at next. No judgement is for
@@ -30,20 +39,25 @@ export class ClaimBook {
   readonly #database: DatabaseSync;
   readonly #clock: Clock;
   readonly #pollMs: number;
+  readonly #selects = new Map<string, StatementSync>();
 
   /** @param database one of `openWatchFile` */
   constructor(database: DatabaseSync, clock: Clock, pollMs: number) {
     this.#database = database;
     this.#clock = clock;
     this.#pollMs = pollMs;
+    // Release 0.3.0 adds and deletes claims, and knows nothing of `asking`.
+    database.exec(`DELETE FROM asking WHERE log_hash NOT IN (SELECT log_hash FROM claim);
+      INSERT OR IGNORE INTO asking SELECT log_hash, since_ms, 0, NULL FROM claim;
+      UPDATE asking SET counted_ms = NULL`);
     // The times `due_ms` are of the monotonic clock.
     this.wakeAll();
   }
 
-  /** A claim that is there already, such as a hold that is now paid, begins anew. */
+  /** A claim that is there already, such as a hold that is now paid, is judged anew. Call it in a transaction. */
   add(claim: Claim & { readonly kind: "held" | "paid" }, block: number): void {
     const { logHash, key, transactionHash, ordinal, kind } = claim;
-    const now = [Math.floor(this.#clock.nowMs()), this.#clock.monotonicMs()];
+    const now = [Math.floor(this.#clock.nowMs()), this.#clock.monotonicMs()] as const;
     this.#database
       .prepare(
         `INSERT INTO claim VALUES (?, ?, ?, ?, ?, ?, 'unverified', NULL, ?, 0, ?)
@@ -51,21 +65,57 @@ export class ClaimBook {
            judgement = 'unverified', since_ms = excluded.since_ms, looks = 0, due_ms = excluded.due_ms`,
       )
       .run(logHash, key, transactionHash, ordinal, block, kind, ...now);
+    this.#database
+      .prepare("INSERT OR IGNORE INTO asking VALUES (?, ?, 0, NULL)")
+      .run(logHash, now[0]);
   }
 
-  /** The longest due of each queue. `hasMore` if a queue had more than its share. */
+  /**
+   * The longest due of each queue, and its oldest unverified claim: a flood of others must not keep
+   * that one from becoming overdue. `hasMore` if a queue had more than its share.
+   */
   due(): { readonly claims: readonly OpenClaim[]; readonly hasMore: boolean } {
-    const select = this.#database.prepare(
-      `SELECT ${COLUMNS} FROM claim WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?`,
-    );
     const { claimsAtOnce } = WATCH_LIMITS;
-    const pages: unknown[][] = QUEUES.map((queue) =>
-      select.all(queue, this.#clock.monotonicMs(), claimsAtOnce),
+    const nowMs = this.#clock.monotonicMs();
+    const pages = QUEUES.map((queue) =>
+      this.#select(
+        "WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?",
+        queue,
+        nowMs,
+        claimsAtOnce,
+      ),
     );
-    return {
-      claims: pages.flat() as OpenClaim[],
-      hasMore: pages.some((page) => page.length === claimsAtOnce),
-    };
+    const full = QUEUES.filter((_, place) => pages[place]?.length === claimsAtOnce);
+    const oldest = full.flatMap((queue) =>
+      this.#select("WHERE queue = ? AND judgement = 'unverified' ORDER BY since_ms LIMIT 1", queue),
+    );
+    const claims = new Map([...oldest, ...pages.flat()].map((claim) => [claim.logHash, claim]));
+    return { claims: [...claims.values()], hasMore: full.length > 0 };
+  }
+
+  /**
+   * Adds the time since the claim's last look, if both were in vain. A restart breaks the chain.
+   * @param askedMs when this look began, by the monotonic clock. Null if it does not count
+   * @returns the time that it has been asked for in vain
+   */
+  countInVain({ logHash, inVainMs, countedMs }: OpenClaim, askedMs: number | null): number {
+    let [sumMs, untilMs] = [inVainMs, askedMs === null ? null : this.#clock.monotonicMs()];
+    if (askedMs !== null && countedMs !== null) {
+      untilMs = Math.max(askedMs, countedMs);
+      sumMs += Math.min(untilMs - countedMs, WATCH_LIMITS.inVainStepMsMax);
+    }
+    this.#database
+      .prepare("UPDATE asking SET in_vain_ms = ?, counted_ms = ? WHERE log_hash = ?")
+      .run(sumMs, untilMs, logHash);
+    return sumMs;
+  }
+
+  /** Since when the oldest new hold or payment has awaited its first look, by the wall clock. */
+  unexaminedSinceMs(): number | null {
+    const clause =
+      "WHERE queue = ? AND judgement = 'unverified' AND looks = 0 ORDER BY since_ms LIMIT 1";
+    const oldest = ["held", "paid"].flatMap((queue) => this.#select(clause, queue));
+    return oldest.length === 0 ? null : Math.min(...oldest.map(({ sinceMs }) => sinceMs));
   }
 
   wakeAll(): void {
@@ -83,9 +133,16 @@ export class ClaimBook {
     const unchanged = "log_hash = ? AND block = ? AND since_ms = ?";
     const identity = [claim.logHash, claim.block, claim.sinceMs];
     if (judgement.kind === "verified" || isForgotten) {
-      this.#database.prepare(`DELETE FROM claim WHERE ${unchanged}`).run(...identity);
+      const { changes } = this.#database
+        .prepare(`DELETE FROM claim WHERE ${unchanged}`)
+        .run(...identity);
+      if (changes > 0)
+        this.#database.prepare("DELETE FROM asking WHERE log_hash = ?").run(claim.logHash);
       return;
     }
+    const isIdle =
+      judgement.kind === "void" ||
+      (judgement.kind === "unverified" && judgement.overdueInMs === null);
     const why = "why" in judgement ? judgement.why : null;
     const dueMs = this.#clock.monotonicMs() + this.#pauseMs(claim, judgement, nowMs - sinceMs);
     this.#database
@@ -93,14 +150,7 @@ export class ClaimBook {
         `UPDATE claim SET queue = ?, judgement = ?, why = ?, since_ms = ?, looks = looks + 1, due_ms = ?
          WHERE ${unchanged}`,
       )
-      .run(
-        judgement.kind === "void" ? "void" : queue,
-        judgement.kind,
-        why,
-        sinceMs,
-        dueMs,
-        ...identity,
-      );
+      .run(isIdle ? "void" : queue, judgement.kind, why, sinceMs, dueMs, ...identity);
   }
 
   /** Makes a claim due in the next round, ahead of all others. */
@@ -108,24 +158,39 @@ export class ClaimBook {
     this.#database.prepare("UPDATE claim SET due_ms = -1 WHERE log_hash = ?").run(logHash);
   }
 
-  /** How many claims have this judgement, and the one that has had it longest. */
+  /** How many claims have this judgement, and the few that have had it longest. */
   judged(kind: Judgement["kind"]): {
     readonly count: number;
-    readonly first: OpenClaim | undefined;
+    readonly first: readonly OpenClaim[];
   } {
-    const row: unknown = this.#database
-      .prepare(`SELECT ${COLUMNS} FROM claim WHERE judgement = ? ORDER BY since_ms LIMIT 1`)
-      .get(kind);
+    const first = this.#select(
+      "WHERE judgement = ? ORDER BY since_ms LIMIT ?",
+      kind,
+      WATCH_LIMITS.suspectsMax,
+    );
+    if (first.length < WATCH_LIMITS.suspectsMax) return { count: first.length, first };
     const counted = this.#database
       .prepare("SELECT count(*) AS count FROM claim WHERE judgement = ?")
       .get(kind);
-    return { count: Number(counted?.["count"]), first: row as OpenClaim | undefined };
+    return { count: Number(counted?.["count"]), first };
+  }
+
+  #select(clause: string, ...values: readonly (string | number)[]): readonly OpenClaim[] {
+    let statement = this.#selects.get(clause);
+    if (statement === undefined) {
+      statement = this.#database.prepare(`${SELECT} ${clause}`);
+      this.#selects.set(clause, statement);
+    }
+    const rows: unknown = statement.all(...values);
+    return rows as OpenClaim[];
   }
 
   #pauseMs({ looks }: OpenClaim, judgement: Judgement, ageMs: number): number {
     const { lookMsMax } = WATCH_LIMITS;
     const pauseMs = backoffMs(looks, this.#pollMs, lookMsMax);
     if (judgement.kind === "void") return Math.max(pauseMs, ageMs);
-    return judgement.kind === "unverified" ? Math.min(pauseMs, judgement.overdueInMs) : pauseMs;
+    return judgement.kind === "unverified"
+      ? Math.min(pauseMs, judgement.overdueInMs ?? Infinity)
+      : pauseMs;
   }
 }

@@ -1,5 +1,10 @@
 import type { Route } from "@quorate/chain-evm";
-import { type GuardOrigin, majorityOf, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import {
+  type GuardOrigin,
+  majorityOf,
+  NOTICE_TOPICS,
+  PAYMENT_TOPICS,
+} from "@quorate/chain-evm/internal";
 import { LogEndpoint } from "@quorate/chain-evm/source";
 import {
   AgreedSource,
@@ -53,7 +58,8 @@ export function composeWatch(
   const ofDestination = partOf("destination");
   const { chainId, consumer } = settings.destination;
   const newest = { kind: "confirmations", blocks: 0 } as const;
-  const events = { chainId, address: consumer, topic: PAYMENT_TOPICS, finality: newest };
+  const topics = [...PAYMENT_TOPICS, ...NOTICE_TOPICS];
+  const events = { chainId, address: consumer, topic: topics, finality: newest };
   // The guard's events carry their own ordinals, so here a short listing can cause no false pause.
   const options = {
     ...settings.watch,

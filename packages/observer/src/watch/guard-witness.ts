@@ -1,7 +1,7 @@
 import { type GuardOrigin, GuardReader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
 import { type AgreedSource, type Claim, Doubt, type Standing } from "@quorate/deposits/internal";
-import type { AbortOptions } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/ports";
 
 /** The guard at the newest block that a quorum has. */
 export interface GuardLook {
@@ -9,6 +9,7 @@ export interface GuardLook {
   readonly timeMs: number;
   readonly isPaused: boolean;
   readonly resumedAtMs: number;
+  readonly delayMs: number;
   /** Whether this watch's guardian may pause. */
   readonly isArmed: boolean;
 }
@@ -40,13 +41,21 @@ export class GuardWitness {
   async look(signal: AbortSignal): Promise<GuardLook> {
     const block = await this.#destination.finalBlock(signal);
     const read: Read<GuardLook> = async (guard, endpoint, options) => {
-      const [{ timeMs }, isPaused, resumedAt, isArmed] = await Promise.all([
+      const [{ timeMs }, isPaused, resumedAt, delay, isArmed] = await Promise.all([
         endpoint.header(block, options),
         guard.isPaused(block),
         guard.resumedAt(block),
+        guard.delaySeconds(block),
         guard.isArmed(this.#guardian, block),
       ]);
-      return { block, timeMs, isPaused, resumedAtMs: 1_000 * resumedAt, isArmed };
+      return {
+        block,
+        timeMs,
+        isPaused,
+        resumedAtMs: 1_000 * resumedAt,
+        delayMs: 1_000 * delay,
+        isArmed,
+      };
     };
     return await this.#readAgreed(block, read, signal);
   }
@@ -70,6 +79,16 @@ export class GuardWitness {
     if (standing.kind === "void" && block < claim.block)
       throw new Doubt(`the endpoints have block ${block}, and its event was in ${claim.block}`);
     return standing;
+  }
+
+  /** From when an announced call may be made. Null if it was made or revoked, or has lapsed. */
+  async readyAtMsOf(
+    callHash: Hex,
+    { block }: GuardLook,
+    signal: AbortSignal,
+  ): Promise<number | null> {
+    const at = await this.#readAgreed(block, (guard) => guard.readyAtOf(callHash, block), signal);
+    return at === null ? null : 1_000 * at;
   }
 
   async #readAgreed<T>(block: number, read: Read<T>, signal: AbortSignal): Promise<T> {

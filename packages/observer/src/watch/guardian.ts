@@ -34,6 +34,7 @@ export function openGuardian(
   dependencies: { readonly clock: Clock; readonly logger: Logger },
 ): Guardian {
   const key = openKey(guardianKeySourceOf(settings), dependencies);
+  const pauseGas = BigInt(WATCH_LIMITS.pauseGas);
   const sender = new CallSender(
     {
       rpcUrls: settings.rpcUrls,
@@ -44,6 +45,8 @@ export function openGuardian(
       leastTipGwei: settings.leastTipGwei,
       bumpAfterMs: WATCH_LIMITS.bumpAfterMs,
       rank: "pause",
+      // A quorum has just shown the guard unpaused. A simulation may count a pause that is never mined.
+      insistsWithGas: pauseGas,
     },
     dependencies,
   );
@@ -57,7 +60,10 @@ export function openGuardian(
   };
   const lackOfFunds = async (options: AbortOptions): Promise<string | null> => {
     const simulation = await sender.simulate(call, options);
-    const gas = simulation.kind === "passes" ? simulation.gasLimit : BigInt(WATCH_LIMITS.pauseGas);
+    const gas =
+      simulation.kind === "passes" && simulation.gasLimit > pauseGas
+        ? simulation.gasLimit
+        : pauseGas;
     const { balanceWei, costWei, unaffordableGwei } = await sender.quote(gas, 4, options);
     if (unaffordableGwei !== null)
       return `gas costs ${unaffordableGwei} gwei, which watch.feeCapGwei does not allow. Raise that`;

@@ -1,4 +1,5 @@
 import type { Route } from "@quorate/chain-evm";
+import { isPrunedHistory } from "@quorate/chain-evm/internal";
 import {
   type AgreedSource,
   type Claim,
@@ -20,6 +21,15 @@ export interface WitnessDependencies {
   readonly follower: ChainFollower;
 }
 
+/** One round of questions to the source. */
+export interface Examination<C extends Claim> {
+  readonly examined: readonly { readonly claim: C; readonly evidence: Evidence }[];
+  /** A quorum has named its final block, or none was asked. */
+  readonly isSourceUp: boolean;
+  /** So many requests never had their turn in this process that no quorum may have been asked. */
+  readonly wasCrowdedOut: boolean;
+}
+
 /** A transaction, or the evidence on each claim that names it. */
 type Finding = FinalTransaction | Evidence;
 
@@ -35,10 +45,12 @@ export class SourceWitness {
   }
 
   /** Each claim with its evidence. An outage is evidence of the kind `unknown`. */
-  examine<C extends Claim>(
+  async examine<C extends Claim>(
     claims: readonly C[],
     signal: AbortSignal,
-  ): Promise<{ claim: C; evidence: Evidence }[]> {
+  ): Promise<Examination<C>> {
+    const { endpoints, quorum } = this.#deps.source.panel;
+    const before = endpoints.map((endpoint) => endpoint.crowdedOut());
     let final: Promise<number> | undefined;
     const finalBlock = (): Promise<number> => (final ??= this.#deps.source.finalBlock(signal));
     const findings = new Map<Hex, Promise<Finding>>();
@@ -56,7 +68,10 @@ export class SourceWitness {
         return { claim, evidence: { kind: "unknown", why: error.message } };
       }
     };
-    return Promise.all(claims.map(examineOne));
+    const examined = await Promise.all(claims.map(examineOne));
+    const asked = endpoints.filter((endpoint, place) => endpoint.crowdedOut() === before[place]);
+    const isSourceUp = (await final?.catch(() => null)) !== null;
+    return { examined, isSourceUp, wasCrowdedOut: asked.length < quorum };
   }
 
   /** @throws Doubt */
@@ -103,7 +118,13 @@ export class SourceWitness {
       {
         put: async (endpoint, options) => {
           await endpoint.verify(options);
-          return (await endpoint.receipt(hash, options))?.block ?? null;
+          try {
+            return (await endpoint.receipt(hash, options))?.block ?? null;
+          } catch (error) {
+            // The thief picks the hash. A true deposit is safe: its absence waits for the follower.
+            if (isPrunedHistory(error)) return null;
+            throw error;
+          }
         },
         isEnough: (sofar) => panel.agreeing(sofar).length > 0,
       },

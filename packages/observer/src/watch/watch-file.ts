@@ -2,7 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { SCAN_TABLES } from "@quorate/deposits/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
-/** Only the guard's file has claims. */
+/** Only the guard's file has claims, pauses and announcements. */
 const FORMAT: SqliteFormat = {
   name: "the watch's state",
   migrations: [
@@ -21,7 +21,18 @@ const FORMAT: SqliteFormat = {
      CREATE INDEX due_claim ON claim (queue, due_ms);
      CREATE INDEX judged_claim ON claim (judgement, since_ms);`,
   ],
-  additions: [SCAN_TABLES],
+  additions: [
+    SCAN_TABLES,
+    `CREATE TABLE asking (
+       log_hash TEXT PRIMARY KEY, seen_ms INTEGER NOT NULL, in_vain_ms REAL NOT NULL, counted_ms REAL
+     ) STRICT, WITHOUT ROWID;
+     CREATE INDEX oldest_claim ON claim (queue, judgement, since_ms);
+     CREATE TABLE pause (transaction_hash TEXT PRIMARY KEY, account TEXT) STRICT;
+     CREATE TABLE announcement (
+       call_hash TEXT PRIMARY KEY, call TEXT NOT NULL, ready_ms INTEGER,
+       open_ms INTEGER NOT NULL, read_ms INTEGER NOT NULL
+     ) STRICT;`,
+  ],
   remedies: {
     locked: "another observer uses it. Stop that one first",
     damaged: "move it and its -wal file aside. The watch then reads that chain again",

@@ -9,6 +9,7 @@ import {
   messageOf,
   SCAN_LIMITS,
 } from "@quorate/deposits/internal";
+import type { Hex } from "@quorate/ports";
 import { runTasks } from "@quorate/runtime/internal";
 import type { Runner } from "../runner.ts";
 import {
@@ -17,9 +18,11 @@ import {
   type WatchConnections,
   type WatchedSettings,
 } from "./compose-watch.ts";
+import { problemOf } from "./duties.ts";
 import { openGuardian } from "./guardian.ts";
 import { type WatchFigures, watchGauges } from "./metrics.ts";
 import { explainWatchError, openWatchFile, watchFileOf } from "./watch-file.ts";
+import { idleState, type WatchState } from "./watch-state.ts";
 import { Watch } from "./watch.ts";
 
 /** Runs a route's watch. It goes on while the route is stopped, as it is when the guard has moved. */
@@ -47,6 +50,19 @@ export class WatchRunner implements Runner {
     return this.#connections === null ? this.#fault : null;
   }
 
+  /** It sends no request. */
+  state(): WatchState {
+    if (this.#watch !== null) return this.#watch.state();
+    const idleMs = this.#environment.clock.monotonicMs() - this.#idleSinceMs;
+    if (this.#connections === null)
+      return idleState({ reason: "stopped", detail: messageOf(this.#fault) }, idleMs, null);
+    const { health, guardian } = this.#connections;
+    const problem = problemOf(health, "guard");
+    const reason = problem === undefined ? "behind" : "destination";
+    const detail = problem ?? "it has not read the guard yet";
+    return idleState({ reason, detail }, idleMs, guardian.address as Hex);
+  }
+
   /** Only a stopped watch makes the observer unready. */
   checks(): readonly Check[] {
     if (this.#connections === null)
@@ -54,7 +70,10 @@ export class WatchRunner implements Runner {
     const { health, source, destination } = this.#connections;
     const named = (prefix: string, part: Health): Check[] =>
       part.checks().map((check) => ({ ...check, name: `${prefix} ${check.name}` }));
+    const details = this.state().lapses.map(({ detail }) => detail);
+    const detail = details.join("; ") || "works";
     return [
+      { name: `${this.name} counts`, ok: details.length === 0, detail, advisory: true },
       ...named(this.name, health),
       ...named(`${this.name} source`, source.health),
       ...named(`${this.name} destination`, destination.health),

@@ -1,0 +1,61 @@
+import type { StallMonitor } from "@quorate/chain-evm/internal";
+import type { Health } from "@quorate/deposits/internal";
+import { WATCH_LIMITS } from "../limits.ts";
+import type { ChainFollower, WatchedChain } from "./chain-follower.ts";
+import type { Duty } from "./watch-state.ts";
+
+/** All that reads one chain. */
+export interface ChainReaders extends WatchedChain {
+  readonly follower: ChainFollower;
+  readonly stalls: StallMonitor;
+}
+
+const { lapseMs, behindMsMax } = WATCH_LIMITS;
+
+export const problemOf = (health: Health, name: string): string | undefined =>
+  health.checks().find((check) => check.name === name && !check.ok)?.detail;
+
+/** A quorum must answer and be current, and the follower must keep up with it. */
+export function dutiesOnChain(
+  chain: "source" | "destination",
+  { source, health, follower, stalls }: ChainReaders,
+): readonly Duty[] {
+  const reading = problemOf(health, "reading");
+  return [
+    {
+      reason: chain,
+      detail: `no quorum of the ${chain}'s endpoints answers: ${reading ?? "they are slow"}`,
+      lateMs: source.silentMs,
+      blindAfterMs: lapseMs,
+    },
+    {
+      reason: chain,
+      detail: problemOf(health, "heads") ?? "",
+      lateMs: stalls.isCurrent ? 0 : Infinity,
+      blindAfterMs: lapseMs,
+    },
+    {
+      reason: "behind",
+      detail: `it has not read all blocks of the ${chain}${reading === undefined ? "" : `: ${reading}`}`,
+      lateMs: 1_000 * follower.lagSeconds,
+      isLapsed: !follower.hasCaughtUp,
+      // Without the source's blocks a claim is still refuted by its receipt, or becomes overdue.
+      blindAfterMs: chain === "source" ? Infinity : behindMsMax,
+    },
+  ];
+}
+
+/**
+ * Endpoints that crawl after their chain have no standstill. The time of their newest block shows them.
+ * @param ageMs of the quorum's newest block, when it was read
+ */
+export function dutyToBeCurrent(ageMs: number, isQuiet: boolean, stalls: StallMonitor): Duty {
+  const usualMsMax = isQuiet ? Infinity : WATCH_LIMITS.newestAgeMsMax;
+  const isOld = ageMs >= (stalls.isQuorumStalled ? lapseMs : usualMsMax);
+  return {
+    reason: "destination",
+    detail: `the newest block of a quorum of watch.rpcUrls is ${Math.round(ageMs / 1_000)} s old. If the chain makes no empty blocks, set watch.quiet`,
+    lateMs: isOld ? ageMs : 0,
+    blindAfterMs: lapseMs,
+  };
+}

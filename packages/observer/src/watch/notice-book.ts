@@ -1,0 +1,85 @@
+import type { DatabaseSync } from "node:sqlite";
+import { describeGuardCall, readNotice } from "@quorate/chain-evm/internal";
+import type { VerifiedTransaction } from "@quorate/deposits/internal";
+import type { Clock, Hex } from "@quorate/ports";
+import { WATCH_LIMITS } from "../limits.ts";
+import type { Announcement } from "./watch-state.ts";
+
+/**
+ * The guard's pauses and the owner's announcements. They are only reported, and decide nothing. As
+ * with a claim, an event says what to ask, and the guard's view says whether it still counts.
+ */
+export class NoticeBook {
+  readonly #database: DatabaseSync;
+  readonly #clock: Clock;
+
+  /** @param database one of `openWatchFile` */
+  constructor(database: DatabaseSync, clock: Clock) {
+    this.#database = database;
+    this.#clock = clock;
+  }
+
+  add({ transactionHash, logs }: VerifiedTransaction): void {
+    const database = this.#database;
+    for (const notice of logs.flatMap((log) => readNotice(log) ?? [])) {
+      if (notice.kind !== "announced") {
+        const by = notice.kind === "paused" ? notice.by : null;
+        database.prepare("INSERT OR REPLACE INTO pause VALUES (?, ?)").run(transactionHash, by);
+        continue;
+      }
+      const call = describeGuardCall(notice.call).slice(0, WATCH_LIMITS.callCharsMax);
+      database
+        .prepare("INSERT OR REPLACE INTO announcement VALUES (?, ?, NULL, ?, 0)")
+        .run(notice.callHash, call, this.#nowMs());
+    }
+  }
+
+  /** Null if the newest such event is a resumption. A reorg takes its transactions out of `found`. */
+  pausedBy(): Hex | null {
+    const row = this.#database
+      .prepare(
+        `SELECT account FROM pause CROSS JOIN found USING (transaction_hash)
+         ORDER BY block DESC, account IS NULL LIMIT 1`,
+      )
+      .get();
+    return (row?.["account"] ?? null) as Hex | null;
+  }
+
+  /** The announcements whose state was read longest ago, if that is due again. */
+  dueAnnouncements(): readonly Hex[] {
+    const { idleLookMs, announcementsMax } = WATCH_LIMITS;
+    return this.#database
+      .prepare("SELECT call_hash FROM announcement WHERE read_ms <= ? ORDER BY read_ms LIMIT ?")
+      .all(this.#nowMs() - idleLookMs, announcementsMax)
+      .map((row) => row["call_hash"] as Hex);
+  }
+
+  /** One that is closed is kept for a while, since a reorg can open it again. @param readyAtMs null if it is closed */
+  noteAnnouncement(callHash: Hex, readyAtMs: number | null): void {
+    const database = this.#database;
+    database
+      .prepare(
+        `UPDATE announcement SET ready_ms = ?1, read_ms = ?2, open_ms = iif(?1 IS NULL, open_ms, ?2)
+         WHERE call_hash = ?3`,
+      )
+      .run(readyAtMs, this.#nowMs(), callHash);
+    database
+      .prepare("DELETE FROM announcement WHERE call_hash = ? AND read_ms - open_ms >= ?")
+      .run(callHash, WATCH_LIMITS.voidKeptMs);
+  }
+
+  /** Those that are ready first. */
+  openAnnouncements(): readonly Announcement[] {
+    const rows: unknown = this.#database
+      .prepare(
+        `SELECT call_hash AS callHash, call, ready_ms AS readyAtMs FROM announcement
+         WHERE ready_ms IS NOT NULL ORDER BY ready_ms LIMIT ?`,
+      )
+      .all(WATCH_LIMITS.announcementsMax);
+    return rows as Announcement[];
+  }
+
+  #nowMs(): number {
+    return Math.floor(this.#clock.nowMs());
+  }
+}
