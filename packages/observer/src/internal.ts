@@ -4,4 +4,4 @@ export { skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 export { refuseTwins, runRoutes } from "./run-observer.ts";
 export { composeWatch, readOwnGuard, type WatchConnections } from "./watch/compose-watch.ts";
 export { obstacleToPause, openGuardian } from "./watch/guardian.ts";
-export { watchCounters, watchGauges } from "./watch/metrics.ts";
+export { watchCounters, watchGauges, watchStateGauges } from "./watch/metrics.ts";

@@ -12,7 +12,7 @@ import {
 } from "@quorate/engine";
 import { createGossipMetrics } from "@quorate/network-libp2p";
 import { observerCounters, observerGauges } from "@quorate/observer";
-import { watchCounters, watchGauges } from "@quorate/observer/internal";
+import { watchCounters, watchGauges, watchStateGauges } from "@quorate/observer/internal";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { relayCounters, relayGauges } from "@quorate/relay/internal";
 import { etcdMetrics } from "@quorate/store-etcd";
@@ -88,6 +88,7 @@ const SOURCES: readonly Source[] = [
   { subject: "Source events", apps: ["observer"], declare: observerGauges },
   { subject: "The watch of a guard", apps: ["observer"], declare: watchCounters },
   { subject: "The watch of a guard", apps: ["observer"], declare: watchGauges },
+  { subject: "The watch of a guard", apps: ["observer"], declare: watchStateGauges },
   { subject: "Payments", apps: ["relay"], declare: relayCounters },
   { subject: "Payments", apps: ["relay"], declare: relayGauges },
 ];

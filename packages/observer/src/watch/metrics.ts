@@ -1,4 +1,5 @@
 import { type Counter, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { WATCH_LAPSES, type WatchState } from "./watch-state.ts";
 
 /** What the gauges read at each scrape. */
 export interface WatchFigures {
@@ -63,5 +64,45 @@ export function watchGauges(factory: MetricsFactory, read?: () => WatchFigures):
     "canPause",
     "observer_watch_can_pause",
     "1 if the guardian is armed, has money and a signer that answers, and its last pause did not fail.",
+  );
+}
+
+export function watchStateGauges(factory: MetricsFactory, read?: () => WatchState): void {
+  const gauge = (
+    name: string,
+    help: string,
+    figureOf: (state: WatchState) => number | boolean,
+  ): void => {
+    factory.gauge({ name, help, ...(read && { collect: () => Number(figureOf(read())) }) });
+  };
+  const lapse = factory.gauge({
+    name: "observer_watch_lapse",
+    help: "1 for each reason why the watch does not count.",
+    ...oneLabel("reason", WATCH_LAPSES),
+  });
+  gauge(
+    "observer_watch_counts",
+    "1 while a quorum on each chain answers and is current, and the watch has caught up, is armed and can pay.",
+    ({ lapses }) => {
+      // A gauge with labels can't collect, so this one sets the reasons.
+      for (const reason of WATCH_LAPSES)
+        lapse.set({ reason }, Number(lapses.some((one) => one.reason === reason)));
+      return lapses.length === 0;
+    },
+  );
+  gauge(
+    "observer_watch_blind",
+    "1 while the watch might not see a theft.",
+    ({ isBlind }) => isBlind,
+  );
+  gauge(
+    "observer_watch_overdue",
+    "Payments and holds that demand a pause, because they are unverified at half of the delay.",
+    ({ overdue }) => overdue.count,
+  );
+  gauge(
+    "observer_watch_announcements",
+    "Calls that the guard's owner has announced, and may still make.",
+    ({ announcements }) => announcements.length,
   );
 }

@@ -20,7 +20,7 @@ import {
 } from "./compose-watch.ts";
 import { problemOf } from "./duties.ts";
 import { openGuardian } from "./guardian.ts";
-import { type WatchFigures, watchGauges } from "./metrics.ts";
+import { type WatchFigures, watchGauges, watchStateGauges } from "./metrics.ts";
 import { explainWatchError, openWatchFile, watchFileOf } from "./watch-file.ts";
 import { idleState, type WatchState } from "./watch-state.ts";
 import { Watch } from "./watch.ts";
@@ -44,6 +44,7 @@ export class WatchRunner implements Runner {
     this.#environment = environment;
     this.#idleSinceMs = environment.clock.monotonicMs();
     watchGauges(environment.metrics, () => this.#watch?.figures() ?? this.#idleFigures());
+    watchStateGauges(environment.metrics, () => this.state());
   }
 
   get fault(): unknown {
@@ -70,10 +71,11 @@ export class WatchRunner implements Runner {
     const { health, source, destination } = this.#connections;
     const named = (prefix: string, part: Health): Check[] =>
       part.checks().map((check) => ({ ...check, name: `${prefix} ${check.name}` }));
-    const details = this.state().lapses.map(({ detail }) => detail);
-    const detail = details.join("; ") || "works";
+    // Until the guard is read, the check `guard` says why not.
+    const details = this.#watch?.state().lapses.map(({ detail }) => detail);
+    const counts = { name: `${this.name} counts`, ok: details?.length === 0, advisory: true };
     return [
-      { name: `${this.name} counts`, ok: details.length === 0, detail, advisory: true },
+      ...(details ? [{ ...counts, detail: details.join("; ") || "works" }] : []),
       ...named(this.name, health),
       ...named(`${this.name} source`, source.health),
       ...named(`${this.name} destination`, destination.health),
