@@ -1,4 +1,4 @@
-// A gated test takes minutes, and checks files that seldom change. CI runs it only if those files
+// A gated test takes long, and checks files that seldom change. CI runs it only if those files
 // differ from the ones that it last passed with. `npm run test:release` runs it in any case.
 
 import { execFileSync } from "node:child_process";
@@ -16,6 +16,10 @@ export const PASSED_FILE = "test/suites/gates.json";
  * form without these variables, which CI always runs.
  */
 export const GATES = {
+  alerts: {
+    test: "test/observability/src/promtool.integration.test.ts",
+    inputs: ["deploy/alertmanager", "deploy/prometheus", "test/observability/src/promtool*"],
+  },
   compose: {
     test: "test/compose/compose.integration.test.ts",
     inputs: [

@@ -94,15 +94,16 @@ async function runQuick({ check, projects }) {
 }
 
 /** `npm run test:all`. Tests of real processes wait much, so what only computes runs in their pauses. */
-async function runAll({ check, projects, program, gate }) {
+async function runAll({ check, vitest, projects, program, gate }) {
   await check(FORMAT);
   await check(TYPES);
+  // Unit tests wait on timers too, so two cores carry three workers.
+  await vitest("unit", ["--project", "unit", "--maxWorkers=3", NOT_SLOW]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
     await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
   };
   const runOthers = async () => {
-    await projects(["unit"]);
     await projects(["servers", "long"]);
     await Promise.all([projects(["dev"]), program(BROWSER)]);
     await projects(["alone"]);

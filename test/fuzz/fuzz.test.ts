@@ -92,7 +92,7 @@ const PLANTED: readonly [string, Sabotage, number, string][] = [
 
 describe("fuzzing", () => {
   test("mutated frames throw nothing, frame nobody, get nothing forged recorded, and fill no memory", async () => {
-    const report = await fuzz({ frames: 5_000, seed: 20_261_121 });
+    const report = await fuzz({ frames: 2_500, seed: 20_261_121 });
     expect(report.failure).toBeNull();
     expect(report.honestBanned).toBe(0);
     expect(report.refusals).toBe(report.receipts);

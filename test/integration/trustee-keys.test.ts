@@ -19,9 +19,11 @@ async function moveKey(node, move) {
   await node.start();
 }
 
-test.for(["etcd", "trustees"])(
-  "order %s: a keystore and a remote signer sign results and a charter",
-  async (order) => {
+// Keys are opened and used alike in both orders.
+for (const order of ["etcd", "trustees"])
+  test(`order ${order}: a keystore and a remote signer sign results and a charter`, {
+    tags: order === "etcd" ? ["slow"] : [],
+  }, async () => {
     const directory = await newDirectory();
     const etcdMembers = order === "etcd" ? 1 : 0;
     const servers = await startServers(join(directory, "servers"), etcdMembers);
@@ -80,5 +82,4 @@ test.for(["etcd", "trustees"])(
     const file = join(directory, "proposal.json");
     for (const node of others) await by(node, "approve", file, "--out", file);
     await soon(() => client.status(), 90_000).toMatchObject({ charter: fingerprint });
-  },
-);
+  });
