@@ -64,6 +64,7 @@ export {
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
 export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
+export { type ArgumentFilter, argumentFilterOf, isKept } from "./source/argument-filter.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
 export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
 export { StallMonitor, stallGauges } from "./stalls/stall-monitor.ts";

@@ -110,3 +110,8 @@ export function rulesFrom(given: ValuesOf<typeof RULES>): Partial<Rules> {
   const all = Object.entries({ policy, settleMs, deadlineMs });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
+
+export function blockNumber(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be a block's number in decimal digits.");
+}

@@ -12,8 +12,8 @@ export {
   type Standing,
 } from "./rules/judge.ts";
 export { isRaise, paymentsToUnspend } from "./rules/owner.ts";
-export { mismatchesOf, routeOf, withIds } from "./rules/route.ts";
-export { isExcluded, type LogStage, readStage } from "./rules/stage.ts";
+export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
+export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";
 export {
   type Claim,
   claimsAmong,
@@ -23,9 +23,15 @@ export {
 } from "./rules/verdict.ts";
 export { AgreedSource, describeDoubt } from "./source/agreed-source.ts";
 export { Auditor } from "./source/auditor.ts";
-export { composeSource, type Environment, type SourceConnection } from "./source/compose-source.ts";
+export {
+  composeSource,
+  type Environment,
+  filterOf,
+  type SourceConnection,
+} from "./source/compose-source.ts";
 export { FinalitySpread } from "./source/finality-spread.ts";
 export { findTransaction, type FoundTransaction } from "./source/find-transaction.ts";
+export { RouteScope, SCOPE_TABLE } from "./source/route-scope.ts";
 export { type DriverOptions, ScanDriver } from "./source/scan-driver.ts";
 export { type Cursor, SCAN_TABLES, ScanState, URGENT } from "./source/scan-state.ts";
 export { Scanner, type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";

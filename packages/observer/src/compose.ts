@@ -4,6 +4,7 @@ import {
   type AgreedSource,
   composeSource,
   type Environment,
+  filterOf,
   Health,
   routeOf,
 } from "@quorate/deposits/internal";
@@ -17,6 +18,8 @@ import { type ObserverCounters, observerCounters } from "./metrics.ts";
 export interface Connections extends Environment {
   readonly route: Route;
   readonly topic: Hex;
+  /** `source.endBlock`. A running observer follows the one of its state file. */
+  readonly endBlock?: number | undefined;
   readonly source: AgreedSource;
   readonly node: NodeClient;
   readonly health: Health;
@@ -31,7 +34,10 @@ export function composeConnections(
   const { node } = settings;
   const health = new Health(environment, ["source", "node"]);
   const counters = observerCounters(environment.metrics);
-  const { topic, source } = composeSource(settings.source, { ...environment, health, counters });
+  const { topic, source } = composeSource(
+    { ...settings.source, filter: filterOf(settings.source) },
+    { ...environment, health, counters },
+  );
   const token = readSecret(node.tokenFile, "token file");
   if (roleOfToken(token) === null)
     throw new ObserverError(
@@ -45,6 +51,7 @@ export function composeConnections(
     ...environment,
     route: routeOf(settings),
     topic,
+    endBlock: settings.source.endBlock,
     source,
     node: createNodeClient({ url: node.url, token }),
     health,

@@ -25,13 +25,13 @@ export interface DryRunPage {
 const TRIES = 4;
 const RETRY_MS = 500;
 
-/** Compares the events up to the present final block with the cluster's results. It casts and stores nothing. */
+/** Compares the events up to the present final block, or the route's end, with the cluster's results. It casts and stores nothing. */
 export async function* dryRun(
   connections: Connections,
   fromBlock: number,
   signal: AbortSignal,
 ): AsyncGenerator<DryRunPage> {
-  const { source, node, route, clock } = connections;
+  const { source, node, route, clock, endBlock = Infinity } = connections;
   const retrying = async <T>(work: () => Promise<T>): Promise<T> => {
     for (let failures = 0; ; failures++) {
       try {
@@ -54,12 +54,13 @@ export async function* dryRun(
       return { ...event, attempt, txId, standing: differs ? "conflict" : standing.kind };
     }
   };
-  const final = await retrying(() => source.finalBlock(signal));
+  const final = Math.min(await retrying(() => source.finalBlock(signal)), endBlock);
   if (fromBlock > final) yield { block: final, final, findings: [] };
   for (let next = fromBlock; next <= final; ) {
     const { block, logs } = await retrying(() => source.read(next, final, signal));
     const findings: Finding[] = [];
-    for (const event of withIds(route, logs)) findings.push(await compare(event));
+    for (const event of withIds(route, logs))
+      if (source.keeps(event)) findings.push(await compare(event));
     yield { block, final, findings };
     next = block + 1;
   }

@@ -37,7 +37,7 @@ export class Observer {
     this.#scanner = new ScanDriver(
       { ...source, startBlock: state.startBlock },
       { check: "source", whyFull },
-      { ...connections, state: state.scan, sink },
+      { ...connections, state: state.scan, scope: state.scope, sink },
     );
     this.#voter = new Voter({ ...connections, state, agenda });
     this.#stalls = new StallMonitor("source", source, {
@@ -48,7 +48,8 @@ export class Observer {
     const secondsSince = (timeMs: number): number => Math.max(0, clock.nowMs() - timeMs) / 1_000;
     observerGauges(metrics, {
       lagSeconds: () => this.#scanner.lagSeconds,
-      blockAgeSeconds: () => secondsSince(state.cursor().timeMs ?? Infinity),
+      blockAgeSeconds: () =>
+        state.scope.hasEnded ? 0 : secondsSince(state.cursor().timeMs ?? Infinity),
       openEvents: () => agenda.size,
       oldestOpenSeconds: () => {
         const oldestLeadMs = state.scan.oldestLeadMs() ?? Infinity;

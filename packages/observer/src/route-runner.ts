@@ -1,5 +1,5 @@
 import { ApiError, type Check, type createNodeClient } from "@quorate/api";
-import { type Environment, messageOf } from "@quorate/deposits/internal";
+import { type Environment, messageOf, nameOfRoute } from "@quorate/deposits/internal";
 import { roleOfToken } from "@quorate/http";
 import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
@@ -32,16 +32,30 @@ export class RouteRunner implements Runner {
   readonly name: string | null;
   readonly #route: RouteSettings;
   readonly #environment: Environment;
+  readonly #liftEnd: number | undefined;
   #fromBlock: number | undefined;
+  #endBlock: number | undefined;
   #open: { readonly connections: Connections; readonly state: ObserverState } | null = null;
   #fault: { readonly error: unknown; readonly sinceMs: number } | null = null;
 
-  /** @param fromBlock the first block to read, whatever the cursor says */
-  constructor(route: RouteSettings, environment: Environment, fromBlock?: number) {
+  /** @param fromBlock the first block to read, whatever the cursor says @param liftEnd a passed end that no longer binds */
+  constructor(
+    route: RouteSettings,
+    environment: Environment,
+    fromBlock?: number,
+    liftEnd?: number,
+  ) {
     this.name = route.name;
     this.#route = route;
     this.#environment = environment;
     this.#fromBlock = fromBlock;
+    this.#liftEnd = liftEnd;
+    this.#endBlock = route.settings.source.endBlock;
+  }
+
+  /** After `open`: the end in force. That is the stored one if the setting is refused, or would widen a passed end. */
+  get endBlock(): number | undefined {
+    return this.#endBlock;
   }
 
   /** Why the route is closed. Null while it is open. */
@@ -74,9 +88,30 @@ export class RouteRunner implements Runner {
         "destination.consumer": route.consumer,
       });
       state.followStartBlock(connections.logger, state.firstSourceBlockOf(route.consumer) ?? 0);
+      this.#followScope(connections, state);
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  #followScope(
+    { route, topic, endBlock, source, health, logger }: Connections,
+    state: ObserverState,
+  ): void {
+    const { scope } = state;
+    const { filter } = source;
+    this.#endBlock = scope.endBlock;
+    const settings = { route: nameOfRoute(route, topic), endBlock, filter };
+    const hasNewFilter = scope.follow({ ...settings, liftEnd: this.#liftEnd });
+    this.#endBlock = scope.endBlock;
+    if (scope.problem !== null) health.report("end", scope.problem);
+    if (!hasNewFilter) return;
+    const ofRoute = this.name === null ? "" : ` --route ${this.name}`;
+    logger.warn("source.where has changed, and holds from the cursor on", {
+      where: filter?.text ?? null,
+      fromBlock: state.cursor().block + 1,
+      advice: `to read earlier blocks again, restart once with --from-block ${state.startBlock}${ofRoute}`,
+    });
   }
 
   /** Observes until the signal aborts or the route fails, and closes it. A failure is left in `fault`. */
@@ -123,6 +158,11 @@ export class RouteRunner implements Runner {
       throw new ObserverError(
         `--from-block ${fromBlock} is below the guard's firstSourceBlock ${state.startBlock}, and an earlier consumer may have paid those deposits`,
       );
+    const { endBlock = Infinity } = state.scope;
+    if (fromBlock > endBlock + 1)
+      throw new ObserverError(
+        `--from-block ${fromBlock} is after the route's end, block ${endBlock}`,
+      );
     const next = state.cursor().block + 1;
     if (fromBlock > next)
       this.#environment.logger.warn("--from-block skips blocks", { from: next, to: fromBlock - 1 });
@@ -168,7 +208,13 @@ export class RouteRunner implements Runner {
     const { logger, route, topic } = connections;
     this.#followConsumer(connections, state, first);
     this.#applyFromBlock(state);
-    logger.info("observing", { ...route, topic, fromBlock: state.cursor().block + 1 });
+    logger.info("observing", {
+      ...route,
+      topic,
+      fromBlock: state.cursor().block + 1,
+      endBlock: state.scope.endBlock,
+      where: connections.source.filter?.text,
+    });
     const observer = new Observer(this.#route.settings, state, connections);
     const outdated = new AbortController();
     let last = first;

@@ -15,12 +15,14 @@ import { WatchRunner } from "./watch/watch-runner.ts";
 export interface RunOptions {
   /** The first block to read, whatever the cursor says. Not below `source.startBlock`. */
   readonly fromBlock?: number | undefined;
+  /** A `source.endBlock` that the cursor has passed, and that the settings may now widen. */
+  readonly liftEnd?: number | undefined;
   readonly logger: Logger;
   readonly signal: AbortSignal;
 }
 
 export interface RoutesOptions extends RunOptions {
-  /** The route that `fromBlock` is for. Without it, that is each route. */
+  /** The route that `fromBlock` and `liftEnd` are for. Without it, that is each route. */
   readonly route?: string | undefined;
   readonly clock?: Clock;
 }
@@ -42,16 +44,23 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
   const { logger, clock = systemClock() } = options;
   refuseTwins(routes);
   const metrics = new RouteMetrics(createMetrics());
+  const flagsOf = ({ name }: RouteSettings): Pick<RunOptions, "fromBlock" | "liftEnd"> =>
+    (options.route ?? name) === name ? options : {};
+  for (const route of routes) refuseExcludedBlock(route, flagsOf(route).fromBlock);
   const runners = routes.flatMap((route): Runner[] => {
     const { name, settings } = route;
     const own = name === null ? logger : logger.child({ route: name });
-    const fromBlock = (options.route ?? name) === name ? options.fromBlock : undefined;
-    if (fromBlock !== undefined) refuseExcludedBlock(route, fromBlock);
+    const { fromBlock, liftEnd } = flagsOf(route);
     const environment = { clock, logger: own, metrics: metrics.of(name) };
-    const voting = new RouteRunner(route, environment, fromBlock);
+    const voting = new RouteRunner(route, environment, fromBlock, liftEnd);
+    voting.open();
     const { watch } = settings;
     if (watch === undefined) return [voting];
-    return [voting, new WatchRunner(name, { ...settings, watch }, environment)];
+    // An end that the route refuses would make the watch refute true payments.
+    const source = { ...settings.source, endBlock: voting.endBlock };
+    const watching = new WatchRunner(name, { ...settings, source, watch }, environment);
+    watching.open();
+    return [voting, watching];
   });
   const server = createOpsServer({
     ...routes[0].settings.api,
@@ -77,7 +86,6 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     ({ signal }) => keepRunning(runner, signal),
   ]);
   try {
-    for (const runner of runners) runner.open();
     throwIfAllFailed(runners);
     await server.start();
     await runTasks(Object.fromEntries(tasks), logger, options);
@@ -88,9 +96,9 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
   }
 }
 
-function refuseExcludedBlock({ name, settings }: RouteSettings, fromBlock: number): void {
+function refuseExcludedBlock({ name, settings }: RouteSettings, fromBlock?: number): void {
   const { startBlock } = settings.source;
-  if (fromBlock >= startBlock) return;
+  if (fromBlock === undefined || fromBlock >= startBlock) return;
   const ofRoute = name === null ? "" : ` of route ${name}`;
   throw new ObserverError(
     `--from-block ${fromBlock} is below source.startBlock ${startBlock}${ofRoute}, and earlier deposits may have been paid in another way. ` +

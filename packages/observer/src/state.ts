@@ -1,5 +1,12 @@
 import type { DatabaseSync } from "node:sqlite";
-import { type Cursor, SCAN_TABLES, ScanState, URGENT } from "@quorate/deposits/internal";
+import {
+  type Cursor,
+  RouteScope,
+  SCAN_TABLES,
+  ScanState,
+  SCOPE_TABLE,
+  URGENT,
+} from "@quorate/deposits/internal";
 import type { Hex, Logger } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import { ObserverError } from "./errors.ts";
@@ -39,7 +46,7 @@ const FORMAT: SqliteFormat = {
      ) STRICT;
      CREATE INDEX open_event ON event (block) WHERE open = 1;`,
   ],
-  additions: [RECEIPT_TABLES, SCAN_TABLES],
+  additions: [RECEIPT_TABLES, SCAN_TABLES, SCOPE_TABLE],
   remedies: {
     locked:
       "another process uses it. For a further event, add a route to that observer. Else stop it first",
@@ -75,6 +82,9 @@ export interface OpenEvent extends SourceEvent {
   readonly attempt: number;
 }
 
+/** The attempt of a log that `source.where` leaves out. It is stored, closed, only beside a kept log of its transaction. */
+export const NO_ATTEMPT = 0;
+
 export interface StoredEvent extends OpenEvent {
   readonly isOpen: boolean;
 }
@@ -91,6 +101,7 @@ export interface SupersededEvent {
  */
 export class ObserverState {
   readonly scan: ScanState;
+  readonly scope: RouteScope;
   readonly #path: string;
   readonly #database: DatabaseSync;
   #startBlock: number;
@@ -101,6 +112,7 @@ export class ObserverState {
     this.#startBlock = startBlock;
     this.#database = openSqlite(path, FORMAT, "exclusive");
     this.scan = new ScanState(this.#database, startBlock);
+    this.scope = new RouteScope(this.#database, this.scan);
     this.#requireReceiptsOfOpenEvents();
   }
 
@@ -254,13 +266,13 @@ export class ObserverState {
     return rows as SupersededEvent[];
   }
 
-  /** The open events that receipts have verified, in the order of the chain. */
+  /** The open events up to the route's end that receipts have verified, in the order of the chain. */
   openEvents(): readonly OpenEvent[] {
     const rows: unknown = this.#database
       .prepare(
-        `SELECT ${EVENT_COLUMNS} FROM event WHERE open = 1 AND ${IS_VERIFIED} ORDER BY block, rowid`,
+        `SELECT ${EVENT_COLUMNS} FROM event WHERE open = 1 AND block <= ? AND ${IS_VERIFIED} ORDER BY block, rowid`,
       )
-      .all();
+      .all(this.scope.endBlock ?? Number.MAX_SAFE_INTEGER);
     return rows as OpenEvent[];
   }
 

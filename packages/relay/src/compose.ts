@@ -9,6 +9,7 @@ import type { EvmAddress } from "@quorate/core";
 import {
   composeSource,
   type Environment,
+  filterOf,
   Health,
   routeOf,
   type SourceConnection,
@@ -53,7 +54,10 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
   };
   return {
     ...environment,
-    ...composeSource(settings.source, { ...environment, health, counters }),
+    ...composeSource(
+      { ...settings.source, filter: filterOf(settings.source) },
+      { ...environment, health, counters },
+    ),
     route: routeOf(settings),
     chain: new AgreedChain(destination, environment),
     sender: new CallSender(sending, environment),

@@ -1,6 +1,6 @@
 import { logKeyOf, type ObservedLog } from "@quorate/chain-evm";
 import { firstAttempts } from "@quorate/chain-evm/internal";
-import { findTransaction } from "@quorate/deposits/internal";
+import { findTransaction, isAfterEnd } from "@quorate/deposits/internal";
 import { type Hex, isRetryable } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
 import type { Connections } from "./compose.ts";
@@ -102,5 +102,14 @@ async function finalLogsOf(
     throw new RelayError(
       `the transaction has no log of ${settings.event} from ${settings.address}: it has reverted, or belongs to another route`,
     );
-  return found;
+  if (isAfterEnd(found.block, settings.endBlock))
+    throw new RelayError(
+      `the transaction is in block ${found.block}, after source.endBlock ${settings.endBlock}: use the configuration of the route's successor`,
+    );
+  const logs = found.logs.filter((log) => source.keeps(log));
+  if (logs.length === 0)
+    throw new RelayError(
+      `the transaction is no deposit: source.where keeps only logs with ${source.filter?.text}`,
+    );
+  return { block: found.block, logs };
 }

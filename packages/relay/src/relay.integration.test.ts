@@ -36,6 +36,11 @@ const passDelay = async () => {
   await rpc("evm_increaseTime", 3_601);
   await mine();
 };
+const relayOne = ({ settings }, transactionHash) => {
+  const environment = { clock: systemClock(), logger: SILENT, metrics: createMetrics() };
+  const request = { transactionHash, attemptsMax: 300, onProgress: () => {}, signal };
+  return relayTransaction(settings, composeRelay(settings, environment), request);
+};
 
 describe("a relay", () => {
   test("pays what is recorded, at any attempt, and closes it", async () => {
@@ -241,6 +246,29 @@ describe("a relay", () => {
     await relay.until(async () => (await isPaid(other)) && relay.state.isEmpty);
   });
 
+  test("pays only what source.where keeps, up to source.endBlock, and keeps a passed end", async () => {
+    const { deposit, startRelay } = await setStage();
+    const [stranger, kept] = [await deposit(1n), await deposit(2n)];
+    const endBlock = Number(await source.rpc("eth_blockNumber"));
+    const late = await deposit(3n);
+    const relay = await startRelay({ source: { endBlock, where: { to: [kept.to, late.to] } } });
+    await relay.until(async () => (await isPaid(kept)) && relay.state.isEmpty);
+    relay.kill();
+    await expect(relayOne(relay, late.log.transactionHash)).rejects.toThrow(
+      "after source.endBlock",
+    );
+    await expect(relayOne(relay, stranger.log.transactionHash)).rejects.toThrow("source.where");
+
+    delete relay.settings.source.endBlock;
+    const again = openRelay(relay);
+    await again.step();
+    again.kill();
+    expect(again.problem("end")).toContain(`--lift-end ${endBlock}`);
+    expect(await relay.count("pending")).toBe(1);
+    await openRelay(relay, endBlock).until(() => isPaid(late));
+    expect(await stranger.balance()).toBe(0n);
+  });
+
   test("ends with advice if the consumer does not fit", async () => {
     const { route, startRelay } = await setStage();
     const stepWith = async (changes) => (await startRelay(changes)).step();
@@ -418,12 +446,6 @@ describe("with a guard, a relay", () => {
 });
 
 describe("relaying one transaction", () => {
-  const relayOne = ({ settings }, transactionHash) => {
-    const environment = { clock: systemClock(), logger: SILENT, metrics: createMetrics() };
-    const request = { transactionHash, attemptsMax: 300, onProgress: () => {}, signal };
-    return relayTransaction(settings, composeRelay(settings, environment), request);
-  };
-
   test("says what became of its log", async () => {
     const { deposit, configure } = await setStage({});
     const relay = await configure();

@@ -1,6 +1,7 @@
 import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import {
+  nameOfRoute,
   ScanDriver,
   type Step,
   tasksOf,
@@ -36,19 +37,30 @@ export class Relay {
   #failedRounds = 0;
   #balanceReadMs = Number.NEGATIVE_INFINITY;
 
-  constructor(settings: RelaySettings, state: RelayState, connections: Connections) {
-    const { route, clock } = connections;
+  /** @param liftEnd a passed end that no longer binds @throws SourceSettingError */
+  constructor(
+    settings: RelaySettings,
+    state: RelayState,
+    connections: Connections,
+    liftEnd?: number,
+  ) {
+    const { route, source, clock } = connections;
     this.#settings = settings;
     this.#state = state;
     this.#connections = connections;
+    this.#followScope(liftEnd);
     const sink: TransactionSink = {
       has: (transactionHash) => state.has(transactionHash),
-      accept: ({ block, logs }) => state.add(withIds(route, logs), block, clock.nowMs()),
+      accept: ({ block, logs }) => {
+        const kept = withIds(route, logs).filter((log) => source.keeps(log));
+        if (kept.length > 0) state.add(kept, block, clock.nowMs());
+      },
     };
     const policy = { check: "source", rewind: (): void => this.#beginAgain() };
     this.#scanner = new ScanDriver(settings.source, policy, {
       ...connections,
       state: state.scan,
+      scope: state.scope,
       sink,
     });
     const onStep = (entry: Entry, finding: Finding): void => this.#report(entry, finding);
@@ -115,6 +127,26 @@ export class Relay {
       const oldestMs = Math.min(nowMs, sinceMs ?? nowMs, leadMs ?? nowMs);
       oldestSeconds.set({ stage }, (nowMs - oldestMs) / 1_000);
     }
+  }
+
+  #followScope(liftEnd: number | undefined): void {
+    const { route, topic, source, health, logger } = this.#connections;
+    const { scope, scan } = this.#state;
+    const { filter } = source;
+    const { endBlock } = this.#settings.source;
+    const hasNewFilter = scope.follow({
+      route: nameOfRoute(route, topic),
+      endBlock,
+      filter,
+      liftEnd,
+    });
+    if (scope.problem !== null) health.report("end", scope.problem);
+    if (hasNewFilter)
+      logger.warn("source.where has changed, and holds from the cursor on", {
+        where: filter?.text ?? null,
+        fromBlock: scan.cursor().block + 1,
+        advice: "to read earlier blocks again, move the state file aside",
+      });
   }
 
   /** An observer must stop at such a reorg. A relay need not, since it can cause no false payment. */

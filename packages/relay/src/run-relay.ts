@@ -1,3 +1,4 @@
+import { nameOfRoute } from "@quorate/deposits/internal";
 import { createOpsServer } from "@quorate/http";
 import type { Logger } from "@quorate/ports";
 import { runTasks } from "@quorate/runtime/internal";
@@ -9,6 +10,8 @@ import { Relay } from "./relay.ts";
 import { explainStateError, RelayState } from "./state.ts";
 
 export interface RelayOptions {
+  /** A `source.endBlock` that the cursor has passed, and that the settings may now widen. */
+  readonly liftEnd?: number | undefined;
   readonly logger: Logger;
   readonly signal: AbortSignal;
 }
@@ -19,9 +22,9 @@ export async function runRelay(settings: RelaySettings, options: RelayOptions): 
   const metrics = createMetrics();
   const connections = composeRelay(settings, { clock: systemClock(), logger, metrics });
   const { route, topic, payer, health } = connections;
-  const subject = [...Object.values(route), topic].join(" ");
+  const subject = nameOfRoute(route, topic);
   const state = new RelayState(settings.stateFile, settings.source.startBlock, subject);
-  const relay = new Relay(settings, state, connections);
+  let relay: Relay;
   const text = (): Promise<string> => {
     relay.measure();
     return metrics.text();
@@ -36,8 +39,16 @@ export async function runRelay(settings: RelaySettings, options: RelayOptions): 
     tokens: () => [],
   });
   try {
+    relay = new Relay(settings, state, connections, options.liftEnd);
     await server.start();
-    logger.info("relaying", { ...route, topic, payer, fromBlock: state.scan.cursor().block + 1 });
+    logger.info("relaying", {
+      ...route,
+      topic,
+      payer,
+      fromBlock: state.scan.cursor().block + 1,
+      endBlock: state.scope.endBlock,
+      where: connections.source.filter?.text,
+    });
     await runTasks(relay.tasks(), logger, options);
     logger.info("stopped");
   } catch (error) {

@@ -1,6 +1,6 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { ObservedLog } from "@quorate/chain-evm";
-import { SCAN_TABLES, ScanState } from "@quorate/deposits/internal";
+import { RouteScope, SCAN_TABLES, ScanState, SCOPE_TABLE } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import type { Entry, Stage } from "./entry.ts";
@@ -23,7 +23,7 @@ const FORMAT: SqliteFormat = {
      CREATE INDEX new_entry ON entry (block) WHERE stage = 'new';
      CREATE TABLE gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT;`,
   ],
-  additions: [SCAN_TABLES],
+  additions: [SCAN_TABLES, SCOPE_TABLE],
   remedies: {
     locked: "another relay uses it. Each needs its own stateFile and its own key",
     damaged: "move it and its -wal file aside. The relay then reads again from source.startBlock",
@@ -50,6 +50,7 @@ export function explainStateError(path: string, error: unknown): unknown {
  */
 export class RelayState {
   readonly scan: ScanState;
+  readonly scope: RouteScope;
   readonly #database: DatabaseSync;
   readonly #startBlock: number;
   readonly #statements = new Map<string, StatementSync>();
@@ -59,6 +60,7 @@ export class RelayState {
     this.#database = openSqlite(path, FORMAT, "exclusive");
     this.#startBlock = startBlock;
     this.scan = new ScanState(this.#database, startBlock);
+    this.scope = new RouteScope(this.#database, this.scan);
     // The transactions of an earlier process are unknown, so their logs need a new look.
     this.#sql("UPDATE entry SET stage = 'new', due_ms = 0 WHERE stage = 'sent'").run();
     const binding = `${subject} ${startBlock}`;

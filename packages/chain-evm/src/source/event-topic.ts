@@ -1,6 +1,6 @@
 import { err, ok, type Result } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
-import { parseAbiItem, toEventSelector } from "viem";
+import { type AbiEvent, parseAbiItem, toEventSelector } from "viem";
 
 const EXPECTED =
   "must be an event's signature, such as Deposit(address indexed to, uint256 amount). " +
@@ -12,6 +12,11 @@ const SOFT_KEYWORD = /(?<=[\w\])]) (?:defined|error|super|this)(?= ?[,)])/g;
 
 /** The first topic of an event's logs, from its signature or its declaration in Solidity. */
 export function eventTopicOf(signature: string): Result<Hex, string> {
+  const event = parseEvent(signature);
+  return event.ok ? ok(toEventSelector(event.value)) : event;
+}
+
+export function parseEvent(signature: string): Result<AbiEvent, string> {
   const bare = signature
     .replaceAll(COMMENT, " ")
     .replaceAll(/\s+/g, " ")
@@ -23,7 +28,7 @@ export function eventTopicOf(signature: string): Result<Hex, string> {
   try {
     const declaration: string = `event ${bare}`;
     const item = parseAbiItem(declaration);
-    return item.type === "event" ? ok(toEventSelector(item)) : err(EXPECTED);
+    return item.type === "event" ? ok(item) : err(EXPECTED);
   } catch {
     return err(EXPECTED);
   }

@@ -22,7 +22,9 @@ import {
   readHeight,
   readQuantity,
 } from "../rpc/rpc-shapes.ts";
+import type { ArgumentFilter } from "./argument-filter.ts";
 import {
+  type EventFilter,
   filterOf,
   readCountableLogs,
   readHeader,
@@ -32,6 +34,7 @@ import {
   type SourceHeader,
   type SourceLog,
   type SourceReceipt,
+  wholeEventOf,
 } from "./source-shapes.ts";
 
 export interface LogEndpointOptions {
@@ -42,6 +45,8 @@ export interface LogEndpointOptions {
   readonly address: string;
   /** The event's first topic, or those of several events. */
   readonly topic: Hex | readonly Hex[];
+  /** It narrows `logs` and `mayHaveEvent`. A receipt keeps all logs of the event, for their ordinals. */
+  readonly filter?: ArgumentFilter | undefined;
   readonly finality: FinalityMode;
   /** The most blocks in one `eth_getLogs`. */
   readonly rangeBlocksMax: number;
@@ -90,6 +95,7 @@ export class LogEndpoint {
   /** How many requests of this process have never had their turn under the endpoint's rate limit. */
   readonly crowdedOut: () => number;
   readonly #options: LogEndpointOptions;
+  readonly #wholeEvent: EventFilter;
   readonly #call: RpcCall;
   readonly #clock: Clock;
   readonly #span: BlockSpan;
@@ -106,6 +112,7 @@ export class LogEndpoint {
     this.#call = rpc.call;
     this.#clock = dependencies.clock;
     this.#options = options;
+    this.#wholeEvent = wholeEventOf(options);
     this.#span = new BlockSpan(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
   }
 
@@ -256,7 +263,7 @@ export class LogEndpoint {
 
   async #readReceipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
     const answer = await receiptByHash(this.#callWith(options), transactionHash);
-    const receipt = readSourceReceipt(answer, this.#options);
+    const receipt = readSourceReceipt(answer, this.#wholeEvent);
     if (receipt !== null && receipt.transactionHash !== transactionHash)
       throw malformed("is another transaction's receipt");
     return receipt;
@@ -273,8 +280,8 @@ export class LogEndpoint {
       : await this.#placeOf(transactionHash, options);
     if (place === null) return null;
     const range = { from: place.block, to: place.block };
-    const entries = await requestLogs(this.#callWith(options), filterOf(this.#options), range);
-    const listed = readListedLogs(entries, this.#options, range, false);
+    const entries = await requestLogs(this.#callWith(options), filterOf(this.#wholeEvent), range);
+    const listed = readListedLogs(entries, this.#wholeEvent, range, false);
     const logs = listed.filter((log) => log.transactionHash === transactionHash);
     return { transactionHash, ...place, logs };
   }
@@ -294,7 +301,7 @@ export class LogEndpoint {
   /** One bad receipt must not spoil the others of its block. */
   #usableReceipt(answer: unknown): SourceReceipt | null {
     try {
-      return readSourceReceipt(answer, this.#options);
+      return readSourceReceipt(answer, this.#wholeEvent);
     } catch (error) {
       if (error instanceof RpcFailure) return null;
       throw error;

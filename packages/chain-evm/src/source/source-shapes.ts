@@ -17,6 +17,7 @@ import {
 import { keccakOfHex, parseHex } from "../rpc/hex.ts";
 import { malformed, RpcFailure } from "../rpc/json-rpc.ts";
 import { quantityOrNull, readBytes, readHeight, readSeconds } from "../rpc/rpc-shapes.ts";
+import type { ArgumentFilter } from "./argument-filter.ts";
 
 /** The logs of one event of one contract. */
 export interface EventFilter {
@@ -24,6 +25,8 @@ export interface EventFilter {
   readonly address: string;
   /** The event's first topic, or those of several events. */
   readonly topic: Hex | readonly Hex[];
+  /** It narrows listings and blooms. A receipt keeps all logs of the event, for their ordinals. */
+  readonly filter?: ArgumentFilter | undefined;
 }
 
 /** What all clients report alike of a log. They differ in its `logIndex`. */
@@ -57,10 +60,12 @@ type Pair = readonly [key: unknown, value: unknown];
 
 const BLOOM_BYTES = 256;
 
-export const filterOf = ({ address, topic }: EventFilter): LogFilter => ({
+export const filterOf = ({ address, topic, filter }: EventFilter): LogFilter => ({
   address,
-  topics: [topic],
+  topics: [topic, ...(filter?.topics ?? [])],
 });
+
+export const wholeEventOf = ({ address, topic }: EventFilter): EventFilter => ({ address, topic });
 
 export function readHeader(block: Fields, filter: EventFilter): SourceHeader {
   const bloomAdmits = describesEarlierBlocks(block) ? null : bloomHas(block["logsBloom"], filter);
@@ -75,7 +80,7 @@ export function readHeader(block: Fields, filter: EventFilter): SourceHeader {
 }
 
 /** Null if the bloom is missing or empty: some chains leave it so although there are logs. */
-function bloomHas(value: unknown, { address, topic }: EventFilter): boolean | null {
+function bloomHas(value: unknown, filter: EventFilter): boolean | null {
   const hex = parseHex(value);
   if (hex?.length !== 2 + 2 * BLOOM_BYTES || /^0x0*$/.test(hex)) return null;
   const bloom = BigInt(hex);
@@ -84,7 +89,9 @@ function bloomHas(value: unknown, { address, topic }: EventFilter): boolean | nu
     const bits = [0, 2, 4].map((at) => hash.readUInt16BE(at) % (8 * BLOOM_BYTES));
     return bits.every((bit) => ((bloom >> BigInt(bit)) & 1n) === 1n);
   };
-  return has(readBytes(address, 20, "address")) && [topic].flat().some(has);
+  const { address, topics = [] } = filterOf(filter);
+  const hasTopics = topics.every((wanted) => wanted === null || [wanted].flat().some(has));
+  return has(readBytes(address, 20, "address")) && hasTopics;
 }
 
 /**

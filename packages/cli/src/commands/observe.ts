@@ -3,9 +3,9 @@ import { refuseTwins, runRoutes, verifyRoute } from "@quorate/observer/internal"
 import { describeProblems } from "@quorate/settings";
 import { loadRoutes, type RouteSettings, type Routes } from "@quorate/settings/internal";
 import { createLogger, createMetrics, systemClock } from "@quorate/telemetry";
-import { InvalidArgumentError } from "commander";
 import { command, flag, repeated, toggle } from "../command.ts";
 import { CliError, describeError, EXIT, exitCodeIf, usageError } from "../failure.ts";
+import { blockNumber } from "../options.ts";
 import { interruptible } from "../signals.ts";
 import type { Output } from "../terminal.ts";
 
@@ -24,9 +24,14 @@ const observe = command({
       "read from this block on, whatever the cursor says",
       blockNumber,
     ),
+    liftEnd: flag(
+      "--lift-end <block>",
+      "let the settings widen this source.endBlock, which the cursor has passed",
+      blockNumber,
+    ),
     route: flag(
       "--route <name>",
-      "the one of several routes that --dry-run or --from-block is for",
+      "the one of several routes that --dry-run, --from-block or --lift-end is for",
     ),
   },
   json: "with --dry-run, print a line of JSON for each event; otherwise log JSON despite log.pretty",
@@ -55,12 +60,16 @@ If the consumer is a guard, add the watch. It pauses the guard with the key in g
   "watch": { "rpcUrls": ["https://x.example", "https://y.example", "https://z.example"], "startBlock": 38000000 }
 docs/build/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash,
 or if a route contradicts the cluster or its consumer. A consumer that is not deployed yet is a warning.`,
-  run: async ({ config, set, isDry, fromBlock, route }, out) => {
+  run: async ({ config, set, isDry, fromBlock, liftEnd, route }, out) => {
     const file = config || (process.env["QUORATE_CONFIG"] ?? null);
     const loaded = loadRoutes({ file, env: process.env, set });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
     const routes = loaded.value;
-    const chosen = chooseRoutes(routes, { route, fromBlock, isDry });
+    const chosen = chooseRoutes(routes, {
+      route,
+      isDry,
+      flag: flagForOneRoute(fromBlock, liftEnd),
+    });
     const [{ settings }] = routes;
     const pretty = !out.json && (isDry ?? settings.log.pretty);
     const logger = createLogger({ level: settings.log.level, pretty, destination: "stderr" });
@@ -68,7 +77,7 @@ or if a route contradicts the cluster or its consumer. A consumer that is not de
       (name) => new CliError(`stopped by ${name}`),
       async (signal) => {
         if (isDry) return await printDryRuns(chosen, { fromBlock, logger, signal }, out);
-        await runRoutes(routes, { fromBlock, route, logger, signal });
+        await runRoutes(routes, { fromBlock, liftEnd, route, logger, signal });
         return EXIT.ok;
       },
     ).finally(() => logger.flush());
@@ -77,24 +86,24 @@ or if a route contradicts the cluster or its consumer. A consumer that is not de
 
 export const COMMANDS = { observe };
 
-function blockNumber(text: string): number {
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("It must be a block's number in decimal digits.");
+function flagForOneRoute(fromBlock?: number, liftEnd?: number): string | null {
+  if (fromBlock !== undefined) return "--from-block";
+  return liftEnd === undefined ? null : "--lift-end";
 }
 
 function chooseRoutes(
   routes: Routes,
-  given: { route: string | undefined; fromBlock: number | undefined; isDry: true | undefined },
+  given: { route: string | undefined; flag: string | null; isDry: true | undefined },
 ): readonly RouteSettings[] {
   refuseTwins(routes);
   const names = routes.map(({ name }) => name).join(", ") || "none";
   if (given.route === undefined) {
-    if (given.fromBlock === undefined || routes.length === 1) return routes;
-    throw usageError(`--from-block needs --route. The routes are: ${names}`);
+    if (given.flag === null || routes.length === 1) return routes;
+    throw usageError(`${given.flag} needs --route. The routes are: ${names}`);
   }
-  if (!given.isDry && given.fromBlock === undefined)
+  if (!given.isDry && given.flag === null)
     throw usageError(
-      "--route goes with --dry-run or --from-block. An observer runs all its routes",
+      "--route goes with --dry-run or --from-block, or with --lift-end. An observer runs all its routes",
     );
   const chosen = routes.filter(({ name }) => name === given.route);
   if (chosen.length === 0) throw usageError(`no route has that name. The routes are: ${names}`);
@@ -152,9 +161,11 @@ async function printDryRun(
   }
   const summary =
     Array.from(counts, ([standing, count]) => `${count} ${standing}`).join(", ") ||
-    `no event with the topic ${connections.topic}. If you expected one, check source.event`;
+    `no event with the topic ${connections.topic}. If you expected one, check source.event${connections.source.filter ? " and source.where" : ""}`;
   if (verdict.kind !== "verified") out.warn(verdict.detail);
-  if (lastBlock < fromBlock) out.note(`Block ${fromBlock} is not final yet.`);
+  if (fromBlock > (connections.endBlock ?? Infinity))
+    out.note(`Block ${fromBlock} is after source.endBlock.`);
+  else if (lastBlock < fromBlock) out.note(`Block ${fromBlock} is not final yet.`);
   else out.note(`Blocks ${fromBlock} to ${lastBlock}: ${summary}. No vote was cast.`);
   return !counts.has("conflict");
 }

@@ -6,6 +6,7 @@ import { createLogger, createMetrics, systemClock } from "@quorate/telemetry";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, repeated, toggle } from "../command.ts";
 import { CliError, EXIT, exitCodeIf, usageError } from "../failure.ts";
+import { blockNumber } from "../options.ts";
 import { interruptible } from "../signals.ts";
 import type { Output } from "../terminal.ts";
 import { hashOf } from "./payments/words.ts";
@@ -37,6 +38,11 @@ const relay = command({
     follows: toggle("--follow", "pay every recorded log, until stopped"),
     config: flag("-c, --config <file>", "the relay's configuration (JSON) [QUORATE_CONFIG]"),
     set: repeated("--set <path=value>", "any setting by its path; repeatable"),
+    liftEnd: flag(
+      "--lift-end <block>",
+      "with --follow: let the settings widen this source.endBlock, which the cursor has passed",
+      blockNumber,
+    ),
     attemptsMax: flagOr(
       ATTEMPTS_DEFAULT,
       "--attempts-max <count>",
@@ -61,7 +67,7 @@ const relay = command({
   }
 For a consumer that is no guard, name its function in destination.function.
 docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.`,
-  run: async ({ transactionHash, follows, config, set, attemptsMax }, out) => {
+  run: async ({ transactionHash, follows, config, set, liftEnd, attemptsMax }, out) => {
     if ((transactionHash === undefined) === (follows === undefined))
       throw usageError("give either a source transaction's hash or --follow");
     const hash =
@@ -80,7 +86,7 @@ docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid
       async (signal) => {
         if (hash !== null)
           return await payOne(settings, { hash, attemptsMax, logger, signal }, out);
-        await runRelay(settings, { logger, signal });
+        await runRelay(settings, { liftEnd, logger, signal });
         return EXIT.ok;
       },
     ).finally(() => logger.flush());

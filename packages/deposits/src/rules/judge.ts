@@ -55,14 +55,16 @@ export function evidenceOn(
   claim: Claim,
   transaction: FinalTransaction,
   firstSourceBlock: number,
+  endBlock?: number,
 ): Evidence {
-  const verdict = verdictOn(claim, transaction, firstSourceBlock);
+  const verdict = verdictOn(claim, transaction, firstSourceBlock, endBlock);
   if (verdict === "true") return { kind: "verified" };
   const { block, logHashes } = transaction;
   const why = {
     invented: `its receipt in block ${block} has no log at that ordinal`,
     displacing: `its receipt in block ${block} has the log ${logHashes[claim.ordinal]} there`,
     replayed: `its block ${block} is before the guard's firstSourceBlock`,
+    late: `its block ${block} is after source.endBlock ${endBlock}`,
   };
   return { kind: "refuted", why: why[verdict] };
 }

@@ -17,6 +17,13 @@ export function routeOf(settings: {
     consumer: destination.consumer,
   };
 }
+
+/** A route with its event, as state files store it. */
+export function nameOfRoute(route: Route, topic: Hex): string {
+  const { sourceChainId, source, destinationChainId, consumer } = route;
+  return [sourceChainId, source, destinationChainId, consumer, topic].join(" ");
+}
+
 /** Gives each log its KEY and its hash. @param logs all logs of whole transactions */
 export function withIds(
   route: Route,

@@ -17,6 +17,10 @@ export type LogStage =
 export const isExcluded = (block: number, firstSourceBlock: number): boolean =>
   block < firstSourceBlock;
 
+/** A route's successor may pay a log after `source.endBlock`. */
+export const isAfterEnd = (block: number, endBlock: number | undefined): boolean =>
+  endBlock !== undefined && block > endBlock;
+
 /** A pause hides a hold, because resuming restarts the delay. */
 export function stageOf(
   spending: Spending,

@@ -2,7 +2,7 @@
 
 import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
 import type { Hex } from "@quorate/ports";
-import { isExcluded } from "./stage.ts";
+import { isAfterEnd, isExcluded } from "./stage.ts";
 
 /** A payment or a hold of the guard. It claims that the source has a log with this hash. */
 export interface Claim {
@@ -24,18 +24,23 @@ export interface FinalTransaction {
  * - `displacing`: the source has a log with other content at that place, which can't be paid meanwhile.
  * - `invented`: the final receipt has no log at that ordinal.
  * - `replayed`: a true log from before the guard's first source block.
+ * - `late`: a true log from after the route's end, which its successor may pay too.
  */
-export type ClaimVerdict = "true" | "displacing" | "invented" | "replayed";
+export type ClaimVerdict = "true" | "displacing" | "invented" | "replayed" | "late";
 
 export function verdictOn(
   { ordinal, logHash }: Claim,
   { block, logHashes }: FinalTransaction,
   firstSourceBlock: number,
+  endBlock?: number,
 ): ClaimVerdict {
   const found = logHashes[ordinal];
   if (found === undefined) return "invented";
   if (found !== logHash) return "displacing";
-  return isExcluded(block, firstSourceBlock) ? "replayed" : "true";
+  if (isExcluded(block, firstSourceBlock)) return "replayed";
+  // An end before the guard's first block is a predecessor's, left in the settings. It must not pause.
+  const isOwnEnd = endBlock !== undefined && !isExcluded(endBlock, firstSourceBlock);
+  return isOwnEnd && isAfterEnd(block, endBlock) ? "late" : "true";
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { SourceHeader } from "@quorate/chain-evm/internal";
+import { type ArgumentFilter, isKept, type SourceHeader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
@@ -41,6 +41,8 @@ export type Audience = "prompt" | "all";
 export class AgreedSource {
   readonly panel: Panel;
   readonly spread: FinalitySpread;
+  /** Only a transaction with a log that it keeps is a lead. Its verdict has all logs of the event. */
+  readonly filter: ArgumentFilter | undefined;
   readonly #clock: Clock;
   /** Each endpoint's own final block. It is not asked about later blocks. */
   #finals: readonly Answer<number>[] = [];
@@ -53,12 +55,14 @@ export class AgreedSource {
   /** The last range, if it did not pass: too few endpoints served it, or they disputed it. */
   #failed: { readonly from: number; readonly to: number; isDisputed: boolean } | null = null;
 
-  /** @param quorum more than half of the endpoints */
+  /** @param quorum more than half of the endpoints @param filter the endpoints' */
   constructor(
     endpoints: readonly LogEndpoint[],
     quorum: number,
     dependencies: AgreedSourceDependencies,
+    filter?: ArgumentFilter,
   ) {
+    this.filter = filter;
     this.panel = new Panel(endpoints, quorum, dependencies);
     this.spread = new FinalitySpread(dependencies.clock);
     this.#clock = dependencies.clock;
@@ -68,6 +72,11 @@ export class AgreedSource {
   /** The time since a quorum last answered `finalBlock`, or since the start. */
   get silentMs(): number {
     return this.#clock.monotonicMs() - this.#answeredMs;
+  }
+
+  /** Whether the filter keeps a log. Number a transaction's logs before you leave any out. */
+  keeps(log: { readonly topics: readonly Hex[] }): boolean {
+    return isKept(log, this.filter);
   }
 
   /** The newest block that a quorum calls final. */
@@ -151,7 +160,12 @@ export class AgreedSource {
     const blocks = Array.from(
       Map.groupBy(leads, ({ block }) => block),
       ([block, own]) =>
-        verifyBlock(this.panel, this.endpointsAt(block, audience), { block, leads: own }, signal),
+        verifyBlock(
+          this.panel,
+          this.endpointsAt(block, audience),
+          { block, leads: own, filter: this.filter },
+          signal,
+        ),
     );
     return (await Promise.all(blocks)).flat();
   }

@@ -13,7 +13,7 @@ export interface AuditorDependencies {
   readonly state: ScanState;
   readonly health: Health;
   readonly clock: Clock;
-  /** Called with each transaction whose receipt has the event. */
+  /** Called with each transaction whose receipt has a log that the source's filter keeps. */
   readonly onLeads: (leads: readonly Lead[]) => void;
 }
 
@@ -68,7 +68,7 @@ export class Auditor {
     const problems: string[] = [];
     for (const endpoint of [...endpoints.slice(start), ...endpoints.slice(0, start)]) {
       const { receipts, problem } = yield* readReceipts(endpoint, block, signal);
-      const withEvent = receipts.filter(({ logs }) => logs.length > 0);
+      const withEvent = receipts.filter(({ logs }) => logs.some((log) => source.keeps(log)));
       this.#deps.onLeads(
         withEvent.map(({ transactionHash }) => ({ block, transactionHash, listings: {} })),
       );

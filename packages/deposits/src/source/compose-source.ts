@@ -1,4 +1,4 @@
-import { majorityOf } from "@quorate/chain-evm/internal";
+import { type ArgumentFilter, argumentFilterOf, majorityOf } from "@quorate/chain-evm/internal";
 import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Hex, Logger, MetricsFactory } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
@@ -17,11 +17,24 @@ export interface SourceConnection {
   readonly source: AgreedSource;
 }
 
-/** Makes the client of the source. It sends no request. @throws SourceSettingError */
+/** `source.where` as topics. Undefined if every log is kept. @throws SourceSettingError */
+export function filterOf({ event, where }: ObserverSettings["source"]): ArgumentFilter | undefined {
+  if (where === undefined || Object.keys(where).length === 0) return undefined;
+  const filter = argumentFilterOf(event, where);
+  if (filter.ok) return filter.value;
+  throw new SourceSettingError(filter.error);
+}
+
+/**
+ * Makes the client of the source. It sends no request. It follows `source.where` only if that is
+ * given as `filter`, because a reader that judges claims must find every log.
+ * @throws SourceSettingError
+ */
 export function composeSource(
   settings: ObserverSettings["source"] & {
     readonly listsInsteadOf?: "oversized";
     readonly rank?: "watch";
+    readonly filter?: ArgumentFilter | undefined;
   },
   dependencies: AgreedSourceDependencies,
 ): SourceConnection {
@@ -31,5 +44,6 @@ export function composeSource(
     (url) => new LogEndpoint({ ...settings, url, topic: topic.value }, dependencies),
   );
   const quorum = settings.quorum ?? majorityOf(endpoints.length);
-  return { topic: topic.value, source: new AgreedSource(endpoints, quorum, dependencies) };
+  const source = new AgreedSource(endpoints, quorum, dependencies, settings.filter);
+  return { topic: topic.value, source };
 }

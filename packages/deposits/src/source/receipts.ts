@@ -1,7 +1,12 @@
 // Receipts decide. Each endpoint testifies from its own header and receipts, and a quorum of equal
 // testimonies is the verdict on a transaction.
 
-import type { SourceHeader, SourceReceipt } from "@quorate/chain-evm/internal";
+import {
+  type ArgumentFilter,
+  isKept,
+  type SourceHeader,
+  type SourceReceipt,
+} from "@quorate/chain-evm/internal";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Hex } from "@quorate/ports";
 import { Doubt, messageOf } from "../errors.ts";
@@ -20,18 +25,25 @@ export interface Ruling {
   readonly verdict: Verdict;
 }
 
+interface Question {
+  readonly block: number;
+  readonly leads: readonly Lead[];
+  /** The one with which the endpoints have listed the leads. */
+  readonly filter: ArgumentFilter | undefined;
+}
+
 type Testimony = ReadonlyMap<Hex, Verdict>;
 
 const doubt = (problem: string): Verdict => ({ kind: "doubt", problem });
 
 /**
- * Rules on the leads of one block, and on each other transaction with the event that the block's
+ * Rules on the leads of one block, and on each other transaction with a kept log that the block's
  * receipts reveal. An endpoint is blamed only after the verdict.
  */
 export async function verifyBlock(
   panel: Panel,
   endpoints: readonly LogEndpoint[],
-  { block, leads }: { readonly block: number; readonly leads: readonly Lead[] },
+  { block, leads, filter }: Question,
   signal: AbortSignal,
 ): Promise<readonly Ruling[]> {
   const hashes = leads.map(({ transactionHash }) => transactionHash);
@@ -50,14 +62,17 @@ export async function verifyBlock(
     if (!(error instanceof Doubt)) throw error;
     return leads.map((lead) => ({ lead, verdict: doubt(error.message) }));
   }
+  const keptOf = (verdict: Verdict): readonly SourceLog[] =>
+    logsOf(verdict).filter((log) => isKept(log, filter));
   const all = new Map(leads.map((lead) => [lead.transactionHash, lead]));
   for (const [transactionHash, said] of answers.flatMap(({ value }) => [...value]))
-    if (logsOf(said).length > 0 && !all.has(transactionHash))
+    if (keptOf(said).length > 0 && !all.has(transactionHash))
       all.set(transactionHash, { block, transactionHash, listings: {} });
   return Array.from(all.values(), (lead) => {
     const said = about(lead.transactionHash, answers);
     const verdict = decide(panel, said);
-    if (verdict.kind !== "doubt") blameDissent(panel, { lead, verdict }, said);
+    if (verdict.kind !== "doubt")
+      blameDissent(panel, { lead, verdict }, said, digestOf(keptOf(verdict)));
     return { lead, verdict };
   });
 }
@@ -124,13 +139,14 @@ function decide(panel: Panel, said: readonly Answer<Verdict>[]): Verdict {
 const hasReceipt = (verdict: Verdict): boolean =>
   verdict.kind === "included" || (verdict.kind === "absent" && verdict.movedTo !== null);
 
+/** @param digest of what a true listing has of the transaction */
 function blameDissent(
   panel: Panel,
   { lead, verdict }: Ruling,
   said: readonly Answer<Verdict>[],
+  digest: string,
 ): void {
   const where = `transaction ${lead.transactionHash} in block ${lead.block}`;
-  const digest = digestOf(logsOf(verdict));
   for (const endpoint of panel.endpoints) {
     const listed = lead.listings[panel.nameOf(endpoint)] ?? digest;
     const own = said.find((answer) => answer.endpoint === endpoint)?.value ?? verdict;

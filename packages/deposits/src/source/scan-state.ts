@@ -114,6 +114,10 @@ export class ScanState {
     this.#run("UPDATE unaudited SET first = max(first, ?)", first);
   }
 
+  dropLeadsAfter(last: number): void {
+    this.#run("DELETE FROM lead WHERE block > ?", last);
+  }
+
   /** A lead that is open already stays as it is. */
   addLeads(leads: readonly OpenLead[]): void {
     const insert = this.#database.prepare(

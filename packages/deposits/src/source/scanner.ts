@@ -4,10 +4,12 @@ import type { Clock, Hex, Logger } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
+import { isAfterEnd } from "../rules/stage.ts";
 import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
 import { type Lead, witnessesOf } from "./lead.ts";
 import { logsOf, type Ruling } from "./receipts.ts";
+import type { RouteScope } from "./route-scope.ts";
 import { type Cursor, type OpenLead, type ScanState, URGENT } from "./scan-state.ts";
 
 export interface ScannerOptions {
@@ -38,6 +40,8 @@ export interface TransactionSink {
 export interface ScannerDependencies {
   readonly source: AgreedSource;
   readonly state: ScanState;
+  /** The cursor stops at its end. A reader that judges claims has none: it must see later logs. */
+  readonly scope?: RouteScope;
   readonly sink: TransactionSink;
   readonly health: Health;
   readonly clock: Clock;
@@ -86,10 +90,10 @@ export class Scanner {
 
   /** Finds the leads of one range of new blocks. @returns whether more blocks wait @throws Doubt */
   async scan(signal: AbortSignal): Promise<boolean> {
-    const { source, state, clock } = this.#deps;
+    const { source, state, scope, clock } = this.#deps;
     const cursor = state.cursor();
     if (cursor.isReorged) throw reorgDoubt(cursor);
-    const final = await source.finalBlock(signal);
+    const final = Math.min(await source.finalBlock(signal), scope?.endBlock ?? Infinity);
     // One call of the audit for each endpoint's poll, so that it never doubles the calls.
     this.#auditor.grant(source.panel.endpoints.length);
     if (final > cursor.block) {
@@ -105,6 +109,7 @@ export class Scanner {
         throw reorgDoubt(cursor);
       }
       state.advance({ ...cursor, block, hash, timeMs }, this.#open(leads, { isRecovered: false }));
+      scope?.notePassedEnd();
       if (block < final) {
         this.#logProgress(block, final);
         return true;
@@ -192,8 +197,9 @@ export class Scanner {
 
   /** Leads that a quorum has listed are urgent. So one endpoint's inventions delay no true log. */
   #open(leads: readonly Lead[], origin: { readonly isRecovered: boolean }): readonly OpenLead[] {
-    const { source, sink, clock } = this.#deps;
+    const { source, sink, scope, clock } = this.#deps;
     return leads
+      .filter(({ block }) => !isAfterEnd(block, scope?.endBlock))
       .filter(({ transactionHash }) => !sink.has(transactionHash))
       .map((lead) => ({
         ...lead,

@@ -63,6 +63,8 @@ export class ScriptedEndpoint {
   code = "0x60";
   finalAhead = 0;
   hasBlockReceipts = true;
+  /** Otherwise `eth_getLogs` ignores a filter's indexed arguments. */
+  filtersByArguments = true;
   /** It has neither logs nor receipts of the blocks before this one, and does not say so. */
   prunedBefore = 0;
   /** Changes the answer to `eth_getLogs`. What it throws becomes a JSON-RPC error. */
@@ -124,8 +126,15 @@ export class ScriptedEndpoint {
     const to = Number(Object(first).toBlock);
     const kept = Math.max(from, this.prunedBefore);
     this.ranges.push(to - from + 1);
+    const wanted: (string[] | null)[] = this.filtersByArguments
+      ? (Object(first).topics ?? []).slice(1)
+      : [];
+    const isWanted = ({ topics }: RawLog): boolean =>
+      wanted.every((values, at) => values?.includes(topics[at + 1] ?? "") ?? true);
     return this.serve(
-      this.#chain.logs.filter(({ blockNumber }) => blockNumber >= kept && blockNumber <= to),
+      this.#chain.logs.filter(
+        (log) => log.blockNumber >= kept && log.blockNumber <= to && isWanted(log),
+      ),
       to - from + 1,
     );
   }

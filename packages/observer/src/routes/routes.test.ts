@@ -5,8 +5,16 @@ import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { Doubt, FinalitySpread, Scanner } from "@quorate/deposits/internal";
 import { EVENT, rawLog, ScriptedEndpoint, TOPIC, VAULT } from "@quorate/deposits/internal/testing";
 import { observerSchema } from "@quorate/settings";
-import { loopbackServer, memoryLogger, realClock, SimClock, scratchFile } from "@quorate/testkit";
+import {
+  loopbackServer,
+  memoryLogger,
+  quietMetrics,
+  realClock,
+  SimClock,
+  scratchFile,
+} from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { RouteRunner } from "../route-runner.ts";
 import { runRoutes } from "../run-observer.ts";
 import { ScriptedNode } from "../testing/scripted-node.ts";
 import { ROUTE } from "../testing/stage.ts";
@@ -216,6 +224,70 @@ describe("a guard's route", () => {
     Object.assign(world, { look: guardFrom(6, views), status });
     await runUntil(world, route, () => world.votes.length > 0);
     expect(votedIds(world)).toEqual([idOf(LATE)]);
+  });
+
+  describe("with source.endBlock", () => {
+    const hasRead = (world, block) => () => world.reports.at(-1)?.block === block;
+    async function setUpEnded() {
+      const world = await setUp(guardFrom(0), [EARLY, LATE]);
+      const route = world.route(null);
+      route.settings.source.endBlock = 5;
+      await runUntil(world, route, () => hasRead(world, 5)() && world.votes.length > 0);
+      world.reports.length = 0;
+      world.logger.records.length = 0;
+      return { world, route };
+    }
+
+    test("keeps a passed end without its setting, also when it reads again", async () => {
+      const { world, route } = await setUpEnded();
+      delete route.settings.source.endBlock;
+      void world.run([route], { fromBlock: 0, liftEnd: 4 });
+      await expect.poll(hasRead(world, 5), WAIT).toBe(true);
+      expect(await world.failing()).toContainEqual(expect.stringMatching(/^end: .*--lift-end 5$/));
+      expect(await world.get("/metrics")).toMatch(/^observer_block_age_seconds 0$/m);
+      expect(votedIds(world)).toEqual([idOf(EARLY)]);
+    });
+
+    test("reads on after --lift-end, and then refuses an end behind the cursor", async () => {
+      const { world, route } = await setUpEnded();
+      route.settings.source.endBlock = 50;
+      const stop = new AbortController();
+      const ended = world.run([route], { liftEnd: 5, signal: stop.signal });
+      await expect.poll(() => hasRead(world, 50)() && world.votes.length, WAIT).toBe(2);
+      stop.abort();
+      await ended;
+      route.settings.source.endBlock = 49;
+      await expect(world.run([route])).rejects.toThrow("source.endBlock 49 is behind the cursor");
+      // The watch takes this one. With the refused end it would pause for a true payment.
+      const runner = new RouteRunner(route, {
+        clock: realClock,
+        logger: world.logger,
+        metrics: quietMetrics,
+      });
+      runner.open();
+      expect(runner.endBlock).toBe(50);
+    });
+
+    test("refuses an end before the guard's first block, and --from-block after the end", async () => {
+      const { route, run } = await setUp(guardFrom(6));
+      const [early, late] = [route("early"), route("late")];
+      early.settings.source.endBlock = 5;
+      await expect(run([early])).rejects.toThrow("Remove that end from this route");
+      late.settings.source.endBlock = 7;
+      await expect(run([late], { fromBlock: 9 })).rejects.toThrow("after the route's end");
+    });
+  });
+
+  test("says how to read earlier blocks again when source.where has changed", async () => {
+    const world = await setUp(guardFrom(6), [EARLY, LATE]);
+    const route = world.route("a");
+    route.settings.source.where = { to: OTHER };
+    await runUntil(world, route, () => world.reports.at(-1)?.block === 100);
+    const advice = () => world.logger.records.flatMap(({ fields }) => fields.advice ?? []);
+    expect([world.votes, advice()]).toEqual([[], []]);
+    delete route.settings.source.where;
+    await runUntil(world, route, () => advice().length > 0);
+    expect(advice()).toEqual([expect.stringMatching(/--from-block 6 --route a$/)]);
   });
 
   test("stops when the guard moves away, and its watch keeps the process", async () => {

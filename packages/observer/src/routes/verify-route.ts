@@ -76,6 +76,10 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   differences.push(...mismatchesOf(own, routeOf(route.settings), event));
   if (differences.length === 0) {
     const firstSourceBlock = look.guard ? Number(look.guard.firstSourceBlock) : null;
+    if ((source.endBlock ?? Infinity) < (firstSourceBlock ?? 0)) {
+      const detail = `source.endBlock is ${source.endBlock}, and the guard pays from block ${firstSourceBlock} on. Remove that end from this route`;
+      return { kind: "wrong", detail };
+    }
     const from = firstSourceBlock === null ? "" : `, from block ${firstSourceBlock} on`;
     const detail = `${consumer} reads this cluster and this source${from}`;
     const cluster = { id: status.clusterId, recorder: look.views.recorder };

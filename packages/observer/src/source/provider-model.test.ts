@@ -10,10 +10,10 @@ const FIRST_SEED = Number(process.env.QUORATE_PROPERTY_SEED || 1);
 const SEEDS = Math.ceil(40 * Number(process.env.QUORATE_PROPERTY_RUNS || 1));
 const SEED_MS_MAX = 3_000;
 
-async function* brokenLaws(firstSeed, seeds) {
+async function* brokenLaws(firstSeed, seeds, isScoped = false) {
   const directory = dirname(scratchFile("any"));
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++)
-    yield* await playProviders(seed, directory);
+    yield* await playProviders(seed, directory, isScoped);
 }
 
 async function expectCaught(...laws) {
@@ -29,6 +29,13 @@ async function expectCaught(...laws) {
 test(
   `${SEEDS} seeds of faulty providers get no false vote, and hide no log unreported`,
   async () => expect(await Array.fromAsync(brokenLaws(FIRST_SEED, SEEDS))).toEqual([]),
+  SEEDS * SEED_MS_MAX,
+);
+
+test(
+  "with source.where and source.endBlock the same holds, and no other log gets a vote",
+  async () =>
+    expect(await Array.fromAsync(brokenLaws(FIRST_SEED, Math.ceil(SEEDS / 4), true))).toEqual([]),
   SEEDS * SEED_MS_MAX,
 );
 

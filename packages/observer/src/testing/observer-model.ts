@@ -13,6 +13,7 @@ import {
   Provider,
   type ScriptedChain,
   VAULT,
+  word,
 } from "@quorate/deposits/internal/testing";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger, prng, quietMetrics, SimClock } from "@quorate/testkit";
@@ -26,11 +27,25 @@ import { ROUTE, signal, voteOn } from "./stage.ts";
 const STEPS = { growing: 8, settling: 16, healing: 60 };
 const STEP_MS = 20_000;
 
-/** Plays one seed. @param directory for the observer's files @returns the laws that it breaks */
-export async function playProviders(seed: number, directory: string): Promise<readonly string[]> {
+/** A route that keeps the logs to recipient 7, and ends before the drawn logs do. */
+const SCOPE = { where: { to: `0x${"7".padStart(40, "0")}` }, endBlock: DRAWN_BLOCKS - 4 };
+
+/**
+ * Plays one seed.
+ * @param directory for the observer's files
+ * @param isScoped the route has a filter and an end, and half of the logs are strangers'
+ * @returns the laws that it breaks
+ */
+export async function playProviders(
+  seed: number,
+  directory: string,
+  isScoped = false,
+): Promise<readonly string[]> {
   const random = prng(seed);
   const clock = new SimClock();
-  const logs = drawLogs(random);
+  const logs = drawLogs(random).map((log) =>
+    isScoped && random.below(2) === 0 ? { ...log, topics: log.topics.with(1, word(8)) } : log,
+  );
   const chain: ScriptedChain = {
     final: 3,
     fork: 0,
@@ -39,16 +54,21 @@ export async function playProviders(seed: number, directory: string): Promise<re
     isSaturated: random.below(4) === 0,
   };
   const newProvider = (): Provider =>
-    Object.assign(new Provider(chain), { hasBlockReceipts: random.below(2) === 0 });
+    Object.assign(new Provider(chain), {
+      hasBlockReceipts: random.below(2) === 0,
+      filtersByArguments: !isScoped || random.below(4) > 0,
+    });
   let providers = [newProvider(), newProvider(), newProvider()];
   const faults = inflictFaults(random, logs, providers);
   const node = new ScriptedNode();
   const post = postTo(() => providers, clock);
-  const settings = settingsIn(directory, seed);
+  const settings = settingsIn(directory, seed, isScoped ? SCOPE : {});
   const start = () => {
     const environment = { clock, logger: memoryLogger(), metrics: quietMetrics, post };
     const connections = { ...composeConnections(settings, environment), node: node.inProcess() };
     const state = new ObserverState(settings.stateFile, 0);
+    const { endBlock, source } = connections;
+    state.scope.follow({ route: "", endBlock, filter: source.filter });
     return {
       state,
       health: connections.health,
@@ -64,7 +84,9 @@ export async function playProviders(seed: number, directory: string): Promise<re
       await run.observer.vote(signal);
     });
   };
-  const truth = numberLogs(logs).map((log) => voteOn(log, { ordinal: log.ordinal }));
+  const truth = numberLogs(logs)
+    .filter((log) => !isScoped || (log.topics[1] === word(7) && log.blockNumber <= SCOPE.endBlock))
+    .map((log) => voteOn(log, { ordinal: log.ordinal }));
   const missed = () => truth.filter(({ txId }) => !node.votes.some((vote) => vote.txId === txId));
   const broken = new Set<string>();
   try {
@@ -102,7 +124,7 @@ export async function playProviders(seed: number, directory: string): Promise<re
 /** The checks that say that a log may be missing. An endpoint's own check does not. */
 const REPORTING: readonly string[] = ["source", "receipts", "audit"];
 
-function settingsIn(directory: string, seed: number) {
+function settingsIn(directory: string, seed: number, scope: object) {
   const tokenFile = `${directory}/vote.token`;
   writeFileSync(tokenFile, "qrt_vote_test", { mode: 0o600 });
   // Nothing connects to these: the model takes each request in the process.
@@ -111,7 +133,15 @@ function settingsIn(directory: string, seed: number) {
   const recheckMs = seed % 2 === 0 ? 0 : 100_000;
   return observerSchema.parse({
     node: { tokenFile },
-    source: { rpcUrls, chainId: 1, address: VAULT, event: EVENT, startBlock: 0, recheckMs },
+    source: {
+      rpcUrls,
+      chainId: 1,
+      address: VAULT,
+      event: EVENT,
+      startBlock: 0,
+      recheckMs,
+      ...scope,
+    },
     destination: { chainId: ROUTE.destinationChainId, consumer: ROUTE.consumer },
     stateFile: `${directory}/observer-${seed}.db`,
   });

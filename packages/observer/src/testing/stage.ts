@@ -49,6 +49,8 @@ export async function setStage(logs: RawLog[], endpointCount = 1) {
     const connections = composeConnections(settings, { clock, logger: memoryLogger(), metrics });
     const state = new ObserverState(settings.stateFile, settings.source.startBlock);
     state.followStartBlock(connections.logger);
+    const { endBlock, source } = connections;
+    state.scope.follow({ route: "", endBlock, filter: source.filter });
     if (fromBlock !== undefined) state.restartAt(fromBlock);
     return { metrics, connections, state, observer: new Observer(settings, state, connections) };
   };

@@ -48,7 +48,7 @@ export class WatchStage {
   pauses = 0;
   /** Why a pause fails. Null while it works. */
   pauseProblem: string | null = null;
-  readonly #settings: WatchedSettings;
+  readonly settings: WatchedSettings;
   #run: ReturnType<WatchStage["open"]> | null = null;
 
   constructor(logs: RawLog[], stateFile: string) {
@@ -61,7 +61,7 @@ export class WatchStage {
     // Nothing connects to these: the stage takes each request in the process.
     const urls = [1, 2, 3, 4, 5, 6].map((port) => `http://127.0.0.1:${port}`);
     const source = { chainId: 1, address: VAULT, event: EVENT, startBlock: 0, recheckMs: 0 };
-    this.#settings = observerSchema.parse({
+    this.settings = observerSchema.parse({
       source: { ...source, rpcUrls: urls.slice(0, 3) },
       destination: { chainId: ROUTE.destinationChainId, consumer: ROUTE.consumer },
       watch: { rpcUrls: urls.slice(3), startBlock: 0, marginMs: MARGIN_MS },
@@ -105,7 +105,7 @@ export class WatchStage {
   stop(lost: readonly ("source" | "guard")[] = []): void {
     for (const file of Object.values(this.#run?.files ?? {})) file.close();
     this.#run = null;
-    for (const chain of lost) rmSync(watchFileOf(this.#settings.stateFile, chain), { force: true });
+    for (const chain of lost) rmSync(watchFileOf(this.settings.stateFile, chain), { force: true });
   }
 
   open() {
@@ -117,12 +117,12 @@ export class WatchStage {
       pause: async () => this.#pause(),
       probe: async () => null,
     };
-    const connections = composeWatch(this.#settings, guardian, environment);
+    const connections = composeWatch(this.settings, guardian, environment);
     const fileOf = (chain: "source" | "guard") =>
-      openWatchFile(watchFileOf(this.#settings.stateFile, chain), {});
+      openWatchFile(watchFileOf(this.settings.stateFile, chain), {});
     const files = { source: fileOf("source"), guard: fileOf("guard") };
     const { firstSourceBlock } = guard;
-    const watch = new Watch(this.#settings, { ...connections, firstSourceBlock, files });
+    const watch = new Watch(this.settings, { ...connections, firstSourceBlock, files });
     return { ...connections, files, watch };
   }
 

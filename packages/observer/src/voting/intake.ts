@@ -1,16 +1,18 @@
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
 import {
+  type AgreedSource,
   type TransactionSink,
   type VerifiedTransaction,
   withIds,
 } from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import type { ObserverCounters } from "../metrics.ts";
-import type { ObserverState } from "../state.ts";
+import { NO_ATTEMPT, type ObserverState } from "../state.ts";
 import type { Agenda } from "./agenda.ts";
 
 export interface IntakeDependencies {
   readonly route: Route;
+  readonly source: AgreedSource;
   readonly state: ObserverState;
   readonly agenda: Agenda;
   readonly clock: Clock;
@@ -31,29 +33,29 @@ export class Intake implements TransactionSink {
   }
 
   accept({ block, transactionHash, logs, isRecovered }: VerifiedTransaction): void {
-    const { route, state, agenda, clock, logger, counters } = this.#deps;
+    const { route, source, state, agenda, clock, logger, counters } = this.#deps;
     if (this.has(transactionHash)) return;
     const stored = state.eventsOf(transactionHash);
     // A false lead says nothing about what is stored for another block.
-    if (logs.length === 0 && !stored.some((event) => event.block === block)) return;
+    if (!logs.some((log) => source.keeps(log)) && !stored.some((event) => event.block === block))
+      return;
     const found = withIds(route, logs);
     const hashes = new Set(found.map(({ hash }) => hash));
     const superseded = stored.filter(({ hash }) => !hashes.has(hash));
-    const fresh = found.length - (stored.length - superseded.length);
+    const kept = found.filter((log) => source.keeps(log));
+    const storedHashes = new Set(stored.map(({ hash }) => hash));
+    const fresh = kept.filter(({ hash }) => !storedHashes.has(hash)).length;
     // Closed events are opened with their siblings, so that the voter looks up every ordinal.
     const isOpen = fresh > 0 || stored.some((event) => event.isOpen);
     const before = new Map(stored.map((event) => [event.key, event]));
-    const events = found.map(({ key, hash }) => ({
-      key,
-      hash,
-      block,
-      transactionHash,
-      isOpen,
-      seenMs: before.get(key)?.seenMs ?? Math.floor(clock.nowMs()),
-      attempt: before.get(key)?.attempt ?? FIRST_ATTEMPT,
-    }));
+    const events = found.map(({ key, hash, topics }) => {
+      const seenMs = before.get(key)?.seenMs ?? Math.floor(clock.nowMs());
+      const event = { key, hash, block, transactionHash, seenMs };
+      if (!source.keeps({ topics })) return { ...event, isOpen: false, attempt: NO_ATTEMPT };
+      return { ...event, isOpen, attempt: Math.max(before.get(key)?.attempt ?? 0, FIRST_ATTEMPT) };
+    });
     state.storeVerified(transactionHash, events, superseded);
-    if (isOpen) agenda.add(events);
+    agenda.add(events.filter((event) => event.isOpen));
     counters.events.inc({ step: isRecovered ? "recovered" : "seen" }, fresh);
     if (isRecovered && fresh > 0)
       logger.warn("the endpoints had omitted logs", { events: fresh, block, transactionHash });

@@ -5,11 +5,11 @@ import type { Health } from "@quorate/deposits/internal";
 import type { Clock, Hex, Logger } from "@quorate/ports";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { ObserverCounters } from "../metrics.ts";
-import type { ObserverState } from "../state.ts";
+import { NO_ATTEMPT, type ObserverState } from "../state.ts";
 import { type Agenda, type Entry, idOf } from "./agenda.ts";
 import { readStanding, readStatus, type IdStanding } from "./standing.ts";
 import { SupersededVotes } from "./superseded-votes.ts";
-import { findSurplus } from "./surplus-ordinals.ts";
+import { findMisplaced, findSurplus } from "./surplus-ordinals.ts";
 
 export interface VoterDependencies {
   readonly route: Route;
@@ -183,17 +183,18 @@ export class Voter {
     signal: AbortSignal,
   ): Promise<readonly Entry[]> {
     const lookUpOne = async ([transactionHash, own]: [Hex, Entry[]]): Promise<void> => {
-      const logCount = this.#deps.state.eventsOf(transactionHash).length;
+      const events = this.#deps.state.eventsOf(transactionHash);
+      const logCount = events.length;
+      const leftOut = events.filter(({ attempt }) => attempt === NO_ATTEMPT);
       try {
-        const surplus = await findSurplus(
-          this.#deps,
-          nodeId,
-          { transactionHash, logCount },
-          signal,
-        );
+        const misplaced = await findMisplaced(this.#deps.node, nodeId, leftOut, signal);
+        const surplus =
+          misplaced ??
+          (await findSurplus(this.#deps, nodeId, { transactionHash, logCount }, signal));
         if (surplus === null) return;
         const { txId, isDecided } = surplus;
-        const hold = `${txId} ${isDecided ? "is" : "may be"} decided under an ordinal that the receipt lacks`;
+        const how = misplaced === null ? "under an ordinal" : "with a hash";
+        const hold = `${txId} ${isDecided ? "is" : "may be"} decided ${how} that the receipt lacks`;
         for (const entry of own) {
           entry.hold = hold;
           if (isDecided) this.#reportConflict(entry, hold);

@@ -16,6 +16,7 @@ import type { ChainFollower } from "./chain-follower.ts";
 export interface WitnessDependencies {
   readonly route: Route;
   readonly firstSourceBlock: number;
+  readonly endBlock?: number | undefined;
   readonly source: AgreedSource;
   /** It reads from `firstSourceBlock` on. */
   readonly follower: ChainFollower;
@@ -62,7 +63,8 @@ export class SourceWitness {
       try {
         const finding = await search;
         if ("kind" in finding) return { claim, evidence: finding };
-        return { claim, evidence: evidenceOn(claim, finding, this.#deps.firstSourceBlock) };
+        const { firstSourceBlock, endBlock } = this.#deps;
+        return { claim, evidence: evidenceOn(claim, finding, firstSourceBlock, endBlock) };
       } catch (error) {
         if (!(error instanceof Doubt)) throw error;
         return { claim, evidence: { kind: "unknown", why: error.message } };

@@ -84,6 +84,26 @@ describe("a final receipt", () => {
     expect(stage.check("refuted")).toContain("before the guard's firstSourceBlock");
   });
 
+  test.each([
+    [0, 2, 0],
+    [0, 1, 1],
+    // A predecessor's end, left in the settings.
+    [2, 1, 0],
+  ])(
+    "of block 2, from block %i to the end %i, makes %i pauses",
+    async (first, endBlock, pauses) => {
+      const log = rawLog(2, 1);
+      const stage = setUp([log]);
+      stage.guard.firstSourceBlock = first;
+      // The watch ignores this filter, which leaves the log out.
+      Object.assign(stage.settings.source, { endBlock, where: { to: `0x${"12".repeat(20)}` } });
+      stage.guard.mine({ kind: "paid", claim: claimOn(log) });
+      await stage.step();
+      expect(stage.pauses).toBe(pauses);
+      if (pauses > 0) expect(stage.check("refuted")).toContain("after source.endBlock 1");
+    },
+  );
+
   test("is awaited: one that is not final refutes nothing", async () => {
     const late = rawLog(12, 1);
     const stage = setUp([late]);

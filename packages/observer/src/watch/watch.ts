@@ -104,6 +104,7 @@ export class Watch {
     this.#witness = new SourceWitness({
       route,
       firstSourceBlock,
+      endBlock: source.endBlock,
       source: dependencies.source.source,
       follower: this.#source,
     });

@@ -146,7 +146,7 @@ export async function provider({ anvil }, answerOf) {
 }
 
 /** A relay that runs only while a test steps it. Its clock jumps by a second with each step. */
-export function openRelay(configured) {
+export function openRelay(configured, liftEnd) {
   const { settings } = configured;
   const real = systemClock();
   let aheadMs = 0;
@@ -158,7 +158,7 @@ export function openRelay(configured) {
   const metrics = createMetrics();
   const connections = composeRelay(settings, { clock, logger: SILENT, metrics });
   const state = new RelayState(settings.stateFile, settings.source.startBlock, "a route");
-  const relay = new Relay(settings, state, connections);
+  const relay = new Relay(settings, state, connections, liftEnd);
   let isOpen = true;
   const kill = () => {
     if (isOpen) state.close();

@@ -69,3 +69,28 @@ test("a list of events is told about routes", () => {
   const { error } = load({ ...ONE, source: { ...ONE.source, event: ["A()", "B()"] } });
   expect(error).toMatchObject([{ path: "source.event", message: expect.stringMatching(/routes/) }]);
 });
+
+test("a route's filter and end replace the shared ones, and a variable gives a filter as JSON", () => {
+  const routes = [
+    { name: "shared" },
+    { name: "own", source: { where: { id: [1, "2"] }, endBlock: null } },
+  ];
+  const env = { QUORATE_SOURCE_WHERE: `{"to": "${VAULT}"}` };
+  const { value } = load({ ...ONE, source: { ...ONE.source, endBlock: 5 }, routes }, { env });
+  expect(value.map(({ settings: { source } }) => [source.where, source.endBlock])).toEqual([
+    [{ to: VAULT }, 5],
+    [{ id: [1, "2"] }, undefined],
+  ]);
+});
+
+test.each([
+  [{ endBlock: 4 }, /^source.endBlock must be at least source.startBlock/],
+  [{ where: { to: [] } }, /^source.where.to must give each indexed argument a value/],
+  [{ where: { to: null } }, /^source.where.to must give each indexed argument a value/],
+  [{ where: "to=0x12" }, /^source.where must give each indexed argument a value/],
+])("%j is refused", (changes, problem) => {
+  const { error } = load({ ...ONE, source: { ...ONE.source, ...changes } });
+  expect(error.map(({ path, message }) => `${path} ${message}`)).toEqual([
+    expect.stringMatching(problem),
+  ]);
+});

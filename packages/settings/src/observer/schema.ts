@@ -1,4 +1,4 @@
-import { parseEvmAddress } from "@quorate/core";
+import { isRecord, parseEvmAddress } from "@quorate/core";
 import { withoutBrackets } from "@quorate/ports";
 import { z } from "zod";
 import { FIELDS, type SubmitterSettings } from "../schemas.ts";
@@ -43,6 +43,29 @@ function isMajority(group: { quorum?: number | undefined; rpcUrls: readonly stri
   return group.quorum === undefined || (2 * group.quorum > length && group.quorum <= length);
 }
 
+/** Some providers take no more topics in one place of a filter. */
+const WHERE_VALUES_MAX = 100;
+const WHERE_FORM = `must give each indexed argument a value or a list of 1 to ${WHERE_VALUES_MAX}, such as {"to": "0x…"}`;
+
+/** A variable or `--set` gives the filter as JSON. */
+function readWhere(given: unknown, context: z.core.$RefinementCtx): unknown {
+  let group = given;
+  try {
+    if (typeof given === "string") group = JSON.parse(given);
+  } catch {
+    // The text is refused below.
+  }
+  if (!isRecord(group)) context.addIssue({ code: "custom", message: WHERE_FORM });
+  return group;
+}
+
+const argumentValue = z.union([z.string(), z.number(), z.boolean()]);
+const argumentValues = z.array(argumentValue).min(1, WHERE_FORM).max(WHERE_VALUES_MAX, WHERE_FORM);
+const where = z.preprocess(
+  readWhere,
+  z.record(z.string(), z.union([argumentValue, argumentValues], WHERE_FORM)),
+);
+
 const source = z
   .strictObject({
     rpcUrls: endpoints.meta({
@@ -56,6 +79,12 @@ const source = z
       .meta({ help: "the event's signature, such as Deposit(address indexed to, uint256 amount)" }),
     startBlock: whole(0, Number.MAX_SAFE_INTEGER).meta({
       help: "the first block whose events count, usually that of the contract's deployment",
+    }),
+    endBlock: whole(0, Number.MAX_SAFE_INTEGER).optional().meta({
+      help: "the last block whose events count; all trustees set the same future one to end a route",
+    }),
+    where: where.optional().meta({
+      help: 'keeps only logs with these indexed arguments, such as {"to": "0x…"}; a list allows several values',
     }),
     finality: finality.meta({
       help: "when a block counts as final: finalized, safe, or a number of confirmations",
@@ -73,6 +102,10 @@ const source = z
   .refine(isMajority, {
     path: ["quorum"],
     message: "must be more than half of source.rpcUrls, and at most all",
+  })
+  .refine(({ startBlock, endBlock = startBlock }) => endBlock >= startBlock, {
+    path: ["endBlock"],
+    message: "must be at least source.startBlock. Give a route's end in that route, not to all",
   });
 
 const watch = z

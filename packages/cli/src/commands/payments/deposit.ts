@@ -21,7 +21,8 @@ const POLL_MS = 2_000;
 
 const NEXT: Readonly<Record<Stage, string | null>> = {
   "not final": "the observers vote once its block is final",
-  excluded: "it is older than the guard's first source block, so this consumer never pays it",
+  excluded:
+    "it is older than the guard's first source block, or after source.endBlock, so this consumer never pays it",
   unrecorded: "`quorate tx` with this id shows the votes. Without any, check the observers",
   recorded: "a relay presents it, or you do: `quorate relay` with the same hash",
   held: "it exceeds the guard's allowance. A relay presents it again after that time",

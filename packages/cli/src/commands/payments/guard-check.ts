@@ -100,7 +100,12 @@ function judgeOf({ route: place, origin }: GuardAccess): (claim: PaymentEvent) =
     if (found === null || found.kind === "not final") return "unverified";
     if (found.kind === "unknown") return "missing";
     const logHashes = found.logs.map((log) => logHashOf(route, log));
-    return verdictOn(claim, { block: found.block, logHashes }, origin.firstSourceBlock);
+    return verdictOn(
+      claim,
+      { block: found.block, logHashes },
+      origin.firstSourceBlock,
+      place.source.endBlock,
+    );
   };
 }
 

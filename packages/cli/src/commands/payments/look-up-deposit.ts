@@ -1,17 +1,21 @@
 import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
 import {
   AgreedChain,
+  type ArgumentFilter,
   ConsumerAt,
   ConsumerHistory,
   encodePresentation,
   firstAttempts,
   type Inclusion,
+  isKept,
   outlastingLag,
   readConsumerFacts,
   simulate,
 } from "@quorate/chain-evm/internal";
 import {
+  filterOf,
   findTransaction,
+  isAfterEnd,
   type LogStage,
   readStage,
   routeOf,
@@ -64,12 +68,14 @@ export class DepositLookUp {
   readonly #place: RoutePlace;
   readonly #attempts: readonly number[];
   readonly #source: SourceConnection;
+  readonly #filter: ArgumentFilter | undefined;
   readonly #chain: AgreedChain;
 
   constructor(place: RoutePlace, attemptsMax: number) {
     this.#place = place;
     this.#attempts = firstAttempts(attemptsMax);
     this.#source = openSource(place);
+    this.#filter = filterOf(place.source);
     this.#chain = new AgreedChain(place.destination, outlastingLag(toolDependencies()));
   }
 
@@ -83,12 +89,17 @@ export class DepositLookUp {
     });
     if (found.kind === "unknown" || found.logs.length === 0)
       throw await this.#whyNoDeposit(transactionHash, found.kind === "unknown", history);
+    const kept = found.logs.filter((log) => isKept(log, this.#filter));
+    if (kept.length === 0)
+      throw new CliError(
+        `the transaction is no deposit: source.where keeps only logs with ${this.#filter?.text}`,
+      );
     const read = this.#chain.contractReader({ signal });
     const facts = await readConsumerFacts(read, routeOf(this.#place), this.#source.topic, number);
     const consumer = new ConsumerAt(read, facts, number);
     const logs: LogStanding[] = [];
     const reads = { consumer, history, signal };
-    for (const log of found.logs) {
+    for (const log of kept) {
       const standing =
         found.kind === "final"
           ? await this.#standingOf(log, found.block, reads)
@@ -129,6 +140,7 @@ export class DepositLookUp {
     const known = { ...unseen, attempt, id: attemptIdOf(unseen.key, attempt ?? 1) };
     if (stage.kind === "paid" || stage.kind === "displaced")
       return { ...known, stage: stage.kind, payment: await this.#paymentOf(known.key, log, reads) };
+    if (isAfterEnd(block, this.#place.source.endBlock)) return { ...known, stage: "excluded" };
     if (stage.kind === "held" || stage.kind === "matured")
       return { ...known, stage: stage.kind, heldUntil: timeOf(stage.untilMs / 1_000) };
     if (stage.kind !== "open") return { ...known, stage: stage.kind };

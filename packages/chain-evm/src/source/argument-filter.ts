@@ -1,0 +1,118 @@
+import { err, ok, type Result } from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import { encodeAbiParameters, keccak256, stringToHex } from "viem";
+import { passesChecksum } from "../consumer/read-consumer.ts";
+import { parseEvent } from "./event-topic.ts";
+
+type Value = string | number | boolean;
+
+/** `source.where`: the values that a log's indexed arguments must have. */
+export interface ArgumentFilter {
+  /** From a log's second topic on: those that are kept, sorted, or null for any. Equal filters have equal topics. */
+  readonly topics: readonly (readonly Hex[] | null)[];
+  /** For a person, such as `to=0xab…|0xcd… id=7`. Neither the order nor the spelling of values changes it. */
+  readonly text: string;
+}
+
+/** A value in its one spelling, and as a log has it. */
+interface Argument {
+  readonly text: string;
+  readonly topic: Hex;
+}
+
+/** Without a filter every log is kept. */
+export function isKept(
+  log: { readonly topics: readonly Hex[] },
+  filter: ArgumentFilter | undefined,
+): boolean {
+  return (filter?.topics ?? []).every(
+    (kept, at) => kept === null || kept.some((topic) => topic === log.topics[at + 1]),
+  );
+}
+
+/** The error is a sentence that names the setting. */
+export function argumentFilterOf(
+  signature: string,
+  where: Readonly<Record<string, Value | readonly Value[]>>,
+): Result<ArgumentFilter, string> {
+  const event = parseEvent(signature);
+  if (!event.ok) return err(`source.event ${event.error}`);
+  const { inputs } = event.value;
+  const indexed = inputs.filter((input) => input.indexed === true);
+  const names = indexed.flatMap(({ name }) => name || []);
+  const given = new Map(Object.entries(where));
+  const stranger = given.keys().find((name) => !names.includes(name));
+  if (stranger !== undefined) {
+    const fault = inputs.some(({ name }) => name === stranger)
+      ? "is not indexed"
+      : "is no argument";
+    const choice =
+      names.length > 0
+        ? `Its indexed arguments are: ${names.join(", ")}`
+        : "It names no indexed argument: write it as the contract declares it";
+    return err(`source.where.${stranger} ${fault} in source.event. ${choice}`);
+  }
+  const topics: (readonly Hex[] | null)[] = [];
+  const texts: string[] = [];
+  for (const { name = "", type } of indexed) {
+    const kept = new Map<Hex, string>();
+    for (const value of [given.get(name) ?? []].flat()) {
+      const argument = argumentOf(type, value);
+      if (!argument.ok) return err(`source.where.${name} must be ${argument.error}`);
+      kept.set(argument.value.topic, argument.value.text);
+    }
+    const sorted = [...kept.keys()].sort();
+    topics.push(sorted.length > 0 ? sorted : null);
+    if (sorted.length > 0) texts.push(`${name}=${sorted.map((one) => kept.get(one)).join("|")}`);
+  }
+  // Some clients drop a log with fewer topics than the filter has places.
+  while (topics.at(-1) === null) topics.pop();
+  return ok({ topics, text: texts.join(" ") });
+}
+
+/** The error says what the type takes. */
+function argumentOf(type: string, value: Value): Result<Argument, string> {
+  const text = String(value);
+  const encoded = (spelt: string, typed: unknown): Result<Argument, string> =>
+    ok({ text: spelt, topic: encodeAbiParameters([{ type }], [typed]) });
+  if (type === "string")
+    return ok({ text: JSON.stringify(text), topic: keccak256(stringToHex(text)) });
+  if (type === "bool")
+    return text === "true" || text === "false"
+      ? encoded(text, text === "true")
+      : err("true or false");
+  if (/^u?int\d+$/.test(type)) {
+    const number = integerOf(type, value);
+    if (number !== null) return encoded(String(number), number);
+    return err(`a whole number that fits ${type}. Write a large one in quotes`);
+  }
+  const hex: Hex | null = /^0x([0-9a-fA-F]{2})*$/.test(text)
+    ? `0x${text.slice(2).toLowerCase()}`
+    : null;
+  if (type === "address")
+    return hex?.length === 42 && passesChecksum(text)
+      ? encoded(hex, hex)
+      : err("an address, with a correct checksum or in lower case");
+  if (type === "bytes")
+    return hex === null
+      ? err("0x and whole bytes in hexadecimal")
+      : ok({ text: hex, topic: keccak256(hex) });
+  const size = /^bytes(\d+)$/.exec(type)?.[1];
+  if (size !== undefined)
+    return hex?.length === 2 + 2 * Number(size)
+      ? encoded(hex, hex)
+      : err(`0x and ${size} bytes in hexadecimal`);
+  return hex?.length === 66
+    ? ok({ text: hex, topic: hex })
+    : err(`the log's topic, 0x and 32 bytes: a log has only the hash of a ${type}`);
+}
+
+function integerOf(type: string, value: Value): bigint | null {
+  // JSON has rounded a larger number already.
+  const isExact = typeof value === "string" || Number.isSafeInteger(value);
+  if (!isExact || !/^(-?\d+|0x[0-9a-fA-F]+)$/.test(String(value))) return null;
+  const number = BigInt(value);
+  const bits = Number(type.replace(/^u?int/, ""));
+  const fitted = type.startsWith("u") ? BigInt.asUintN(bits, number) : BigInt.asIntN(bits, number);
+  return fitted === number ? number : null;
+}
