@@ -38,8 +38,9 @@ export const depositOf = (id: number, amount: bigint, to = RECIPIENT, ordinal = 
 /**
  * Starts an Anvil for all tests of a file. Each transaction gets a block of its own, one second after
  * the last, whatever the real clock does. A transaction that reverts is mined too.
+ * @param abi names errors beyond the guard's
  */
-export async function useGuardStage() {
+export async function useGuardStage(abi = []) {
   const anvil = await startAnvil({ chainId: 31_337 });
   afterAll(() => anvil.stop());
   const rpc = async (method: string, ...params) => {
@@ -52,7 +53,7 @@ export async function useGuardStage() {
     address.toLowerCase(),
   );
   const guardians = rest.slice(0, 3);
-  const errors = [...built.guardAbi, ...built.guardedPayoutAbi];
+  const errors = [...built.guardAbi, ...built.guardedPayoutAbi, ...abi];
   let now = Number((await rpc("eth_getBlockByNumber", "latest", false)).timestamp);
 
   /** `error` is the name of the revert, or null. */
