@@ -54,4 +54,8 @@ export const consumerLook = z.object({
     .describe(
       "Only for a QuorateGuard. No earlier log than its first source block may get a vote.",
     ),
+  confirmationsMax: text
+    .regex(/^\d+$/)
+    .optional()
+    .describe("Only for a QuorateDvn. No log with fewer confirmations may get a vote."),
 });

@@ -11,7 +11,12 @@ import { explainStateError, ObserverState } from "./state.ts";
 import { readStatus } from "./voting/standing.ts";
 import { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 import type { Runner } from "./runner.ts";
-import { type RouteVerdict, skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
+import {
+  finalityProblem,
+  type RouteVerdict,
+  skippedBlocksProblem,
+  verifyRoute,
+} from "./routes/verify-route.ts";
 
 type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"]>[0][number];
 
@@ -87,6 +92,9 @@ export class RouteRunner implements Runner {
         "destination.chainId": route.destinationChainId,
         "destination.consumer": route.consumer,
       });
+      const confirmationsMax = state.confirmationsMaxOf(route.consumer);
+      const tooWeak = finalityProblem(settings.source.finality, confirmationsMax);
+      if (tooWeak !== null) throw new ObserverError(tooWeak);
       state.followStartBlock(connections.logger, state.firstSourceBlockOf(route.consumer) ?? 0);
       this.#followScope(connections, state);
     } catch (error) {
@@ -231,10 +239,11 @@ export class RouteRunner implements Runner {
   #followConsumer(
     { route, logger }: Connections,
     state: ObserverState,
-    { firstSourceBlock, cluster }: RouteVerdict,
+    { firstSourceBlock, confirmationsMax = 0, cluster }: RouteVerdict,
   ): void {
     if (firstSourceBlock === undefined) return;
     state.noteFirstSourceBlock(route.consumer, firstSourceBlock ?? 0);
+    if (confirmationsMax > 0) state.noteConfirmationsMax(route.consumer, confirmationsMax);
     if (firstSourceBlock === null || cluster === undefined) return;
     state.followStartBlock(logger, firstSourceBlock);
     if (state.followMove(cluster))

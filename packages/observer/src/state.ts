@@ -61,6 +61,7 @@ const IS_VERIFIED =
   "EXISTS (SELECT 1 FROM verified WHERE transaction_hash = event.transaction_hash)";
 const START_BLOCK = "source.startBlock";
 const firstBlockNameOf = (consumer: string): string => `firstSourceBlock of ${consumer}`;
+const confirmationsNameOf = (consumer: string): string => `confirmationsMax of ${consumer}`;
 
 /** Gives an error of SQLite the file's name and the remedy. A damaged page shows only when it is read. */
 export function explainStateError(path: string, error: unknown): unknown {
@@ -148,6 +149,16 @@ export class ObserverState {
   /** Stores a guard's first block, or 0 for another consumer, for a start at which the node can't tell. */
   noteFirstSourceBlock(consumer: string, block: number): void {
     this.#rebind(firstBlockNameOf(consumer), block);
+  }
+
+  /** What `noteConfirmationsMax` has stored, or 0. */
+  confirmationsMaxOf(consumer: string): number {
+    return Number(this.#bound(confirmationsNameOf(consumer)) ?? 0);
+  }
+
+  /** Stores the confirmations that a consumer vouches for, for a start at which the node can't tell. */
+  noteConfirmationsMax(consumer: string, blocks: number): void {
+    this.#rebind(confirmationsNameOf(consumer), blocks);
   }
 
   /**

@@ -32,6 +32,7 @@ type ViewName =
   | "source"
   | "sourceEvent"
   | "firstSourceBlock"
+  | "confirmationsMax"
   | "paused"
   | "moves";
 
@@ -42,6 +43,7 @@ const VIEWS = parseAbi([
   "function source() view returns (address)",
   "function sourceEvent() view returns (bytes32)",
   "function firstSourceBlock() view returns (uint64)",
+  "function confirmationsMax() view returns (uint64)",
   "function paused() view returns (bool)",
   "function moves() view returns (uint32)",
 ]);

@@ -14,6 +14,7 @@ const TYPES = {
   source: "address",
   firstSourceBlock: "uint64",
   sourceEvent: "bytes32",
+  confirmationsMax: "uint64",
 };
 const error = (code, message) => ({ error: { code, message } });
 
@@ -28,6 +29,7 @@ const answering = (changed, answer) => (method, call) =>
 const ENDPOINTS = {
   right: consumer(VIEWS),
   guard: consumer({ ...VIEWS, ...GUARD }),
+  dvn: consumer({ ...VIEWS, sourceEvent: GUARD.sourceEvent, confirmationsMax: "20" }),
   wrong: consumer({ ...VIEWS, clusterId: "other" }),
   partial: consumer({ recorder: ADDRESS }),
   fallback: answering("eth_call", { result: "0x" }),
@@ -40,6 +42,7 @@ test.each([
   ["right", "views"],
   ["wrong right right", "views"],
   ["guard", "views"],
+  ["dvn", "views"],
   ["partial", "no views"],
   ["fallback", "no views"],
   ["empty", "no contract"],
@@ -60,5 +63,6 @@ test.each([
     found,
     views: found === "views" ? VIEWS : null,
     guard: names === "guard" ? GUARD : undefined,
+    confirmationsMax: names === "dvn" ? "20" : undefined,
   });
 });

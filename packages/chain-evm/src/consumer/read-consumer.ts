@@ -19,6 +19,8 @@ export interface ConsumerLook {
   readonly views: ConsumerViews | null;
   /** What a `QuorateGuard` has beyond those views. */
   readonly guard?: { readonly firstSourceBlock: string; readonly sourceEvent: string };
+  /** Of an adapter that tells a bridge how many blocks the observers have waited for. */
+  readonly confirmationsMax?: string;
 }
 
 export interface ConsumerChain {
@@ -61,7 +63,7 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
     throw new Error("the endpoint serves another chain");
   if (readData(await call("eth_getCode", [address, "latest"]), "code") === "0x")
     return { found: "no contract", views: null };
-  const [recorder, clusterId, sourceChainId, source, firstSourceBlock, sourceEvent] =
+  const [recorder, clusterId, sourceChainId, source, firstSourceBlock, sourceEvent, blocks] =
     await readViews({ read: contractReaderOf(call), address, block: "latest" }, [
       "recorder",
       "clusterId",
@@ -69,6 +71,7 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
       "source",
       "firstSourceBlock",
       "sourceEvent",
+      "confirmationsMax",
     ]);
   if (!recorder || !clusterId || !sourceChainId || !source)
     return { found: "no views", views: null };
@@ -76,6 +79,7 @@ async function readAt(call: RpcCall, chainId: number, address: string): Promise<
     found: "views",
     views: { recorder, clusterId, sourceChainId, source },
     ...(firstSourceBlock && sourceEvent ? { guard: { firstSourceBlock, sourceEvent } } : {}),
+    ...(blocks ? { confirmationsMax: blocks } : {}),
   };
 }
 

@@ -128,6 +128,35 @@ describe("a route's verification", () => {
     expect(`${kind} ${detail}`).toMatch(verdict);
   });
 
+  const withFinality = (route, finality) => {
+    const { source } = route.settings;
+    return { ...route, settings: { ...route.settings, source: { ...source, finality } } };
+  };
+  test.each([
+    [{ kind: "confirmations", blocks: 20 }, /^verified/],
+    [{ kind: "finalized" }, /^verified/],
+    [{ kind: "confirmations", blocks: 19 }, /^wrong source.finality is 19, .* 20 or more$/],
+    [{ kind: "safe" }, /^wrong source.finality is safe/],
+  ])("of a consumer that vouches for 20 confirmations, with %j", async (finality, verdict) => {
+    const { route, client } = await setUp({ ...RIGHT, confirmationsMax: "20" });
+    const observed = withFinality(route("a"), finality);
+    const { kind, detail } = await verifyRoute(observed, client, AbortSignal.any([]));
+    expect(`${kind} ${detail}`).toMatch(verdict);
+  });
+
+  test("refuses a weakened finality also while the node can't read the consumer", async () => {
+    const world = await setUp({ ...RIGHT, confirmationsMax: "20" });
+    const route = world.route(null);
+    const stop = new AbortController();
+    const first = world.run([route], { signal: stop.signal });
+    await expect.poll(() => world.votes.length, WAIT).toBe(1);
+    stop.abort();
+    await first;
+    world.look = without("unknown");
+    const weakened = withFinality(route, { kind: "confirmations", blocks: 3 });
+    await expect(world.run([weakened])).rejects.toThrow("vouches for 20 confirmations");
+  });
+
   test("ends an observer with a wrong route before it votes", async () => {
     const { route, run, votes } = await setUp({ ...RIGHT, chainId: 9 });
     await expect(run([route(null)])).rejects.toThrow("destination.chainId is 2");

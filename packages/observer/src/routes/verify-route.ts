@@ -2,6 +2,7 @@ import { ApiError, type createNodeClient, type NodeClient, type NodeStatus } fro
 import { passesChecksum } from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { mismatchesOf, routeOf } from "@quorate/deposits/internal";
+import type { FinalityMode } from "@quorate/ports";
 import type { RouteSettings } from "@quorate/settings/internal";
 
 /**
@@ -9,13 +10,15 @@ import type { RouteSettings } from "@quorate/settings/internal";
  * - `unverifiable`: the consumer lacks the views, so asking again is of no use.
  * - `unknown`: the node or its endpoints can't tell at present.
  * - `suspect`: probably a mistake, but such a route may work. The observer warns, and goes on.
- * - `wrong`: no consumer can read what is voted on this route.
+ * - `wrong`: no consumer can read what is voted on this route, or one would vouch for too much.
  */
 export interface RouteVerdict {
   readonly kind: "verified" | "unverifiable" | "unknown" | "suspect" | "wrong";
   readonly detail: string;
   /** Null for a consumer that is known to be no guard. Missing while that is not known. */
   readonly firstSourceBlock?: number | null;
+  /** The confirmations that the consumer vouches for, if the route is verified. */
+  readonly confirmationsMax?: number;
   /** The cluster that the consumer reads, if the route is verified. */
   readonly cluster?: { readonly id: string; readonly recorder: string };
   /** The node could not ask the chain, or did not answer. */
@@ -75,6 +78,9 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
   const own = { ...look.views, sourceEvent: look.guard?.sourceEvent };
   differences.push(...mismatchesOf(own, routeOf(route.settings), event));
   if (differences.length === 0) {
+    const confirmationsMax = Number(look.confirmationsMax ?? 0);
+    const tooWeak = finalityProblem(source.finality, confirmationsMax);
+    if (tooWeak !== null) return { kind: "wrong", detail: tooWeak };
     const firstSourceBlock = look.guard ? Number(look.guard.firstSourceBlock) : null;
     if ((source.endBlock ?? Infinity) < (firstSourceBlock ?? 0)) {
       const detail = `source.endBlock is ${source.endBlock}, and the guard pays from block ${firstSourceBlock} on. Remove that end from this route`;
@@ -83,7 +89,7 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
     const from = firstSourceBlock === null ? "" : `, from block ${firstSourceBlock} on`;
     const detail = `${consumer} reads this cluster and this source${from}`;
     const cluster = { id: status.clusterId, recorder: look.views.recorder };
-    return { kind: "verified", detail, firstSourceBlock, cluster };
+    return { kind: "verified", detail, firstSourceBlock, confirmationsMax, cluster };
   }
   const hasMoved = look.guard !== undefined && look.views.clusterId !== status.clusterId;
   const advice = hasMoved
@@ -91,6 +97,16 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
     : "";
   const detail = `destination.consumer ${consumer} would refuse these results: ${differences.join("; ")}${advice}`;
   return { kind: "wrong", detail };
+}
+
+/**
+ * Null unless the consumer would vouch for more confirmations than the observer waits for. No block
+ * after `finalized` can undo it, whereas `safe` promises no depth.
+ */
+export function finalityProblem(finality: FinalityMode, confirmationsMax: number): string | null {
+  const blocks = finality.kind === "confirmations" ? finality.blocks : 0;
+  if (finality.kind === "finalized" || blocks >= confirmationsMax) return null;
+  return `source.finality is ${finality.kind === "safe" ? "safe" : blocks}, but destination.consumer vouches for ${confirmationsMax} confirmations. Set it to finalized, or to ${confirmationsMax} or more`;
 }
 
 /** Null unless `source.startBlock` skips blocks whose logs a guard would pay. */
