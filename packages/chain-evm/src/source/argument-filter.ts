@@ -1,7 +1,6 @@
 import { err, ok, type Result } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
-import { encodeAbiParameters, keccak256, stringToHex } from "viem";
-import { passesChecksum } from "../consumer/read-consumer.ts";
+import { encodeAbiParameters, isAddress, keccak256, stringToHex } from "viem";
 import { parseEvent } from "./event-topic.ts";
 
 type Value = string | number | boolean;
@@ -90,7 +89,7 @@ function argumentOf(type: string, value: Value): Result<Argument, string> {
     ? `0x${text.slice(2).toLowerCase()}`
     : null;
   if (type === "address")
-    return hex?.length === 42 && passesChecksum(text)
+    return hex !== null && isAddress(text)
       ? encoded(hex, hex)
       : err("an address, with a correct checksum or in lower case");
   if (type === "bytes")

@@ -4,7 +4,6 @@ import type { Clock, Hex, Logger } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
-import { isAfterEnd } from "../rules/stage.ts";
 import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
 import { type Lead, witnessesOf } from "./lead.ts";
@@ -198,8 +197,9 @@ export class Scanner {
   /** Leads that a quorum has listed are urgent. So one endpoint's inventions delay no true log. */
   #open(leads: readonly Lead[], origin: { readonly isRecovered: boolean }): readonly OpenLead[] {
     const { source, sink, scope, clock } = this.#deps;
+    const last = scope?.endBlock ?? Number.MAX_SAFE_INTEGER;
     return leads
-      .filter(({ block }) => !isAfterEnd(block, scope?.endBlock))
+      .filter(({ block }) => block <= last)
       .filter(({ transactionHash }) => !sink.has(transactionHash))
       .map((lead) => ({
         ...lead,
