@@ -8,9 +8,8 @@ import {
   type PoolDependencies,
 } from "../client/endpoint-pool.ts";
 import type { ReadContract } from "../consumer/consumer-views.ts";
+import { contractReaderOf } from "../consumer/read-consumer.ts";
 import type { Rank } from "../rpc/budget.ts";
-import { isRefusal } from "../rpc/json-rpc.ts";
-import { isRevert } from "../rpc/rpc-errors.ts";
 
 export interface AgreedChainOptions {
   readonly rpcUrls: readonly string[];
@@ -60,16 +59,7 @@ export class AgreedChain {
   }
 
   contractReader(options: AbortOptions): ReadContract {
-    return ({ to, data }, block) =>
-      readAgreed(
-        this.pool,
-        "contract's state",
-        (call) =>
-          reads.callContract(call, to, data, block).catch((error: unknown): Hex => {
-            if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
-            throw error;
-          }),
-        options,
-      );
+    return (...asked) =>
+      readAgreed(this.pool, "contract's state", (rpc) => contractReaderOf(rpc)(...asked), options);
   }
 }

@@ -129,10 +129,7 @@ export async function readSeveral<T>(
   { signal }: AbortOptions = {},
 ): Promise<readonly T[]> {
   if (pool.labels.length === 1) return [await pool.read(work, { signal })];
-  const replies = await gatherTwo(pool, pool.askAll(work, { signal }));
-  const answers = answersOf(replies);
-  if (answers.length === 0) throw summarize(failuresOf(replies));
-  return answers.map(({ value }) => value);
+  return valuesOf(await gatherTwo(pool, pool.askAll(work, { signal })));
 }
 
 /** As `readSeveral`, but an endpoint that has failed of late is waited for only a moment. */
@@ -147,7 +144,11 @@ export async function readAvailable<T>(
     return answersOf(there).length >= (pool.labels.some(isAwaited) ? 2 : 1);
   };
   const rule = { enough, graceMs: AVAILABLE_GRACE_MS };
-  const replies = await gather(pool.askAll(work, { signal }), rule, pool.clock);
+  return valuesOf(await gather(pool.askAll(work, { signal }), rule, pool.clock));
+}
+
+/** @throws ChainError if no endpoint has answered */
+function valuesOf<T>(replies: readonly Reply<T>[]): readonly T[] {
   const answers = answersOf(replies);
   if (answers.length === 0) throw summarize(failuresOf(replies));
   return answers.map(({ value }) => value);

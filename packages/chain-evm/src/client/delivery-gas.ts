@@ -5,7 +5,7 @@ import { parseTransaction } from "viem";
 import { encodeDelivery, recordsView } from "../recorder/recorder-codec.ts";
 import { max, min } from "../rpc/figures.ts";
 import { keccakOfHex } from "../rpc/hex.ts";
-import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { callContract, estimateGas } from "./chain-reads.ts";
 import { type EndpointPool, lasting, type Work } from "./endpoint-pool.ts";
 import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./gas.ts";
@@ -53,7 +53,7 @@ export class DeliveryGas {
     const ask: Work<bigint> = async (call) => {
       // In this order: the reserve must cover every result that the estimate found recorded.
       const gas = await estimateGas(call, { from, to: this.#contract, data });
-      const slots = await this.#heldSlots(call, delivery).catch(unlessFailed);
+      const slots = await this.#heldSlots(call, delivery).catch(nullOn(RpcFailure));
       if (slots === 0n) holdingNone++;
       return gas + (await reorgReserve(call, from, slots ?? 0n));
     };
@@ -139,12 +139,7 @@ export class DeliveryGas {
  */
 async function reorgReserve(call: RpcCall, from: string, slots: bigint): Promise<bigint> {
   if (slots === 0n) return 0n;
-  return slots * ((await estimateResultGas(call, from).catch(unlessFailed)) ?? 0n);
-}
-
-function unlessFailed(error: unknown): null {
-  if (error instanceof RpcFailure) return null;
-  throw error;
+  return slots * ((await estimateResultGas(call, from).catch(nullOn(RpcFailure))) ?? 0n);
 }
 
 /** The gas that a batch may take of a block. */

@@ -1,6 +1,6 @@
 import { type EvmAddress, isRecord } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
-import { createRpcEndpoint, isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { createRpcEndpoint, isRefusal, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
 import { codeAt } from "./chain-reads.ts";
@@ -40,7 +40,7 @@ export class DevNode {
   async hasCode(address: EvmAddress): Promise<boolean | null> {
     return await codeAt(this.#call, addressHex(address), "latest").then(
       (code) => code !== "0x",
-      nullOnFailure,
+      nullOn(RpcFailure),
     );
   }
 
@@ -64,11 +64,6 @@ export class DevNode {
   }
 
   #try(method: string, params: readonly unknown[] = []): Promise<unknown> {
-    return this.#call(method, params).catch(nullOnFailure);
+    return this.#call(method, params).catch(nullOn(RpcFailure));
   }
-}
-
-function nullOnFailure(error: unknown): null {
-  if (error instanceof RpcFailure) return null;
-  throw error;
 }

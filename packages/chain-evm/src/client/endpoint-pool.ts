@@ -8,11 +8,17 @@ import {
   type SendOutcome,
 } from "@quorate/ports";
 import type { Rank } from "../rpc/budget.ts";
+import { chainIdOf } from "../rpc/common-reads.ts";
 import { gather } from "../rpc/gather.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
-import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
+import {
+  createRpcEndpoint,
+  type RpcCall,
+  type RpcEndpoint,
+  RpcFailure,
+  withOptions,
+} from "../rpc/json-rpc.ts";
 import { pairOf } from "../rpc/quorum.ts";
-import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
 import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
 import { checkCaughtUp } from "./sync-status.ts";
@@ -148,19 +154,15 @@ export function createEndpointPool(
   const verify = async (member: Member, { signal }: AbortOptions): Promise<void> => {
     if (member.verified && clock.monotonicMs() < member.syncCheckDueMs) return;
     member.syncCheckDueMs = clock.monotonicMs() + SYNC_CHECK_MS;
-    if (!member.verified) await checkChainId(member, { signal });
-    await checkCaughtUp((method, params) => member.call(method, params, { signal }), clock);
-    member.verified = true;
-  };
-
-  const checkChainId = async (member: Member, { signal }: AbortOptions): Promise<void> => {
-    const actual = readQuantity(await member.call("eth_chainId", [], { signal }), "chain id");
-    if (actual !== BigInt(options.chainId)) {
+    const call = withOptions(member.call, { signal });
+    const actual = member.verified ? options.chainId : await chainIdOf(call);
+    if (actual !== options.chainId)
       throw lasting(
         "WRONG_CHAIN",
         `endpoint ${member.label} is on chain ${actual}, but chain ${options.chainId} was expected`,
       );
-    }
+    await checkCaughtUp(call, clock);
+    member.verified = true;
   };
 
   /** @param clears whether an answer ends the time aside of an endpoint that failed */
@@ -174,7 +176,7 @@ export function createEndpointPool(
     const { label } = member;
     try {
       await verify(member, { signal });
-      const value = await work((method, params) => member.call(method, params, { signal }), label);
+      const value = await work(withOptions(member.call, { signal }), label);
       if (clears && member.aside?.trouble === "failed") member.aside = null;
       return { from, label, kind: "answer", value };
     } catch (error) {

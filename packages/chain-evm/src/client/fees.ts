@@ -1,7 +1,7 @@
 import { isRecord } from "@quorate/core";
 import type { AbortOptions, Fees } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
-import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { pairOf } from "../rpc/quorum.ts";
 import { quantityOrNull } from "../rpc/rpc-shapes.ts";
 import { middleOf, readAvailable, readSeveral } from "./agreement.ts";
@@ -134,7 +134,7 @@ export async function readMarket(call: RpcCall): Promise<Market> {
 /** As much of the fee history as can be read. Endpoints lack it, refuse it, or leave parts of it out. */
 async function feeHistory(call: RpcCall) {
   const params = [`0x${HISTORY_BLOCKS.toString(16)}`, "latest", [HISTORY_PERCENTILE]];
-  const answer = await unlessFailed(call("eth_feeHistory", params));
+  const answer = await call("eth_feeHistory", params).catch(nullOn(RpcFailure));
   const { baseFeePerGas, gasUsedRatio, reward } = isRecord(answer) ? answer : {};
   const next = quantityOrNull(listOf(baseFeePerGas).at(-1));
   const used = listOf(gasUsedRatio);
@@ -148,15 +148,12 @@ async function feeHistory(call: RpcCall) {
 
 /** The endpoint's idea of a tip: by itself, or within its idea of a price. */
 async function suggestedTip(call: RpcCall, baseFeeWei: bigint): Promise<bigint> {
-  const tip = quantityOrNull(await unlessFailed(call("eth_maxPriorityFeePerGas", [])));
+  const tip = quantityOrNull(await call("eth_maxPriorityFeePerGas", []).catch(nullOn(RpcFailure)));
   if (tip !== null) return tip;
-  const price = quantityOrNull(await unlessFailed(call("eth_gasPrice", [])));
+  const price = quantityOrNull(await call("eth_gasPrice", []).catch(nullOn(RpcFailure)));
   return price !== null && price >= baseFeeWei
     ? price - baseFeeWei
     : baseFeeWei / TIP_SHARE_OF_BASE_FEE;
 }
-
-const unlessFailed = (answer: Promise<unknown>): Promise<unknown> =>
-  answer.catch((error: unknown) => (error instanceof RpcFailure ? null : Promise.reject(error)));
 
 const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);

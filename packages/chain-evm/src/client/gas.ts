@@ -1,7 +1,7 @@
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import { max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
-import { isRefusal } from "../rpc/json-rpc.ts";
+import { isRefusal, nullOn } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { middleOf, readSeveral } from "./agreement.ts";
 import { blockGasLimit } from "./chain-reads.ts";
@@ -95,14 +95,9 @@ export async function blockGas(
   pool: EndpointPool,
   { signal }: AbortOptions,
 ): Promise<bigint | null> {
-  try {
-    const limits = await readSeveral(pool, blockGasLimit, { signal });
-    const named = limits.filter((limit) => limit !== null);
-    return named.length === 0 ? null : middleOf(named, "higher");
-  } catch (error) {
-    if (error instanceof ChainError) return null;
-    throw error;
-  }
+  const limits = await readSeveral(pool, blockGasLimit, { signal }).catch(nullOn(ChainError));
+  const named = (limits ?? []).filter((limit) => limit !== null);
+  return named.length === 0 ? null : middleOf(named, "higher");
 }
 
 /**

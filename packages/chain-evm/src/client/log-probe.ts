@@ -2,9 +2,16 @@ import { isRecord } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
 import { blockUpTo, heightOf, receiptIn, transactionsOf } from "../logs/blocks.ts";
 import { listLogs } from "../logs/list-logs.ts";
-import { createRpcEndpoint, isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { requireBlock } from "../rpc/common-reads.ts";
+import {
+  createRpcEndpoint,
+  isRefusal,
+  type RpcCall,
+  RpcFailure,
+  withOptions,
+} from "../rpc/json-rpc.ts";
 import { isPruned, isRateLimited } from "../rpc/rpc-errors.ts";
-import { readBlock, readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import { blockByNumber } from "./chain-reads.ts";
 
 /** The contract that each chain of the OP Stack has from its first block on. */
@@ -26,17 +33,12 @@ export class LogProbe {
     dependencies: { readonly clock: Clock },
     options: AbortOptions = {},
   ) {
-    const { call } = createRpcEndpoint(
-      { ...endpoint, responseBytesMax: RESPONSE_BYTES_MAX },
-      dependencies,
-    );
-    this.#call = (method, params) => call(method, params, options);
+    const settings = { ...endpoint, responseBytesMax: RESPONSE_BYTES_MAX };
+    this.#call = withOptions(createRpcEndpoint(settings, dependencies).call, options);
   }
 
   async newestBlock(): Promise<bigint> {
-    const block = readBlock(await this.#call("eth_getBlockByNumber", ["latest", false]));
-    if (block === null) throw new RpcFailure("error", "it has no newest block");
-    return block.number;
+    return (await requireBlock(this.#call, "latest")).number;
   }
 
   async isOpStack(): Promise<boolean> {

@@ -1,6 +1,6 @@
 import { isRecord } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
-import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 
 // An endpoint that is still syncing answers as of an old block: it knows no contract, an old nonce, an
 // old charter. So it counts as unreachable, and callers wait or take the next one.
@@ -46,14 +46,9 @@ export async function checkNotSyncing(call: RpcCall): Promise<void> {
 
 /** Null if the endpoint is not syncing, or does not tell: many providers refuse the method. */
 async function syncStatus(call: RpcCall): Promise<SyncStatus | null> {
-  try {
-    const answer = await call("eth_syncing", []);
-    if (!isRecord(answer) || !STATUS_FIELDS.some((field) => field in answer)) return null;
-    return { current: numberOf(answer["currentBlock"]), highest: numberOf(answer["highestBlock"]) };
-  } catch (error) {
-    if (error instanceof RpcFailure) return null;
-    throw error;
-  }
+  const answer = await call("eth_syncing", []).catch(nullOn(RpcFailure));
+  if (!isRecord(answer) || !STATUS_FIELDS.some((field) => field in answer)) return null;
+  return { current: numberOf(answer["currentBlock"]), highest: numberOf(answer["highestBlock"]) };
 }
 
 function numberOf(field: unknown): number {

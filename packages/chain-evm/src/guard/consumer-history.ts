@@ -11,6 +11,7 @@ import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { receiptByHash, receiptIn } from "../logs/blocks.ts";
 import type { Page } from "../logs/log-pages.ts";
 import { listOf } from "../logs/log-shapes.ts";
+import { nullOn } from "../rpc/json-rpc.ts";
 import { quantityOrNull, readBytes } from "../rpc/rpc-shapes.ts";
 import {
   type EventChoice,
@@ -86,7 +87,7 @@ export class ConsumerHistory {
     const recent = await paymentIn(0, this.#lastBlock);
     if (recent !== null) return recent;
     // Narrow ranges do not reach far back.
-    const block = await this.#lastChangeOf("paidHashOf", key).catch(nullIfUnserved);
+    const block = await this.#lastChangeOf("paidHashOf", key).catch(nullOn(ChainError));
     return block === null ? null : await paymentIn(block, block);
   }
 
@@ -97,7 +98,7 @@ export class ConsumerHistory {
   async spendingOf(key: Hex, log: ObservedLog): Promise<Inclusion | null> {
     const exact = await this.#lastChangeOf("isSpent", key)
       .then((block) => this.#presentationIn(block, log))
-      .catch(nullIfUnserved);
+      .catch(nullOn(ChainError));
     return exact ?? (await newestOf(this.#inclusions([null, key], 0, this.#lastBlock)))[0] ?? null;
   }
 
@@ -193,8 +194,3 @@ const inclusionOf = ({ transactionHash, block }: Inclusion): Inclusion => ({
 /** Providers differ in a log's index and block hash, on which no command acts. */
 const neededOf = (events: readonly GuardEvent[]): unknown =>
   events.map((event) => ({ ...event, at: inclusionOf(event.at) }));
-
-function nullIfUnserved(error: unknown): null {
-  if (error instanceof ChainError) return null;
-  throw error;
-}

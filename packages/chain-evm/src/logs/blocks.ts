@@ -3,7 +3,7 @@
 import { isRecord } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import { keccakOfHex, parseHex } from "../rpc/hex.ts";
-import { isRefusal, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { isRefusal, malformed, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { isPruned, isRateLimited, isTransactionMissing } from "../rpc/rpc-errors.ts";
 import { quantity, quantityOrNull, readBytes, readHeight } from "../rpc/rpc-shapes.ts";
 import { type Fields, listOf } from "./log-shapes.ts";
@@ -109,10 +109,9 @@ export async function receiptIn(call: RpcCall, block: number, hash: Hex): Promis
 
 /** By transaction. Empty if the endpoint fails at `eth_getBlockReceipts`, which many do not serve. */
 async function receiptsOf(call: RpcCall, block: number): Promise<Map<Hex | null, Fields>> {
-  const all = await call("eth_getBlockReceipts", [quantity(BigInt(block))]).catch((error) => {
-    if (error instanceof RpcFailure) return null;
-    throw error;
-  });
+  const all = await call("eth_getBlockReceipts", [quantity(BigInt(block))]).catch(
+    nullOn(RpcFailure),
+  );
   const receipts = listOf(all, "receipts").filter(isRecord);
   return new Map(receipts.map((receipt) => [parseHex(receipt["transactionHash"]), receipt]));
 }

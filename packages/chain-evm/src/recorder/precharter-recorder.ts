@@ -1,9 +1,10 @@
 import type { EvmAddress } from "@quorate/core";
 import type { Clock, Hex } from "@quorate/ports";
 import { decodeFunctionResult, encodeFunctionData, parseAbi } from "viem";
+import { requireBlock } from "../rpc/common-reads.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { createRpcEndpoint } from "../rpc/json-rpc.ts";
-import { readBlock, readData } from "../rpc/rpc-shapes.ts";
+import { readData } from "../rpc/rpc-shapes.ts";
 
 const abi = parseAbi([
   "function submitter() view returns (address)",
@@ -45,9 +46,7 @@ export function precharterRecorderAt(
     },
     finalBlock: async (finality) => {
       const isDepth = typeof finality === "number";
-      const tag = isDepth ? "latest" : finality;
-      const block = readBlock(await call("eth_getBlockByNumber", [tag, false]));
-      if (block === null) throw new Error(`the endpoint has no ${tag} block`);
+      const block = await requireBlock(call, isDepth ? "latest" : finality);
       return block.number - BigInt(isDepth ? finality : 0);
     },
   };

@@ -2,8 +2,8 @@ import type { ValueBits } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
 
 import { blockByNumber, finalBlock, newestBlock } from "../client/chain-reads.ts";
-import { createRpcEndpoint, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import { readQuantity } from "../rpc/rpc-shapes.ts";
+import { createRpcEndpoint, type RpcCall, RpcFailure, withOptions } from "../rpc/json-rpc.ts";
+import { chainIdOf } from "../rpc/common-reads.ts";
 import { lasting, passing } from "../client/endpoint-pool.ts";
 import { probeRecorderSupport, type RecorderSupport } from "./recorder-support.ts";
 import { checkCaughtUp } from "../client/sync-status.ts";
@@ -39,11 +39,7 @@ export async function lookAtChain(
 ): Promise<ChainLook> {
   const { call, label } = createRpcEndpoint({ url, timeoutMs }, dependencies);
   try {
-    return await look(
-      (method, params) => call(method, params, options),
-      valueBits,
-      dependencies.clock,
-    );
+    return await look(withOptions(call, options), valueBits, dependencies.clock);
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     const { kind, httpStatus } = error;
@@ -56,7 +52,7 @@ export async function lookAtChain(
 }
 
 async function look(call: RpcCall, valueBits: ValueBits, clock: Clock): Promise<ChainLook> {
-  const chainId = Number(readQuantity(await call("eth_chainId", []), "chain id"));
+  const chainId = await chainIdOf(call);
   await checkCaughtUp(call, clock);
   const { number, timestampSeconds, baseFeePerGasWei } = await newestBlock(call);
   const blocks = number < BLOCKS ? number : BLOCKS;

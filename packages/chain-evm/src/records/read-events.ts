@@ -6,9 +6,9 @@ import { checkCaughtUp } from "../client/sync-status.ts";
 import { listLogs } from "../logs/list-logs.ts";
 import { pageLogs } from "../logs/log-pages.ts";
 import type { ChainLog } from "../logs/log-shapes.ts";
+import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import { parseHex } from "../rpc/hex.ts";
-import { createRpcEndpoint, type RpcCall } from "../rpc/json-rpc.ts";
-import { quantity, readBlock, readQuantity } from "../rpc/rpc-shapes.ts";
+import { createRpcEndpoint, withOptions } from "../rpc/json-rpc.ts";
 import { decodeRecordEvent } from "../recorder/recorder-codec.ts";
 import { signersIn } from "../recorder/record-signers.ts";
 import { recorderAbi as abi } from "../recorder/recorder.generated.ts";
@@ -53,20 +53,19 @@ export function contractEventsAt(
   const { call } = createRpcEndpoint({ url: rpcUrl, timeoutMs: TIMEOUT_MS }, dependencies);
   return {
     look: async (options) => {
-      const block = readBlock(await call("eth_getBlockByNumber", ["latest", false], options));
-      if (block === null) throw new Error("the endpoint has no newest block");
-      await checkCaughtUp((method, params) => call(method, params, options), dependencies.clock);
-      const chainId = Number(readQuantity(await call("eth_chainId", [], options), "chain id"));
+      const ask = withOptions(call, options);
+      const block = await requireBlock(ask, "latest");
+      await checkCaughtUp(ask, dependencies.clock);
+      const chainId = await chainIdOf(ask);
       return { chainId, block: block.number, timeMs: 1_000 * Number(block.timestampSeconds) };
     },
     async *read(address, toBlock, options) {
-      const ask: RpcCall = (method, params) => call(method, params, options);
       let failures = 0;
       const pages = pageLogs(
         { from: Number(fromBlock), to: Number(toBlock) },
         {
           span: new BlockSpan(FIRST_BLOCKS, Number.MAX_SAFE_INTEGER),
-          read: (range) => listLogs(ask, { address }, range),
+          read: (range) => listLogs(withOptions(call, options), { address }, range),
           outlast: async (error) => {
             if (++failures > RETRIES_MAX) throw error;
             await dependencies.clock.sleep(1_000 * failures, options);
@@ -79,11 +78,10 @@ export function contractEventsAt(
       }
     },
     originOf: async (contract, { block: number, txHash, key }, options) => {
-      const ask = (method: string, ...params: unknown[]) => call(method, params, options);
-      const block = readBlock(await ask("eth_getBlockByNumber", quantity(number), false));
-      if (block === null) throw new Error(`the endpoint has no block ${number}`);
-      const chainId = Number(readQuantity(await ask("eth_chainId"), "chain id"));
-      const transaction = await ask("eth_getTransactionByHash", txHash);
+      const ask = withOptions(call, options);
+      const block = await requireBlock(ask, Number(number));
+      const chainId = await chainIdOf(ask);
+      const transaction = await ask("eth_getTransactionByHash", [txHash]);
       const input = isRecord(transaction) ? parseHex(transaction["input"]) : null;
       const signers = input === null ? [] : await signersIn(input, key, { chainId, contract });
       return { timeMs: 1_000 * Number(block.timestampSeconds), signers };

@@ -16,6 +16,7 @@ import type { EvmChainOptions } from "./evm-chain.ts";
 import type { ChainLog } from "../logs/log-shapes.ts";
 import { max } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
+import { nullOn } from "../rpc/json-rpc.ts";
 import { eventOf } from "./read-events.ts";
 
 /** More than Arbitrum's final block advances at once, and within most providers' limit. */
@@ -65,11 +66,7 @@ export function createRecordFinder(
       const [record] = await chain.recordsOf([txId], "latest", agreed);
       if (!record) continue;
       // Another chain's number may be above this chain's head, which endpoints refuse.
-      await readEvents(record.blockNumber, record.blockNumber, null, how).catch(
-        (error: unknown) => {
-          if (!(error instanceof ChainError)) throw error;
-        },
-      );
+      await readEvents(record.blockNumber, record.blockNumber, null, how).catch(nullOn(ChainError));
       if (places.has(key)) continue;
       const final = (await chain.finalizedHead(options.finality, agreed))?.number ?? 0n;
       const missing = [...keys.values()].filter((one) => !places.has(one));

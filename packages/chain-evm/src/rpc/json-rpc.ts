@@ -1,6 +1,7 @@
 import { isRecord, ok, parseJson } from "@quorate/core";
 import {
   type AbortOptions,
+  type ChainError,
   type Clock,
   type Logger,
   proxyAdvice,
@@ -90,6 +91,14 @@ export const isRefusal = (error: unknown): error is RpcFailure & { readonly kind
 export const isPrunedHistory = (error: unknown): boolean =>
   isRefusal(error) && (error.rpcCode === 4_444 || isPruned(error.words));
 
+/** For `catch`: null for a failure of this class, which an endpoint may cause. Other errors are bugs. */
+export const nullOn =
+  (failure: typeof RpcFailure | typeof ChainError) =>
+  (error: unknown): null => {
+    if (error instanceof failure) return null;
+    throw error;
+  };
+
 const isThrottled = (error: unknown): boolean => error instanceof RpcFailure && isThrottling(error);
 
 /**
@@ -101,6 +110,12 @@ export type RpcCall = (
   params: readonly unknown[],
   options?: AbortOptions,
 ) => Promise<unknown>;
+
+/** The same call, with these options for each request. */
+export const withOptions =
+  (call: RpcCall, options: AbortOptions | undefined): RpcCall =>
+  (method, params) =>
+    call(method, params, options);
 
 export interface RpcEndpoint {
   /** Host and port; safe to log. */

@@ -1,7 +1,7 @@
 import { TEST_KEYSTORE } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { failureAs, secretFile as write, shown } from "../testing/test-world.ts";
-import { decryptKeystore, loadKeystore } from "./keystore.ts";
+import { decryptKeystore, readKeystore } from "./keystore.ts";
 import { KeyError } from "./local-signer.ts";
 
 const { key: KEY, password: PASSWORD } = TEST_KEYSTORE;
@@ -139,7 +139,7 @@ describe("a keystore", () => {
 
 describe("keystore files", () => {
   const load = async (file: Promise<string> | string, passwordFile: Promise<string>) =>
-    loadKeystore(await file, await passwordFile);
+    readKeystore(await file, await passwordFile);
 
   test("open with the password of a file, whose line end is not part of it", async () => {
     for (const end of ["", "\n", "\r\n"])

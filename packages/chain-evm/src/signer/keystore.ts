@@ -129,11 +129,6 @@ export function readKeystore(file: string, passwordFile: string): Hex {
   }
 }
 
-/** Like `readKeystore`, but it rejects where that throws. */
-export async function loadKeystore(file: string, passwordFile: string): Promise<Hex> {
-  return readKeystore(file, passwordFile);
-}
-
 function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
   // Not by JSON.parse alone: its error would quote the text.
   const json = parseSavedJson(text);

@@ -6,6 +6,7 @@ import { isAboutRate, listEntries, requestLogs } from "../logs/list-logs.ts";
 import { pageLogs } from "../logs/log-pages.ts";
 import { type BlockRange, listOf } from "../logs/log-shapes.ts";
 import type { Rank } from "../rpc/budget.ts";
+import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import {
   createRpcEndpoint,
   isRefusal,
@@ -14,14 +15,7 @@ import {
   RpcFailure,
 } from "../rpc/json-rpc.ts";
 import { isOversized } from "../rpc/rpc-errors.ts";
-import {
-  quantity,
-  readBlock,
-  readBytes,
-  readData,
-  readHeight,
-  readQuantity,
-} from "../rpc/rpc-shapes.ts";
+import { quantity, readBytes, readData, readHeight } from "../rpc/rpc-shapes.ts";
 import type { ArgumentFilter } from "./argument-filter.ts";
 import {
   type EventFilter,
@@ -136,15 +130,8 @@ export class LogEndpoint {
     }
   }
 
-  async block(
-    at: number | "latest" | "safe" | "finalized",
-    options: AbortOptions,
-  ): Promise<BlockRef> {
-    const tag = typeof at === "number" ? quantity(BigInt(at)) : at;
-    const block = readBlock(await this.#call("eth_getBlockByNumber", [tag, false], options));
-    if (block === null) throw new RpcFailure("error", `it has no block ${at}`);
-    if (typeof at === "number" && block.number !== BigInt(at)) throw malformed("is another block");
-    return block;
+  block(at: number | "latest" | "safe" | "finalized", options: AbortOptions): Promise<BlockRef> {
+    return requireBlock(this.#callWith(options), at);
   }
 
   /**
@@ -243,8 +230,8 @@ export class LogEndpoint {
   async verify(options: AbortOptions): Promise<void> {
     if (this.#isVerified) return;
     const { chainId, address } = this.#options;
-    const found = readQuantity(await this.#call("eth_chainId", [], options), "chain id");
-    if (found !== BigInt(chainId))
+    const found = await chainIdOf(this.#callWith(options));
+    if (found !== chainId)
       throw new RpcFailure("error", `it serves chain ${found}, not ${chainId}`);
     const code = readData(await this.#call("eth_getCode", [address, "latest"], options), "code");
     if (code === "0x") throw new RpcFailure("error", `it has no contract at ${address}`);

@@ -1,8 +1,14 @@
 import type { AbortOptions, BlockRef, Clock } from "@quorate/ports";
+import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
-import { createRpcEndpoint, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
+import {
+  createRpcEndpoint,
+  nullOn,
+  type RpcEndpoint,
+  RpcFailure,
+  withOptions,
+} from "../rpc/json-rpc.ts";
 import { majorityOf, pairOf } from "../rpc/quorum.ts";
-import { quantity, readBlock, readQuantity } from "../rpc/rpc-shapes.ts";
 import {
   type Heights,
   highestOf,
@@ -126,17 +132,11 @@ export class HeadReader {
   ): Promise<BlockRef | null> {
     const endpoint = this.#endpoints[place];
     if (endpoint === undefined) return null;
-    try {
-      if (!this.#verified.has(endpoint)) {
-        const chainId = readQuantity(await endpoint.call("eth_chainId", [], options), "chain id");
-        if (chainId !== BigInt(this.#options.chainId)) return null;
-        this.#verified.add(endpoint);
-      }
-      const tag = at === "latest" ? at : quantity(BigInt(at));
-      return readBlock(await endpoint.call("eth_getBlockByNumber", [tag, false], options));
-    } catch (error) {
-      if (error instanceof RpcFailure) return null;
-      throw error;
+    const call = withOptions(endpoint.call, options);
+    if (!this.#verified.has(endpoint)) {
+      if ((await chainIdOf(call).catch(nullOn(RpcFailure))) !== this.#options.chainId) return null;
+      this.#verified.add(endpoint);
     }
+    return await requireBlock(call, at).catch(nullOn(RpcFailure));
   }
 }
