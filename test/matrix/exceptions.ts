@@ -4,7 +4,7 @@ export interface Exception {
   readonly reason: string;
 }
 
-/** Cells whose outcome can't be reached by design. They are skipped. */
+/** Cells whose outcome can't be reached by design. Each must fail, so that none outlives its reason. */
 export const EXEMPTIONS: readonly Exception[] = [
   {
     users: ["audit", "payableLogs"],
@@ -14,9 +14,13 @@ export const EXEMPTIONS: readonly Exception[] = [
       "model-omissions",
       "model-cuts",
       "model-pruning",
-      "model-orphans",
     ],
     reason: "It takes one endpoint, and trusts that endpoint's lists of logs.",
+  },
+  {
+    users: ["audit"],
+    profiles: ["model-orphans"],
+    reason: "It reads no receipts, so it reports the listed log of a replaced block as a record.",
   },
   {
     users: ["payableLogs"],
@@ -32,6 +36,11 @@ export const EXEMPTIONS: readonly Exception[] = [
     users: ["deposit", "guard check"],
     profiles: ["forgotten-hashes"],
     reason: "It knows a deposit only by its hash, and reports one that is forgotten as missing.",
+  },
+  {
+    users: ["sender's doctor"],
+    profiles: ["minute-limit"],
+    reason: "It names the refusal of a check, and waits for no limit to end.",
   },
   {
     users: ["watch's doctor"],

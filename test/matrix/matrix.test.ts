@@ -9,14 +9,14 @@ const find = (exceptions: readonly Exception[], user: string, profile: string) =
 
 describe.each(Object.entries(USERS))("%s", (user, { play, tasks }) => {
   for (const [name, profile] of Object.entries(PROFILES)) {
-    const exemption = find(EXEMPTIONS, user, name);
+    const isExempt = find(EXEMPTIONS, user, name) !== undefined;
+    // CI has the time for the cells in which the profile bears on the user's work.
+    const isForCi = !isExempt && tasks.some((task) => profile.bearsOn.includes(task));
     const options = {
-      fails: find(KNOWN_FAULTS, user, name) !== undefined,
-      // CI has the time for the cells in which the profile bears on the user's work.
-      tags: tasks.some((task) => profile.bearsOn.includes(task)) ? [] : ["slow"],
+      fails: isExempt || find(KNOWN_FAULTS, user, name) !== undefined,
+      tags: isForCi ? [] : ["slow"],
     };
-    test(`on ${name}`, options, async ({ skip }) => {
-      skip(exemption !== undefined, exemption?.reason);
+    test(`on ${name}`, options, async () => {
       const stage = new Stage(profile);
       await play(stage);
       stage.destination.expectNoWaste();

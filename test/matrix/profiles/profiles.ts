@@ -37,6 +37,11 @@ const ODDITIES = profilesOf({
     requestsPerSecond: 10,
     burst: 40,
   },
+  "minute-limit": {
+    summary: "Sixty requests a minute",
+    bearsOn: [],
+    quirk: quirks.limitingEachMinute(60),
+  },
   // omgnetwork/elixir-omg#814.
   "stalled-endpoint": {
     summary: "The first endpoint of three stays at a block, and goes on answering",

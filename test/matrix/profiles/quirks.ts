@@ -72,6 +72,21 @@ export const limitingRanges = (blocksMax: number): Quirk =>
     throw refusal({ code: -32_600, message: `the block range is limited to ${blocksMax}` });
   });
 
+/** Serves so many requests in each minute of the clock. */
+export const limitingEachMinute =
+  (requestsMax: number): Quirk =>
+  (ordinary) => {
+    let minute = 0;
+    let requests = 0;
+    return async (method, params) => {
+      const now = Math.floor(Date.now() / 60_000);
+      requests = now === minute ? requests + 1 : 1;
+      minute = now;
+      if (requests > requestsMax) throw refusal({ status: 429 });
+      return await ordinary(method, params);
+    };
+  };
+
 export const limitingResults = (logsMax: number): Quirk =>
   listing((logs) => {
     if (logs.length <= logsMax) return logs;
