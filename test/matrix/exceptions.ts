@@ -38,11 +38,6 @@ export const EXEMPTIONS: readonly Exception[] = [
     reason: "It knows a deposit only by its hash, and reports one that is forgotten as missing.",
   },
   {
-    users: ["sender's doctor"],
-    profiles: ["minute-limit"],
-    reason: "It names the refusal of a check, and waits for no limit to end.",
-  },
-  {
     users: ["watch's doctor"],
     profiles: ["settled-blooms-no-index"],
     reason: "It rightly fails an endpoint that omits logs, and here all endpoints do.",

@@ -74,6 +74,11 @@ export class Stage {
     this.destination.keepMining();
   }
 
+  /** `doctor` names a rate limit and does not wait for it, so each of its runs gets a window. */
+  async awaitFreshLimit(): Promise<void> {
+    if (this.profile.limitWindowMs) await this.world.pass(this.profile.limitWindowMs);
+  }
+
   /** Empty blocks on both chains. Call it only while no user runs. */
   skip(blocks: number): void {
     for (let made = 0; made < blocks; made++) {

@@ -94,6 +94,8 @@ export interface ChainProfile {
   readonly nullRoundEvery?: number;
   /** The endpoint follows the chain no further, and goes on answering. */
   readonly isStalled?: boolean;
+  /** Its rate limit forgets earlier requests after so many ms. */
+  readonly limitWindowMs?: number;
   /** Deposits in the busiest block. Default 4. */
   readonly burst?: number;
   /** Empty blocks between the past's last transaction and a user's start. Default: until it is final. */

@@ -41,6 +41,7 @@ const ODDITIES = profilesOf({
     summary: "Sixty requests a minute",
     bearsOn: [],
     quirk: quirks.limitingEachMinute(60),
+    limitWindowMs: 60_000,
   },
   // omgnetwork/elixir-omg#814.
   "stalled-endpoint": {

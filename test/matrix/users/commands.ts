@@ -72,6 +72,7 @@ const doctorOf =
     stage.playPast({ arePaid: true });
     stage.open();
     const examine = async (account: typeof PAYER) => {
+      await stage.awaitFreshLimit();
       const { checks } = await quorate(stage, configOf(stage, account), "doctor");
       return checks.map(({ level, name, detail }) => `${level} ${name}: ${detail}`);
     };

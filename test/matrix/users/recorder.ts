@@ -181,6 +181,7 @@ export async function senderDoctor(stage: Stage): Promise<void> {
     return all.map(({ level, name, detail }) => `${level} ${name}: ${detail}`);
   };
   const funded = await stage.world.finish(() => examine(PAYER));
+  await stage.awaitFreshLimit();
   const poor = await stage.world.finish(() => examine(PAUPER));
   expectDiagnosis(stage, "balance", { funded, poor }, stage.destination.stalledHosts);
 }

@@ -1,4 +1,9 @@
-import { AgreedChain, ConsumerAt, type ConsumerFacts } from "@quorate/chain-evm/internal";
+import {
+  AgreedChain,
+  ConsumerAt,
+  type ConsumerFacts,
+  outlastingLag,
+} from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import { type Clock, SILENT } from "@quorate/ports";
 import { composeRelay, type Connections, verifyConsumer } from "@quorate/relay/internal";
@@ -30,7 +35,7 @@ export async function lookAtRelay(
   clock: Clock,
 ): Promise<readonly DoctorCheck[]> {
   const environment = { clock, logger: SILENT, metrics: createMetrics() };
-  const composed = await probe(async () => composeRelay(settings, environment));
+  const composed = await probe(async () => composeRelay(settings, outlastingLag(environment)));
   if (!composed.ok) return [check("config", "fail", composed.problem)];
   const { source, destination } = settings;
   const aloneAdvice = "add endpoints: a log that the only one omits is not paid";
