@@ -10,7 +10,8 @@ import type { Hex } from "@quorate/ports";
  *
  * - `recorded`: it can be sent now. A name that `quorate deposit` also has means the same there.
  * - `refused`: its simulation reverts, or needs too much gas. That has cost nothing.
- * - `parked`: its transaction has failed on the chain, and is not sent again for a long time.
+ * - `parked`: its transaction has failed on the chain, or it is costly and such payments have had their
+ *   share of the day's gas. It is not sent for a long time.
  * - `displaced`: a guard has paid its KEY for another log. It is paid if a move makes the KEY unspent.
  */
 export const STAGES = [
@@ -67,6 +68,8 @@ export interface Finding {
 
 export interface Payment {
   readonly data: Hex;
+  /** What its simulation has used. The limit leaves room beyond that. */
+  readonly gasNeeded: bigint;
   readonly gasLimit: bigint;
   /** It releases a hold. */
   readonly isRelease: boolean;

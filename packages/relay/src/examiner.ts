@@ -105,7 +105,8 @@ export class Examiner {
     if (simulation.kind === "refused")
       return { stage: "refused", changes, detail: simulation.reason };
     if (simulation.kind === "preempted") return { stage: "recorded", changes };
-    const payment = { data, gasLimit: simulation.gasLimit, isRelease };
+    const { gasNeeded, gasLimit } = simulation;
+    const payment = { data, gasNeeded, gasLimit, isRelease };
     return { stage: "recorded", changes, payment };
   }
 

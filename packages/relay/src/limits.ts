@@ -10,6 +10,8 @@ export const RELAY_LIMITS = {
   lossesMax: 2,
   /** The pause of a parked payment doubles up to this many ms: a month. */
   parkMsMax: 30 * 86_400_000,
+  /** The least default of `sender.usualGasMax`: nearly twice what a guard's payment to a new account uses. */
+  usualGasMin: 250_000,
   /** Longest pause after failures, in ms. */
   retryMsMax: 15_000,
 } as const;

@@ -10,6 +10,7 @@ import type { RelaySettings } from "@quorate/settings/internal";
 import { type Connections, verifyConsumer } from "./compose.ts";
 import { type Entry, type Finding, type Payment, type Stage, STAGES } from "./entry.ts";
 import { Examiner, type Outcome } from "./examiner.ts";
+import { type Charge, GasBudget } from "./gas-budget.ts";
 import { RELAY_LIMITS } from "./limits.ts";
 import type { RelayState } from "./state.ts";
 
@@ -24,8 +25,7 @@ export interface PresenterDependencies extends Connections {
 interface Sent {
   readonly entry: Entry;
   readonly payment: Payment;
-  /** When its gas was charged. */
-  readonly atMs: number;
+  readonly charge: Charge;
 }
 
 interface Look {
@@ -42,6 +42,7 @@ const UNHURRIED: readonly Stage[] = ["recorded", "refused", "parked", "displaced
 export class Presenter {
   readonly #settings: RelaySettings;
   readonly #deps: PresenterDependencies;
+  readonly #budget: GasBudget;
   readonly #sent = new Map<Call, Sent>();
   /** Logs whose nonce is used. They stay in the stage `sent` until they have been examined. */
   readonly #ended = new Map<Entry, Outcome>();
@@ -53,6 +54,7 @@ export class Presenter {
   constructor(settings: RelaySettings, dependencies: PresenterDependencies) {
     this.#settings = settings;
     this.#deps = dependencies;
+    this.#budget = new GasBudget(settings.sender, dependencies);
   }
 
   get isIdle(): boolean {
@@ -144,7 +146,7 @@ export class Presenter {
   }
 
   #isOutOfGas(): boolean {
-    return this.#withheldGas !== null && !this.#hasGasFor(this.#withheldGas);
+    return this.#withheldGas !== null && !this.#budget.hasRoomFor(this.#withheldGas);
   }
 
   /** @returns the entry as it is now, or null if it has left the list */
@@ -181,50 +183,38 @@ export class Presenter {
 
   /** Sends a payment, if its standby has passed and both the window and the day's gas have room. */
   async #present(entry: Entry, payment: Payment, options: AbortOptions): Promise<void> {
-    const { sender, state, clock } = this.#deps;
-    const atMs = clock.nowMs();
-    if (entry.dueMs > atMs || this.#room() <= 0) return;
-    if (entry.failures > 0 && !this.#hasGasFor(payment.gasLimit + this.#reservedGas)) {
-      const parkedUntilMs = atMs + this.#settings.sender.parkMs;
-      const detail = "it has failed before, and half of sender.dailyGasMax is used";
+    const { sender, clock } = this.#deps;
+    const nowMs = clock.nowMs();
+    if (entry.dueMs > nowMs || this.#room() <= 0) return;
+    const grant = this.#budget.grant(payment, { isRetry: entry.failures > 0 });
+    if (grant.kind === "deferred") {
+      const parkedUntilMs = nowMs + this.#settings.sender.parkMs;
       const changes = { parkedUntilMs };
-      this.#store(entry, { stage: "parked", changes, untilMs: parkedUntilMs, detail });
+      this.#store(entry, { stage: "parked", changes, untilMs: parkedUntilMs, detail: grant.why });
       return;
     }
-    this.#withheldGas = this.#hasGasFor(payment.gasLimit) ? null : payment.gasLimit;
-    if (this.#withheldGas !== null) return;
+    this.#withheldGas = grant.kind === "exhausted" ? grant.gasLimit : null;
+    if (grant.kind === "exhausted") return;
     const call = { to: this.#settings.destination.consumer, data: payment.data };
-    // Charged first, so that a process that keeps crashing can't exceed the cap.
-    state.chargeGas(atMs, payment.gasLimit);
     try {
-      await sender.send(call, payment.gasLimit, options);
+      await sender.send(call, grant.gasLimit, options);
     } catch (error) {
-      if (options.signal?.aborted !== true) state.chargeGas(atMs, -payment.gasLimit);
+      if (options.signal?.aborted !== true) this.#budget.settle(grant, 0n);
       throw error;
     }
     const sent = this.#store(entry, { stage: "sent" });
-    if (sent !== null) this.#sent.set(call, { entry: sent, payment, atMs });
-  }
-
-  /** The part of the day's gas that only first tries may use, so that failing payments can't hold them up. */
-  get #reservedGas(): bigint {
-    return BigInt(this.#settings.sender.dailyGasMax) / 2n;
-  }
-
-  #hasGasFor(gasLimit: bigint): boolean {
-    const { state, clock } = this.#deps;
-    return state.gasOfDay(clock.nowMs()) + gasLimit <= BigInt(this.#settings.sender.dailyGasMax);
+    if (sent !== null) this.#sent.set(call, { entry: sent, payment, charge: grant });
   }
 
   #noteEnding(ending: Ending): void {
     const { kind, call, receipt } = ending;
-    const { state, counters, logger } = this.#deps;
+    const { counters, logger } = this.#deps;
     const sent = this.#sent.get(call);
     if (sent === undefined) return;
-    const { entry, payment, atMs } = sent;
+    const { entry, payment, charge } = sent;
     this.#sent.delete(call);
     this.#ended.set(entry, { payment, ending });
-    if (receipt !== null) state.chargeGas(atMs, receipt.gasUsed - payment.gasLimit);
+    if (receipt !== null) this.#budget.settle(charge, receipt.gasUsed);
     const outcome = kind === "mined" ? receipt.status : kind;
     counters.transactions.inc({ outcome });
     logger.info("a transaction has ended", { key: entry.key, hash: receipt?.hash, outcome });

@@ -9,6 +9,7 @@ import { composeRelay } from "./compose.ts";
 import { relayTransaction } from "./relay-transaction.ts";
 import {
   BURNS,
+  BURNS_AND_ACCEPTS,
   BURNS_ON_CHAIN,
   GWEI,
   openRelay,
@@ -94,6 +95,33 @@ describe("a relay", () => {
     expect(relay.state.gasOfDay(Date.now())).toBeLessThanOrEqual(400_000n);
     const honest = await deposit(7n);
     await relay.until(() => isPaid(honest));
+  });
+
+  test("parks a payment twice as long after its second failure", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n, { code: BURNS_ON_CHAIN });
+    const relay = await startRelay();
+    const parkedFor = async (failures) => {
+      const parked = () => relay.state.due("parked", Number.MAX_SAFE_INTEGER, 1)[0];
+      await relay.until(() => parked()?.failures === failures);
+      return Math.round((parked().parkedUntilMs - parked().stageSinceMs) / HOUR_MS);
+    };
+    expect(await parkedFor(1)).toBe(1);
+    relay.skip(HOUR_MS);
+    expect(await parkedFor(2)).toBe(2);
+  });
+
+  test("keeps half of the day's gas from recipients that burn gas and then accept", async () => {
+    const { deposit, startRelay } = await setStage();
+    const burners = [];
+    for (let i = 0; i < 4; i++) burners.push(await deposit(1n, { code: BURNS_AND_ACCEPTS }));
+    const relay = await startRelay({ sender: { dailyGasMax: 2_000_000 } });
+    await relay.until(() => relay.inStage("parked") === 2 && relay.inStage("sent") === 0);
+    const honest = await deposit(7n);
+    await relay.until(() => isPaid(honest));
+    expect(await relay.count("latest")).toBe(3);
+    relay.skip(25 * HOUR_MS);
+    await relay.until(() => isPaid(...burners));
   });
 
   test("stops at the day's gas, also after a restart, and goes on the next day", async () => {
@@ -434,6 +462,17 @@ describe("with a guard, a relay", () => {
     expect(await bridge.send(move)).toMatchObject({ kind: "done" });
     await relay.until(() => relay.state.isEmpty);
     expect(await robbed.balance()).toBe(9n);
+  });
+
+  test("pays a log in the guard's first source block", async () => {
+    // The vault's deployment takes one block.
+    const firstSourceBlock = Number(await source.rpc("eth_blockNumber")) + 2;
+    const { deposit, startRelay } = await setStage({ firstSourceBlock });
+    const one = await deposit(1n);
+    expect(Number(await source.rpc("eth_blockNumber"))).toBe(firstSourceBlock);
+    const relay = await startRelay();
+    await relay.until(async () => /{stage="(closed|excluded)"} 1/.test(await relay.metrics()));
+    expect(await one.balance()).toBe(1n);
   });
 
   test("leaves out a log before the guard's first source block", async () => {

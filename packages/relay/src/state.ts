@@ -23,7 +23,11 @@ const FORMAT: SqliteFormat = {
      CREATE INDEX new_entry ON entry (block) WHERE stage = 'new';
      CREATE TABLE gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT;`,
   ],
-  additions: [SCAN_TABLES, SCOPE_TABLE],
+  additions: [
+    SCAN_TABLES,
+    SCOPE_TABLE,
+    "CREATE TABLE costly_gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT",
+  ],
   remedies: {
     locked: "another relay uses it. Each needs its own stateFile and its own key",
     damaged: "move it and its -wal file aside. The relay then reads again from source.startBlock",
@@ -33,6 +37,9 @@ const FORMAT: SqliteFormat = {
 const COLUMNS = `key, transaction_hash AS transactionHash, ordinal, topics, data, block,
   seen_ms AS seenMs, stage, stage_since_ms AS stageSinceMs, due_ms AS dueMs, looks, attempt, failures,
   losses, parked_until_ms AS parkedUntilMs, paid_at_block AS paidAtBlock, paid_at_hash AS paidAtHash`;
+
+/** The tables of all payments' gas, and of the part that costly payments have used. */
+export type GasAccount = "gas" | "costly_gas";
 
 const HOUR_MS = 3_600_000;
 const DAY_HOURS = 24;
@@ -143,18 +150,17 @@ export class RelayState {
   }
 
   /** Adds to the gas of that moment's hour. A negative amount gives back what was not used. */
-  chargeGas(atMs: number, gas: bigint): void {
+  chargeGas(atMs: number, gas: bigint, account: GasAccount = "gas"): void {
     const hour = Math.floor(atMs / HOUR_MS);
-    this.#sql("DELETE FROM gas WHERE hour < ?").run(hour - DAY_HOURS);
-    this.#sql("INSERT INTO gas VALUES (?1, ?2) ON CONFLICT DO UPDATE SET used = used + ?2").run(
-      hour,
-      gas,
-    );
+    this.#sql(`DELETE FROM ${account} WHERE hour < ?`).run(hour - DAY_HOURS);
+    this.#sql(
+      `INSERT INTO ${account} VALUES (?1, ?2) ON CONFLICT DO UPDATE SET used = used + ?2`,
+    ).run(hour, gas);
   }
 
   /** The gas of this hour and of the 24 before it. */
-  gasOfDay(nowMs: number): bigint {
-    const select = this.#sql("SELECT total(used) AS used FROM gas WHERE hour >= ?");
+  gasOfDay(nowMs: number, account: GasAccount = "gas"): bigint {
+    const select = this.#sql(`SELECT total(used) AS used FROM ${account} WHERE hour >= ?`);
     return BigInt(Number(select.get(Math.floor(nowMs / HOUR_MS) - DAY_HOURS)?.["used"]));
   }
 

@@ -272,7 +272,8 @@ export class CallSender {
     if (insistsWithGas === undefined) return await this.simulate(call, options);
     const simulation = await unlessFailed(this.simulate(call, options));
     const simulated = simulation?.kind === "passes" ? simulation.gasLimit : 0n;
-    return { kind: "passes", gasLimit: max(simulated, insistsWithGas) };
+    const gasLimit = max(simulated, insistsWithGas);
+    return { kind: "passes", gasNeeded: gasLimit, gasLimit };
   }
 
   /** The slots of unused nonces, lowest first. */

@@ -20,7 +20,7 @@ export interface Refusal {
 }
 
 export type Simulation =
-  | { readonly kind: "passes"; readonly gasLimit: bigint }
+  | { readonly kind: "passes"; readonly gasNeeded: bigint; readonly gasLimit: bigint }
   /** It passes on the newest block, but not after the transactions that wait in the pool. */
   | { readonly kind: "preempted" }
   | Refusal;
@@ -54,7 +54,7 @@ export async function simulate(
     if (gasMax !== null && needed > gasMax) return tooCostly;
     // The call may take another branch once it is mined, as when a guard pays what it would have held.
     const wanted = 2n * needed;
-    return { kind: "passes", gasLimit: min(wanted, gasMax ?? wanted) };
+    return { kind: "passes", gasNeeded: needed, gasLimit: min(wanted, gasMax ?? wanted) };
   } catch (error) {
     if (!(error instanceof ChainError)) throw error;
     if (error.code === "BATCH_TOO_LARGE") return tooCostly;

@@ -1,5 +1,14 @@
 import { readFileSync } from "node:fs";
-import { keccak256, maxUint128, maxUint256, pad, parseEventLogs, toHex, zeroAddress } from "viem";
+import {
+  encodeFunctionData,
+  keccak256,
+  maxUint128,
+  maxUint256,
+  pad,
+  parseEventLogs,
+  toHex,
+  zeroAddress,
+} from "viem";
 import { beforeAll, describe, expect, test } from "vitest";
 import { compileWithKit } from "../testing/compile-kit.ts";
 import {
@@ -311,6 +320,7 @@ describe("with other contracts", () => {
     built = compileWithKit(`
       import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
       import "contracts/examples/GuardedTokenPayout.sol";
+      import "contracts/examples/MinimumVault.sol";
       import "contracts/examples/TokenVault.sol";
       contract Token is ERC20("Token", "T") {
         uint256 private feePercent;
@@ -387,6 +397,21 @@ describe("with other contracts", () => {
     const balances = await Promise.all(holders.map((holder) => token.read("balanceOf", holder)));
     expect(balances).toEqual([90n, 100n * LARGE - 90n, 81n]);
     expect(await availableAt(guard)).toBe(10n);
+  });
+
+  test("a vault with a least deposit refuses less, and the guard pays its event", async () => {
+    const { abi } = built.MinimumVault;
+    const { address: to } = await stage.deploy(built.MinimumVault, [5n]);
+    const data = encodeFunctionData({ abi, functionName: "deposit", args: [RECIPIENT] });
+    const deposit = async (wei) => {
+      const call = { from: stranger, to, data, value: toHex(wei), gas: toHex(100_000) };
+      const hash = await stage.rpc("eth_sendTransaction", call);
+      // This mines the deposit too.
+      const guard = await stage.deployGuard();
+      const [log] = (await stage.rpc("eth_getTransactionReceipt", hash)).logs;
+      return log === undefined ? "refused" : await guard.recordAndPresent({ ...log, ordinal: 0 });
+    };
+    expect([await deposit(4n), await deposit(5n)]).toEqual(["refused", "paid"]);
   });
 
   test("the manual gives the gas of a payment to a new account", async () => {

@@ -25,6 +25,8 @@ export const GWEI = 10n ** 9n;
 export const REVERTS = "0x60006000fd";
 export const BURNS = "0x5b600056";
 export const BURNS_ON_CHAIN = "0x3a4810600757005b600756";
+/** It demands 370,000 gas, and gives 360,000 to a precompile that fails. */
+export const BURNS_AND_ACCEPTS = "0x5a6205a550116019576000600060006000600962057e40fa005b60006000fd";
 
 const signal = new AbortController().signal;
 const fresh = () => privateKeyToAddress(generatePrivateKey()).toLowerCase();

@@ -41,6 +41,9 @@ const sender = z
     dailyGasMax: whole(21_000, Number.MAX_SAFE_INTEGER).default(200_000_000).meta({
       help: "the most gas for payments within 24 hours; further ones wait",
     }),
+    usualGasMax: whole(21_000, Number.MAX_SAFE_INTEGER).optional().meta({
+      help: "payments that use more gas get at most half of sender.dailyGasMax. If unset, half of sender.paymentGasMax, and at least 250000",
+    }),
     windowMax: whole(1, LIMITS.nonceWindowMax)
       .default(LIMITS.nonceWindowDefault)
       .meta({ help: "unmined transactions at once" }),

@@ -1,0 +1,57 @@
+import { relaySchema } from "@quorate/settings/internal";
+import { prng, SimClock } from "@quorate/testkit";
+import { expect, onTestFinished, test } from "vitest";
+import { GasBudget } from "./gas-budget.ts";
+import { RelayState } from "./state.ts";
+
+const FIRST_TRY = { isRetry: false };
+
+function setUp(sender) {
+  const settings = relaySchema.shape.sender.parse(sender);
+  const state = new RelayState(":memory:", 0, "");
+  onTestFinished(() => state.close());
+  const budget = new GasBudget(settings, { state, clock: new SimClock() });
+  /** @param burns whether it uses its whole limit on the chain */
+  const pay = (needed, burns = false, tries = FIRST_TRY) => {
+    const gasLimit = BigInt(Math.min(2 * needed, settings.paymentGasMax));
+    const grant = budget.grant({ gasNeeded: BigInt(needed), gasLimit }, tries);
+    if (grant.kind !== "charged") return grant.kind;
+    const used = burns ? grant.gasLimit : BigInt(needed);
+    budget.settle(grant, used);
+    return Number(used);
+  };
+  return pay;
+}
+
+test.each([1, 2, 3, 4, 5])("costly payments use at most half of a day's gas, seed %i", (seed) => {
+  const random = prng(seed);
+  const pay = setUp({ dailyGasMax: 10_000_000 });
+  let costly = 0;
+  for (let payments = 0; payments < 80; payments++) {
+    const isRetry = random.below(4) === 0;
+    const used = pay(150_000 + random.below(350_000), random.below(2) === 0, { isRetry });
+    if (typeof used === "number" && (isRetry || used > 250_000)) costly += used;
+  }
+  expect(costly).toBeGreaterThan(4_000_000);
+  expect(costly).toBeLessThanOrEqual(5_000_000);
+});
+
+test("a recipient that simulates cheaply gets only the usual gas once that half is used", () => {
+  const pay = setUp({ dailyGasMax: 2_000_000 });
+  expect([1, 2, 3].map(() => pay(240_000, true))).toEqual([480_000, 480_000, 250_000]);
+});
+
+test("ordinary payments may use the whole day's gas, and leave the costly ones their turn", () => {
+  const pay = setUp({ dailyGasMax: 2_000_000 });
+  for (let payments = 0; payments < 10; payments++) pay(133_000);
+  expect([pay(400_000), pay(133_000), pay(133_000)]).toEqual([400_000, 133_000, "exhausted"]);
+});
+
+test.each([
+  [{}, "deferred"],
+  [{ usualGasMax: 450_000 }, 450_000],
+  [{ paymentGasMax: 900_000, dailyGasMax: 1_400_000 }, 450_000],
+])("with %j, a first payment passes a small day's gas, and a second is %s", (sender, second) => {
+  const pay = setUp({ dailyGasMax: 950_000, ...sender });
+  expect([pay(450_000), pay(450_000)]).toEqual([450_000, second]);
+});

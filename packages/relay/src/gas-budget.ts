@@ -1,0 +1,86 @@
+import type { Clock } from "@quorate/ports";
+import type { RelaySettings } from "@quorate/settings/internal";
+import type { Payment } from "./entry.ts";
+import { RELAY_LIMITS } from "./limits.ts";
+import type { RelayState } from "./state.ts";
+
+/** Gas that is booked for one transaction, until its receipt says what it has used. */
+export interface Charge {
+  readonly kind: "charged";
+  readonly atMs: number;
+  readonly gasLimit: bigint;
+  readonly isRetry: boolean;
+}
+
+export type Grant =
+  | Charge
+  /** This payment waits, and others go on. */
+  | { readonly kind: "deferred"; readonly why: string }
+  /** The day's gas has no room for this limit. */
+  | { readonly kind: "exhausted"; readonly gasLimit: bigint };
+
+/**
+ * Shares out `sender.dailyGasMax`. A recipient chooses what its payment costs, and anyone can deposit.
+ * So costly payments together get half of it: those that use more than `sender.usualGasMax`, and
+ * those that have failed before.
+ *
+ * A recipient may pass its simulation cheaply, and burn the rest of the gas limit on the chain. So a
+ * limit above the usual gas is booked as costly, and is lowered to the usual gas once that half is used.
+ */
+export class GasBudget {
+  readonly #daily: bigint;
+  readonly #usual: bigint;
+  readonly #state: RelayState;
+  readonly #clock: Clock;
+
+  constructor(
+    { dailyGasMax, paymentGasMax, usualGasMax }: RelaySettings["sender"],
+    dependencies: { readonly state: RelayState; readonly clock: Clock },
+  ) {
+    const usual = Math.max(Math.floor(paymentGasMax / 2), RELAY_LIMITS.usualGasMin);
+    this.#daily = BigInt(dailyGasMax);
+    this.#usual = BigInt(usualGasMax ?? usual);
+    this.#state = dependencies.state;
+    this.#clock = dependencies.clock;
+  }
+
+  hasRoomFor(gas: bigint): boolean {
+    return this.#state.gasOfDay(this.#clock.nowMs()) + gas <= this.#daily;
+  }
+
+  /** Books a payment's gas before it is sent, so that a process that keeps crashing can't exceed the cap. */
+  grant(payment: Payment, { isRetry }: { readonly isRetry: boolean }): Grant {
+    const atMs = this.#clock.nowMs();
+    const half = this.#daily / 2n;
+    if (isRetry && !this.hasRoomFor(payment.gasLimit + half))
+      return {
+        kind: "deferred",
+        why: "it has failed before, and half of sender.dailyGasMax is used",
+      };
+    const costly = this.#state.gasOfDay(atMs, "costly_gas");
+    // Otherwise a payment above half of a small day's gas would wait for ever.
+    const hasShare = costly === 0n || costly + payment.gasLimit <= half;
+    if (!hasShare && payment.gasNeeded > this.#usual) {
+      const why = `it needs ${payment.gasNeeded} gas, and payments above sender.usualGasMax, ${this.#usual}, have used their half of sender.dailyGasMax`;
+      return { kind: "deferred", why };
+    }
+    const gasLimit = hasShare || payment.gasLimit < this.#usual ? payment.gasLimit : this.#usual;
+    if (!this.hasRoomFor(gasLimit)) return { kind: "exhausted", gasLimit };
+    const charge: Charge = { kind: "charged", atMs, gasLimit, isRetry };
+    this.#state.chargeGas(atMs, gasLimit);
+    this.#state.chargeGas(atMs, this.#costlyPart(charge, gasLimit), "costly_gas");
+    return charge;
+  }
+
+  /** Gives back what the transaction has not used. */
+  settle(charge: Charge, gasUsed: bigint): void {
+    const { atMs, gasLimit } = charge;
+    const costly = this.#costlyPart(charge, gasUsed) - this.#costlyPart(charge, gasLimit);
+    this.#state.chargeGas(atMs, gasUsed - gasLimit);
+    this.#state.chargeGas(atMs, costly, "costly_gas");
+  }
+
+  #costlyPart({ isRetry }: Charge, gas: bigint): bigint {
+    return isRetry || gas > this.#usual ? gas : 0n;
+  }
+}
