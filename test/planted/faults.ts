@@ -13,6 +13,8 @@ const TALLY = "packages/ordering/src/replicated/tally.test.ts";
 const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
+const RELAY = "packages/relay/src/relay.integration.test.ts";
+const SCOPE = "packages/observer/src/source/scope.test.ts";
 
 const BY_PART: Record<string, Omit<Fault, "part">[]> = {
   consensus: [
@@ -475,6 +477,59 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       text: "isFinal: view.final",
       instead: "isFinal: true",
       test: ["packages/observer/src/voting/voter.test.ts", "the next one waits for a final abort"],
+    },
+    {
+      name: "scanner-passes-the-end",
+      rule: "no log after source.endBlock gets a vote",
+      module: "deposits/src/source/scanner.ts",
+      text: "scope?.endBlock ?? Infinity",
+      instead: "Infinity",
+      test: [SCOPE, "is the last block with votes"],
+    },
+    {
+      name: "passed-end-widened",
+      rule: "only --lift-end widens a passed end",
+      module: "deposits/src/source/route-scope.ts",
+      text: "Math.min(wanted ?? Infinity, passed)",
+      instead: "wanted ?? Infinity",
+      test: [
+        "packages/observer/src/routes/routes.test.ts",
+        "keeps a passed end without its setting",
+      ],
+    },
+    {
+      name: "filter-before-ordinals",
+      rule: "ordinals are counted before source.where applies",
+      module: "chain-evm/src/source/log-endpoint.ts",
+      text: "wholeEventOf(options)",
+      instead: "options",
+      test: [SCOPE, "a vote under their own KEY"],
+    },
+  ],
+  relay: [
+    {
+      name: "relay-excludes-first-block",
+      rule: "a log in a guard's firstSourceBlock is paid",
+      module: "relay/src/examiner.ts",
+      text: "isExcluded(entry.block, firstSourceBlock)",
+      instead: "entry.block <= firstSourceBlock",
+      test: [RELAY, "pays a log in the guard's first source block"],
+    },
+    {
+      name: "relay-park-never-doubles",
+      rule: "each failure doubles a payment's pause",
+      module: "relay/src/examiner.ts",
+      text: "backoffMs(failures,",
+      instead: "backoffMs(0,",
+      test: [RELAY, "twice as long after its second failure"],
+    },
+    {
+      name: "relay-costly-gas-unshared",
+      rule: "costly payments get half of the day's gas",
+      module: "relay/src/gas-budget.ts",
+      text: "costly + payment.gasLimit <= half",
+      instead: "true",
+      test: ["packages/relay/src/gas-budget.test.ts", "costly payments use at most half"],
     },
   ],
 };

@@ -87,7 +87,7 @@ describe("source.endBlock", () => {
     await stage.poll(3);
     await stage.work(3_600_000);
     expect(stage.node.votes).toEqual([voteOn(LAST)]);
-    expect(stage.metric("lag_seconds")).toBe(0);
+    expect([stage.state().cursor().block, stage.metric("lag_seconds")]).toEqual([50, 0]);
     expect(await listedBy(stage)).toEqual([voteOn(LAST).txId]);
   });
 
