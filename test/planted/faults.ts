@@ -12,6 +12,8 @@ const REPLICA = "packages/consensus/src/replica.test.ts";
 const TALLY = "packages/ordering/src/replicated/tally.test.ts";
 const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
+const WATCH = "packages/observer/src/watch/watch.test.ts";
+const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const RELAY = "packages/relay/src/relay.integration.test.ts";
 const SCOPE = "packages/observer/src/source/scope.test.ts";
@@ -530,6 +532,114 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       text: "costly + payment.gasLimit <= half",
       instead: "true",
       test: ["packages/relay/src/gas-budget.test.ts", "costly payments use at most half"],
+    },
+  ],
+  watch: [
+    {
+      name: "watch-stalled-node",
+      rule: "a watch whose endpoints stand still is blind",
+      module: "observer/src/watch/duties.ts",
+      text: "stalls.isCurrent ? 0 : Infinity",
+      instead: "0",
+      test: [WATCH_SIMULATION, "blind behind a stalled endpoint"],
+    },
+    {
+      name: "watch-pruned-receipt",
+      rule: "pruned history counts as no receipt",
+      module: "observer/src/watch/source-witness.ts",
+      text: "if (isPrunedHistory(error)) return null;",
+      instead: "",
+      test: [WATCH_SIMULATION, "that names a pruned transaction"],
+    },
+    {
+      name: "watch-idle-source",
+      rule: "a payment without a receipt is overdue on an idle source",
+      module: "deposits/src/rules/judge.ts",
+      text: "paymentOverdueInMs(standing.atMs, circumstances)",
+      instead:
+        'evidence.kind === "absent" ? Infinity : paymentOverdueInMs(standing.atMs, circumstances)',
+      test: [WATCH_SIMULATION, "on an idle source"],
+    },
+    {
+      name: "watch-unreadable-source",
+      rule: "a payment whose receipt can't be read is overdue",
+      module: "deposits/src/rules/judge.ts",
+      text: "paymentOverdueInMs(standing.atMs, circumstances)",
+      instead:
+        'evidence.kind === "unknown" ? Infinity : paymentOverdueInMs(standing.atMs, circumstances)',
+      test: [WATCH_SIMULATION, "that names an unreadable receipt"],
+    },
+    {
+      name: "watch-pauses-at-first-look",
+      rule: "no short outage pauses",
+      module: "deposits/src/rules/judge.ts",
+      text: "Math.min(PATIENCE_MS.max, delayMs / 4)",
+      instead: "0",
+      test: [WATCH_SIMULATION, "at a watch's first look"],
+    },
+    {
+      name: "watch-yields-to-the-pool",
+      rule: "a pause is sent whatever waits in a pool",
+      module: "observer/src/watch/guardian.ts",
+      text: "insistsWithGas: pauseGas,",
+      instead: "",
+      test: [WATCH_SIMULATION, "whatever waits in the pool"],
+    },
+    {
+      name: "watch-outbids-its-balance",
+      rule: "a pause offers no more than the guardian has",
+      module: "chain-evm/src/calls/call-sender.ts",
+      text: "min(this.#capWei, affordableWei)",
+      instead: "this.#capWei",
+      test: [WATCH_SIMULATION, "with all of its guardian's money"],
+    },
+    {
+      name: "watch-ignores-first-source-block",
+      rule: "a log before firstSourceBlock is refuted",
+      module: "observer/src/watch/watch-runner.ts",
+      text: "...connections, firstSourceBlock,",
+      instead: "...connections, firstSourceBlock: 0,",
+      test: [WATCH_SIMULATION, "that replays a log from before firstSourceBlock"],
+    },
+    {
+      name: "watch-reads-from-start-block",
+      rule: "an absence rests on all blocks from firstSourceBlock on",
+      module: "observer/src/watch/watch.ts",
+      text: "{ ...source, startBlock: firstSourceBlock }",
+      instead: "source",
+      test: [WATCH, "from before source.startBlock is no absence"],
+    },
+    {
+      name: "watch-ignores-due-order",
+      rule: "a failed pause is repeated first",
+      module: "observer/src/watch/claim-book.ts",
+      text: "ORDER BY due_ms LIMIT",
+      instead: "ORDER BY claim.rowid LIMIT",
+      test: [WATCH, "ahead of a backlog"],
+    },
+    {
+      name: "watch-counts-downtime",
+      rule: "downtime is no time asked in vain",
+      module: "observer/src/watch/claim-book.ts",
+      text: "UPDATE asking SET counted_ms = NULL",
+      instead: "SELECT 1",
+      test: [WATCH, "leaves the downtime out"],
+    },
+    {
+      name: "watch-counts-its-own-queue",
+      rule: "waiting for the budget is no time asked in vain",
+      module: "observer/src/watch/claim-judge.ts",
+      text: 'wasCrowdedOut ? "waited" : beganMs',
+      instead: "beganMs",
+      test: [WATCH, "wait for their turns"],
+    },
+    {
+      name: "watch-drowns-in-a-flood",
+      rule: "a flood of claims keeps none from being overdue",
+      module: "observer/src/watch/claim-book.ts",
+      text: "[...oldest, ...pages.flat()]",
+      instead: "pages.flat()",
+      test: [WATCH, "a flood of claims"],
     },
   ],
 };

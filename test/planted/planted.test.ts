@@ -19,6 +19,16 @@ test("at least 40 faults have a name of their own, and no part is left out", () 
   expect(new Set(FAULTS.map(({ name }) => name)).size).toBe(FAULTS.length);
   expect(FAULTS.length).toBeGreaterThanOrEqual(40);
   expect(new Set(FAULTS.map(({ part }) => part))).toEqual(
-    new Set(["consensus", "log", "etcd", "trustee", "journals", "sender", "observer", "relay"]),
+    new Set([
+      "consensus",
+      "log",
+      "etcd",
+      "trustee",
+      "journals",
+      "sender",
+      "observer",
+      "relay",
+      "watch",
+    ]),
   );
 });

@@ -8,7 +8,6 @@ export {
   evidenceOn,
   judge,
   type Judgement,
-  patienceMsOf,
   type Standing,
 } from "./rules/judge.ts";
 export { isRaise, paymentsToUnspend } from "./rules/owner.ts";

@@ -3,5 +3,6 @@ export { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 export { skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 export { refuseTwins, runRoutes } from "./run-observer.ts";
 export { composeWatch, readOwnGuard, type WatchConnections } from "./watch/compose-watch.ts";
+export { delayProblem } from "./watch/delay.ts";
 export { obstacleToPause, openGuardian } from "./watch/guardian.ts";
 export { watchCounters, watchGauges, watchStateGauges } from "./watch/metrics.ts";

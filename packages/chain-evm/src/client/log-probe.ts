@@ -46,6 +46,12 @@ export class LogProbe {
     return readData(code, "code") !== "0x";
   }
 
+  /** Its blocks name one of the parent chain. */
+  async isArbitrum(): Promise<boolean> {
+    const block = await this.#call("eth_getBlockByNumber", ["latest", false]);
+    return isRecord(block) && "l1BlockNumber" in block;
+  }
+
   /** How many logs of a contract it lists in these blocks, both included. */
   async countLogs(address: string, from: bigint, to: bigint): Promise<number> {
     return (await listLogs(this.#call, { address }, { from: Number(from), to: Number(to) })).length;

@@ -49,7 +49,7 @@ export type Judgement =
 const PATIENCE_MS = { max: 900_000, nearMaturity: 60_000 } as const;
 
 /** No shorter outage pauses a guard with this delay, unless a hold is about to mature. */
-export const patienceMsOf = (delayMs: number): number => Math.min(PATIENCE_MS.max, delayMs / 4);
+const patienceMsOf = (delayMs: number): number => Math.min(PATIENCE_MS.max, delayMs / 4);
 
 export function evidenceOn(
   claim: Claim,

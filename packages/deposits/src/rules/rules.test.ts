@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { judge } from "./judge.ts";
 import { isRaise, paymentsToUnspend } from "./owner.ts";
 import { stageOf } from "./stage.ts";
 import { claimsAmong, verdictOn } from "./verdict.ts";
@@ -53,4 +54,41 @@ test.each([
   expect(isRaise({ capacity, refillSeconds }, { capacity: 10n, refillSeconds: 100 })).toBe(
     expected,
   );
+});
+
+const MINUTE = 60_000;
+
+// All times are in minutes since the claim's block.
+test.each([
+  ["held", { now: 720, inVain: 15 }, "overdue"],
+  ["held", { now: 719, inVain: 719 }, "unverified"],
+  ["held", { now: 800, inVain: 14.9 }, "unverified"],
+  ["held", { now: 720, inVain: 15, isSourceUp: false }, "overdue"],
+  ["held", { now: 1_425, inVain: 1 }, "overdue"],
+  ["held", { now: 1_425, inVain: 0.9 }, "unverified"],
+  ["held", { now: 1_424, inVain: 1 }, "unverified"],
+  ["held", { now: 1_440, inVain: 1 }, "unverified"],
+  ["held", { now: 9_000, seen: 8_000, inVain: 15 }, "overdue"],
+  ["held", { delay: 20, now: 10, inVain: 5 }, "overdue"],
+  ["held", { delay: 20, now: 10, inVain: 4.9 }, "unverified"],
+  ["paid", { now: 720, inVain: 15 }, "overdue"],
+  ["paid", { now: 719, inVain: 719 }, "unverified"],
+  ["paid", { now: 1_430, inVain: 14.9 }, "unverified"],
+  ["paid", { now: 720, inVain: 15, isSourceUp: false }, "unverified"],
+  ["paid", { now: 9_000, seen: 1_440, inVain: 15 }, "overdue"],
+  ["paid", { now: 9_000, seen: 1_441, inVain: 999 }, "unverified"],
+  ["paid", { now: 720, inVain: 15, resumedAt: 1 }, "void"],
+])("a claim that is %s and unknown to the source, with %j, is %s", (kind, given, expected) => {
+  const { delay = 1_440, now, seen = 0, inVain, resumedAt = 0, isSourceUp = true } = given;
+  const standing = { kind, atMs: 0, sinceMs: 0, untilMs: delay * MINUTE };
+  const judgement = judge({ kind: "unknown", why: "" }, standing, {
+    nowMs: now * MINUTE,
+    resumedAtMs: resumedAt * MINUTE,
+    delayMs: delay * MINUTE,
+    marginMs: 0,
+    seenMs: seen * MINUTE,
+    inVainMs: inVain * MINUTE,
+    isSourceUp,
+  });
+  expect(judgement.kind).toBe(expected);
 });

@@ -51,7 +51,6 @@ export class AgreedSource {
   /** Those that did not list the last range for which they were asked. */
   readonly #unheard = new Set<LogEndpoint>();
   #previousFinal = -1;
-  #answeredMs: number;
   /** The last range, if it did not pass: too few endpoints served it, or they disputed it. */
   #failed: { readonly from: number; readonly to: number; isDisputed: boolean } | null = null;
 
@@ -66,12 +65,6 @@ export class AgreedSource {
     this.panel = new Panel(endpoints, quorum, dependencies);
     this.spread = new FinalitySpread(dependencies.clock);
     this.#clock = dependencies.clock;
-    this.#answeredMs = dependencies.clock.monotonicMs();
-  }
-
-  /** The time since a quorum last answered `finalBlock`, or since the start. */
-  get silentMs(): number {
-    return this.#clock.monotonicMs() - this.#answeredMs;
   }
 
   /** Whether the filter keeps a log. Number a transaction's logs before you leave any out. */
@@ -91,7 +84,6 @@ export class AgreedSource {
     );
     const final = this.#reachedByQuorum(this.#finals.map(({ value }) => value));
     this.#previousFinal = final;
-    this.#answeredMs = this.#clock.monotonicMs();
     this.spread.note(this.#finals);
     this.#blameStuck(final);
     return final;

@@ -38,6 +38,10 @@ export class ScanDriver {
     return this.#scanner.lagSeconds;
   }
 
+  get silentMs(): number {
+    return this.#scanner.silentMs;
+  }
+
   async read(signal: AbortSignal): Promise<number> {
     const { health } = this.#deps;
     const whyFull = this.#policy.whyFull?.() ?? null;

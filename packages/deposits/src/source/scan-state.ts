@@ -1,4 +1,4 @@
-import type { DatabaseSync } from "node:sqlite";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { Hex } from "@quorate/ports";
 import { atomically } from "@quorate/sqlite";
 import { SCAN_LIMITS } from "../limits.ts";
@@ -55,6 +55,7 @@ interface Span {
 /** What a scanner has yet to do: the cursor, the open leads, and the blocks that await their audit. */
 export class ScanState {
   readonly #database: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
 
   /** @param startBlock the first block to read, if the file is new */
   constructor(database: DatabaseSync, startBlock: number) {
@@ -79,9 +80,9 @@ export class ScanState {
   }
 
   setCursor({ block, hash, timeMs, rechecked, isReorged }: Cursor): void {
-    this.#database
-      .prepare("UPDATE cursor SET block = ?, hash = ?, time_ms = ?, rechecked = ?, reorged = ?")
-      .run(block, hash, timeMs, rechecked, Number(isReorged));
+    this.#prepare(
+      "UPDATE cursor SET block = ?, hash = ?, time_ms = ?, rechecked = ?, reorged = ?",
+    ).run(block, hash, timeMs, rechecked, Number(isReorged));
   }
 
   /** Moves the cursor, stores the leads, and notes the newly passed blocks for the audit, atomically. */
@@ -120,9 +121,7 @@ export class ScanState {
 
   /** A lead that is open already stays as it is. */
   addLeads(leads: readonly OpenLead[]): void {
-    const insert = this.#database.prepare(
-      "INSERT OR IGNORE INTO lead VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-    );
+    const insert = this.#prepare("INSERT OR IGNORE INTO lead VALUES (?, ?, ?, ?, ?, ?, ?, ?)");
     for (const { block, transactionHash, listings, isRecovered, ...wait } of leads) {
       const place = [block, transactionHash, JSON.stringify(listings), Number(isRecovered)];
       insert.run(...place, wait.seenMs, wait.dueMs, wait.failures, wait.problem);
@@ -156,7 +155,7 @@ export class ScanState {
 
   /** The blocks of a transaction's open leads. */
   blocksOfLeads(transactionHash: Hex): readonly number[] {
-    const select = this.#database.prepare("SELECT block FROM lead WHERE transaction_hash = ?");
+    const select = this.#prepare("SELECT block FROM lead WHERE transaction_hash = ?");
     return select.all(transactionHash).map(({ block }) => Number(block));
   }
 
@@ -252,19 +251,25 @@ export class ScanState {
     }));
   }
 
+  #prepare(sql: string): StatementSync {
+    const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
+    this.#statements.set(sql, statement);
+    return statement;
+  }
+
   #all<Row>(sql: string, ...values: readonly number[]): readonly Row[] {
-    const rows: unknown = this.#database.prepare(sql).all(...values);
+    const rows: unknown = this.#prepare(sql).all(...values);
     return rows as Row[];
   }
 
   /** The one number that a query selects. */
   #figure(sql: string, ...values: readonly number[]): number | null {
-    const [figure] = Object.values(this.#database.prepare(sql).get(...values) ?? {});
+    const [figure] = Object.values(this.#prepare(sql).get(...values) ?? {});
     return typeof figure === "number" ? figure : null;
   }
 
   /** @returns how many rows it changed */
   #run(sql: string, ...values: readonly (string | number | null)[]): number {
-    return Number(this.#database.prepare(sql).run(...values).changes);
+    return Number(this.#prepare(sql).run(...values).changes);
   }
 }

@@ -65,6 +65,7 @@ export class Scanner {
   readonly #deps: ScannerDependencies;
   readonly #auditor: Auditor;
   #caughtUpMs: number;
+  #answeredMs: number;
   #progressLoggedMs: number;
   /** Where the cursor stood at some moment. `recheckMs` later, the second reading goes that far. */
   #mark: { readonly block: number; readonly atMs: number };
@@ -79,6 +80,7 @@ export class Scanner {
     });
     const nowMs = clock.monotonicMs();
     this.#caughtUpMs = nowMs;
+    this.#answeredMs = nowMs;
     this.#progressLoggedMs = nowMs;
     this.#mark = { block: state.cursor().block, atMs: nowMs };
   }
@@ -87,12 +89,18 @@ export class Scanner {
     return (this.#deps.clock.monotonicMs() - this.#caughtUpMs) / 1_000;
   }
 
+  /** The time since a quorum last named its final block, or since the start. */
+  get silentMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#answeredMs;
+  }
+
   /** Finds the leads of one range of new blocks. @returns whether more blocks wait @throws Doubt */
   async scan(signal: AbortSignal): Promise<boolean> {
     const { source, state, scope, clock } = this.#deps;
     const cursor = state.cursor();
     if (cursor.isReorged) throw reorgDoubt(cursor);
     const final = Math.min(await source.finalBlock(signal), scope?.endBlock ?? Infinity);
+    this.#answeredMs = clock.monotonicMs();
     // One call of the audit for each endpoint's poll, so that it never doubles the calls.
     this.#auditor.grant(source.panel.endpoints.length);
     if (final > cursor.block) {

@@ -1,4 +1,4 @@
-import { PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import { callHashOf, NOTICE_TOPICS, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
 import { keccak256 } from "@quorate/core";
 import type { Claim } from "@quorate/deposits/internal";
 import {
@@ -8,20 +8,39 @@ import {
   VAULT,
   word,
 } from "@quorate/deposits/internal/testing";
+import type { Hex } from "@quorate/ports";
 import { ROUTE } from "./stage.ts";
 
 export type GuardAction =
   | { readonly kind: "paid" | "held" | "cancelled"; readonly claim: Claim }
-  | { readonly kind: "paused" | "resumed" | "rearmed" };
+  /** With an account it has an event. Without one it concerns each guardian. `sent` is a transaction's hash. */
+  | {
+      readonly kind: "paused" | "resumed" | "rearmed" | "reverted";
+      readonly by?: string;
+      readonly sent?: Hex;
+    }
+  | { readonly kind: "announced" | "revoked"; readonly call: Hex };
 
-const selectorOf = (signature: string): string =>
-  `0x${Buffer.from(keccak256(Buffer.from(signature))).toString("hex", 0, 4)}`;
+const selectors = new Map<string, string>();
+
+function selectorOf(signature: string): string {
+  const selector =
+    selectors.get(signature) ??
+    `0x${Buffer.from(keccak256(Buffer.from(signature))).toString("hex", 0, 4)}`;
+  selectors.set(signature, selector);
+  return selector;
+}
+
+const [PAUSED = "0x", RESUMED = "0x", ANNOUNCED = "0x"] = NOTICE_TOPICS;
+const padded = (hex: string): string => hex.slice(2).padStart(64, "0");
 
 /** A guard's events and views on a scripted chain whose `final` is its newest block. */
 export class ScriptedGuard {
   readonly chain: ScriptedChain;
   firstSourceBlock = 0;
   delaySeconds = 86_400;
+  /** Accounts that are no guardians. */
+  readonly strangers = new Set<string>();
   #actions: (GuardAction & { readonly block: number })[] = [];
   readonly #blocks: { readonly fork: number; readonly seconds: number }[];
   readonly #nowSeconds: () => number;
@@ -38,7 +57,7 @@ export class ScriptedGuard {
       others: 0,
       isSaturated: false,
       forkOf: (block) => this.#blocks[block]?.fork ?? 0,
-      timeOf: (block) => this.#timeOf(block),
+      timeOf: (block) => this.timeOf(block),
     };
   }
 
@@ -46,15 +65,30 @@ export class ScriptedGuard {
     return this.#last(this.chain.final, "paused", "resumed")?.kind === "paused";
   }
 
+  get actions(): readonly (GuardAction & { readonly block: number })[] {
+    return this.#actions;
+  }
+
+  isArmed(account: string, block = this.chain.final): boolean {
+    const last = this.#actions.findLast(
+      (one) =>
+        one.block <= block &&
+        (one.kind === "paused" || one.kind === "rearmed") &&
+        (one.by ?? account) === account,
+    );
+    return last?.kind !== "paused" && !this.strangers.has(account);
+  }
+
   /** Makes one block with these actions. @returns its number */
   mine(...actions: readonly GuardAction[]): number {
     const block = ++this.chain.final;
-    const seconds = Math.max(this.#nowSeconds(), this.#timeOf(block - 1) + 1);
+    const seconds = Math.max(this.#nowSeconds(), this.timeOf(block - 1) + 1);
     this.#blocks[block] = { fork: this.#forks, seconds };
     for (const action of actions) {
       this.#actions.push({ ...action, block });
       if (action.kind === "paid" || action.kind === "held")
         this.chain.logs.push(this.eventOf(action.kind, action.claim, block));
+      else this.chain.logs.push(...this.#noticeOf(action, block));
     }
     return block;
   }
@@ -88,7 +122,7 @@ export class ScriptedGuard {
   readonly view = (data: string, block: number): string => {
     const argument = `0x${data.slice(10)}`;
     const resumed = this.#last(block, "resumed");
-    const resumedAt = resumed ? this.#timeOf(resumed.block) : 0;
+    const resumedAt = resumed ? this.timeOf(resumed.block) : 0;
     const newest = (matches: (kind: string, claim: Claim) => boolean) =>
       this.#actions.findLast(
         (one) => one.block <= block && "claim" in one && matches(one.kind, one.claim),
@@ -102,15 +136,20 @@ export class ScriptedGuard {
       "paused()": () => word(Number(this.#last(block, "paused", "resumed")?.kind === "paused")),
       "delaySeconds()": () => word(this.delaySeconds),
       "resumedAt()": () => word(resumedAt),
-      "isArmed(address)": () =>
-        word(Number(this.#last(block, "paused", "rearmed")?.kind !== "paused")),
+      "isArmed(address)": () => word(Number(this.isArmed(`0x${data.slice(-40)}`, block))),
+      "readyAtOf(bytes32)": () => {
+        const last = this.#actions.findLast(
+          (one) => one.block <= block && "call" in one && callHashOf(one.call) === argument,
+        );
+        return word(last?.kind === "announced" ? this.timeOf(last.block) + this.delaySeconds : 0);
+      },
       "paidHashOf(bytes32)": () => {
         const paid = newest((kind, { key }) => kind === "paid" && key === argument);
         return paid && "claim" in paid ? paid.claim.logHash : word(0);
       },
       "holdOf(bytes32)": () => {
         const hold = newest((_, { logHash }) => logHash === argument);
-        const since = hold?.kind === "held" ? Math.max(this.#timeOf(hold.block), resumedAt) : 0;
+        const since = hold?.kind === "held" ? Math.max(this.timeOf(hold.block), resumedAt) : 0;
         return word(since) + word(since && since + this.delaySeconds).slice(2);
       },
     };
@@ -118,11 +157,40 @@ export class ScriptedGuard {
     return views[name ?? ""]?.() ?? "0x";
   };
 
+  #noticeOf(action: GuardAction, blockNumber: number): RawLog[] {
+    const logOf = (topics: Hex[], data: string, sent?: Hex): RawLog[] => {
+      const transactionHash = sent ?? word(++this.#transactions);
+      return [
+        {
+          address: ROUTE.consumer,
+          topics,
+          data: `0x${data}`,
+          blockNumber,
+          transactionHash,
+          logIndex: 0,
+        },
+      ];
+    };
+    if (action.kind === "announced") {
+      const bytes = action.call.slice(2);
+      const head = [64, 0, bytes.length / 2].map((figure) => padded(word(figure))).join("");
+      return logOf(
+        [ANNOUNCED, callHashOf(action.call)],
+        head + bytes.padEnd(64 * Math.ceil(bytes.length / 64), "0"),
+      );
+    }
+    if (!("by" in action) || action.by === undefined || action.kind === "rearmed") return [];
+    // The provider model knows a transaction by its logs. Nothing reads this one's topic.
+    const topic = { paused: PAUSED, resumed: RESUMED, reverted: word(0) }[action.kind];
+    return logOf([topic], padded(action.by), action.sent);
+  }
+
   #last(upTo: number, ...kinds: readonly GuardAction["kind"][]) {
     return this.#actions.findLast(({ block, kind }) => block <= upTo && kinds.includes(kind));
   }
 
-  #timeOf(block: number): number {
+  /** In seconds since the Unix epoch. */
+  timeOf(block: number): number {
     return this.#blocks[block]?.seconds ?? 0;
   }
 }

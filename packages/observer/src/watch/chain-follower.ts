@@ -44,6 +44,7 @@ export class ChainFollower {
   #readUntilMs = 0;
   #scans = 0;
   #hasCaughtUp = false;
+  #hiddenSinceMs: number | null = null;
   /** When the audit last had no untried block. */
   #auditedMs: number;
   /** When the audit last let `readUntilMs` follow the cursor. */
@@ -74,6 +75,10 @@ export class ChainFollower {
     return this.#scanner.lagSeconds;
   }
 
+  get silentMs(): number {
+    return this.#scanner.silentMs;
+  }
+
   /** Whether it has once been level with its endpoints since the start. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp;
@@ -83,6 +88,14 @@ export class ChainFollower {
   get auditLagSeconds(): number {
     const heldMs = this.#deps.clock.monotonicMs() - this.#releasedMs;
     return Math.max(0, heldMs - SCAN_LIMITS.auditBehind.ms) / 1_000;
+  }
+
+  /**
+   * For how long no endpoint has served the receipts of a block whose bloom admits the event. A later
+   * event that is found ends that, so that one odd block does not count for ever.
+   */
+  get hiddenMs(): number {
+    return this.#hiddenSinceMs === null ? 0 : this.#deps.clock.monotonicMs() - this.#hiddenSinceMs;
   }
 
   /** When the oldest transaction that awaits its receipts was listed, by the wall clock. */
@@ -127,11 +140,20 @@ export class ChainFollower {
     if (untried === 0) this.#auditedMs = nowMs;
     const { blocks, ms } = SCAN_LIMITS.auditBehind;
     const isAuditBehind = untried > blocks || nowMs - this.#auditedMs >= ms;
-    if (isAuditBehind || this.#state.unaudited().blocks === 0) {
+    const { blocks: unaudited, failed } = this.#state.unaudited();
+    const isHidden = failed !== undefined && !this.#hasFoundAfter(failed.last);
+    this.#hiddenSinceMs = isHidden ? (this.#hiddenSinceMs ?? nowMs) : null;
+    if (isAuditBehind || unaudited === 0) {
       this.#readUntilMs = this.#state.cursor().timeMs ?? 0;
       this.#releasedMs = nowMs;
     }
     return this.#options.pollMs;
+  }
+
+  #hasFoundAfter(block: number): boolean {
+    return (
+      this.#deps.database.prepare("SELECT 1 FROM found WHERE block > ?").get(block) !== undefined
+    );
   }
 
   #setMark(): void {

@@ -74,18 +74,12 @@ export class ClaimBook {
    * The longest due of each queue, and its oldest unverified claim: a flood of others must not keep
    * that one from becoming overdue. `hasMore` if a queue had more than its share.
    */
-  due(): { readonly claims: readonly OpenClaim[]; readonly hasMore: boolean } {
-    const { claimsAtOnce } = WATCH_LIMITS;
+  due(share: number): { readonly claims: readonly OpenClaim[]; readonly hasMore: boolean } {
     const nowMs = this.#clock.monotonicMs();
     const pages = QUEUES.map((queue) =>
-      this.#select(
-        "WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?",
-        queue,
-        nowMs,
-        claimsAtOnce,
-      ),
+      this.#select("WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?", queue, nowMs, share),
     );
-    const full = QUEUES.filter((_, place) => pages[place]?.length === claimsAtOnce);
+    const full = QUEUES.filter((_, place) => pages[place]?.length === share);
     const oldest = full.flatMap((queue) =>
       this.#select("WHERE queue = ? AND judgement = 'unverified' ORDER BY since_ms LIMIT 1", queue),
     );
@@ -94,13 +88,19 @@ export class ClaimBook {
   }
 
   /**
-   * Adds the time since the claim's last look, if both were in vain. A restart breaks the chain.
-   * @param askedMs when this look began, by the monotonic clock. Null if it does not count
+   * Adds the time since the claim's last look, if both were in vain. A restart breaks the series.
+   * @param askedMs when this look began, by the monotonic clock. `waited` if its requests had no
+   * turn, which adds nothing. Null ends the series
    * @returns the time that it has been asked for in vain
    */
-  countInVain({ logHash, inVainMs, countedMs }: OpenClaim, askedMs: number | null): number {
-    let [sumMs, untilMs] = [inVainMs, askedMs === null ? null : this.#clock.monotonicMs()];
-    if (askedMs !== null && countedMs !== null) {
+  countInVain(
+    { logHash, inVainMs, countedMs }: OpenClaim,
+    askedMs: number | "waited" | null,
+  ): number {
+    const isInSeries = askedMs !== null && (askedMs !== "waited" || countedMs !== null);
+    let sumMs = inVainMs;
+    let untilMs = isInSeries ? this.#clock.monotonicMs() : null;
+    if (typeof askedMs === "number" && countedMs !== null) {
       untilMs = Math.max(askedMs, countedMs);
       sumMs += Math.min(untilMs - countedMs, WATCH_LIMITS.inVainStepMsMax);
     }

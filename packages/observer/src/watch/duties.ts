@@ -18,14 +18,14 @@ export const problemOf = (health: Health, name: string): string | undefined =>
 /** A quorum must answer and be current, and the follower must keep up with it. */
 export function dutiesOnChain(
   chain: "source" | "destination",
-  { source, health, follower, stalls }: ChainReaders,
+  { health, follower, stalls }: ChainReaders,
 ): readonly Duty[] {
   const reading = problemOf(health, "reading");
   return [
     {
       reason: chain,
       detail: `no quorum of the ${chain}'s endpoints answers: ${reading ?? "they are slow"}`,
-      lateMs: source.silentMs,
+      lateMs: follower.silentMs,
       blindAfterMs: lapseMs,
     },
     {
@@ -41,6 +41,23 @@ export function dutiesOnChain(
       isLapsed: !follower.hasCaughtUp,
       // Without the source's blocks a claim is still refuted by its receipt, or becomes overdue.
       blindAfterMs: chain === "source" ? Infinity : behindMsMax,
+    },
+  ];
+}
+
+/** Each event of the guard must become a claim. */
+export function dutiesOnEvents({ health, follower, clock }: ChainReaders): readonly Duty[] {
+  const behind = { reason: "behind", blindAfterMs: behindMsMax } as const;
+  return [
+    {
+      ...behind,
+      detail: `events of the guard await their receipts: ${problemOf(health, "receipts") ?? "they are many"}`,
+      lateMs: clock.nowMs() - (follower.oldestLeadMs ?? Infinity),
+    },
+    {
+      ...behind,
+      detail: `the guard's ${problemOf(health, "audit") ?? "blocks await their audit"}`,
+      lateMs: follower.hiddenMs,
     },
   ];
 }

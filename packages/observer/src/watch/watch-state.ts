@@ -71,9 +71,9 @@ export interface WatchState extends Fitness {
 export interface Duty extends Lapse {
   /** For how long it has been left undone. */
   readonly lateMs: number;
-  /** Without it no theft is seen from so many ms on. */
+  /** When it is so many ms late, the watch is blind. */
   readonly blindAfterMs: number;
-  /** It was not done since the start, or its lateness is known to be no passing one. */
+  /** It was never done since the start, so the watch does not count yet. */
   readonly isLapsed?: boolean;
 }
 

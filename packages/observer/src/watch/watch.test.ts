@@ -1,3 +1,4 @@
+import { guardCalls } from "@quorate/chain-evm/internal";
 import { SCAN_LIMITS } from "@quorate/deposits/internal";
 import { inSimulatedTime, rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
@@ -325,6 +326,161 @@ describe("while the source is down", () => {
     expect(stage.pauses).toBe(0);
     const { lagSeconds, oldestUnverifiedSeconds } = stage.running.watch.figures();
     expect(Math.min(lagSeconds, oldestUnverifiedSeconds)).toBeGreaterThan(120);
+  });
+});
+
+describe("the time that a claim is asked for in vain", () => {
+  const NEVER_FINAL = rawLog(1_000, 2);
+  /** A quarter of it is three steps. */
+  const DELAY_MS = 12 * STEP_MS;
+  async function setUpAtAge(ageMs, kind, count = 1) {
+    const stage = setUp([NEVER_FINAL]);
+    stage.guard.delaySeconds = DELAY_MS / 1_000;
+    stage.guard.mine(
+      ...Array.from({ length: count }, (_, at) => ({ kind, claim: claimOn(NEVER_FINAL, at) })),
+    );
+    await stage.clock.advance(ageMs);
+    return stage;
+  }
+
+  test("outlasts a restart, and leaves the downtime out", async () => {
+    const stage = await setUpAtAge(DELAY_MS / 2, "paid");
+    await stage.step(3);
+    stage.stop();
+    await stage.clock.advance(DELAY_MS);
+    await stage.step();
+    expect(stage.pauses).toBe(0);
+    await stage.step(2);
+    expect(stage.pauses).toBe(1);
+    expect(stage.running.watch.state().overdue).toMatchObject({
+      count: 1,
+      first: [{ kind: "paid" }],
+    });
+  });
+
+  test("pauses for no payment that was older than the delay when it was first seen", async () => {
+    const stage = await setUpAtAge(DELAY_MS, "paid");
+    await stage.step(6);
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 1]);
+  });
+
+  test("grows although a flood of claims leaves each one few looks", async () => {
+    const stage = await setUpAtAge(DELAY_MS / 2, "paid", 10 * WATCH_LIMITS.claimsAtOnce);
+    await stage.step(4);
+    expect(stage.pauses).toBe(1);
+  });
+
+  /** Holds of unknown transactions, on a source whose endpoints answer one request a second. */
+  async function setUpRateLimit(count) {
+    const stage = setUp([]);
+    stage.guard.delaySeconds = DELAY_MS / 1_000;
+    await stage.step();
+    const unknown = Array.from({ length: count }, (_, at) => claimOn(rawLog(2, 700 + at)));
+    stage.guard.mine(...unknown.map((claim) => ({ kind: "held", claim })));
+    stage.source.timeOf = () => 1;
+    for (const provider of stage.sourceProviders) {
+      const reply = provider.reply.bind(provider);
+      let nextMs = 0;
+      provider.reply = (body) => {
+        if (stage.clock.monotonicMs() < nextMs) return '{"error":{"message":"too many requests"}}';
+        nextMs = stage.clock.monotonicMs() + 1_000;
+        return reply(body);
+      };
+    }
+    return stage;
+  }
+
+  test("grows although a rate limit has no room for a whole round", async () => {
+    const stage = await setUpRateLimit(WATCH_LIMITS.claimsAtOnce);
+    await stage.step(6);
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("stands still while the requests wait for their turns, and the watch says so", async () => {
+    const stage = await setUpRateLimit(1);
+    const crowd = () => {
+      for (const endpoint of stage.running.source.source.panel.endpoints)
+        for (const _ of [1, 2]) endpoint.request("eth_feeHistory", [], {}).catch(() => {});
+      stage.clock.schedule(1_000, crowd);
+    };
+    crowd();
+    await stage.step(3);
+    expect(stage.clock.monotonicMs()).toBeGreaterThan(DELAY_MS);
+    expect(stage.pauses).toBe(0);
+    expect(stage.running.watch.state().lapses).not.toEqual([]);
+  });
+});
+
+test("a pause that has failed is repeated in the next round, ahead of a backlog", async () => {
+  const stage = setUp();
+  const late = rawLog(1_000, 2);
+  const backlog = Array.from({ length: 3 * WATCH_LIMITS.claimsAtOnce }, (_, at) =>
+    claimOn(late, at),
+  );
+  stage.guard.mine(...[...backlog, SWAPPED].map((claim) => ({ kind: "paid", claim })));
+  stage.pauseProblem = "no money";
+  await stage.step(2);
+  expect(stage.check("pause")).toContain("no money");
+  stage.pauseProblem = null;
+  await stage.step();
+  expect(stage.pauses).toBe(1);
+});
+
+test("a deposit from before source.startBlock is no absence, although its receipt is lost", async () => {
+  const stage = setUp();
+  stage.settings.source.startBlock = TRUE.blockNumber + 1;
+  for (const provider of stage.sourceProviders) provider.serveReceipt = () => null;
+  stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+  await stage.step(MARGIN_STEPS + 2);
+  expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([0, 1]);
+});
+
+test("endpoints that crawl after the guard's chain make the watch blind", async () => {
+  const stage = setUp();
+  await stage.step();
+  expect(stage.running.watch.state()).toMatchObject({ lapses: [], isBlind: false });
+  for (let steps = 0; steps < 4; steps++) {
+    for (let block = 0; block < 2; block++) stage.guard.mine();
+    for (const provider of stage.guardProviders.slice(1)) provider.finalAhead -= 2;
+    await stage.clock.advance(4 * STEP_MS);
+    await stage.step();
+  }
+  expect(stage.running.watch.state()).toMatchObject({
+    lapses: [{ reason: "destination" }],
+    isBlind: true,
+  });
+});
+
+test("endpoints that hide the guard's events behind a bloom stop the watch from counting", async () => {
+  const stage = setUp([TRUE, rawLog(2, 2)]);
+  for (const provider of stage.guardProviders) provider.prunedBefore = 2;
+  stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+  await stage.step(8);
+  const lapse = { reason: "behind", detail: expect.stringContaining("omitted logs") };
+  expect(stage.running.watch.state().lapses).toEqual([lapse]);
+  stage.guard.mine({ kind: "paid", claim: claimOn(rawLog(2, 2)) });
+  await stage.step();
+  expect(stage.running.watch.state().lapses).toEqual([]);
+});
+
+test("a watch tells who has paused and what is announced, for as long as that holds", async () => {
+  const stage = setUp();
+  const by = `0x${"0e".repeat(20)}`;
+  const call = guardCalls.setDelay(60);
+  stage.guard.mine({ kind: "paused", by }, { kind: "announced", call });
+  await stage.step();
+  const announcements = [{ call: "setDelay(60)" }];
+  expect(stage.running.watch.state()).toMatchObject({
+    isPaused: true,
+    pausedBy: by,
+    announcements,
+  });
+  stage.guard.mine({ kind: "resumed", by }, { kind: "revoked", call });
+  await stage.step(2);
+  expect(stage.running.watch.state()).toMatchObject({
+    isPaused: false,
+    pausedBy: null,
+    announcements: [],
   });
 });
 

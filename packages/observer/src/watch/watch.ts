@@ -2,11 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { readPayment, stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import {
   Doubt,
-  type Evidence,
   isDoubt,
-  judge,
-  type Judgement,
-  type Standing,
   type Step,
   tasksOf,
   type VerifiedTransaction,
@@ -16,16 +12,15 @@ import type { Hex } from "@quorate/ports";
 import type { Task } from "@quorate/runtime/internal";
 import { WATCH_LIMITS } from "../limits.ts";
 import { ChainFollower } from "./chain-follower.ts";
-import { ClaimBook, type OpenClaim } from "./claim-book.ts";
+import { ClaimBook } from "./claim-book.ts";
+import { ClaimJudge } from "./claim-judge.ts";
 import type { WatchConnections, WatchedSettings } from "./compose-watch.ts";
-import { type ChainReaders, dutiesOnChain, dutyToBeCurrent, problemOf } from "./duties.ts";
-import type { GuardLook } from "./guard-witness.ts";
+import { dutiesOnChain, dutiesOnEvents, dutyToBeCurrent } from "./duties.ts";
 import { obstacleToPause } from "./guardian.ts";
 import type { WatchFigures } from "./metrics.ts";
 import { NoticeBook } from "./notice-book.ts";
 import { SourceWitness } from "./source-witness.ts";
 import {
-  type Duty,
   type Fitness,
   fitnessOf,
   type Lapse,
@@ -39,28 +34,12 @@ export interface WatchDependencies extends WatchConnections {
   readonly files: { readonly source: DatabaseSync; readonly guard: DatabaseSync };
 }
 
-interface Cause {
-  readonly claim: OpenClaim;
-  readonly why: string;
-}
-
-/** What the claims of one round have in common. */
-interface Round {
-  readonly look: GuardLook;
-  /** When the source was asked, by the monotonic clock. Null if the requests had no turn. */
-  readonly askedMs: number | null;
-  readonly isSourceUp: boolean;
-}
-
 /**
  * Compares what a guard pays and holds with the source, and pauses it by the rules of `judge`. It
  * asks no node, because the cluster is what it distrusts.
  *
  *     destination → ChainFollower → ClaimBook ─┬─ SourceWitness ← ChainFollower ← source
- *                                              └─ GuardWitness → judge → Guardian
- *
- * A pause is sent only from a round that has just found its cause. So a restart or a reorg that
- * undoes the pause needs no path of its own, and no old cause pauses a guard that was resumed.
+ *                                              └─ GuardWitness → ClaimJudge → Guardian
  */
 export class Watch {
   readonly #settings: WatchedSettings["watch"];
@@ -68,27 +47,16 @@ export class Watch {
   readonly #claims: ClaimBook;
   readonly #destination: ChainFollower;
   readonly #source: ChainFollower;
-  readonly #witness: SourceWitness;
+  readonly #judge: ClaimJudge;
   readonly #stalls: Readonly<Record<"source" | "destination", StallMonitor>>;
   readonly #notices: NoticeBook;
-  #look: GuardLook | null = null;
-  #lookedMs: number;
-  /** How old the block of `#look` was then. */
-  #lookAgeMs = 0;
-  /** It has once left no claim unexamined, after it had read all of the guard's events. */
-  #hasCaughtUp = false;
-  /** An unbroken series of rounds in which some claim could not be judged, by the monotonic clock. */
-  #hindrance: { readonly sinceMs: number; readonly lastMs: number; readonly why: string } | null =
-    null;
-  /** Why a pause would fail, and why the last one did. */
+  /** Why a pause would fail. */
   #obstacle: Lapse | null = { reason: "behind", detail: "its guardian is not checked yet" };
-  #pauseProblem: string | null = null;
 
   constructor({ source, watch }: WatchedSettings, dependencies: WatchDependencies) {
     const { files, clock, route, firstSourceBlock } = dependencies;
     this.#settings = watch;
     this.#deps = dependencies;
-    this.#lookedMs = clock.monotonicMs();
     this.#claims = new ClaimBook(files.guard, clock, watch.pollMs);
     this.#notices = new NoticeBook(files.guard, clock);
     this.#destination = new ChainFollower(
@@ -101,12 +69,19 @@ export class Watch {
       { ...source, startBlock: firstSourceBlock },
       { ...dependencies.source, database: files.source, take },
     );
-    this.#witness = new SourceWitness({
+    const witness = new SourceWitness({
       route,
       firstSourceBlock,
       endBlock: source.endBlock,
       source: dependencies.source.source,
       follower: this.#source,
+    });
+    const hasAllClaims = (): boolean => this.#destination.hasCaughtUp;
+    this.#judge = new ClaimJudge(watch, {
+      ...dependencies,
+      claims: this.#claims,
+      witness,
+      hasAllClaims,
     });
     const gauges = stallGauges(dependencies.metrics);
     const monitoring = (chain: "source" | "destination") => ({
@@ -131,7 +106,7 @@ export class Watch {
       "auditing the source": (signal) => this.#source.audit(signal),
       "comparing the guard's heads": (signal) => this.#stalls.destination.look(signal),
       "comparing the source's heads": (signal) => this.#stalls.source.look(signal),
-      judging: (signal) => this.#judgeDue(signal),
+      judging: (signal) => this.#judge.judgeDue(signal),
       "checking the guardian": (signal) => this.#checkGuardian(signal),
       "reading announcements": (signal) => this.#readAnnouncements(signal),
     };
@@ -142,7 +117,7 @@ export class Watch {
   }
 
   state(): WatchState {
-    const isPaused = this.#look?.isPaused ?? null;
+    const isPaused = this.#judge.look?.isPaused ?? null;
     return {
       ...this.#fitness(),
       guardian: this.#deps.guardian.address as Hex,
@@ -163,7 +138,6 @@ export class Watch {
       overdue.first[0]?.sinceMs ?? Infinity,
       this.#destination.oldestLeadMs ?? Infinity,
     );
-    const sinceLookMs = clock.monotonicMs() - this.#lookedMs - WATCH_LIMITS.idleLookMs;
     return {
       lagSeconds: Math.max(
         this.#destination.lagSeconds,
@@ -171,13 +145,13 @@ export class Watch {
         this.#source.auditLagSeconds,
         this.#stalls.destination.standstillSeconds,
         this.#stalls.source.standstillSeconds,
-        sinceLookMs / 1_000,
+        this.#judge.lookLateMs / 1_000,
       ),
       unverified: unverified.count + overdue.count,
       oldestUnverifiedSeconds: Math.max(0, clock.nowMs() - oldestMs) / 1_000,
       refuted: this.#claims.judged("refuted").count,
-      isPaused: Number(this.#look?.isPaused === true),
-      canPause: Number(this.#obstacle === null && this.#pauseProblem === null),
+      isPaused: Number(this.#judge.look?.isPaused === true),
+      canPause: Number(this.#obstacle === null && this.#judge.pauseProblem === null),
     };
   }
 
@@ -191,70 +165,27 @@ export class Watch {
   }
 
   #fitness(): Fitness {
-    const { source, destination, health } = this.#deps;
-    const stalls = this.#stalls;
-    const ofSource: ChainReaders = { ...source, follower: this.#source, stalls: stalls.source };
-    const ofGuard = { ...destination, follower: this.#destination, stalls: stalls.destination };
-    const failure: Lapse[] =
-      this.#pauseProblem === null || this.#look?.isArmed === false
-        ? []
-        : [{ reason: "funds", detail: problemOf(health, "pause") ?? this.#pauseProblem }];
-    const unarmed: Lapse[] =
-      this.#look?.isArmed === false
-        ? [{ reason: "unarmed", detail: "its guardian is not armed" }]
-        : [];
-    return fitnessOf(
-      [
-        ...dutiesOnChain("source", ofSource),
-        ...dutiesOnChain("destination", ofGuard),
-        dutyToBeCurrent(this.#lookAgeMs, this.#settings.quiet === true, stalls.destination),
-        ...this.#dutiesOnClaims(),
-      ],
-      [...(this.#obstacle === null ? [] : [this.#obstacle]), ...unarmed, ...failure],
-    );
-  }
-
-  /** The guard's views must be read, and each of its events must become a claim that is judged. */
-  #dutiesOnClaims(): readonly Duty[] {
-    const { clock, health, destination } = this.#deps;
-    const { idleLookMs, lapseMs, behindMsMax } = WATCH_LIMITS;
-    const ageOf = (wallMs: number | null): number => (wallMs === null ? 0 : clock.nowMs() - wallMs);
-    const behind = { reason: "behind", blindAfterMs: behindMsMax } as const;
-    const hindrance = this.#presentHindrance();
-    return [
-      {
-        reason: "destination",
-        detail: `the guard's state can't be read: ${problemOf(health, "guard") ?? "it takes too long"}`,
-        lateMs: clock.monotonicMs() - this.#lookedMs - idleLookMs,
-        blindAfterMs: lapseMs,
-      },
-      {
-        ...behind,
-        detail: `events of the guard await their receipts: ${problemOf(destination.health, "receipts") ?? "they are many"}`,
-        lateMs: ageOf(this.#destination.oldestLeadMs),
-      },
-      {
-        ...behind,
-        detail: "it has not compared all payments and holds with the source",
-        lateMs: ageOf(this.#claims.unexaminedSinceMs()),
-        isLapsed: !this.#hasCaughtUp,
-      },
-      {
-        ...behind,
-        detail: `it can't judge a payment or hold: ${hindrance?.why}`,
-        lateMs: hindrance === null ? 0 : hindrance.lastMs - hindrance.sinceMs,
-      },
+    const { source, destination } = this.#deps;
+    const { look, lookAgeMs, pauseProblem } = this.#judge;
+    const ofSource = { ...source, follower: this.#source, stalls: this.#stalls.source };
+    const ofGuard = {
+      ...destination,
+      follower: this.#destination,
+      stalls: this.#stalls.destination,
+    };
+    const duties = [
+      ...dutiesOnChain("source", ofSource),
+      ...dutiesOnChain("destination", ofGuard),
+      dutyToBeCurrent(lookAgeMs, this.#settings.quiet === true, ofGuard.stalls),
+      ...dutiesOnEvents(ofGuard),
+      ...this.#judge.duties(),
     ];
-  }
-
-  #presentHindrance(): { sinceMs: number; lastMs: number; why: string } | null {
-    const sinceLastMs = this.#deps.clock.monotonicMs() - (this.#hindrance?.lastMs ?? -Infinity);
-    return sinceLastMs < WATCH_LIMITS.lapseMs ? this.#hindrance : null;
-  }
-
-  #noteHindrance(why: string): void {
-    const lastMs = this.#deps.clock.monotonicMs();
-    this.#hindrance = { sinceMs: this.#presentHindrance()?.sinceMs ?? lastMs, lastMs, why };
+    const obstacles = this.#obstacle === null ? [] : [this.#obstacle];
+    if (look?.isArmed === false)
+      obstacles.push({ reason: "unarmed", detail: "its guardian is not armed" });
+    else if (pauseProblem !== null)
+      obstacles.push({ reason: "funds", detail: `its pause has failed: ${pauseProblem}` });
+    return fitnessOf(duties, obstacles);
   }
 
   #addClaims(transaction: VerifiedTransaction): Hex[] {
@@ -264,150 +195,12 @@ export class Watch {
     return claims.map(({ logHash }) => logHash);
   }
 
-  async #judgeDue(signal: AbortSignal): Promise<number> {
-    const { clock, counters, health } = this.#deps;
-    const hasAllClaims = this.#destination.hasCaughtUp;
-    const { claims, hasMore } = this.#claims.due();
-    const beganMs = clock.monotonicMs();
-    const { examined, isSourceUp, wasCrowdedOut } = await this.#witness.examine(claims, signal);
-    const open = examined.filter(({ evidence }) => evidence.kind !== "verified");
-    for (const { claim, evidence } of examined)
-      if (evidence.kind === "verified") this.#claims.note(claim, evidence, claim.queue);
-    counters.verified.inc({}, examined.length - open.length);
-    if (wasCrowdedOut && open.length > 0)
-      this.#noteHindrance("the source's rate limits leave no room for its requests");
-    let isHurried = hasMore;
-    const isLookDue =
-      this.#look === null || clock.monotonicMs() - this.#lookedMs >= WATCH_LIMITS.idleLookMs;
-    try {
-      if (open.length > 0 || isLookDue) {
-        const look = await this.#lookAtGuard(signal);
-        const round = { look, askedMs: wasCrowdedOut ? null : beganMs, isSourceUp };
-        const hasCause = await this.#judgeAndPause(open, round, signal);
-        // A theft may leave thousands of claims, and under a pause none of them is urgent.
-        if (look.isPaused || hasCause) isHurried = false;
-      }
-      this.#hasCaughtUp ||= hasAllClaims && this.#claims.unexaminedSinceMs() === null;
-    } catch (error) {
-      if (!(error instanceof Doubt)) throw error;
-      health.report("guard", error.message);
-      isHurried = false;
-    }
-    this.#reportClaims();
-    return isHurried ? 0 : this.#settings.pollMs;
-  }
-
-  /** The first cause pauses, and does not wait for the other claims. @returns whether a pause was due */
-  async #judgeAndPause(
-    open: readonly { readonly claim: OpenClaim; readonly evidence: Evidence }[],
-    round: Round,
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    let hasCause = false;
-    const judgeOne = async (one: (typeof open)[number]): Promise<void> => {
-      const cause = await this.#judge(one, round, signal);
-      if (cause === null || hasCause || round.look.isPaused) return;
-      hasCause = true;
-      await this.#pause(cause, round.look, signal);
-    };
-    await Promise.all(open.map(judgeOne));
-    if (!hasCause) this.#pauseProblem = null;
-    return hasCause;
-  }
-
-  /** @throws Doubt */
-  async #lookAtGuard(signal: AbortSignal): Promise<GuardLook> {
-    const { guard, clock, health } = this.#deps;
-    const look = await guard.look(signal);
-    const before = this.#look;
-    const hasChanged =
-      before?.isPaused !== look.isPaused ||
-      before.resumedAtMs !== look.resumedAtMs ||
-      before.isArmed !== look.isArmed;
-    if (hasChanged) this.#claims.wakeAll();
-    this.#look = look;
-    this.#lookedMs = clock.monotonicMs();
-    this.#lookAgeMs = clock.nowMs() - look.timeMs;
-    health.report(
-      "guard",
-      look.isPaused ? "the guard is paused: see `quorate guard status`" : null,
-    );
-    return look;
-  }
-
-  /** Judges one claim, and notes that. @returns null unless it demands a pause */
-  async #judge(
-    examined: { readonly claim: OpenClaim; readonly evidence: Evidence },
-    { look, askedMs, isSourceUp }: Round,
-    signal: AbortSignal,
-  ): Promise<Cause | null> {
-    const { guard, clock, logger } = this.#deps;
-    const { claim } = examined;
-    let standing: Standing;
-    try {
-      standing = await guard.standingOf(claim, look, signal);
-    } catch (error) {
-      if (!(error instanceof Doubt)) throw error;
-      const why = `the guard's word on it can't be read: ${error.message}`;
-      const judgement: Judgement =
-        claim.judgement === "refuted"
-          ? { kind: "refuted", why: claim.why ?? why }
-          : { kind: "unverified", why, overdueInMs: Infinity };
-      this.#claims.note(claim, judgement, claim.queue);
-      if (claim.queue !== "void") this.#noteHindrance(why);
-      return null;
-    }
-    // Only a verification takes a refutation back: not an outage, nor a new reading of the source.
-    const isStillRefuted = claim.judgement === "refuted" && examined.evidence.kind !== "refuted";
-    const evidence: Evidence = isStillRefuted
-      ? { kind: "refuted", why: claim.why ?? "" }
-      : examined.evidence;
-    // An outage of the whole source pauses only for a hold, and also counts only towards that.
-    const isInVain = standing.kind === "held" || (standing.kind === "paid" && isSourceUp);
-    const judgement = judge(evidence, standing, {
-      // A chain that makes blocks only on demand shows an old time, and a hold matures all the same.
-      nowMs: Math.max(look.timeMs, clock.nowMs()),
-      resumedAtMs: look.resumedAtMs,
-      delayMs: look.delayMs,
-      marginMs: this.#settings.marginMs,
-      seenMs: claim.seenMs,
-      inVainMs: this.#claims.countInVain(claim, isInVain ? askedMs : null),
-      isSourceUp,
-    });
-    this.#claims.note(claim, judgement, standing.kind);
-    if (judgement.kind !== "refuted" && judgement.kind !== "overdue") return null;
-    const cause = { claim, why: judgement.why };
-    if (judgement.kind === "refuted" && claim.judgement !== "refuted")
-      logger.error(
-        `the source refutes a ${standing.kind === "paid" ? "payment" : "hold"} of the guard`,
-        fieldsOf(cause),
-      );
-    return cause;
-  }
-
-  async #pause(cause: Cause, { isArmed }: GuardLook, signal: AbortSignal): Promise<void> {
-    const { guardian, counters, logger } = this.#deps;
-    if (!isArmed) {
-      this.#pauseProblem = `${guardian.address} is not armed`;
-      return;
-    }
-    const outcome = await guardian.pause(signal);
-    // The next round sees whether the guard is paused, and tries again if it is not.
-    this.#claims.putFirst(cause.claim);
-    this.#pauseProblem = outcome.kind === "paused" ? null : outcome.problem;
-    if (outcome.kind !== "paused") return;
-    counters.pauses.inc({});
-    logger.error("the watch has paused the guard", {
-      ...fieldsOf(cause),
-      pause: outcome.transactionHash,
-    });
-  }
-
   async #checkGuardian(signal: AbortSignal): Promise<number> {
     const { guard, guardian, health } = this.#deps;
     try {
       // While something is amiss it looks for itself, so that a re-arming shows soon.
-      const look = (this.#obstacle === null ? this.#look : null) ?? (await guard.look(signal));
+      const look =
+        (this.#obstacle === null ? this.#judge.look : null) ?? (await guard.look(signal));
       const detail = await obstacleToPause(guardian, look, signal);
       this.#obstacle =
         detail === null ? null : { reason: look.isArmed ? "funds" : "unarmed", detail };
@@ -430,29 +223,4 @@ export class Watch {
       });
     return this.#settings.pollMs;
   }
-
-  #reportClaims(): void {
-    const { health, clock } = this.#deps;
-    const describe = ({ count, first: [first] }: ReturnType<ClaimBook["judged"]>): string | null =>
-      first === undefined
-        ? null
-        : `${count} payments or holds, first that of ordinal ${first.ordinal} of ${first.transactionHash}: ${first.why ?? "it awaits its first look"}`;
-    health.report("refuted", describe(this.#claims.judged("refuted")));
-    const unverified = this.#claims.judged("unverified");
-    const isLate =
-      clock.nowMs() - (unverified.first[0]?.sinceMs ?? Infinity) >= WATCH_LIMITS.lookMsMax;
-    const overdue = describe(this.#claims.judged("overdue"));
-    health.report("unverified", overdue ?? (isLate ? describe(unverified) : null));
-    const problem = this.#pauseProblem;
-    health.report("pause", problem && `the guard must be paused, and is not: ${problem}`);
-  }
 }
-
-const fieldsOf = ({ claim, why }: Cause): Readonly<Record<string, unknown>> => ({
-  key: claim.key,
-  logHash: claim.logHash,
-  transactionHash: claim.transactionHash,
-  ordinal: claim.ordinal,
-  block: claim.block,
-  why,
-});

@@ -3,6 +3,7 @@ import { hostOf } from "@quorate/core";
 import type { Environment } from "@quorate/deposits/internal";
 import {
   composeWatch,
+  delayProblem,
   obstacleToPause,
   openGuardian,
   readOwnGuard,
@@ -47,6 +48,7 @@ export async function lookAtWatch(
     ...endpoints,
     look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
     await checkGuardian(connections),
+    ...(await checkDelay(look.delayMs, watch, connections)),
   ];
 }
 
@@ -79,4 +81,42 @@ async function checkGuardian({ guard, guardian }: WatchConnections): Promise<Doc
   if (!obstacle.ok) return skip(obstacle.problem);
   if (obstacle.value !== null) return fail(obstacle.value);
   return ok(`${guardian.address} is armed, and can pay for a pause`);
+}
+
+/** Empty unless the delay is too short. Other checks name an endpoint that does not answer. */
+async function checkDelay(
+  delayMs: number,
+  { rpcUrls, timeoutMs, marginMs }: WatchSettings,
+  { source: { source }, clock }: WatchConnections,
+): Promise<readonly DoctorCheck[]> {
+  const finality = probe(async (signal) => {
+    const final = Math.max(1, await source.finalBlock(signal));
+    const spans = source.endpointsAt(final, "prompt").map(async (endpoint) => {
+      const newest = await endpoint.block("latest", { signal });
+      const { timestampSeconds } = await endpoint.block(final, { signal });
+      return 1_000 * Number(newest.timestampSeconds - timestampSeconds);
+    });
+    return await Promise.any(spans);
+  });
+  const rollup = probe((signal) =>
+    Promise.any(
+      rpcUrls.map(async (url) => {
+        const chain = new LogProbe({ url, timeoutMs }, { clock }, { signal });
+        if (await chain.isArbitrum()) return "Arbitrum" as const;
+        return (await chain.isOpStack()) ? ("OP Stack" as const) : null;
+      }),
+    ),
+  );
+  const [span, kind] = await Promise.all([finality, rollup]);
+  const finalityMs = span.ok ? Math.max(0, span.value) : 0;
+  const problem = delayProblem({
+    delayMs,
+    marginMs,
+    finalityMs,
+    rollup: kind.ok ? kind.value : null,
+  });
+  if (problem === null) return [];
+  return [
+    check("watch delay", "warn", problem, "have the owner raise it: `quorate guard set-delay`"),
+  ];
 }

@@ -1,0 +1,299 @@
+import {
+  Doubt,
+  type Evidence,
+  judge,
+  type Judgement,
+  type Standing,
+} from "@quorate/deposits/internal";
+import { WATCH_LIMITS } from "../limits.ts";
+import type { ClaimBook, OpenClaim } from "./claim-book.ts";
+import type { WatchConnections, WatchedSettings } from "./compose-watch.ts";
+import { problemOf } from "./duties.ts";
+import type { GuardLook } from "./guard-witness.ts";
+import type { SourceWitness } from "./source-witness.ts";
+import type { Duty } from "./watch-state.ts";
+
+export interface JudgeDependencies extends WatchConnections {
+  readonly claims: ClaimBook;
+  readonly witness: SourceWitness;
+  /** Whether the guard's events have once been read to the end. */
+  readonly hasAllClaims: () => boolean;
+}
+
+interface Cause {
+  readonly claim: OpenClaim;
+  readonly why: string;
+}
+
+/** What the claims of one round have in common. */
+interface Round {
+  readonly look: GuardLook;
+  /** When the source was asked, by the monotonic clock. `waited` if the requests had no turn. */
+  readonly askedMs: number | "waited";
+  readonly isSourceUp: boolean;
+}
+
+/** An unbroken series of rounds in which some claim could not be judged, by the monotonic clock. */
+interface Hindrance {
+  readonly sinceMs: number;
+  readonly lastMs: number;
+  readonly why: string;
+}
+
+/**
+ * Judges the due claims round by round, and pauses the guard by the rules of `judge`.
+ *
+ * A pause is sent only from a round that has just found its cause. So a restart or a reorg that
+ * undoes the pause needs no path of its own, and no old cause pauses a guard that was resumed.
+ */
+export class ClaimJudge {
+  readonly #settings: WatchedSettings["watch"];
+  readonly #deps: JudgeDependencies;
+  readonly #claims: ClaimBook;
+  #look: GuardLook | null = null;
+  #lookedMs: number;
+  #lookAgeMs = 0;
+  /** Claims of each queue in the next round. */
+  #share: number = WATCH_LIMITS.claimsAtOnce;
+  /** It has once left no claim unexamined, after all of the guard's events were read. */
+  #hasCaughtUp = false;
+  #hindrance: Hindrance | null = null;
+  #pauseProblem: string | null = null;
+
+  constructor(settings: WatchedSettings["watch"], dependencies: JudgeDependencies) {
+    this.#settings = settings;
+    this.#deps = dependencies;
+    this.#claims = dependencies.claims;
+    this.#lookedMs = dependencies.clock.monotonicMs();
+  }
+
+  /** The guard as it was last read. */
+  get look(): GuardLook | null {
+    return this.#look;
+  }
+
+  /** How old the block of `look` was then. */
+  get lookAgeMs(): number {
+    return this.#lookAgeMs;
+  }
+
+  /** By how much the next reading of the guard is late. */
+  get lookLateMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#lookedMs - WATCH_LIMITS.idleLookMs;
+  }
+
+  /** Why the guard is not paused although it must be. */
+  get pauseProblem(): string | null {
+    return this.#pauseProblem;
+  }
+
+  /** The guard's views must be read, and each claim judged. */
+  duties(): readonly Duty[] {
+    const { clock, health } = this.#deps;
+    const behind = { reason: "behind", blindAfterMs: WATCH_LIMITS.behindMsMax } as const;
+    const hindrance = this.#presentHindrance();
+    return [
+      {
+        reason: "destination",
+        detail: `the guard's state can't be read: ${problemOf(health, "guard") ?? "it takes too long"}`,
+        lateMs: this.lookLateMs,
+        blindAfterMs: WATCH_LIMITS.lapseMs,
+      },
+      {
+        ...behind,
+        detail: "it has not compared all payments and holds with the source",
+        lateMs: clock.nowMs() - (this.#claims.unexaminedSinceMs() ?? Infinity),
+        isLapsed: !this.#hasCaughtUp,
+      },
+      {
+        ...behind,
+        detail: `it can't judge a payment or hold: ${hindrance?.why}`,
+        lateMs: hindrance === null ? 0 : hindrance.lastMs - hindrance.sinceMs,
+      },
+    ];
+  }
+
+  /** One round. @returns the pause before the next, in ms */
+  async judgeDue(signal: AbortSignal): Promise<number> {
+    const { clock, counters, health } = this.#deps;
+    const hasAllClaims = this.#deps.hasAllClaims();
+    const { claims, hasMore } = this.#claims.due(this.#share);
+    const beganMs = clock.monotonicMs();
+    const { examined, isSourceUp, wasCrowdedOut } = await this.#deps.witness.examine(
+      claims,
+      signal,
+    );
+    const open = examined.filter(({ evidence }) => evidence.kind !== "verified");
+    for (const { claim, evidence } of examined)
+      if (evidence.kind === "verified") this.#claims.note(claim, evidence, claim.queue);
+    counters.verified.inc({}, examined.length - open.length);
+    if (claims.length > 0) this.#fitShare(wasCrowdedOut);
+    let isHurried = hasMore;
+    const isLookDue =
+      this.#look === null || clock.monotonicMs() - this.#lookedMs >= WATCH_LIMITS.idleLookMs;
+    try {
+      if (open.length > 0 || isLookDue) {
+        const look = await this.#lookAtGuard(signal);
+        const round: Round = { look, askedMs: wasCrowdedOut ? "waited" : beganMs, isSourceUp };
+        const hasCause = await this.#judgeAndPause(open, round, signal);
+        // A theft may leave thousands of claims, and under a pause none of them is urgent.
+        if (look.isPaused || hasCause) isHurried = false;
+      }
+      this.#hasCaughtUp ||= hasAllClaims && this.#claims.unexaminedSinceMs() === null;
+    } catch (error) {
+      if (!(error instanceof Doubt)) throw error;
+      health.report("guard", error.message);
+      isHurried = false;
+    }
+    this.#reportClaims();
+    return isHurried ? 0 : this.#settings.pollMs;
+  }
+
+  /** Under a rate limit a flood of claims must not crowd each other out for ever. */
+  #fitShare(wasCrowdedOut: boolean): void {
+    if (!wasCrowdedOut) this.#share = Math.min(this.#share + 1, WATCH_LIMITS.claimsAtOnce);
+    else if (this.#share > 1) this.#share = Math.ceil(this.#share / 4);
+    else this.#noteHindrance("the source's rate limits leave no room for its requests");
+  }
+
+  /** The first cause pauses, and does not wait for the other claims. @returns whether a pause was due */
+  async #judgeAndPause(
+    open: readonly { readonly claim: OpenClaim; readonly evidence: Evidence }[],
+    round: Round,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    let hasCause = false;
+    const judgeOne = async (one: (typeof open)[number]): Promise<void> => {
+      const cause = await this.#judge(one, round, signal);
+      if (cause === null || hasCause || round.look.isPaused) return;
+      hasCause = true;
+      await this.#pause(cause, round.look, signal);
+    };
+    await Promise.all(open.map(judgeOne));
+    if (!hasCause) this.#pauseProblem = null;
+    return hasCause;
+  }
+
+  /** @throws Doubt */
+  async #lookAtGuard(signal: AbortSignal): Promise<GuardLook> {
+    const { guard, clock, health } = this.#deps;
+    const look = await guard.look(signal);
+    const before = this.#look;
+    const hasChanged =
+      before?.isPaused !== look.isPaused ||
+      before.resumedAtMs !== look.resumedAtMs ||
+      before.isArmed !== look.isArmed;
+    if (hasChanged) this.#claims.wakeAll();
+    this.#look = look;
+    this.#lookedMs = clock.monotonicMs();
+    this.#lookAgeMs = clock.nowMs() - look.timeMs;
+    health.report(
+      "guard",
+      look.isPaused ? "the guard is paused: see `quorate guard status`" : null,
+    );
+    return look;
+  }
+
+  /** Judges one claim, and notes that. @returns null unless it demands a pause */
+  async #judge(
+    examined: { readonly claim: OpenClaim; readonly evidence: Evidence },
+    { look, askedMs, isSourceUp }: Round,
+    signal: AbortSignal,
+  ): Promise<Cause | null> {
+    const { guard, clock, logger } = this.#deps;
+    const { claim } = examined;
+    let standing: Standing;
+    try {
+      standing = await guard.standingOf(claim, look, signal);
+    } catch (error) {
+      if (!(error instanceof Doubt)) throw error;
+      const why = `the guard's word on it can't be read: ${error.message}`;
+      const judgement: Judgement =
+        claim.judgement === "refuted"
+          ? { kind: "refuted", why: claim.why ?? why }
+          : { kind: "unverified", why, overdueInMs: Infinity };
+      this.#claims.note(claim, judgement, claim.queue);
+      if (claim.queue !== "void") this.#noteHindrance(why);
+      return null;
+    }
+    // Only a verification takes a refutation back: not an outage, nor a new reading of the source.
+    const isStillRefuted = claim.judgement === "refuted" && examined.evidence.kind !== "refuted";
+    const evidence: Evidence = isStillRefuted
+      ? { kind: "refuted", why: claim.why ?? "" }
+      : examined.evidence;
+    // An outage of the whole source pauses only for a hold, and also counts only towards that.
+    const isInVain = standing.kind === "held" || (standing.kind === "paid" && isSourceUp);
+    const judgement = judge(evidence, standing, {
+      // A chain that makes blocks only on demand shows an old time, and a hold matures all the same.
+      nowMs: Math.max(look.timeMs, clock.nowMs()),
+      resumedAtMs: look.resumedAtMs,
+      delayMs: look.delayMs,
+      marginMs: this.#settings.marginMs,
+      seenMs: claim.seenMs,
+      inVainMs: this.#claims.countInVain(claim, isInVain ? askedMs : null),
+      isSourceUp,
+    });
+    this.#claims.note(claim, judgement, standing.kind);
+    if (judgement.kind !== "refuted" && judgement.kind !== "overdue") return null;
+    const cause = { claim, why: judgement.why };
+    if (judgement.kind === "refuted" && claim.judgement !== "refuted")
+      logger.error(
+        `the source refutes a ${standing.kind === "paid" ? "payment" : "hold"} of the guard`,
+        fieldsOf(cause),
+      );
+    return cause;
+  }
+
+  async #pause(cause: Cause, { isArmed }: GuardLook, signal: AbortSignal): Promise<void> {
+    const { guardian, counters, logger } = this.#deps;
+    if (!isArmed) {
+      this.#pauseProblem = `${guardian.address} is not armed`;
+      return;
+    }
+    const outcome = await guardian.pause(signal);
+    // The next round sees whether the guard is paused, and tries again if it is not.
+    this.#claims.putFirst(cause.claim);
+    this.#pauseProblem = outcome.kind === "paused" ? null : outcome.problem;
+    if (outcome.kind !== "paused") return;
+    counters.pauses.inc({});
+    logger.error("the watch has paused the guard", {
+      ...fieldsOf(cause),
+      pause: outcome.transactionHash,
+    });
+  }
+
+  #presentHindrance(): Hindrance | null {
+    const sinceLastMs = this.#deps.clock.monotonicMs() - (this.#hindrance?.lastMs ?? -Infinity);
+    return sinceLastMs < WATCH_LIMITS.lapseMs ? this.#hindrance : null;
+  }
+
+  #noteHindrance(why: string): void {
+    const lastMs = this.#deps.clock.monotonicMs();
+    this.#hindrance = { sinceMs: this.#presentHindrance()?.sinceMs ?? lastMs, lastMs, why };
+  }
+
+  #reportClaims(): void {
+    const { health, clock } = this.#deps;
+    const describe = ({ count, first: [first] }: ReturnType<ClaimBook["judged"]>): string | null =>
+      first === undefined
+        ? null
+        : `${count} payments or holds, first that of ordinal ${first.ordinal} of ${first.transactionHash}: ${first.why ?? "it awaits its first look"}`;
+    health.report("refuted", describe(this.#claims.judged("refuted")));
+    const unverified = this.#claims.judged("unverified");
+    const isLate =
+      clock.nowMs() - (unverified.first[0]?.sinceMs ?? Infinity) >= WATCH_LIMITS.lookMsMax;
+    const overdue = describe(this.#claims.judged("overdue"));
+    health.report("unverified", overdue ?? (isLate ? describe(unverified) : null));
+    const problem = this.#pauseProblem;
+    health.report("pause", problem && `the guard must be paused, and is not: ${problem}`);
+  }
+}
+
+const fieldsOf = ({ claim, why }: Cause): Readonly<Record<string, unknown>> => ({
+  key: claim.key,
+  logHash: claim.logHash,
+  transactionHash: claim.transactionHash,
+  ordinal: claim.ordinal,
+  block: claim.block,
+  why,
+});

@@ -1,0 +1,241 @@
+// One watch's endpoints of both chains: the provider model, with outages, rate limits and a pool.
+
+import type { SeededRandom, SimClock } from "@quorate/testkit";
+import {
+  inflictFaults,
+  Provider,
+  type RawLog,
+  word,
+} from "../../packages/deposits/src/testing/entry.ts";
+import { ROUTE } from "../../packages/observer/src/testing/stage.ts";
+import { claimOn } from "../../packages/observer/src/testing/watch-stage.ts";
+import { type Chains, INVENTED, MARKET, UNPAID } from "./chains.ts";
+import type { ChainName, Outage, Plan, WatchPlan } from "./plan.ts";
+
+const hex = (figure: bigint | number): string => `0x${figure.toString(16)}`;
+const refuse = (words: string): never => {
+  throw new Error(words);
+};
+
+interface Endpoint {
+  readonly chain: ChainName;
+  readonly provider: Provider;
+  readonly outages: readonly Outage[];
+  isThieves: boolean;
+  /** The block at which it stands in a stall. */
+  stalledAt: number | null;
+  /** The second of its last request, and how many it has served in it. */
+  rate: { second: number; served: number };
+}
+
+export interface Setting {
+  readonly plan: Plan;
+  readonly chains: Chains;
+  readonly clock: SimClock;
+  readonly random: SeededRandom;
+}
+
+export class Endpoints {
+  /** The provider model's faults that were drawn. */
+  readonly faults: readonly string[] = [];
+  readonly #setting: Setting;
+  readonly #own: WatchPlan;
+  readonly #guardian: { readonly address: string; readonly balance: bigint };
+  readonly #byUrl = new Map<string, Endpoint>();
+  readonly #startMs: number;
+
+  constructor(setting: Setting, own: WatchPlan, guardian: { address: string; balance: bigint }) {
+    const { chains, clock, random } = setting;
+    this.#setting = setting;
+    this.#own = own;
+    this.#guardian = guardian;
+    this.#startMs = clock.monotonicMs();
+    for (const chain of ["source", "destination"] as const)
+      for (let place = 0; place < own.endpoints[chain]; place++) {
+        const provider = chain === "source" ? this.#sourceProvider() : this.#guardProvider();
+        const outages = own.outages.filter(
+          (one) => one.chain === chain && place >= own.endpoints[chain] - one.endpoints,
+        );
+        const rate = { second: 0, served: 0 };
+        const endpoint = { chain, provider, outages, rate, isThieves: false, stalledAt: null };
+        // Nothing connects to these: `post` takes each request in the process.
+        this.#byUrl.set(`http://127.0.0.1:${1 + this.#byUrl.size}/`, endpoint);
+      }
+    if (!own.isFaulty) return;
+    // Receipts that a quorum forges can't be told from true ones, and the model forges at one endpoint.
+    const ofThree = (chain: ChainName, logs: readonly RawLog[]): string[] =>
+      own.endpoints[chain] < 3
+        ? []
+        : inflictFaults(
+            random,
+            logs,
+            this.#of(chain).map(({ provider }) => provider),
+          ).map((name) => `${chain}: ${name}`);
+    this.faults = [...ofThree("source", chains.deposits), ...ofThree("destination", [])];
+  }
+
+  urlsOf(chain: ChainName): string[] {
+    return [...this.#byUrl].filter(([, one]) => one.chain === chain).map(([url]) => url);
+  }
+
+  /** What keeps a quorum of this chain's endpoints from telling the truth at present. Null if nothing does. */
+  lossOfQuorum(chain: ChainName): "down" | "stalled" | "lies" | null {
+    const all = this.#of(chain);
+    const lacksQuorum = (isOut: (endpoint: Endpoint) => boolean): boolean =>
+      2 * all.filter((one) => !isOut(one)).length <= all.length;
+    const kinds = (endpoint: Endpoint) => this.#outagesOf(endpoint).map(({ kind }) => kind);
+    if (lacksQuorum((one) => kinds(one).some((kind) => kind !== "stall"))) return "down";
+    if (lacksQuorum((one) => kinds(one).length > 0)) return "stalled";
+    return lacksQuorum((one) => kinds(one).length > 0 || one.isThieves) ? "lies" : null;
+  }
+
+  /** Each lies as it suits the theft, but only where two honest endpoints are configured beside it. */
+  handToThieves(): void {
+    const { guard } = this.#setting.chains;
+    for (const chain of ["source", "destination"] as const) {
+      const [endpoint, , third] = this.#of(chain);
+      if (endpoint === undefined || third === undefined) continue;
+      endpoint.isThieves = true;
+      const { provider } = endpoint;
+      provider.finalAhead = 1_000 * this.#setting.random.below(2);
+      if (chain === "source") {
+        invent(provider, INVENTED);
+        continue;
+      }
+      provider.serve = () => [];
+      // Among other things it says that the guard is paused.
+      provider.serveCall = () => word(1);
+      // A hold that never was must not cause a pause, nor delay one.
+      if (this.#own.isFaulty) invent(provider, guard.eventOf("held", claimOn(INVENTED, 99), 2));
+    }
+  }
+
+  readonly post = async (url: string, request: { body: string; signal: AbortSignal }) => {
+    const { clock, chains } = this.#setting;
+    const endpoint = this.#byUrl.get(new URL(url).href) as Endpoint;
+    const { provider } = endpoint;
+    const { id, method, params } = JSON.parse(request.body);
+    const kinds = this.#outagesOf(endpoint).map(({ kind }) => kind);
+    const delayMs = kinds.includes("silence") ? 60_000 : provider.delayMs(method);
+    if (delayMs > 0) await clock.sleep(delayMs, request);
+    const answer = (status: number, text: string) => ({
+      status,
+      location: null,
+      body: [Buffer.from(text)],
+    });
+    if (kinds.includes("errors")) return answer(503, "service unavailable");
+    if (kinds.includes("429") || this.#exceedsRate(endpoint))
+      return answer(429, "too many requests");
+    const chain = endpoint.chain === "source" ? chains.source : chains.guard.chain;
+    endpoint.stalledAt = kinds.includes("stall") ? (endpoint.stalledAt ?? chain.final) : null;
+    try {
+      const result = this.#answerItself(endpoint, method, params);
+      if (result !== undefined) return answer(200, JSON.stringify({ id, result }));
+    } catch (error) {
+      const { message } = error as Error;
+      return answer(200, JSON.stringify({ id, error: { code: -32_000, message } }));
+    }
+    const { finalAhead } = provider;
+    if (endpoint.stalledAt !== null) provider.finalAhead = endpoint.stalledAt - chain.final;
+    const text = provider.reply(request.body);
+    provider.finalAhead = finalAhead;
+    return answer(200, text);
+  };
+
+  /** What the provider model lacks. Undefined for all other requests. */
+  #answerItself(endpoint: Endpoint, method: string, params: readonly never[]): unknown {
+    const { chains, plan } = this.#setting;
+    const { address, balance } = this.#guardian;
+    const [first, second] = params as readonly unknown[];
+    if (endpoint.chain === "source") return undefined;
+    switch (method) {
+      case "eth_getBalance":
+        return hex(endpoint.isThieves ? 0 : balance);
+      case "eth_getTransactionCount":
+        return hex(chains.countOf(address, String(second)));
+      case "eth_feeHistory":
+        return {
+          baseFeePerGas: [hex(MARKET.baseFee)],
+          gasUsedRatio: [1],
+          reward: [[hex(MARKET.tip)]],
+        };
+      case "eth_estimateGas": {
+        const isPreempted = plan.pool === "a pause that is never mined";
+        const passes = !chains.guard.isPaused && chains.guard.isArmed(address);
+        return passes && !isPreempted && !endpoint.isThieves
+          ? hex(50_000)
+          : refuse("execution reverted");
+      }
+      case "eth_sendRawTransaction":
+        if (endpoint.isThieves || endpoint.stalledAt !== null) return refuse("already known");
+        return chains.take(first as `0x${string}`, address, balance);
+      case "eth_call":
+        return Object(first).to === ROUTE.consumer ? undefined : "0x";
+      default:
+        return undefined;
+    }
+  }
+
+  #sourceProvider(): Provider {
+    const { plan, chains } = this.#setting;
+    const provider = new Provider(chains.source);
+    const failures = new Map<string, string>();
+    if (plan.forgery === "a pruned transaction")
+      failures.set(INVENTED.transactionHash, "old data not available due to pruning");
+    if (plan.forgery === "an unreadable receipt")
+      failures.set(INVENTED.transactionHash, "internal error");
+    if (plan.forgery === "a receipt that is too large")
+      failures.set(UNPAID.transactionHash, "response is too big");
+    // A stranger's transaction in block 2, as the provider model numbers it.
+    if (plan.source === "one unreadable old receipt")
+      failures.set(word(1e12 + 2_000), "request timed out");
+    provider.serveReceipt = (own, hash) =>
+      failures.has(hash) ? refuse(failures.get(hash) ?? "") : own;
+    if (plan.source === "one block that can't be listed")
+      provider.serve = (logs) =>
+        logs.some(({ blockNumber }) => blockNumber === 3)
+          ? refuse("query returned more than 10000 results")
+          : logs;
+    return provider;
+  }
+
+  #guardProvider(): Provider {
+    const { guard } = this.#setting.chains;
+    const provider = new Provider(guard.chain);
+    provider.chainId = ROUTE.destinationChainId;
+    provider.serveCall = (data, block) => guard.view(data, Number.isNaN(block) ? Infinity : block);
+    provider.serveBlock = (block) => ({ ...block, baseFeePerGas: hex(MARKET.baseFee) });
+    provider.serveReceipt = (own, hash) => {
+      if (own === null || own.blockNumber > guard.chain.final) return null;
+      const hasReverted = guard.actions.some((one) => one.kind === "reverted" && one.sent === hash);
+      return { ...own, gasUsed: 50_000, status: Number(!hasReverted) };
+    };
+    return provider;
+  }
+
+  #of(chain: ChainName): Endpoint[] {
+    return [...this.#byUrl.values()].filter((one) => one.chain === chain);
+  }
+
+  #outagesOf({ outages }: Endpoint): readonly Outage[] {
+    const ms = this.#setting.clock.monotonicMs() - this.#startMs;
+    return outages.filter(({ atMs, forMs }) => ms >= atMs && ms < atMs + forMs);
+  }
+
+  #exceedsRate(endpoint: Endpoint): boolean {
+    const second = Math.floor(this.#setting.clock.monotonicMs() / 1_000);
+    if (endpoint.rate.second !== second) endpoint.rate = { second, served: 0 };
+    return ++endpoint.rate.served > (this.#own.rateMax ?? Infinity);
+  }
+}
+
+/** It lists a log that its chain lacks, and has a receipt of it. */
+function invent(provider: Provider, log: RawLog): void {
+  const { serve, serveReceipt } = provider;
+  const { transactionHash, blockNumber } = log;
+  provider.serve = (logs, blocks) => [...(serve(logs, blocks) ?? []), log];
+  provider.serveReceipt = (receipt, hash) =>
+    hash === transactionHash
+      ? { transactionHash, blockNumber, blockHash: word(blockNumber), logs: [log] }
+      : serveReceipt(receipt, hash);
+}
