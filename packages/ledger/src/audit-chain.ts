@@ -1,6 +1,8 @@
 import { recordKeyOf, type TxId, type Value } from "@quorate/core";
-import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
+import type { AbortOptions, ContractEvents } from "@quorate/ports";
+import type { Period } from "./unexplained/gaps.ts";
 import type { AnchorEntry, AuditIndex } from "./audit-index.ts";
+import { judgeUnexplained, type RecordedEvent } from "./unexplained/records.ts";
 import type { Fold } from "./fold.ts";
 import { LedgerError } from "./shard.ts";
 
@@ -11,9 +13,12 @@ export interface Replayed {
   readonly anchors: readonly AnchorEntry[];
   readonly rootAt: (size: number) => Promise<string | null>;
   readonly certifiedMs: number;
-  readonly hasGap: boolean;
+  /** When the records were made whose decisions a gap may have lost. It may read the ledger again. */
+  readonly excusedPeriods: () => Promise<readonly Period[]>;
   readonly isCopy: boolean;
   readonly remark: (text: string) => void;
+  /** A remark that is never left out. */
+  readonly nameRecord: (text: string) => void;
 }
 
 /** A record has no decision, and is so recent that a later checkpoint may have it. */
@@ -35,7 +40,7 @@ export class RecentRecordError extends Error {
  * @throws LedgerError, with `isDamage` if it rests on an event that the endpoint did not show
  */
 export async function auditChain(
-  { fold, index, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
+  { fold, index, anchors, rootAt, certifiedMs, excusedPeriods, isCopy, remark, nameRecord }: Replayed,
   chain: ContractEvents,
   before: { readonly chainId: number; readonly block: bigint; readonly timeMs: number },
   options: AbortOptions & { readonly recordsThrough?: bigint | undefined },
@@ -57,7 +62,7 @@ export async function auditChain(
     return byEpoch.some(([epoch, all]) => all.length >= (charters.get(epoch)?.threshold ?? NaN));
   };
   const seen = new Set<string>();
-  let unexplained: RecordedEvent | null = null;
+  const unexplained: RecordedEvent[] = [];
   let [finalBlock, anchoredSize] = [-1n, 0];
   let [laterAnchor, laterCharter]: (string | undefined)[] = [];
   const newest = await chain.look(options);
@@ -79,7 +84,7 @@ export async function auditChain(
       if (txId === undefined || outcome === undefined || outcome.value === null) {
         // A trustee can keep a decision out, by deleting votes that the fold has forgotten.
         if (txId && isVoted(txId, event.value)) delivered.set(txId, false);
-        else unexplained ??= event;
+        else unexplained.push(event);
         continue;
       }
       if (outcome.value !== event.value)
@@ -97,14 +102,13 @@ export async function auditChain(
   if (laterAnchor && !isCopy) throw wrong(laterAnchor, end);
   for (const later of [laterAnchor, laterCharter]) if (later) remark(later);
   const through = options.recordsThrough ?? before.block;
-  const finding =
-    unexplained &&
-    (await judgeUnexplained(
-      unexplained,
-      { fold, certifiedMs, hasGap, isCopy, finalBlock, through, nowMs: before.timeMs },
-      chain,
-      options,
-    ));
+  const { finding, remarks } = await judgeUnexplained(
+    unexplained,
+    { fold, certifiedMs, excusedPeriods, isCopy, finalBlock, through, nowMs: before.timeMs },
+    chain,
+    options,
+  );
+  for (const text of remarks) nameRecord(text);
   if (finding?.verdict === "FAIL") throw wrong(finding.message, end);
   if (finding?.verdict === "PASS") remark(finding.message);
   const lacks = (message: string, at: LedgerError["at"]): Error =>
@@ -131,71 +135,4 @@ export async function auditChain(
     const has = outcomes.get(txId) ? "an abort" : "no decision";
     remark(`the contract holds a value of ${txId} that has t votes, and the ledger has ${has}`);
   }
-}
-
-type RecordedEvent = Extract<ContractEvent, { readonly key: string }>;
-
-/** What an audit knows of the ledger and the chain. */
-interface Circumstances {
-  readonly fold: Fold;
-  readonly certifiedMs: number;
-  readonly hasGap: boolean;
-  readonly isCopy: boolean;
-  /** Of the newest record that the ledger calls final. */
-  readonly finalBlock: bigint;
-  /** Records after this block need no decision yet. */
-  readonly through: bigint;
-  /** By the chain's newest block. */
-  readonly nowMs: number;
-}
-
-/** A decision precedes its record, and a working ledger certifies it within seconds. */
-const DECISION_MINUTES_MAX = 15;
-
-/** What the oldest record without a decision means for the audit. With PASS the message is a remark. */
-async function judgeUnexplained(
-  record: RecordedEvent,
-  { fold, certifiedMs, hasGap, isCopy, finalBlock, through, nowMs }: Circumstances,
-  chain: ContractEvents,
-  options: AbortOptions,
-): Promise<{ readonly verdict: "PASS" | "FAIL" | "UNFINISHED"; readonly message: string }> {
-  const isOvertaken = record.block < finalBlock;
-  const later = `the contract has records from block ${record.block} on that this checkpoint lacks`;
-  if (record.block > through && !isOvertaken) return { verdict: "PASS", message: later };
-  const origin = await chain.originOf?.(fold.state.shard.contract, record, options);
-  // A copy ends at its checkpoint. A server's idle ledger has an old one, and is still current.
-  const ageMs = origin ? (isCopy ? certifiedMs : nowMs) - origin.timeMs : 0;
-  const isOverdue = isOvertaken || ageMs > DECISION_MINUTES_MAX * 60_000;
-  if (isCopy && !isOverdue) return { verdict: "PASS", message: later };
-  const named = `the record ${record.key} of ${record.txHash}, ${signedBy(origin?.signers ?? [], fold)}`;
-  const message = `no decision explains ${named}`;
-  if (hasGap)
-    return {
-      verdict: "PASS",
-      message: `${message}, nor perhaps later ones: a gap may have lost them`,
-    };
-  if (!isOverdue) {
-    const when = `it fails once that record is ${DECISION_MINUTES_MAX} minutes old`;
-    return {
-      verdict: "UNFINISHED",
-      message: `the ledger has no decision yet for ${named}: try again, ${when}`,
-    };
-  }
-  const mayBeBehind = !isOvertaken && origin !== undefined && certifiedMs < origin.timeMs;
-  const doubt = mayBeBehind
-    ? ". The checkpoint is older: ask another server, if this one is behind"
-    : "";
-  return { verdict: "FAIL", message: `${message}${doubt}` };
-}
-
-function signedBy(signers: readonly string[], fold: Fold): string {
-  if (signers.length === 0) return "whose signatures only a trace of that transaction shows";
-  const trustees = [...fold.state.charters.values()].flatMap((charter) => charter.trustees);
-  const names = signers.map((address) => {
-    const owner = trustees.findLast(
-      ({ evmAddress }) => evmAddress.toLowerCase() === address.toLowerCase(),
-    );
-    return `${owner?.nodeId ?? "a key of no known charter"} (${address})`;
-  });
-  return `signed by ${names.join(", ")}`;
 }

@@ -16,6 +16,7 @@ import { newerCharterError } from "@quorate/core/internal";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
 import { type Policy, verifyCheckpoint } from "@quorate/tlog";
 import { auditChain, RecentRecordError } from "./audit-chain.ts";
+import { type Period, periodsOfGaps } from "./unexplained/gaps.ts";
 import {
   type AnchorEntry,
   type AuditIndex,
@@ -90,6 +91,8 @@ export interface AuditReport {
 
 /** A result must be final so soon. A replaced charter counts for a day, and then the submitter aborts. */
 export const FINALITY_MS = 2 * 86_400_000;
+/** The trustees' clocks date a gap, and the chain's dates a record. */
+const CLOCKS_APART_MS = 900_000;
 
 /** Replays a ledger from its first entry, and trusts none of its files. Rejects only when aborted. */
 export async function audit(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
@@ -187,9 +190,10 @@ class Audit {
       anchors: this.#anchors,
       rootAt: (size: number) => this.#rootAt(size),
       certifiedMs: timeMs,
-      hasGap: "gap" in this.entries,
+      excusedPeriods: () => this.#excusedPeriods(timeMs),
       isCopy: options.isCopy === true,
       remark: (text: string) => this.remarks.add(text, "the chain"),
+      nameRecord: (text: string) => this.remarks.keep(text, "records"),
     };
     for (const { size, root, ...at } of this.#anchors.slice(verifiedAnchors))
       if ((await this.#rootAt(size)) !== root)
@@ -407,6 +411,15 @@ class Audit {
     for (const [txId, votes] of this.#index.votes)
       if (!this.#index.outcomes.get(txId) && certifiedMs - timeOf(votes, 2) > FINALITY_MS)
         this.remarks.add(`${txId} has no outcome two days after its votes`, "open ids");
+  }
+
+  /** A decision that a gap has lost is recorded within `FINALITY_MS`, or never. */
+  async #excusedPeriods(certifiedMs: number): Promise<readonly Period[]> {
+    const gaps = "gap" in this.entries ? await periodsOfGaps(this.#shards, certifiedMs) : [];
+    return gaps.map(({ fromMs, untilMs }) => ({
+      fromMs: fromMs - CLOCKS_APART_MS,
+      untilMs: untilMs + FINALITY_MS,
+    }));
   }
 
   /** The root that an anchor of so many entries has. Null if the ledger is shorter. */

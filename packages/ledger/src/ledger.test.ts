@@ -531,6 +531,58 @@ describe("the audit", () => {
       expect((await report).problem).toMatch(/no decision explains/);
   });
 
+  describe("a gap from day 10 to day 20", () => {
+    const DAY = 86_400_000;
+    const keyOf = (day) => recordKeyOf(set.clusterId, txIdOf(`unexplained-${day}`));
+    /** @param history "gap", or the days of four trustees' votes @param days of the records */
+    const reportOn = async (history, days) => {
+      const { store, copy, offer } = await begin();
+      offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
+      for (const [n, step] of history.entries()) {
+        if (step === "gap") offer({ type: "gap", lineage: "1", reason: "lost" });
+        else
+          for (const [i, day] of step.entries()) {
+            const own = { ...vote(cluster, i, `tx-${n}`, 7).vote, issuedAtMs: day * DAY };
+            const frame = signFrame([own], (bytes) => nodeAt(cluster, i).signer.sign(bytes));
+            offer(votes(...unwrap(openFrame(frame)).votes));
+          }
+      }
+      await certify(copy, 100 * DAY);
+      const chain = {
+        look: async () => ({ chainId: set.chainId, block: 9_999n, timeMs: 400 * DAY }),
+        async *read() {
+          yield { block: 0n, kind: "advanced", epoch: 1, fingerprint: set.fingerprint };
+          for (const day of days)
+            yield { block: BigInt(day), txHash: "0x0f", kind: "recorded", key: keyOf(day) };
+        },
+        originOf: async (_, { block }) => ({ timeMs: Number(block) * DAY, signers: [] }),
+      };
+      const { verdict, problem, remarks } = (await audit(store, { chain }, cluster)).report;
+      const lineOf = (day) => [problem, ...remarks].find((text) => text?.includes(keyOf(day)));
+      expect(days.filter((day) => !lineOf(day)), "unnamed records").toEqual([]);
+      return { verdict, excused: days.filter((day) => lineOf(day).includes("a gap may")) };
+    };
+    const on = (day) => [day, day, day, day];
+
+    test.each([
+      ["with true clocks", [on(10), "gap", on(20), on(50)]],
+      ["although one clock is wrong", [[10, 10, 10, 0], "gap", [20, 20, 20, 90]]],
+      ["although old votes come again", [on(10), "gap", on(5), on(20)]],
+    ])("excuses only the records until day 22, %s", async (_, history) => {
+      const days = [9, 10, 15, 22, 23, 300];
+      expect(await reportOn(history, days)).toEqual({ verdict: "FAIL", excused: [10, 15, 22] });
+      expect(await reportOn(history, [15])).toEqual({ verdict: "PASS", excused: [15] });
+    });
+
+    test("has no start without earlier votes, and lasts to the checkpoint without later ones", async () => {
+      const days = Array.from({ length: 250 }, (_, i) => i + 1);
+      expect(await reportOn(["gap"], days)).toEqual({
+        verdict: "FAIL",
+        excused: days.slice(0, 102),
+      });
+    });
+  });
+
   test("one trustee's clock makes no result overdue, and votes without an outcome get a note", async () => {
     const { store, copy, offer, cast } = await begin();
     offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);

@@ -13,4 +13,9 @@ export class Remarks {
     this.#counts.set(kind, count + 1);
     this.kinds.set(count < PER_KIND_MAX ? text : `further remarks on ${kind} are left out`, kind);
   }
+
+  /** Adds a remark that no limit leaves out. */
+  keep(text: string, kind: string): void {
+    this.kinds.set(text, kind);
+  }
 }

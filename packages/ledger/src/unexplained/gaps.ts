@@ -1,0 +1,73 @@
+// When a ledger's gaps began and ended. A gap's entry has no time, so the entries around it tell.
+
+import type { NodeId } from "@quorate/core";
+import type { Shard } from "../shard.ts";
+
+/** In ms since the Unix epoch. */
+export interface Period {
+  readonly fromMs: number;
+  readonly untilMs: number;
+}
+
+interface OpenGap {
+  readonly fromMs: number;
+  /** The time of each trustee's last vote before the gap. */
+  readonly before: ReadonlyMap<NodeId, number>;
+  /** That of its first new vote after the gap. */
+  readonly after: Map<NodeId, number>;
+}
+
+/**
+ * A gap begins with the last votes before it. It ends with the first new votes of t trustees, or with
+ * a later anchor or shard, or else with the checkpoint. Of the trustees' clocks the median counts.
+ * @param shards they have been replayed, and are read once more
+ */
+export async function periodsOfGaps(
+  shards: readonly Shard[],
+  certifiedMs: number,
+): Promise<readonly Period[]> {
+  const periods: Period[] = [];
+  /** The trustee that voted last comes last. */
+  const lastVotes = new Map<NodeId, number>();
+  /** By the number of entries before each. */
+  const open = new Map<number, OpenGap>();
+  const close = (position: number, { fromMs }: OpenGap, atMs: number): void => {
+    periods.push({ fromMs, untilMs: Math.max(fromMs, atMs) });
+    open.delete(position);
+  };
+  let threshold = 1;
+  let position = -1;
+  for (const shard of shards)
+    for await (const { entry } of shard.entries(0)) {
+      const { claim, placed } = entry;
+      position++;
+      if (claim.type === "charter") threshold = claim.charter.charter.threshold;
+      else if (claim.type === "gap") {
+        const recent = [...lastVotes.values()].slice(-threshold);
+        // A ledger that is turned on late lacks all that came before it.
+        const fromMs = medianOf(recent, "lower") ?? Number.NEGATIVE_INFINITY;
+        open.set(position, { fromMs, before: new Map(lastVotes), after: new Map() });
+      } else if (claim.type === "anchor" || claim.type === "shard") {
+        for (const [at, gap] of open)
+          if (claim.type === "shard" || claim.size > at) close(at, gap, claim.timeMs);
+      } else if (claim.type === "votes" && !placed) {
+        const [{ nodeId, issuedAtMs }] = claim.part.votes;
+        for (const [at, gap] of open) {
+          // After a restore, trustees send old votes again.
+          const isNew = issuedAtMs > (gap.before.get(nodeId) ?? Number.NEGATIVE_INFINITY);
+          if (isNew && !gap.after.has(nodeId)) gap.after.set(nodeId, issuedAtMs);
+          if (gap.after.size >= threshold)
+            close(at, gap, medianOf([...gap.after.values()], "upper") ?? certifiedMs);
+        }
+        lastVotes.delete(nodeId);
+        lastVotes.set(nodeId, issuedAtMs);
+      }
+    }
+  for (const [at, gap] of open) close(at, gap, certifiedMs);
+  return periods;
+}
+
+function medianOf(times: readonly number[], ofTwo: "lower" | "upper"): number | undefined {
+  const middle = (times.length - (ofTwo === "lower" ? 1 : 0)) / 2;
+  return times.toSorted((a, b) => a - b)[Math.floor(middle)];
+}

@@ -1,0 +1,148 @@
+// What an audit makes of the contract's records that no decision of the ledger explains.
+
+import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
+import type { Period } from "./gaps.ts";
+import type { Fold } from "../fold.ts";
+
+export type RecordedEvent = Extract<ContractEvent, { readonly key: string }>;
+
+/** What an audit knows of the ledger and the chain. */
+export interface Circumstances {
+  readonly fold: Fold;
+  readonly certifiedMs: number;
+  /** When the records were made whose decisions a gap may have lost. */
+  readonly excusedPeriods: () => Promise<readonly Period[]>;
+  readonly isCopy: boolean;
+  /** Of the newest record that the ledger calls final. */
+  readonly finalBlock: bigint;
+  /** Records after this block need no decision yet. */
+  readonly through: bigint;
+  /** By the chain's newest block. */
+  readonly nowMs: number;
+}
+
+/** With PASS the message is a remark. */
+interface Finding {
+  readonly verdict: "PASS" | "FAIL" | "UNFINISHED";
+  readonly message: string;
+}
+
+type Origin = Awaited<ReturnType<NonNullable<ContractEvents["originOf"]>>> | undefined;
+type OriginOf = (record: RecordedEvent) => Promise<Origin>;
+
+/** A decision precedes its record, and a working ledger certifies it within seconds. */
+const DECISION_MINUTES_MAX = 15;
+/** Signers take three requests a record, so further records are named without them. */
+const SIGNERS_READ_MAX = 100;
+
+/**
+ * The oldest record that no gap excuses decides the verdict. The remarks name every other record.
+ * @param records in the chain's order
+ */
+export async function judgeUnexplained(
+  records: readonly RecordedEvent[],
+  circumstances: Circumstances,
+  chain: ContractEvents,
+  options: AbortOptions,
+): Promise<{ readonly finding: Finding | null; readonly remarks: readonly string[] }> {
+  const { fold, finalBlock, through } = circumstances;
+  const origins = new Map<RecordedEvent, Origin>();
+  const originOf: OriginOf = async (record) => {
+    if (!origins.has(record))
+      origins.set(record, await chain.originOf?.(fold.state.shard.contract, record, options));
+    return origins.get(record);
+  };
+  const isDue = ({ block }: RecordedEvent): boolean => block <= through || block < finalBlock;
+  const due = records.filter(isDue);
+  const periods = due.length === 0 ? [] : await circumstances.excusedPeriods();
+  const excused = await madeWithin(periods, due, originOf);
+  const remarks = Array.from(
+    excused,
+    (record) => `no decision explains ${nameOf(record)}: a gap may have lost it`,
+  );
+  const [oldest, ...others] = records.filter((record) => !excused.has(record));
+  if (oldest === undefined) return { finding: null, remarks };
+  const finding = isDue(oldest)
+    ? judgeOldest(oldest, await originOf(oldest), circumstances)
+    : passesAsLater(oldest);
+  if (finding.verdict === "PASS") return { finding, remarks };
+  for (const [i, record] of others.entries()) {
+    const signers = i < SIGNERS_READ_MAX ? `, ${signedBy(await originOf(record), fold)}` : "";
+    const excuse = isDue(record) ? "" : ": it is so new that a later checkpoint may have one";
+    remarks.push(`no decision explains ${nameOf(record)}${signers}${excuse}`);
+  }
+  return { finding, remarks };
+}
+
+/** It bisects, because a gap may have lost a million decisions. */
+async function madeWithin(
+  periods: readonly Period[],
+  records: readonly RecordedEvent[],
+  originOf: OriginOf,
+): Promise<ReadonlySet<RecordedEvent>> {
+  /** @param unknown whether a record is later, if the chain's reader knows no times */
+  const countUpTo = async (timeMs: number, unknown: "later" | "earlier"): Promise<number> => {
+    let low = 0;
+    let high = records.length;
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      const record = records[middle];
+      const origin = record && (await originOf(record));
+      if (origin === undefined ? unknown === "later" : origin.timeMs > timeMs) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  };
+  const within = new Set<RecordedEvent>();
+  for (const { fromMs, untilMs } of periods) {
+    const first = await countUpTo(fromMs, "later");
+    for (const record of records.slice(first, await countUpTo(untilMs, "earlier")))
+      within.add(record);
+  }
+  return within;
+}
+
+const passesAsLater = ({ block }: RecordedEvent): Finding => ({
+  verdict: "PASS",
+  message: `the contract has records from block ${block} on that this checkpoint lacks`,
+});
+
+function judgeOldest(
+  record: RecordedEvent,
+  origin: Origin,
+  { fold, certifiedMs, isCopy, finalBlock, nowMs }: Circumstances,
+): Finding {
+  const isOvertaken = record.block < finalBlock;
+  // A copy ends at its checkpoint. A server's idle ledger has an old one, and is still current.
+  const ageMs = origin ? (isCopy ? certifiedMs : nowMs) - origin.timeMs : 0;
+  const isOverdue = isOvertaken || ageMs > DECISION_MINUTES_MAX * 60_000;
+  if (isCopy && !isOverdue) return passesAsLater(record);
+  const named = `${nameOf(record)}, ${signedBy(origin, fold)}`;
+  if (!isOverdue) {
+    const when = `it fails once that record is ${DECISION_MINUTES_MAX} minutes old`;
+    return {
+      verdict: "UNFINISHED",
+      message: `the ledger has no decision yet for ${named}: try again, ${when}`,
+    };
+  }
+  const mayBeBehind = !isOvertaken && origin !== undefined && certifiedMs < origin.timeMs;
+  const doubt = mayBeBehind
+    ? ". The checkpoint is older: ask another server, if this one is behind"
+    : "";
+  return { verdict: "FAIL", message: `no decision explains ${named}${doubt}` };
+}
+
+const nameOf = ({ key, txHash }: RecordedEvent): string => `the record ${key} of ${txHash}`;
+
+function signedBy(origin: Origin, fold: Fold): string {
+  const signers = origin?.signers ?? [];
+  if (signers.length === 0) return "whose signatures only a trace of that transaction shows";
+  const trustees = [...fold.state.charters.values()].flatMap((charter) => charter.trustees);
+  const names = signers.map((address) => {
+    const owner = trustees.findLast(
+      ({ evmAddress }) => evmAddress.toLowerCase() === address.toLowerCase(),
+    );
+    return `${owner?.nodeId ?? "a key of no known charter"} (${address})`;
+  });
+  return `signed by ${names.join(", ")}`;
+}
