@@ -61,10 +61,12 @@ export {
   type GuardStatus,
   type HoldTimes,
 } from "./guard/guard-reader.ts";
+export { safeBatchFileOf } from "./guard/safe-batch.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
 export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
 export { type ArgumentFilter, argumentFilterOf, isKept } from "./source/argument-filter.ts";
+export { type LoggedTransfer, loggedTransferOf } from "./source/logged-transfer.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";
 export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
 export { StallMonitor, stallGauges } from "./stalls/stall-monitor.ts";

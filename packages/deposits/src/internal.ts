@@ -2,6 +2,7 @@
 export { Doubt, isDoubt, messageOf } from "./errors.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
+export { type FinalLog, readDeposits } from "./read-deposits.ts";
 export { decimalOf, formatAmount, parseAmount } from "./rules/amount.ts";
 export {
   type Evidence,
@@ -10,9 +11,12 @@ export {
   type Judgement,
   type Standing,
 } from "./rules/judge.ts";
-export { isRaise, paymentsToUnspend } from "./rules/owner.ts";
+export { isRaise, paymentsToUnspend, slipOfAllowance, slipOfDelay } from "./rules/owner.ts";
+export { isPauseShown, type PauseView } from "./rules/pause.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
 export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";
+export { safeStartBlocks } from "./rules/start-block.ts";
+export { type CheckVerdict, oldClaimsAmong } from "./rules/theft.ts";
 export {
   type Claim,
   claimsAmong,

@@ -6,18 +6,23 @@ import { numberToHex, parseAbi, encodeFunctionData } from "viem";
 import type { AgreedChain } from "../calls/agreed-chain.ts";
 import { type LogSearch, searchLogs } from "../client/agreed-logs.ts";
 import { readAgreed } from "../client/agreement.ts";
+import { blockByNumber } from "../client/chain-reads.ts";
 import type { Work } from "../client/endpoint-pool.ts";
+import type { ContractAt } from "../consumer/consumer-views.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { receiptByHash, receiptIn } from "../logs/blocks.ts";
 import type { Page } from "../logs/log-pages.ts";
 import { listOf } from "../logs/log-shapes.ts";
 import { nullOn } from "../rpc/json-rpc.ts";
-import { quantityOrNull, readBytes } from "../rpc/rpc-shapes.ts";
+import { quantityOrNull, readBytes, readData } from "../rpc/rpc-shapes.ts";
+import { type AssetUnit, readAssetUnit, readTokenBalance } from "./assets.ts";
+import { NATIVE_ASSET } from "./guard-calls.ts";
 import {
   type EventChoice,
   type GuardEvent,
   guardEventOf,
   guardFilter,
+  type PaymentEvent,
   readGuardEvents,
 } from "./guard-events.ts";
 import { type GuardOrigin, GuardReader } from "./guard-reader.ts";
@@ -35,6 +40,7 @@ const VIEWS = parseAbi([
   "function isSpent(bytes32 key) view returns (bool)",
   "function paidHashOf(bytes32 key) view returns (bytes32)",
   "function VALUE_BITS() view returns (uint256)",
+  "function charterAt(uint64 epoch) view returns (bytes32)",
 ]);
 
 /** A consumer's past up to one block, as two endpoints agree on it. Each method may reject with a ChainError. */
@@ -118,6 +124,54 @@ export class ConsumerHistory {
   async isWideRecorder(address: string): Promise<boolean> {
     const data = encodeFunctionData({ abi: VIEWS, functionName: "VALUE_BITS" });
     return (await this.#word(checkedHex("recorder", address, 20), data, this.#lastBlock)) === 256n;
+  }
+
+  /** The fingerprint of a recorder's charter. Zeros if it has none of that epoch. */
+  async charterAt(recorder: Hex, epoch: number): Promise<Hex> {
+    const args = [BigInt(epoch)] as const;
+    const data = encodeFunctionData({ abi: VIEWS, functionName: "charterAt", args });
+    return numberToHex(await this.#word(recorder, data, this.#lastBlock), { size: 32 });
+  }
+
+  /** The newest payment or hold of a log. Null if these endpoints do not find it. */
+  async claimOf(
+    { kind, key, logHash }: Pick<PaymentEvent, "kind" | "key" | "logHash">,
+    block?: number,
+  ): Promise<PaymentEvent | null> {
+    const events = await newestOf(this.events({ kinds: [kind], key }, block ?? 0, block));
+    const claims = events.filter((event): event is PaymentEvent => event.kind === kind);
+    return claims.findLast((claim) => claim.logHash === logHash) ?? null;
+  }
+
+  unitOf(asset: Hex): Promise<AssetUnit> {
+    return readAssetUnit(this.#contractAt(asset));
+  }
+
+  /** What the consumer has of an asset. Null if that is no ERC-20 token. */
+  balanceOf(asset: Hex): Promise<bigint | null> {
+    return asset === NATIVE_ASSET
+      ? this.#chain.balanceWei(this.guard.address, this.#options)
+      : readTokenBalance(this.#contractAt(asset), this.guard.address);
+  }
+
+  hasCode(address: Hex): Promise<boolean> {
+    const at = [address, numberToHex(this.#lastBlock)];
+    const read: Work<boolean> = async (call) =>
+      readData(await call("eth_getCode", at), "code") !== "0x";
+    return readAgreed(this.#chain.pool, "code", read, this.#options);
+  }
+
+  /** A block's time, in seconds since the Unix epoch. Null if these endpoints do not serve it. */
+  timeOf(block: number): Promise<number | null> {
+    const read: Work<number | null> = async (call) => {
+      const found = await blockByNumber(call, BigInt(block));
+      return found && Number(found.timestampSeconds);
+    };
+    return readAgreed(this.#chain.pool, "block", read, this.#options).catch(nullOn(ChainError));
+  }
+
+  #contractAt(address: Hex): ContractAt {
+    return { read: this.#chain.contractReader(this.#options), address, block: this.#lastBlock };
   }
 
   #search<T>(search: Omit<LogSearch<T>, "what">): AsyncGenerator<Page<T>> {

@@ -1,14 +1,14 @@
 // What the calls of a guard's owner must contain, and which of them wait. These rules are pure.
 
 import type { Allowance, ForgedPayment, PaymentEvent } from "@quorate/chain-evm/internal";
-import type { ClaimVerdict } from "./verdict.ts";
+import type { CheckVerdict } from "./theft.ts";
 
 /**
  * The payments whose KEYs a move makes unspent. A KEY that may have paid its true log stays spent,
  * or that log would be paid twice.
  */
 export function paymentsToUnspend(
-  claims: readonly (PaymentEvent & { readonly verdict: ClaimVerdict | "missing" | "unverified" })[],
+  claims: readonly (PaymentEvent & { readonly verdict: CheckVerdict })[],
 ): ForgedPayment[] {
   return claims
     .filter(({ kind, verdict }) => kind === "paid" && verdict === "displacing")
@@ -21,3 +21,33 @@ export function isRaise(next: Allowance, before: Allowance | undefined): boolean
   const isFaster = next.capacity * BigInt(refillSeconds) > capacity * BigInt(next.refillSeconds);
   return next.capacity > capacity || isFaster;
 }
+
+/** A change by this factor is more likely a wrong unit than a decision. */
+const SLIP_FACTOR = 1_000n;
+
+function slipOf(what: string, next: bigint, before: bigint): string | null {
+  // Nobody types a zero by mistaking the unit.
+  if (next === 0n || before === 0n) return null;
+  if (next * SLIP_FACTOR <= before) return `it cuts ${what} to a thousandth or less`;
+  return next >= before * SLIP_FACTOR ? `it raises ${what} a thousandfold or more` : null;
+}
+
+/** Why a new allowance looks like a slip. Null if it does not. */
+export function slipOfAllowance(
+  next: Allowance,
+  before: Allowance | undefined,
+  decimals: number | null,
+): string | null {
+  if (before === undefined || before.capacity === 0n) {
+    const isDust = next.capacity > 0n && next.capacity * 10n <= 10n ** BigInt(decimals ?? 0);
+    return isDust ? "the capacity is at most a tenth of one token" : null;
+  }
+  const rate = next.capacity * BigInt(before.refillSeconds);
+  const rateBefore = before.capacity * BigInt(next.refillSeconds);
+  return (
+    slipOf("the capacity", next.capacity, before.capacity) ?? slipOf("the refill", rate, rateBefore)
+  );
+}
+
+export const slipOfDelay = (seconds: number, before: number): string | null =>
+  slipOf("the delay", BigInt(seconds), BigInt(before));

@@ -1,5 +1,6 @@
 import { type ArgumentFilter, argumentFilterOf, majorityOf } from "@quorate/chain-evm/internal";
 import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
+import { ok } from "@quorate/core";
 import type { Clock, Hex, Logger, MetricsFactory } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import { SourceSettingError } from "../errors.ts";
@@ -34,11 +35,13 @@ export function composeSource(
   settings: ObserverSettings["source"] & {
     readonly listsInsteadOf?: "oversized";
     readonly rank?: "watch";
+    /** Takes the place of `event`, for a command that knows only a guard's views. */
+    readonly topic?: Hex | undefined;
     readonly filter?: ArgumentFilter | undefined;
   },
   dependencies: AgreedSourceDependencies,
 ): SourceConnection {
-  const topic = eventTopicOf(settings.event);
+  const topic = settings.topic === undefined ? eventTopicOf(settings.event) : ok(settings.topic);
   if (!topic.ok) throw new SourceSettingError(`source.event ${topic.error}`);
   const endpoints = settings.rpcUrls.map(
     (url) => new LogEndpoint({ ...settings, url, topic: topic.value }, dependencies),
