@@ -40,7 +40,17 @@ export class RecentRecordError extends Error {
  * @throws LedgerError, with `isDamage` if it rests on an event that the endpoint did not show
  */
 export async function auditChain(
-  { fold, index, anchors, rootAt, certifiedMs, excusedPeriods, isCopy, remark, nameRecord }: Replayed,
+  {
+    fold,
+    index,
+    anchors,
+    rootAt,
+    certifiedMs,
+    excusedPeriods,
+    isCopy,
+    remark,
+    nameRecord,
+  }: Replayed,
   chain: ContractEvents,
   before: { readonly chainId: number; readonly block: bigint; readonly timeMs: number },
   options: AbortOptions & { readonly recordsThrough?: bigint | undefined },

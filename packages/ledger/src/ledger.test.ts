@@ -559,7 +559,10 @@ describe("the audit", () => {
       };
       const { verdict, problem, remarks } = (await audit(store, { chain }, cluster)).report;
       const lineOf = (day) => [problem, ...remarks].find((text) => text?.includes(keyOf(day)));
-      expect(days.filter((day) => !lineOf(day)), "unnamed records").toEqual([]);
+      expect(
+        days.filter((day) => !lineOf(day)),
+        "unnamed records",
+      ).toEqual([]);
       return { verdict, excused: days.filter((day) => lineOf(day).includes("a gap may")) };
     };
     const on = (day) => [day, day, day, day];

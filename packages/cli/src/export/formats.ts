@@ -10,18 +10,24 @@ export function rowOf({ txId, value, chainTx }: FinalResult): ResultRow {
   return { id: txId, value: value.toString(), valueHex: formatValueHex(value), chainTx };
 }
 
-interface Format {
+interface Format<Column extends string> {
   readonly header: string | null;
-  readonly lineOf: (row: ResultRow) => string;
+  readonly lineOf: (row: Readonly<Record<Column, string | null>>) => string;
 }
 
-export const FORMATS: Readonly<Record<"csv" | "jsonl", Format>> = {
-  csv: {
-    header: COLUMNS.join(","),
-    lineOf: (row) => COLUMNS.map((column) => textCell(row[column])).join(","),
-  },
-  jsonl: { header: null, lineOf: (row) => JSON.stringify(row) },
-};
+export function formatsOf<Column extends string>(
+  columns: readonly Column[],
+): Readonly<Record<"csv" | "jsonl", Format<Column>>> {
+  return {
+    csv: {
+      header: columns.join(","),
+      lineOf: (row) => columns.map((column) => textCell(row[column])).join(","),
+    },
+    jsonl: { header: null, lineOf: (row) => JSON.stringify(row) },
+  };
+}
+
+export const FORMATS = formatsOf(COLUMNS);
 
 /**
  * Quotes alone do not keep a spreadsheet from rounding a long number or running a formula. An

@@ -1,8 +1,8 @@
-import { Doubt } from "@quorate/deposits/internal";
-import { isRetryable } from "@quorate/ports";
+import { Doubt, formatAmount } from "@quorate/deposits/internal";
+import { type Hex, isRetryable } from "@quorate/ports";
 import { argument, command, flagOr, toggle } from "../../command.ts";
 import { timeoutSeconds } from "../../duration-flags.ts";
-import { CliError, exitCodeIf } from "../../failure.ts";
+import { CliError, exitCodeIf, usageError } from "../../failure.ts";
 import { wholeNumber } from "../../options.ts";
 import { fields } from "../../render/table.ts";
 import { interruptible } from "../../signals.ts";
@@ -11,10 +11,11 @@ import {
   type Deposit,
   DepositLookUp,
   type LogStanding,
+  OtherRoute,
   type Stage,
   UnknownTransaction,
 } from "./look-up-deposit.ts";
-import { loadRoute, ROUTE } from "./route-access.ts";
+import { findRoute, GUARD, severalRoutesOf, SOURCE } from "./route-access.ts";
 import { hashOf } from "./words.ts";
 
 const POLL_MS = 2_000;
@@ -41,7 +42,8 @@ const deposit = command({
       "the hash of a transaction on the source chain",
       hashOf("transaction's hash"),
     ),
-    ...ROUTE,
+    ...GUARD,
+    ...SOURCE,
     attemptsMax: flagOr(
       1_000,
       "--attempts-max <count>",
@@ -58,19 +60,24 @@ const deposit = command({
   },
   examples: [
     "quorate deposit 0x5e1f… --config relay.json",
+    "quorate deposit 0x5e1f… --guard 0x… --rpc https://… --source-rpc https://…",
     "quorate deposit 0x5e1f… --config observer.json --rpc https://… --wait",
     "quorate deposit 0x5e1f… --json | jq -r '.logs[].stage'",
   ],
   notes: `It reads only the two chains, and needs no node, token or key.
 A log's stage is: not final, unrecorded, recorded, held, matured, paused, paid, displaced or excluded.
+The line "pays" has the guard's amount and recipient. Until then "asks" has the log's, in the source's smallest unit.
 A payable log is simulated: if that fails, the line "refused" says why, and in JSON "refusal".
 Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
   run: async ({ hash, attemptsMax, wait, timeout, ...given }, out) => {
-    const lookUp = new DepositLookUp(loadRoute(given), attemptsMax);
+    const lookUps = (severalRoutesOf(given) ?? [given.route]).map(
+      async (route) => new DepositLookUp(await findRoute({ ...given, route }), attemptsMax),
+    );
+    await Promise.allSettled(lookUps);
     const found = await interruptible(
       (name) => new CliError(`stopped by ${name}`),
       (signal) => {
-        const read = (): Promise<Deposit> => lookUp.find(hash, signal);
+        const read = (): Promise<Deposit> => findAtAnyRoute(lookUps, hash, signal);
         if (!wait) return read();
         const timeoutMs = timeout * 1_000;
         return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
@@ -82,6 +89,31 @@ Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
 });
 
 export const COMMANDS = { deposit };
+
+/** A receipt names its route. A route that can't be read may be that one, so its error comes first. */
+async function findAtAnyRoute(
+  lookUps: readonly Promise<DepositLookUp>[],
+  hash: Hex,
+  signal: AbortSignal,
+): Promise<Deposit> {
+  const results = await Promise.allSettled(
+    lookUps.map(async (one) => (await one).find(hash, signal)),
+  );
+  const found = results.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+  // A predecessor and its successor read the same source.
+  const served = found.filter(({ logs }) => logs.some(({ stage }) => stage !== "excluded"));
+  if (served.length > 1)
+    throw usageError("the transaction has deposits of several routes: name one with --route");
+  const errors = results.flatMap((one): unknown[] =>
+    one.status === "rejected" ? [one.reason] : [],
+  );
+  const failure = errors.find(
+    (one) => !(one instanceof OtherRoute || one instanceof UnknownTransaction),
+  );
+  const deposit = served[0] ?? (failure === undefined ? found[0] : undefined);
+  if (deposit !== undefined) return deposit;
+  throw failure ?? errors.find((one) => one instanceof OtherRoute) ?? errors[0];
+}
 
 function progressOf({ logs }: Deposit): string | null {
   const open = logs.find(({ stage }) => stage !== "paid" && stage !== "excluded");
@@ -102,10 +134,17 @@ function render(found: Deposit): string {
     ...found.logs.flatMap((log) => [
       [`log ${log.ordinal}`, describeStage(log)] as const,
       ["  id", log.id] as const,
+      amountLineOf(log),
       ["  refused", log.refusal] as const,
       ["  next", log.refusal === null ? NEXT[log.stage] : NEXT_IF_REFUSED] as const,
     ]),
   ]);
+}
+
+function amountLineOf({ payout, logged }: LogStanding): readonly [string, string | null] {
+  if (payout !== null) return ["  pays", `${formatAmount(payout.amount, payout)} to ${payout.to}`];
+  const unit = { decimals: null, symbol: null };
+  return ["  asks", logged && `${formatAmount(logged.amount, unit)} for ${logged.to}`];
 }
 
 function describeStage({ stage, heldUntil, attempt, payment }: LogStanding): string {

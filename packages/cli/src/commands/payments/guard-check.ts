@@ -1,31 +1,39 @@
 import { logHashOf } from "@quorate/chain-evm";
-import type { PaymentEvent } from "@quorate/chain-evm/internal";
+import type { AssetUnit, GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
 import {
+  type CheckVerdict,
   claimsAmong,
-  type ClaimVerdict,
   Doubt,
   findTransaction,
+  formatAmount,
   type FoundTransaction,
-  mismatchesOf,
+  oldClaimsAmong,
   routeOf,
   verdictOn,
 } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { command } from "../../command.ts";
-import { CliError, exitCodeIf, usageError } from "../../failure.ts";
 import { table } from "../../render/table.ts";
 import type { Output } from "../../terminal.ts";
-import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
-import { type GuardAccess, openGuard, openSource, ROUTE, warnOfStalls } from "./route-access.ts";
-import { assetOf } from "./words.ts";
+import { forEachRoute } from "./each-route.ts";
+import { FROM_BLOCK, inTurns, openHoldsAmong, pacedNotes, searchEvents } from "./guard-events.ts";
+import {
+  GUARD,
+  type GuardAccess,
+  openGuard,
+  openSourceOf,
+  SOURCE,
+  warnOfStalls,
+} from "./route-access.ts";
+import { assetOf, timeOf } from "./words.ts";
 
-/**
- * - `missing`: no endpoint has the transaction. It is invented, pending or pruned.
- * - `unverified`: its block is not final, or the endpoints differ.
- */
-export type Verdict = ClaimVerdict | "missing" | "unverified";
-
-export type Finding = PaymentEvent & { readonly verdict: Verdict };
+export interface Finding extends PaymentEvent, AssetUnit {
+  readonly verdict: CheckVerdict;
+  /** It belongs to an earlier theft, and says nothing against the present cluster. */
+  readonly isOld: boolean;
+  /** Of the guard's block. Null if the endpoints do not serve that. */
+  readonly time: string | null;
+}
 
 export interface Check {
   readonly fromBlock: number;
@@ -35,60 +43,77 @@ export interface Check {
   readonly findings: readonly Finding[];
 }
 
-const PROGRESS_MS = 5_000;
-
 export const check = command({
   about: "compare the guard's payments and open holds with the source chain",
-  inputs: { ...ROUTE, fromBlock: FROM_BLOCK },
-  examples: ["quorate guard check --config observer.json --from-block 21000000"],
+  inputs: { ...GUARD, ...SOURCE, fromBlock: FROM_BLOCK },
+  examples: [
+    "quorate guard check --config observer.json --from-block 21000000",
+    "quorate guard check --guard 0x… --rpc https://… --source-rpc https://…",
+  ],
   notes: `It reads one receipt for each payment, so give --from-block on an old guard.
-docs/operate/theft.md explains the verdicts. Exit code 0: all are true, 1: one is not, or can't be verified.`,
-  run: async ({ fromBlock, ...given }, out) => {
-    const found = await compareWithSource(
-      await openGuard({ ...given, guard: undefined }),
-      fromBlock,
-      out,
-    );
-    out.answer(found, renderCheck(found, out));
-    return exitCodeIf(found.findings.length === 0);
-  },
+docs/operate/theft.md explains the verdicts. Those of a theft that is over are listed apart: in JSON "isOld".
+Exit code 0: all are true or old, 1: one is not, can't be verified, or still displaces a deposit.`,
+  run: ({ fromBlock, ...given }, out) =>
+    forEachRoute(given, out, async (one, own) => {
+      const found = await compareWithSource(await openGuard(one), { fromBlock }, own);
+      own.answer(found, renderCheck(found, own));
+      return found.findings.every(({ isOld, verdict }) => isOld && verdict !== "displacing");
+    }),
 });
+
+interface Scope {
+  readonly fromBlock: number | undefined;
+  /** Only what could show a theft under the present cluster. Cancelled holds can: their records stand. */
+  readonly isOfPresentCluster?: boolean;
+}
 
 /** Compares each payment whose KEY is still spent, and each open hold, with its final receipt. */
 export async function compareWithSource(
   access: GuardAccess,
-  fromBlock: number | undefined,
+  { fromBlock, isOfPresentCluster = false }: Scope,
   out: Output,
 ): Promise<Check> {
   const judge = judgeOf(access);
   await warnOfStalls(access, out);
-  const kinds = ["paid", "unspent", "held", "moved"] as const;
-  const searched = await searchEvents(access, { kinds, fromBlock }, out);
-  const { paid } = claimsAmong(searched.events);
-  const claims = [...paid, ...(await openHoldsAmong(searched.events, access))];
+  const kinds = ["paid", "unspent", "held", "moved", "resumed"] as const;
+  const { events, ...searched } = await searchEvents(access, { kinds, fromBlock }, out);
+  const isOld = oldClaimsAmong(events, await firstRecorderOf(events, access));
+  const { paid, held } = claimsAmong(events);
+  const paidHashes = new Set(paid.map(({ logHash }) => logHash));
+  const claims = isOfPresentCluster
+    ? [
+        ...paid.filter((claim) => !isOld(claim, "invented")),
+        ...held.filter(({ logHash }) => !paidHashes.has(logHash)),
+      ]
+    : [...paid, ...(await openHoldsAmong(events, access))];
+  const note = pacedNotes(out);
   let compared = 0;
-  let notedMs = performance.now();
-  const judged = await inTurns(claims, async (claim) => {
+  const judged = await inTurns(claims, async (claim): Promise<Finding[]> => {
     const verdict = await judge(claim);
-    compared++;
-    if (performance.now() - notedMs >= PROGRESS_MS) {
-      notedMs = performance.now();
-      out.note(`compared ${compared} of ${claims.length}`);
-    }
-    return verdict === "true" ? [] : [{ ...claim, verdict }];
+    note(`compared ${++compared} of ${claims.length}`);
+    if (verdict === "true") return [];
+    const seconds = await access.history.timeOf(claim.at.block);
+    const time = seconds === null ? null : timeOf(seconds);
+    const unit = await access.units.of(claim.asset);
+    return [{ ...claim, ...unit, verdict, isOld: isOld(claim, verdict), time }];
   });
-  return { fromBlock: searched.fromBlock, compared, findings: judged.flat() };
+  return { ...searched, compared, findings: judged.flat() };
 }
 
-function judgeOf({ route: place, origin }: GuardAccess): (claim: PaymentEvent) => Promise<Verdict> {
-  if (place === null)
-    throw usageError("the comparison needs the source's endpoints: give --config");
-  const { source, topic } = openSource(place);
+/** No event names the recorder that a first move has left. Null without that block's state. */
+async function firstRecorderOf(
+  events: readonly GuardEvent[],
+  { history }: GuardAccess,
+): Promise<Hex | null> {
+  const move = events.find(({ kind }) => kind === "moved");
+  const before = move && (await history.guard.status(move.at.block - 1).catch(() => null));
+  return before?.recorder ?? null;
+}
+
+function judgeOf(access: GuardAccess): (claim: PaymentEvent) => Promise<CheckVerdict> {
+  const { source, place } = openSourceOf(access, "all");
+  const { firstSourceBlock } = access.origin;
   const route = routeOf(place);
-  if (mismatchesOf(origin, route, topic).length > 0)
-    throw new CliError(
-      `the guard pays for the topic ${origin.sourceEvent} of ${origin.source} on chain ${origin.sourceChainId}. The configuration names another source`,
-    );
   const { signal } = new AbortController();
   const lookUp = (hash: Hex): Promise<FoundTransaction | null> =>
     findTransaction(source, hash, signal).catch((error: unknown) => {
@@ -100,26 +125,42 @@ function judgeOf({ route: place, origin }: GuardAccess): (claim: PaymentEvent) =
     if (found === null || found.kind === "not final") return "unverified";
     if (found.kind === "unknown") return "missing";
     const logHashes = found.logs.map((log) => logHashOf(route, log));
-    return verdictOn(
-      claim,
-      { block: found.block, logHashes },
-      origin.firstSourceBlock,
-      place.source.endBlock,
-    );
+    const transaction = { block: found.block, logHashes };
+    return verdictOn(claim, transaction, firstSourceBlock, place.source.endBlock);
   };
 }
 
 export function renderCheck({ fromBlock, compared, findings }: Check, out: Output): string {
+  const old = findings.filter(({ isOld }) => isOld);
+  const recent = findings.filter(({ isOld }) => !isOld);
+  const headings = [
+    "VERDICT",
+    "STATE",
+    "TIME",
+    "AMOUNT",
+    "ASSET",
+    "TO",
+    "SOURCE TRANSACTION AND ORDINAL",
+  ];
+  const tableOf = (some: readonly Finding[]): string =>
+    table(headings, some.map(rowOf), out.dataStyle.dim);
   const summary = `Of ${compared} payments and open holds since block ${fromBlock}, ${compared - findings.length} are true.`;
-  if (findings.length === 0) return summary;
-  const rows = findings.map(({ verdict, kind, amount, asset, to, transactionHash, ordinal }) => [
-    verdict,
-    kind,
-    String(amount),
-    assetOf(asset),
-    to,
-    `${transactionHash} ${ordinal}`,
-  ]);
-  const headings = ["VERDICT", "STATE", "AMOUNT", "ASSET", "TO", "SOURCE TRANSACTION AND ORDINAL"];
-  return `${table(headings, rows, out.dataStyle.dim)}\n\n${summary}`;
+  if (old.length === 0) return recent.length === 0 ? summary : `${tableOf(recent)}\n\n${summary}`;
+  const isDisplacing = old.some(({ verdict }) => verdict === "displacing");
+  return [
+    `Old, from before the owner moved or resumed the guard:\n${tableOf(old)}`,
+    ...(isDisplacing ? ["A deposit is still displaced: move again to the same cluster."] : []),
+    ...(recent.length === 0 ? [] : [`${out.dataStyle.bad("New:")}\n${tableOf(recent)}`]),
+    `${summary} Of the others, ${old.length} are old and ${recent.length} are new.`,
+  ].join("\n\n");
 }
+
+const rowOf = (finding: Finding): readonly string[] => [
+  finding.verdict,
+  finding.kind,
+  finding.time ?? `block ${finding.at.block}`,
+  formatAmount(finding.amount, finding),
+  assetOf(finding.asset),
+  finding.to,
+  `${finding.transactionHash} ${finding.ordinal}`,
+];

@@ -22,6 +22,16 @@ const PROGRESS_MS = 5_000;
 /** A brief search ends once it has had both. */
 const BRIEF = { pages: 500, ms: 20_000 } as const;
 
+/** Tells of progress, but at most every few seconds, and not at once. */
+export function pacedNotes(out: Output): (text: string) => void {
+  let notedMs = performance.now();
+  return (text) => {
+    if (performance.now() - notedMs < PROGRESS_MS) return;
+    notedMs = performance.now();
+    out.note(text);
+  };
+}
+
 /** The events in the chain's order. It warns if a brief search has not reached the first block. */
 export async function searchEvents(
   { history, origin }: GuardAccess,
@@ -32,14 +42,12 @@ export async function searchEvents(
   const pages: (readonly GuardEvent[])[] = [];
   let fromBlock = first;
   const startMs = performance.now();
-  let notedMs = startMs;
+  const note = pacedNotes(out);
   for await (const page of history.events({ kinds }, first)) {
     pages.push(page.found);
     fromBlock = page.from;
     if (isBrief && pages.length >= BRIEF.pages && performance.now() - startMs >= BRIEF.ms) break;
-    if (performance.now() - notedMs < PROGRESS_MS) continue;
-    notedMs = performance.now();
-    out.note(`searching events: ${fromBlock - first} blocks are left`);
+    note(`searching events: ${fromBlock - first} blocks are left`);
   }
   if (fromBlock > first)
     out.warn(

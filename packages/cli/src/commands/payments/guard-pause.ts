@@ -1,23 +1,31 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { openKey } from "@quorate/chain-evm";
-import { CallSender, guardCalls } from "@quorate/chain-evm/internal";
+import { guardCalls } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
-import { type ChainReceipt, type ChainSigner, isRetryable } from "@quorate/ports";
+import type { ChainSigner } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
-import { weiOfGwei } from "@quorate/settings";
 import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
 import { command, flag, flagOr, toggle, type ValuesOf } from "../../command.ts";
 import { timeoutSeconds } from "../../duration-flags.ts";
-import { CliError, messageOf, usageError } from "../../failure.ts";
+import { CliError, exitCodeIf, messageOf, usageError } from "../../failure.ts";
 import { httpUrl, parsedBy, wholeNumber } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
-import { atOnce, printCalls } from "./owner-calls.ts";
-import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
+import { forEachRoute } from "./each-route.ts";
+import { atOnce } from "./owner-calls.ts";
+import { printCalls, SAFE } from "./print-calls.ts";
+import {
+  GUARD,
+  type GuardAccess,
+  openGuard,
+  placeOfGuard,
+  severalRoutesOf,
+} from "./route-access.ts";
+import { type Paused, sendPause } from "./send-pause.ts";
 
 const FEE_CAP_GWEI = 2_000;
-/** A pause is urgent, so its offer rises about once a block. */
-const BUMP_AFTER_MS = 12_000;
-const RETRY_MS = 1_000;
 const SIGNER_TIMEOUT_MS = 10_000;
+/** A route waits at most so many ms for another that sends from the same account. */
+const ACCOUNT_WAIT_MS = 30_000;
 
 const KEY = {
   keyFile: flag("--key-file <file>", "a guardian's private key in hex, or its keystore"),
@@ -27,58 +35,113 @@ const KEY = {
   authorizationFile: flag("--authorization-file <file>", "its whole authorization header"),
 };
 
+const INPUTS = {
+  ...GUARD,
+  ...KEY,
+  feeCapGwei: flag(
+    "--fee-cap-gwei <gwei>",
+    `most offered for a unit of gas; else watch.feeCapGwei, or ${FEE_CAP_GWEI}`,
+    wholeNumber(1, 1_000_000),
+  ),
+  timeout: flagOr(
+    300,
+    "-t, --timeout <duration>",
+    "how long it waits for a block: in seconds, or such as 10m",
+    timeoutSeconds,
+  ),
+  prints: toggle("--print", "send nothing, and print the call for the owner's multisig"),
+  safe: SAFE,
+};
+
+type Given = ValuesOf<typeof INPUTS>;
+/** For each account of a chain, the route that sends from it last. */
+type Accounts = Map<string, Promise<unknown>>;
+
 export const pause = command({
-  about: "stop all payments, with a guardian's key",
-  inputs: {
-    ...GUARD,
-    ...KEY,
-    feeCapGwei: flag(
-      "--fee-cap-gwei <gwei>",
-      `most offered for a unit of gas; else watch.feeCapGwei, or ${FEE_CAP_GWEI}`,
-      wholeNumber(1, 1_000_000),
-    ),
-    timeout: flagOr(
-      300,
-      "-t, --timeout <duration>",
-      "how long it waits for a block: in seconds, or such as 10m",
-      timeoutSeconds,
-    ),
-    prints: toggle("--print", "send nothing, and print the call for the owner's multisig"),
-  },
+  about: "stop all payments of all routes, with a guardian's key",
+  inputs: INPUTS,
   examples: [
     "quorate guard pause --config observer.json",
     "quorate guard pause --rpc https://… --guard 0x… --key-file guardian.json --password-file password",
   ],
   notes: `Without a flag for the key it takes the watch's, from the observer's configuration.
+If the endpoints fail or differ, it sends through each alone, at that one's price up to the cap.
 Only the owner can end a pause. The guardian can't pause again until the owner re-arms it.
-Exit code 0: the guard is paused, by this guardian or another.`,
+Exit code 0: each guard is paused, by this guardian or another.`,
   run: async (given, out) => {
-    const access = await openGuard(given, "pause");
-    if (given.prints) return printCalls(access, [atOnce(access, guardCalls.pause())], out);
-    const guard = access.destination.consumer;
-    const pausedAlready = (): void =>
-      out.answer(
-        { guard, paused: true, transactionHash: null },
-        `${guard} is paused already. This guardian is not used up.`,
-      );
-    if (access.status.isPaused) return pausedAlready();
-    const watch = access.route?.watch ?? null;
-    const { signer } = openKey(keySourceOf(given, watch), toolDependencies());
-    await requireArmed(access, signer.address);
-    const question = `Stop all payments of ${guard}, until its owner resumes?`;
-    if (!(await out.confirm(question))) throw new CliError("nothing was sent");
-    out.note(`Pausing as ${signer.address}…`);
-    const feeCapGwei = given.feeCapGwei ?? watch?.feeCapGwei ?? FEE_CAP_GWEI;
-    const sent = await send(access, { signer, feeCapGwei, waitSeconds: given.timeout }, out);
-    if (typeof sent !== "string")
-      return out.answer(
-        { guard, paused: true, transactionHash: sent.hash },
-        `${guard} is paused by ${sent.hash}, in block ${sent.blockNumber}\nTell its owner. The recovery is in docs/operate/theft.md`,
-      );
-    if (await access.history.guard.isPaused()) return pausedAlready();
-    throw new CliError(`the guard is NOT paused: ${sent}`);
+    if (given.prints || given.safe !== undefined) return await printPauses(given, out);
+    const routes = severalRoutesOf(given);
+    const what = routes === null ? "" : ` of the routes ${routes.join(", ")}`;
+    if (!(await out.confirm(`Stop all payments${what}, until the owner resumes?`)))
+      throw new CliError("nothing was sent");
+    const accounts: Accounts = new Map();
+    return await forEachRoute(given, out, (one, own) => pauseRoute(one, accounts, own));
   },
 });
+
+async function pauseRoute(given: Given, accounts: Accounts, out: Output): Promise<boolean> {
+  const { route, destination } = await placeOfGuard(given);
+  const watch = route?.watch ?? null;
+  const done = Promise.withResolvers<void>();
+  const takeAccount = async (): Promise<ChainSigner> => {
+    const { signer } = openKey(keySourceOf(given, watch), toolDependencies());
+    const account = `${destination.chainId} ${signer.address}`;
+    const before = accounts.get(account);
+    accounts.set(account, done.promise);
+    if (before) await Promise.race([before, sleep(ACCOUNT_WAIT_MS, null, { ref: false })]);
+    out.note(`Pausing ${destination.consumer} as ${signer.address}…`);
+    return signer;
+  };
+  let signer: Promise<ChainSigner> | undefined;
+  const paused = await sendPause({
+    destination,
+    signer: () => (signer ??= takeAccount()),
+    feeCapGwei: given.feeCapGwei ?? watch?.feeCapGwei ?? FEE_CAP_GWEI,
+    waitSeconds: given.timeout,
+    warn: out.warn,
+  }).finally(done.resolve);
+  const guard = destination.consumer;
+  const document = { guard, paused: true, transactionHash: paused.by?.transactionHash ?? null };
+  out.answer(document, `${guard} ${describePause(paused)}`);
+  return true;
+}
+
+function describePause({ by, hasSent }: Paused): string {
+  if (by === null && !hasSent) return "is paused already. This guardian is not used up.";
+  const where = by === null ? "" : ` in transaction ${by.transactionHash}, block ${by.block}`;
+  return `is paused${where}\nTell its owner. The recovery is in docs/operate/theft.md`;
+}
+
+/** An observer's routes lead to one chain, so one document has all their calls. */
+async function printPauses(given: Given, out: Output): Promise<number> {
+  const routes = severalRoutesOf(given) ?? [given.route];
+  const opened = await Promise.allSettled(routes.map((route) => openAnyhow({ ...given, route })));
+  const guards: GuardAccess[] = [];
+  for (const [i, one] of opened.entries()) {
+    if (one.status === "fulfilled") guards.push(one.value);
+    else if (routes.length === 1) throw one.reason;
+    else out.warn(`there is no call for the route ${routes[i]}: ${messageOf(one.reason)}`);
+  }
+  // A guard that is paused already refuses the call, and would fail the whole batch of a Safe.
+  const paying = guards.filter(({ status }) => !status.isPaused);
+  const chosen = paying.length > 0 ? paying : guards;
+  for (const { status, destination } of guards)
+    if (status.isPaused) out.warn(`${destination.consumer} is paused already`);
+  const calls = chosen.map((access) => atOnce(access, guardCalls.pause()));
+  if (chosen[0] !== undefined) printCalls(chosen[0], calls, out, given.safe);
+  return exitCodeIf(guards.length === routes.length);
+}
+
+/** The call of a pause is always the same, so one endpoint is enough. */
+async function openAnyhow(given: Given): Promise<GuardAccess> {
+  try {
+    return await openGuard(given, "pause");
+  } catch (error) {
+    const { rpcUrls } = (await placeOfGuard(given)).destination;
+    const alone = rpcUrls.map((url) => openGuard({ ...given, rpc: [url] }, "pause"));
+    return await Promise.any(alone).catch(() => Promise.reject(error));
+  }
+}
 
 function keySourceOf(
   given: ValuesOf<typeof KEY>,
@@ -98,55 +161,4 @@ function keySourceOf(
   throw usageError(
     "name one guardian's key: --key-file, or --signer-url with --signer-address, or an observer's configuration with a watch",
   );
-}
-
-async function requireArmed(
-  { history, block, status }: GuardAccess,
-  account: string,
-): Promise<void> {
-  if (account === status.owner) return;
-  const guardian = (await history.guard.guardians(block)).find(
-    ({ address }) => address === account,
-  );
-  if (guardian?.isArmed === true) return;
-  const why = guardian === undefined ? "is no guardian" : "has paused before, and is not re-armed";
-  throw new CliError(
-    `the guard is NOT paused: ${account} ${why}. Ask the owner, or a guardian that \`quorate guard status\` lists`,
-  );
-}
-
-interface Sending {
-  readonly signer: ChainSigner;
-  readonly feeCapGwei: number;
-  readonly waitSeconds: number;
-}
-
-/** Outlasts outages, and tells of each obstacle at once. Resolves to the receipt, or to why there is none. */
-async function send(
-  { destination }: GuardAccess,
-  { signer, feeCapGwei, waitSeconds }: Sending,
-  out: Output,
-): Promise<ChainReceipt | string> {
-  const tools = toolDependencies();
-  const fees = { feeCapWei: weiOfGwei(feeCapGwei), bumpAfterMs: BUMP_AFTER_MS };
-  const sender = new CallSender({ ...destination, ...fees, signer, rank: "pause" }, tools);
-  const call = { to: destination.consumer, data: guardCalls.pause() };
-  const signal = AbortSignal.timeout(waitSeconds * 1_000);
-  let told = "";
-  const tell = (problem: string): void => {
-    if (problem !== told) out.warn(`not paused yet: ${problem}`);
-    told = problem;
-  };
-  for (;;) {
-    try {
-      const sent = await sender.sendUntilMined(call, { signal }, tell);
-      if (sent.kind === "refused") return sent.reason;
-      return sent.receipt.status === "success" ? sent.receipt : `${sent.receipt.hash} has reverted`;
-    } catch (error) {
-      const why = signal.aborted ? (sender.problem ?? "it is in no block yet") : messageOf(error);
-      if (signal.aborted || !isRetryable(error)) return `${why}. It is safe to repeat the command`;
-      tell(why);
-      await tools.clock.sleep(RETRY_MS);
-    }
-  }
 }

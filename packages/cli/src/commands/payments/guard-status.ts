@@ -1,7 +1,10 @@
 import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal";
+import { formatAmount } from "@quorate/deposits/internal";
+import { ChainError } from "@quorate/ports";
 import { command } from "../../command.ts";
 import { fields, table } from "../../render/table.ts";
 import type { Output, Style } from "../../terminal.ts";
+import { forEachRoute } from "./each-route.ts";
 import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
 import { GUARD, type GuardAccess, openGuard, warnOfStalls } from "./route-access.ts";
 import { assetOf, durationOf, timeOf } from "./words.ts";
@@ -9,18 +12,21 @@ import { assetOf, durationOf, timeOf } from "./words.ts";
 const HOLDS_SHOWN_MAX = 20;
 
 export const status = command({
-  about: "show the pause, allowances, guardians, open holds and announced changes",
+  about: "show the pause, balances, allowances, guardians, open holds and announced changes",
   inputs: { ...GUARD, fromBlock: FROM_BLOCK },
   json: "print one JSON document, with all holds and the data of each announced call",
   examples: [
     "quorate guard status --config observer.json",
     "quorate guard status --rpc https://… --guard 0x… --json | jq .paused",
   ],
-  notes: "Amounts are in the asset's smallest unit. The exit code is 0 whenever the chain answers.",
-  run: async ({ fromBlock, ...given }, out) => {
-    const found = await readStatus(await openGuard(given), fromBlock, out);
-    out.answer(found, render(found, out.dataStyle));
-  },
+  notes:
+    "In JSON, amounts are in the smallest unit. The exit code is 0 whenever the chain answers.",
+  run: ({ fromBlock, ...given }, out) =>
+    forEachRoute(given, out, async (one, own) => {
+      const found = await readStatus(await openGuard(one), fromBlock, own);
+      own.answer(found, render(found, own.dataStyle));
+      return true;
+    }),
 });
 
 async function readStatus(access: GuardAccess, fromBlock: number | undefined, out: Output) {
@@ -47,21 +53,28 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
     moves,
     owner,
     delaySeconds,
-    allowances: await history.guard.allowances(block),
+    allowances: await readAllowances(access),
     guardians: await history.guard.guardians(block),
     searchedFromBlock: searched.fromBlock,
-    holds: holds.map(({ key, logHash, transactionHash, ordinal, asset, to, amount, until }) => ({
-      key,
-      logHash,
-      transactionHash,
-      ordinal,
-      asset,
-      to,
-      amount,
-      heldUntil: isPaused ? null : timeOf(until),
-    })),
+    holds: await inTurns(holds, async (hold) => {
+      const { key, logHash, transactionHash, ordinal, asset, to, amount } = hold;
+      const heldUntil = isPaused ? null : timeOf(hold.until);
+      const unit = await access.units.of(asset);
+      return { key, logHash, transactionHash, ordinal, asset, to, amount, heldUntil, ...unit };
+    }),
     announcements: await openAnnouncements(searched.events, access),
   };
+}
+
+/** With the guard's balance of each asset. That is null if the asset does not tell. */
+async function readAllowances({ history, units, block }: GuardAccess) {
+  return await inTurns(await history.guard.allowances(block), async (allowance) => {
+    const balance = await history.balanceOf(allowance.asset).catch((error: unknown) => {
+      if (error instanceof ChainError) return null;
+      throw error;
+    });
+    return { ...allowance, balance, ...(await units.of(allowance.asset)) };
+  });
 }
 
 async function openAnnouncements(events: readonly GuardEvent[], { history, block }: GuardAccess) {
@@ -83,6 +96,15 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
     rows.length === 0 ? [] : [table(headings, rows, style.dim)];
   const unshown =
     holds.length > HOLDS_SHOWN_MAX ? `; --json has all, and these are the newest` : "";
+  const balanceOf = (allowance: (typeof found.allowances)[number]): string => {
+    const { asset, balance, available } = allowance;
+    if (balance === null) return "unknown";
+    const text = formatAmount(balance, allowance);
+    if (balance === 0n) return style.bad(`${text}: empty, so fund it unless it mints`);
+    const held = holds.reduce((sum, one) => sum + (one.asset === asset ? one.amount : 0n), 0n);
+    if (balance < held) return style.warn(`${text}: less than its holds`);
+    return balance < available ? style.warn(`${text}: less than is available`) : text;
+  };
   return [
     fields([
       ["guard", `${found.guard} on chain ${found.chainId}, at block ${found.block}`],
@@ -97,30 +119,33 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
       ["holds", `${holds.length}${unshown}`],
     ]),
     ...tableOf(
-      ["ASSET", "AVAILABLE", "CAPACITY", "REFILLS IN"],
-      found.allowances.map(({ asset, available, capacity, refillSeconds }) => [
-        assetOf(asset),
-        String(available),
-        String(capacity),
-        durationOf(refillSeconds),
+      ["ASSET", "AVAILABLE", "CAPACITY", "REFILLS IN", "BALANCE"],
+      found.allowances.map((one) => [
+        assetOf(one.asset),
+        formatAmount(one.available, one),
+        formatAmount(one.capacity, one),
+        durationOf(one.refillSeconds),
+        balanceOf(one),
       ]),
     ),
     ...tableOf(
-      ["GUARDIAN", "CAN PAUSE"],
+      ["GUARDIAN", "ARMED"],
       found.guardians.map(({ address, isArmed }) => [
         address,
         isArmed ? "yes" : style.warn("no: the owner must re-arm it"),
       ]),
     ),
     ...tableOf(
-      ["HELD LOG'S HASH", "AMOUNT", "ASSET", "UNTIL"],
+      ["HELD LOG'S HASH", "AMOUNT", "ASSET", "UNTIL", "TO", "SOURCE TRANSACTION"],
       holds
         .slice(-HOLDS_SHOWN_MAX)
-        .map(({ logHash, amount, asset, heldUntil }) => [
-          logHash,
-          String(amount),
-          assetOf(asset),
-          heldUntil ?? "the delay after the pause",
+        .map((one) => [
+          one.logHash,
+          formatAmount(one.amount, one),
+          assetOf(one.asset),
+          one.heldUntil ?? "the delay after the pause",
+          one.to,
+          one.transactionHash,
         ]),
     ),
     ...tableOf(

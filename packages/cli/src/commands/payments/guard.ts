@@ -1,32 +1,33 @@
-import { guardCalls, NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal";
-import { parseClusterId, parseEvmAddress } from "@quorate/core";
-import { isRaise, paymentsToUnspend } from "@quorate/deposits/internal";
+import { type AssetUnit, guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal";
+import {
+  formatAmount,
+  isRaise,
+  parseAmount,
+  slipOfAllowance,
+  slipOfDelay,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";
 import { argument, command, group, required, toggle, type ValuesOf } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
-import { parsedBy } from "../../options.ts";
+import type { Output } from "../../terminal.ts";
 import { check, compareWithSource, renderCheck } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
+import { exportDeposits } from "./guard-export.ts";
+import { move } from "./guard-move.ts";
 import { pause } from "./guard-pause.ts";
 import { status } from "./guard-status.ts";
-import { announced, atOnce, type OwnerCall, printCalls } from "./owner-calls.ts";
-import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
-import { durationOf, hashOf } from "./words.ts";
+import { announced, atOnce, type OwnerCall } from "./owner-calls.ts";
+import { printCalls, SAFE } from "./print-calls.ts";
+import { GUARD, type GuardAccess, openGuard, SOURCE } from "./route-access.ts";
+import { address, assetOf, durationOf, hashOf } from "./words.ts";
 
 /** As the contract bounds it. */
 const DELAY_SECONDS_MAX = 30 * 86_400;
 const UINT32_MAX = 2 ** 32 - 1;
-/** Such a move takes about 5 million gas, and its data fits a transaction pool's limit of 128 KiB. */
-const PAIRS_PER_MOVE = 500;
 
-/** A mistyped address would cost a whole delay, so a checksum must hold. */
-function address(text: string): Hex {
-  const parsed = parsedBy(parseEvmAddress)(text);
-  if (!passesChecksum(text)) throw usageError(`${text} has a wrong checksum: copy it again`);
-  return `0x${parsed.slice(2)}`;
-}
+const COMMON = { ...GUARD, safe: SAFE };
 
 const addresses = (text: string, before: readonly Hex[] = []): readonly Hex[] => [
   ...before,
@@ -42,9 +43,12 @@ const secondsUpTo = (max: number) => (text: string) => {
   );
 };
 
-function capacityFrom(text: string): bigint {
-  if (/^\d{1,39}$/.test(text) && BigInt(text) < 2n ** 128n) return BigInt(text);
-  throw new InvalidArgumentError("It must be a whole number below 2^128, in the smallest unit.");
+function capacityFrom(text: string, unit: AssetUnit): bigint {
+  const amount = parseAmount(text, unit);
+  if (!amount.ok) throw usageError(`--capacity ${amount.error}`);
+  if (amount.value >= 2n ** 128n)
+    throw usageError("--capacity must be below 2^128 in the smallest unit");
+  return amount.value;
 }
 
 /** A command that prints the owner's calls. */
@@ -52,23 +56,65 @@ function printing<Inputs extends object>(
   about: string,
   example: string,
   inputs: Inputs,
-  callsOf: (values: ValuesOf<Inputs>, access: GuardAccess) => Promise<readonly OwnerCall[]>,
+  callsOf: (
+    values: ValuesOf<Inputs>,
+    access: GuardAccess,
+    out: Output,
+  ) => Promise<readonly OwnerCall[]>,
 ) {
   return command({
     about: `print the owner's call that ${about}`,
-    inputs: { ...inputs, ...GUARD },
-    examples: [`${example} --config relay.json`],
+    inputs: { ...inputs, ...COMMON },
+    examples: [
+      `${example} --config relay.json`,
+      `${example} --rpc https://… --guard 0x… --safe call.json`,
+    ],
     run: async (values, out) => {
-      const access = await openGuard(values as ValuesOf<typeof GUARD>);
-      printCalls(access, await callsOf(values as ValuesOf<Inputs>, access), out);
+      const given = values as ValuesOf<typeof COMMON>;
+      const access = await openGuard(given);
+      const calls = await callsOf(values as ValuesOf<Inputs>, access, out);
+      printCalls(access, calls, out, given.safe);
     },
   });
 }
 
-const resume = printing("ends a pause", "quorate guard resume", {}, async (_values, access) => {
-  if (!access.status.isPaused) throw new CliError("the guard is not paused");
-  return [atOnce(access, guardCalls.resume())];
-});
+const resume = printing(
+  "ends a pause, unless a forgery stands",
+  "quorate guard resume",
+  {
+    ...SOURCE,
+    fromBlock: FROM_BLOCK,
+    skipsCheck: toggle("--skip-check", "print it without comparing the payments with the source"),
+  },
+  async ({ fromBlock, skipsCheck }, access, out) => {
+    if (!access.status.isPaused) throw new CliError("the guard is not paused");
+    if (!skipsCheck) await requireNoForgery(access, fromBlock, out);
+    return [atOnce(access, guardCalls.resume(), "paused → paying")];
+  },
+);
+
+/** A resumption lets a thief go on, and excuses the earlier payments from all watches. */
+async function requireNoForgery(
+  access: GuardAccess,
+  fromBlock: number | undefined,
+  out: Output,
+): Promise<void> {
+  if (access.route === null) {
+    out.warn(
+      "the payments are NOT compared with the source: give --source-rpc or --config. After a theft, never resume before the move",
+    );
+    if (await out.confirm("Print the call all the same?")) return;
+    throw new CliError("nothing was printed");
+  }
+  const checked = await compareWithSource(access, { fromBlock, isOfPresentCluster: true }, out);
+  out.note(`${renderCheck(checked, out)}\n`);
+  const standing = checked.findings.filter(({ isOld }) => !isOld);
+  if (standing.length === 0) return;
+  const why = standing.every(({ verdict }) => verdict === "unverified")
+    ? "a payment or hold can't be verified, so a theft is not ruled out. Repeat this once the source is final and its endpoints agree"
+    : "a forged payment or hold stands, and resuming would let the theft go on. Move the guard first: see docs/operate/theft.md";
+  throw new CliError(`${why}. --skip-check prints the call all the same`);
+}
 
 const rearm = printing(
   "lets guardians pause again",
@@ -111,20 +157,39 @@ const revoke = printing(
 
 const setAllowance = printing(
   "sets an asset's allowance",
-  "quorate guard set-allowance native --capacity 50000000000000000000 --refill 24h",
+  'quorate guard set-allowance native --capacity "50 tokens" --refill 24h',
   {
     asset: argument("<asset>", "a token's address, or native", (text) =>
       text === "native" ? NATIVE_ASSET : address(text),
     ),
-    capacity: required("--capacity <amount>", "most at once, in the smallest unit", capacityFrom),
+    capacity: required(
+      "--capacity <amount>",
+      'most at once: in the smallest unit, or whole such as "0.5 tokens" or "50000 USDC"',
+    ),
     refillSeconds: required("--refill <duration>", "from empty to full", secondsUpTo(UINT32_MAX)),
   },
-  async ({ asset, capacity, refillSeconds }, access) => {
-    const allowance = { asset, capacity, refillSeconds };
-    const data = guardCalls.setAllowance(allowance);
-    const allowances = await access.history.guard.allowances(access.block);
-    const old = allowances.find((one) => one.asset === asset);
-    return isRaise(allowance, old) ? await announced(access, data) : [atOnce(access, data)];
+  async ({ asset, capacity, refillSeconds }, access, out) => {
+    const { history, block } = access;
+    if (asset !== NATIVE_ASSET && !(await history.hasCode(asset)))
+      out.warn(
+        `the asset ${asset} has no code on chain ${access.destination.chainId}: check its address`,
+      );
+    const unit = await access.units.of(asset);
+    const next = { asset, capacity: capacityFrom(capacity, unit), refillSeconds };
+    const old = (await history.guard.allowances(block)).find((one) => one.asset === asset);
+    const [before, after] = [old, next].map((one) =>
+      one ? `${formatAmount(one.capacity, unit)} per ${durationOf(one.refillSeconds)}` : "none",
+    );
+    const slip = slipOfAllowance(next, old, unit.decimals);
+    if (slip !== null)
+      out.warn(
+        `${slip}: ${before} → ${after}. A bare --capacity is in the smallest unit, and "5 tokens" in whole ones. A raise waits for the delay`,
+      );
+    const change = `allowance of ${assetOf(asset)}: ${before} → ${after}`;
+    const data = guardCalls.setAllowance(next);
+    return isRaise(next, old)
+      ? await announced(access, data, change)
+      : [atOnce(access, data, change)];
   },
 );
 
@@ -132,10 +197,14 @@ const setDelay = printing(
   "sets the delay",
   "quorate guard set-delay 24h",
   { seconds: argument("<duration>", "such as 24h", secondsUpTo(DELAY_SECONDS_MAX)) },
-  async ({ seconds }, access) => {
+  async ({ seconds }, access, out) => {
+    const { delaySeconds } = access.status;
+    const change = `delay ${durationOf(delaySeconds)} → ${durationOf(seconds)}`;
+    const slip = slipOfDelay(seconds, delaySeconds);
+    if (slip !== null) out.warn(`${slip}: ${change}`);
     const data = guardCalls.setDelay(seconds);
-    const isShorter = seconds < access.status.delaySeconds;
-    return isShorter ? await announced(access, data) : [atOnce(access, data)];
+    const isShorter = seconds < delaySeconds;
+    return isShorter ? await announced(access, data, change) : [atOnce(access, data, change)];
   },
 );
 
@@ -146,7 +215,11 @@ const setGuardians = printing(
   async ({ guardians }, access) => {
     if (new Set(guardians).size < guardians.length || guardians.some((one) => BigInt(one) === 0n))
       throw usageError("name each guardian once, and not the zero address");
-    return await announced(access, guardCalls.setGuardians(guardians));
+    const old = (await access.history.guard.guardians(access.block)).map((one) => one.address);
+    const lacking = (these: readonly Hex[], those: readonly Hex[]): string =>
+      these.filter((one) => !those.includes(one)).join(", ") || "none";
+    const change = `guardians ${old.length} → ${guardians.length}: removes ${lacking(old, guardians)}; adds ${lacking(guardians, old)}`;
+    return await announced(access, guardCalls.setGuardians(guardians), change);
   },
 );
 
@@ -154,52 +227,21 @@ const setOwner = printing(
   "hands the guard to another owner",
   "quorate guard set-owner 0x…",
   { owner: argument("<owner>", "the new owner, which makes the second call", address) },
-  ({ owner }, access) => announced(access, guardCalls.takeOwnership(owner), owner),
-);
-
-const move = command({
-  about: "print the owner's calls that move the guard to a new cluster, with the forged payments",
-  inputs: {
-    recorder: required("--recorder <address>", "the new cluster's recorder", address),
-    clusterId: required("--cluster-id <id>", "the new cluster's name", parsedBy(parseClusterId)),
-    ...GUARD,
-    fromBlock: FROM_BLOCK,
-    skipsCheck: toggle("--skip-check", "list no forged payments, for a move without a theft"),
-  },
-  examples: ["quorate guard move --recorder 0x… --cluster-id bridge-2 --config relay.json"],
-  notes: `It compares the payments with the source as \`check\` does, and lists those that displace a true log.
-Their keys become unspent. docs/operate/theft.md has the whole recovery.`,
-  run: async ({ recorder, clusterId, fromBlock, skipsCheck, ...given }, out) => {
-    const access = await openGuard(given);
-    if (!(await access.history.isWideRecorder(recorder)))
-      throw new CliError(
-        `${recorder} is no recorder of a 256-bit cluster. Create the cluster with --value-bits 256, and deploy its contract first`,
-      );
-    if (recorder === access.status.recorder)
-      out.warn("the guard has this recorder already: keys that can write to it keep their power");
-    const checked = skipsCheck ? null : await compareWithSource(access, fromBlock, out);
-    const paid = checked?.findings.filter(({ kind }) => kind === "paid") ?? [];
-    if (checked !== null) out.note(`${renderCheck(checked, out)}\n`);
-    if (checked !== null && !access.status.isPaused)
-      out.warn("the guard is not paused, so this list of forged payments may still grow");
-    if (paid.some(({ verdict }) => verdict === "missing" || verdict === "unverified"))
+  async ({ owner }, access, out) => {
+    if (!(await access.history.hasCode(owner)))
       out.warn(
-        "missing and unverified payments stay spent. If one turns out to displace a true log, move again to the same cluster",
+        `${owner} has no code on this chain: it is a single key, or another chain's multisig`,
       );
-    const forged = paymentsToUnspend(checked?.findings ?? []);
-    const calls: OwnerCall[] = [];
-    for (let from = 0; from === 0 || from < forged.length; from += PAIRS_PER_MOVE) {
-      const pairs = forged.slice(from, from + PAIRS_PER_MOVE);
-      calls.push(...(await announced(access, guardCalls.move(recorder, clusterId, pairs))));
-    }
-    printCalls(access, calls, out, { forged });
+    const change = `owner ${access.status.owner} → ${owner}`;
+    return await announced(access, guardCalls.takeOwnership(owner), change, owner);
   },
-});
+);
 
 export const COMMANDS = {
   guard: group({
     status,
     check,
+    export: exportDeposits,
     pause,
     resume,
     rearm,

@@ -2,13 +2,16 @@ import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/cha
 import {
   AgreedChain,
   type ArgumentFilter,
+  type AssetUnit,
   ConsumerAt,
   ConsumerHistory,
   encodePresentation,
   firstAttempts,
   type Inclusion,
   isKept,
+  type LoggedTransfer,
   outlastingLag,
+  type PaymentEvent,
   readConsumerFacts,
   simulate,
 } from "@quorate/chain-evm/internal";
@@ -24,7 +27,8 @@ import {
 import { ChainError, type Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { CliError } from "../../failure.ts";
-import { openSource, type RoutePlace } from "./route-access.ts";
+import { openSource, type RoutePlace, transferIn } from "./route-access.ts";
+import { Units } from "./units.ts";
 import { timeOf } from "./words.ts";
 
 export type Stage = "not final" | "unrecorded" | "recorded" | Exclude<LogStage["kind"], "open">;
@@ -44,6 +48,16 @@ export interface LogStanding {
   readonly refusal: string | null;
   /** The transaction that has spent its KEY. Null also if the endpoints can't tell. */
   readonly payment: (Inclusion & { readonly final: boolean }) | null;
+  /** What the guard has paid or holds for it, in the smallest unit. Null until then. */
+  readonly payout: Payout | null;
+  /** The log's own recipient and amount, if its event has such arguments. */
+  readonly logged: LoggedTransfer | null;
+}
+
+export interface Payout extends AssetUnit {
+  readonly asset: Hex;
+  readonly to: Hex;
+  readonly amount: bigint;
 }
 
 export interface Deposit {
@@ -62,6 +76,9 @@ const ANYONE: Hex = `0x${"a1".repeat(20)}`;
 
 /** The source may yet mine it. */
 export class UnknownTransaction extends CliError {}
+
+/** The source has the transaction, but it is no deposit of this route. */
+export class OtherRoute extends CliError {}
 
 /** Follows a source transaction's logs to the consumer. */
 export class DepositLookUp {
@@ -91,7 +108,7 @@ export class DepositLookUp {
       throw await this.#whyNoDeposit(transactionHash, found.kind === "unknown", history);
     const kept = found.logs.filter((log) => isKept(log, this.#filter));
     if (kept.length === 0)
-      throw new CliError(
+      throw new OtherRoute(
         `the transaction is no deposit: source.where keeps only logs with ${this.#filter?.text}`,
       );
     const read = this.#chain.contractReader({ signal });
@@ -103,8 +120,9 @@ export class DepositLookUp {
       const standing =
         found.kind === "final"
           ? await this.#standingOf(log, found.block, reads)
-          : this.#unseen(log, "not final");
-      logs.push({ ...standing, refusal: await this.#refusalOf(log, standing, reads) });
+          : await this.#earlyStandingOf(log, found.block, reads);
+      const refusal = await this.#refusalOf(log, standing, reads);
+      logs.push({ ...standing, refusal, payout: await payoutOf(standing, reads) });
     }
     return {
       transactionHash,
@@ -129,6 +147,8 @@ export class DepositLookUp {
       heldUntil: null,
       refusal: null,
       payment: null,
+      payout: null,
+      logged: transferIn(this.#place, log),
     };
   }
 
@@ -145,6 +165,14 @@ export class DepositLookUp {
       return { ...known, stage: stage.kind, heldUntil: timeOf(stage.untilMs / 1_000) };
     if (stage.kind !== "open") return { ...known, stage: stage.kind };
     return attempt === null ? known : { ...known, stage: "recorded" };
+  }
+
+  /** Without a configuration the route's finality is unknown, and its trustees may have gone ahead. */
+  async #earlyStandingOf(log: ObservedLog, block: number, reads: Reads): Promise<LogStanding> {
+    const isAssumed = this.#place.topic !== undefined;
+    const standing = isAssumed ? await this.#standingOf(log, block, reads) : null;
+    const isKnown = standing !== null && (standing.attempt !== null || standing.stage === "paid");
+    return isKnown ? standing : this.#unseen(log, "not final");
   }
 
   async #refusalOf(
@@ -195,7 +223,7 @@ export class DepositLookUp {
         `that transaction is no deposit: it has presented one on chain ${destination.chainId}. Ask for ${[...new Set(deposits)].join(" or ")}`,
       );
     if (!isUnknown)
-      return new CliError(
+      return new OtherRoute(
         `the transaction has no log of ${source.event} from ${source.address}: it has reverted, or belongs to another route`,
       );
     if (events !== null && destination.chainId !== source.chainId)
@@ -206,6 +234,22 @@ export class DepositLookUp {
       `the source chain ${source.chainId} has no such transaction. It is of another chain, or not mined yet, or the endpoints have pruned it`,
     );
   }
+}
+
+/** A guard has no view of it, so it comes from the event of the payment or the hold. */
+async function payoutOf(
+  { stage, key, logHash, payment }: LogStanding,
+  { consumer, history }: Reads,
+): Promise<Payout | null> {
+  if (!consumer.facts.isGuard) return null;
+  let claim: PaymentEvent | null = null;
+  if (stage === "paid" && payment !== null)
+    claim = await history.claimOf({ kind: "paid", key, logHash }, payment.block);
+  if (stage === "held" || stage === "matured")
+    claim = await history.claimOf({ kind: "held", key, logHash });
+  if (claim === null) return null;
+  const { asset, to, amount } = claim;
+  return { asset, to, amount, ...(await new Units(history).of(asset)) };
 }
 
 /** The destination at one block. */

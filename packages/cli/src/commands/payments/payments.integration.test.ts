@@ -1,130 +1,19 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
-import {
-  attemptIdOf,
-  createCertificateSigner,
-  createEvmChain,
-  DEPOSIT_EVENT,
-  deployBridge,
-  deployRecorder,
-  logHashOf,
-  logKeyOf,
-  recoverSigner,
-  sendCall,
-} from "@quorate/chain-evm";
+import { attemptIdOf, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal";
-import { bytesToHex } from "@quorate/core";
-import { askRpc, startAnvil } from "@quorate/devkit";
-import { toolDependencies } from "@quorate/localcluster";
-import { CHAIN_CLUSTER, deliveryOf, TEST_KEYSTORE, testCluster } from "@quorate/testkit";
-import { afterAll, describe, expect, test } from "vitest";
-import { done, failure, quorate, serve, useScratch } from "../../testing/fixtures.ts";
+import { charterToJson } from "@quorate/core";
+import { askRpc } from "@quorate/devkit";
+import { TEST_KEYSTORE } from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { DELAY, RECIPIENT, startBridgeChains } from "../../testing/bridge-stage.ts";
+import { done, failure, quorate, serve } from "../../testing/fixtures.ts";
 
-const DELAY = 3_600;
-const RECIPIENT = `0x${"ab".repeat(20)}`;
 const NO_HASH = `0x${"5e".repeat(32)}`;
 
-const scratch = useScratch();
-const [source, destination] = await Promise.all(
-  [1_001, 1_002].map((chainId) => startAnvil({ chainId })),
-);
-afterAll(() => Promise.all([source.stop(), destination.stop()]));
-const [payer, deployer, owner, heir, ...guardians] = destination.accounts
-  .slice(0, 6)
-  .map(({ address, privateKey }) => ({ address: address.toLowerCase(), privateKey }));
-const mine = (chain, blocks = 2) => askRpc(chain.rpcUrl, "anvil_mine", [blocks]);
-const skipDelay = async () => {
-  await askRpc(destination.rpcUrl, "evm_increaseTime", [DELAY]);
-  await mine(destination, 1);
-};
-const save = (name, content) => {
-  const words = typeof content === "string" ? content : JSON.stringify(content);
-  writeFileSync(scratch(name), words, { mode: 0o600 });
-  return scratch(name);
-};
-
-/** A recorder, and the keys that write to it. */
-async function deployCluster(clusterId) {
-  const certifierOf = (seed) => createCertificateSigner({ privateKey: bytesToHex(seed) });
-  const evm = { certifierOf, recover: recoverSigner };
-  const cluster = testCluster({ ...CHAIN_CLUSTER, clusterId, valueBits: 256, evm });
-  const tools = toolDependencies();
-  const paying = { rpcUrls: [destination.rpcUrl], chainId: destination.chainId, ...payer };
-  const { address: recorder } = await deployRecorder(paying, { first: cluster.set }, tools);
-  const place = { ...paying, clusterId, contractAddress: recorder, timeoutMs: 10_000 };
-  const chain = createEvmChain(place, tools);
-  const record = (route, log, attempt = 1) => {
-    const txId = attemptIdOf(logKeyOf(route, log), attempt);
-    const items = [{ txId, value: BigInt(logHashOf(route, log)) }];
-    const data = chain.encodeDelivery(deliveryOf(cluster, items, chain.domain));
-    return sendCall(paying, { to: recorder, data }, tools);
-  };
-  return { recorder, clusterId, record };
-}
-const cluster = await deployCluster("first");
-
-/** A bridge, with a relay's configuration that has no key. */
-async function stage(deploy = deployGuardedBridge, settings = {}) {
-  const bridge = await deploy({
-    ...cluster,
-    source: { rpcUrl: source.rpcUrl, ...source.accounts[0] },
-    destination: { rpcUrl: destination.rpcUrl, ...deployer },
-    fundsWei: 10n ** 6n,
-    owner: owner.address,
-    guardians: [...guardians, payer].map(({ address }) => address),
-    delaySeconds: DELAY,
-    allowanceWei: 100n,
-    refillSeconds: 86_400,
-    ...settings,
-  });
-  const { route } = bridge;
-  const config = {
-    source: {
-      rpcUrls: [source.rpcUrl],
-      chainId: source.chainId,
-      address: route.source,
-      event: DEPOSIT_EVENT,
-      startBlock: 0,
-      finality: 2,
-    },
-    destination: { chainId: destination.chainId, consumer: route.consumer },
-  };
-  const relays = { ...config.destination, rpcUrls: [destination.rpcUrl], finality: 2 };
-  const file = save(`${route.consumer}.json`, { ...config, destination: relays });
-  const ask = (...words) => quorate(...words, "--config", file);
-  const read = async (...words) => {
-    const { code, stdout, stderr } = await ask(...words, "--json");
-    return { code, ...JSON.parse(stdout || expect.fail(stderr)) };
-  };
-  return {
-    ...bridge,
-    config,
-    ask,
-    read,
-    finalDeposit: async (amount) => {
-      const log = await bridge.deposit(RECIPIENT, amount);
-      await mine(source);
-      return log;
-    },
-    recordAndPresent: async (log, by = cluster) => {
-      await by.record(route, log);
-      return await ("pay" in bridge ? bridge.pay(log, 1) : bridge.present(log, 1));
-    },
-    standingOf: async (log, ...flags) =>
-      (await read("deposit", log.transactionHash, ...flags)).logs[0],
-    /** Does what the multisig does with the printed calls. Resolves to their names. */
-    carryOut: async (...words) => {
-      const { calls } = await read("guard", ...words);
-      for (const { when, from, to, data } of calls) {
-        if (!when.startsWith("now")) await skipDelay();
-        expect(to).toBe(route.consumer.toLowerCase());
-        const { privateKey } = [owner, heir].find(({ address }) => address === from);
-        expect(await bridge.send(data, privateKey)).toMatchObject({ kind: "done" });
-      }
-      return calls.map(({ call }) => /\w+/.exec(call)[0]);
-    },
-  };
-}
+const chains = await startBridgeChains();
+const { source, destination, payer, owner, heir, guardians, cluster } = chains;
+const { scratch, mine, skipDelay, save, deployCluster, stage } = chains;
 
 /** The destination as a frugal provider serves it: logs of 4 blocks at a time, and only the newest state. */
 function serveFrugally() {
@@ -137,6 +26,26 @@ function serveFrugally() {
     const answer = isWide || isOld ? { error } : await askRpc(destination.rpcUrl, method, params);
     response.end(JSON.stringify({ ...answer, jsonrpc: "2.0", id }));
   });
+}
+
+/** The destination, unless `answerOf` gives another answer. */
+function serveChanged(answerOf) {
+  return serve(async (request, response) => {
+    const { id, method, params } = JSON.parse(await text(request));
+    const answer =
+      (await answerOf(method, params)) ?? (await askRpc(destination.rpcUrl, method, params));
+    response.end(JSON.stringify({ ...answer, jsonrpc: "2.0", id }));
+  });
+}
+
+const wordOf = (number) => `0x${number.toString(16).padStart(64, "0")}`;
+
+/** An observer's configuration with a route for each bridge, and one guardian for all. */
+function saveRoutes(bridges) {
+  const keyFile = save("guardian.key", guardians[0].privateKey);
+  const watch = { rpcUrls: [destination.rpcUrl], startBlock: 0, keyFile };
+  const routes = Object.entries(bridges).map(([name, { config }]) => ({ name, ...config, watch }));
+  return save("routes.json", { routes });
 }
 
 describe("quorate deposit", () => {
@@ -245,6 +154,33 @@ describe("quorate deposit", () => {
       expect(await bridge.ask("deposit", hash)).toEqual(failure(code, words));
   });
 
+  test("needs only the guard and endpoints, and shows amount and recipient", async () => {
+    const bridge = await stage();
+    const log = await bridge.finalDeposit(500n);
+    const place = ["--guard", bridge.route.consumer, "--rpc", destination.rpcUrl];
+    const ask = (...flags) => quorate("deposit", log.transactionHash, ...place, ...flags);
+    expect(await ask()).toEqual(failure(2, "source chain 1001: give --source-rpc"));
+    const said = async () => (await ask("--source-rpc", source.rpcUrl)).stdout;
+    expect(await said()).toMatch(/not final[^]*asks +500 units for 0x(ab){20}/);
+    // The route's finality is weaker than the tag `finalized`, which the command assumes.
+    await bridge.recordAndPresent(log);
+    const pays = "pays +0.0000000000000005 native to 0x(ab){20}";
+    expect(await said()).toMatch(new RegExp(`held until[^]*${pays}`));
+    await skipDelay();
+    await bridge.present(log, 1);
+    expect(await said()).toMatch(new RegExp(`paid in[^]*${pays}`));
+  });
+
+  test("finds a deposit's route among several, and says if the route has ended", async () => {
+    const [first, second] = [await stage(), await stage()];
+    const { transactionHash } = await second.finalDeposit(1n);
+    const ask = (hash) => quorate("deposit", hash, "--config", saveRoutes({ first, second }));
+    expect((await ask(transactionHash)).stdout).toContain(second.route.consumer.toLowerCase());
+    expect(await ask(NO_HASH)).toEqual(failure(1, "no such transaction"));
+    Object.assign(second.config.source, { endBlock: 0 });
+    expect((await ask(transactionHash)).stdout).toMatch(/excluded[^]*source.endBlock/);
+  });
+
   test("takes an observer's configuration, without reading its token", async () => {
     const bridge = await stage();
     const { transactionHash } = await bridge.finalDeposit(1n);
@@ -275,7 +211,9 @@ describe("quorate guard", () => {
     expect(await pause()).toEqual(failure(2, "name one guardian's key"));
     const strangers = save("stranger.key", heir.privateKey);
     expect(await pause("--key-file", strangers)).toEqual(failure(1, "is no guardian"));
-    expect((await pause("--key-file", keyFiles[0])).stdout).toContain("is paused by 0x");
+    expect((await pause("--key-file", keyFiles[0])).stdout).toContain(
+      "is paused in transaction 0x",
+    );
     expect((await pause("--key-file", keyFiles[1])).stdout).toContain("is paused already");
     expect(await bridge.read("guard", "status")).toMatchObject({
       paused: true,
@@ -297,10 +235,75 @@ describe("quorate guard", () => {
     expect(await bridge.carryOut("rearm")).toEqual(["rearm", "rearm", "rearm"]);
   });
 
+  test("pauses all routes from one account, and goes on if one fails", async () => {
+    const bridges = { plain: await stage(deployBridge), a: await stage(), b: await stage() };
+    const words = ["--config", saveRoutes(bridges), "--json"];
+    const routesOf = async (...command) => {
+      const { code, stdout } = await quorate("guard", ...command, ...words);
+      return [code, ...JSON.parse(stdout).routes];
+    };
+    const failed = { route: "plain", problem: expect.stringContaining("has no QuorateGuard") };
+    const printed = await quorate("guard", "pause", "--print", ...words);
+    expect([printed.code, JSON.parse(printed.stdout).calls.length]).toEqual([1, 2]);
+    const sent = { paused: true, transactionHash: expect.any(String) };
+    expect(await routesOf("pause")).toMatchObject([1, failed, { route: "a", ...sent }, sent]);
+    expect(await routesOf("status")).toMatchObject([1, failed, { paused: true }, { paused: true }]);
+  });
+
+  const isPausedView = (method, params) => method === "eth_call" && params[0].data === "0x5c975abb";
+  /** The other endpoint is healthy, and comes second. @returns what the command warns of */
+  const pauseBeside = async (faultOf) => {
+    const bridge = await stage();
+    const faulty = await serveChanged(await faultOf());
+    const key = save("guardian.key", guardians[0].privateKey);
+    const flags = ["--key-file", key, "--rpc", `${faulty},${destination.rpcUrl}`, "--json"];
+    const { code, stdout, stderr } = await bridge.ask("guard", "pause", ...flags);
+    expect(code, stderr).toBe(0);
+    const { pause } = await bridge.read("guard", "status");
+    expect(JSON.parse(stdout).transactionHash).toBe(pause.transactionHash);
+    return stderr;
+  };
+
+  test("pauses although one of two endpoints says that it is paused already", async () => {
+    await pauseBeside(
+      () => (method, params) => (isPausedView(method, params) ? { result: wordOf(1) } : null),
+    );
+  });
+
+  test("pauses although one of two endpoints lies about the nonce", {
+    tags: ["slow"],
+  }, async () => {
+    await pauseBeside(
+      () => (method) => (method === "eth_getTransactionCount" && { result: "0x999" }) || null,
+    );
+  });
+
+  test("pauses although one of two endpoints is dead, and says so", async () => {
+    const error = { code: -32_000, message: "out of order" };
+    expect(await pauseBeside(() => () => ({ error }))).toMatch(/no majority.*out of order/);
+  });
+
+  test("pauses although one of two endpoints is stalled", { tags: ["slow"] }, async () => {
+    const stalled = async () => {
+      const { result: head } = await askRpc(destination.rpcUrl, "eth_blockNumber", []);
+      const own = {
+        eth_blockNumber: head,
+        eth_getTransactionReceipt: null,
+        eth_sendRawTransaction: NO_HASH,
+      };
+      const pinned = (param) => (param === "latest" || param === "pending" ? head : param);
+      return (method, params) =>
+        method in own
+          ? { result: own[method] }
+          : askRpc(destination.rpcUrl, method, params.map(pinned));
+    };
+    expect(await pauseBeside(stalled)).toMatch(/no majority.*shows it paying/);
+  });
+
   test("a pause outlasts a provider's refusals, and tells of each at once", async () => {
     const bridge = await stage();
     const refusals = new Map([
-      ["eth_estimateGas", "internal error"],
+      ["eth_getTransactionCount", "internal error"],
       ["eth_sendRawTransaction", "transaction underpriced"],
     ]);
     const moody = await serve(async (request, response) => {
@@ -322,7 +325,6 @@ describe("quorate guard", () => {
     const bridge = await stage();
     const [paid, displaced] = [await bridge.finalDeposit(10n), await bridge.finalDeposit(20n)];
     const young = await bridge.deposit(RECIPIENT, 30n);
-    const wordOf = (number) => `0x${number.toString(16).padStart(64, "0")}`;
     const dust = { ...displaced, data: wordOf(1) };
     const forged = [
       dust,
@@ -339,9 +341,17 @@ describe("quorate guard", () => {
       "invented paid",
       "missing held",
     ]);
-    expect((await bridge.ask("guard", "status")).stdout).toMatch(/^0x\w{64} +9000 +native/m);
+    expect((await bridge.ask("guard", "status")).stdout).toMatch(
+      /^0x\w{64} +0.000000000000009 native +native .* 0x(ab){20} +0x(5e){32}$/m,
+    );
 
     await bridge.carryOut("pause", "--print");
+    expect(await bridge.ask("guard", "resume")).toEqual(
+      failure(1, "a forged payment or hold stands"),
+    );
+    expect((await bridge.read("guard", "resume", "--skip-check")).calls).toHaveLength(1);
+    const place = ["--guard", bridge.route.consumer, "--rpc", destination.rpcUrl];
+    expect((await quorate("guard", "resume", ...place)).stderr).toContain("NOT compared");
     const next = await deployCluster("second");
     const move = ["move", "--recorder", next.recorder, "--cluster-id", "second"];
     const printed = await bridge.read("guard", ...move);
@@ -349,6 +359,9 @@ describe("quorate guard", () => {
     expect(printed.forged).toEqual([
       { key: logKeyOf(route, dust), logHash: logHashOf(route, dust) },
     ]);
+    expect(printed.startBlock).toBe(
+      (await bridge.read("deposit", displaced.transactionHash)).block,
+    );
     await bridge.send(printed.calls[0].data, owner.privateKey);
     expect(await bridge.read("guard", "status")).toMatchObject({
       announcements: [
@@ -362,6 +375,99 @@ describe("quorate guard", () => {
     for (const log of [paid, young, displaced])
       outcomes.push((await bridge.recordAndPresent(log, next)).error ?? "paid");
     expect(outcomes).toEqual(["AlreadySpent", "AlreadySpent", "paid"]);
+
+    await mine(source);
+    const check = async () => {
+      const { code, findings } = await bridge.read("guard", "check");
+      return [code, ...findings.map(({ verdict, isOld }) => `${isOld ? "old" : "new"} ${verdict}`)];
+    };
+    expect(await check()).toEqual([0, "old invented"]);
+    await bridge.recordAndPresent({ ...paid, ordinal: 2, data: wordOf(1) }, next);
+    expect(await check()).toEqual([1, "old invented", "new invented"]);
+    expect((await bridge.ask("guard", "check")).stdout).toMatch(
+      /^Old[^]*^New:\n.*\ninvented +paid +20/m,
+    );
+  });
+
+  test("a cancelled forgery still stops a resumption, because its record stands", async () => {
+    const bridge = await stage();
+    const forged = { ...(await bridge.finalDeposit(1n)), data: wordOf(9_000) };
+    await bridge.recordAndPresent(forged);
+    await bridge.carryOut("pause", "--print");
+    await bridge.carryOut("cancel", logHashOf(bridge.route, forged));
+    expect(await bridge.ask("guard", "resume")).toEqual(
+      failure(1, "forged payment or hold stands"),
+    );
+  });
+
+  test("exports each deposit with its payment, and says of payments without one", async () => {
+    const bridge = await stage();
+    const logs = [];
+    for (const amount of [5n, 500n, 6n, 7n]) logs.push(await bridge.finalDeposit(amount));
+    const { hash } = await bridge.recordAndPresent(logs[0]);
+    await bridge.recordAndPresent(logs[1]);
+    await bridge.recordAndPresent({ ...logs[2], data: wordOf(1) });
+    const { stdout, stderr } = await bridge.ask("guard", "export", "--format", "jsonl");
+    const rows = stdout
+      .trim()
+      .split("\n")
+      .map((line) => JSON.parse(line));
+    expect(rows).toMatchObject([
+      {
+        state: "paid",
+        recipient: RECIPIENT,
+        amount: "5",
+        tokens: "0.000000000000000005",
+        paymentTransaction: hash,
+      },
+      { state: "held", amount: "500", paymentTransaction: null },
+      { state: "displaced", loggedAmount: "6", amount: null, paymentTransaction: null },
+      { state: "unpaid", loggedRecipient: RECIPIENT, sourceTransaction: logs[3].transactionHash },
+    ]);
+    expect(stderr).toContain("1 payments of the guard belong to no listed deposit");
+    const csv = await bridge.ask("guard", "export", "--from-source-block", rows[3].sourceBlock);
+    expect(csv.stdout.trim().split("\n")).toEqual([
+      Object.keys(rows[3]).join(),
+      Object.values<string | null>(rows[3])
+        .map((cell) => (cell === null ? "" : `"'${cell}"`))
+        .join(),
+    ]);
+  });
+
+  test("an owner's call shows the old and the new value, and warns of a slip", async () => {
+    const bridge = await stage(deployGuardedBridge, {
+      allowanceWei: 30n * 10n ** 18n,
+      fundsWei: 0n,
+    });
+    const ask = (...words) => bridge.ask("guard", ...words);
+    expect((await ask("status")).stdout).toMatch(/30 native .* 0 native: empty/);
+    const allow = (asset, capacity, ...flags) =>
+      ask("set-allowance", asset, "--capacity", capacity, "--refill", "24h", ...flags);
+    expect((await allow("native", "50")).stderr).toMatch(
+      /warning: it cuts the capacity.*30 native per 1d → 0.0+5 native/,
+    );
+    const raise = await allow("native", "50 tokens", "--safe", scratch("raise.json"));
+    expect(raise.stdout).toContain("30 native per 1d → 50 native per 1d");
+    expect(raise.stderr).not.toContain("warning");
+    const inFile = (name) =>
+      JSON.parse(readFileSync(scratch(name), "utf8")).transactions.map(({ data }) => data);
+    expect([inFile("raise.announce.json"), inFile("raise.json")]).toEqual(
+      Array.from(raise.stdout.matchAll(/^data +(\w+)/gm), ([, data]) => [data]),
+    );
+    expect(await allow("native", "1,500 tokens")).toEqual(failure(2, "without commas"));
+    expect((await allow(RECIPIENT, "5")).stderr).toContain("has no code");
+
+    const charter = save(
+      "charter.json",
+      charterToJson({ charter: cluster.charter, signatures: [] }),
+    );
+    const move = (id, ...flags) =>
+      ask("move", "--recorder", cluster.recorder, "--cluster-id", id, ...flags);
+    expect((await move("frist")).stderr).toContain("may not know the cluster id frist");
+    expect(await move("frist", "--charter", charter)).toEqual(
+      failure(1, "is first, and not frist"),
+    );
+    expect((await move("first", "--charter", charter)).code).toBe(0);
   });
 
   test("prints an announcement for exactly those changes that need one", async () => {

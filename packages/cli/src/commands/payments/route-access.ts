@@ -1,19 +1,34 @@
 // How `deposit` and `guard` reach a route's chains. They need no node and no token.
 
 import { existsSync } from "node:fs";
+import { DEPOSIT_EVENT, type ObservedLog } from "@quorate/chain-evm";
 import {
   AgreedChain,
   ConsumerHistory,
   type GuardOrigin,
   type GuardStatus,
   HeadReader,
+  type LoggedTransfer,
+  loggedTransferOf,
   outlastingLag,
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
-import { composeSource, Health, type SourceConnection } from "@quorate/deposits/internal";
-import type { FinalityMode } from "@quorate/ports";
+import {
+  composeSource,
+  filterOf,
+  Health,
+  mismatchesOf,
+  routeOf,
+  type SourceConnection,
+} from "@quorate/deposits/internal";
+import type { FinalityMode, Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
-import { describeProblems, loadSettings, type ObserverSettings } from "@quorate/settings";
+import {
+  describeProblems,
+  loadSettings,
+  observerSchema,
+  type ObserverSettings,
+} from "@quorate/settings";
 import { loadRoutes, relaySchema, type WatchSettings } from "@quorate/settings/internal";
 import { flag, type ValuesOf } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
@@ -21,13 +36,14 @@ import { peekConfig } from "../../find-tokens.ts";
 import { httpUrls, parsedBy } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
 import { chainIdAt } from "../cluster/chain-id.ts";
+import { Units } from "./units.ts";
 
-export const ROUTE = {
+const ROUTE = {
   config: flag(
     "-c, --config <file>",
     "a relay's or an observer's configuration; else relay.json or observer.json here",
   ),
-  route: flag("--route <name>", "one of an observer's several routes"),
+  route: flag("--route <name>", "only one of an observer's several routes"),
   rpc: flag(
     "--rpc <urls>",
     "endpoints of the consumer's chain, separated by commas; of several, two must agree",
@@ -43,6 +59,16 @@ export const GUARD = {
     parsedBy(parseEvmAddress),
   ),
 };
+
+export const SOURCE = {
+  sourceRpc: flag(
+    "--source-rpc <urls>",
+    "endpoints of the source chain, separated by commas; more than half must agree",
+    httpUrls,
+  ),
+};
+
+type Given = ValuesOf<typeof GUARD> & Partial<ValuesOf<typeof SOURCE>>;
 
 export interface Destination {
   readonly rpcUrls: readonly string[];
@@ -61,14 +87,17 @@ export interface RoutePlace {
   readonly source: ObserverSettings["source"];
   readonly destination: Destination;
   readonly watch: WatchSettings | null;
+  /** Without a configuration only the event's topic is known, and the source's finality is assumed. */
+  readonly topic?: Hex;
 }
 
 /** A guard at the newest block. */
 export interface GuardAccess {
   readonly destination: Destination;
-  /** Null if flags have named the guard. */
+  /** Null if flags have named the guard, and no endpoint of its source. */
   readonly route: RoutePlace | null;
   readonly history: ConsumerHistory;
+  readonly units: Units;
   readonly block: number;
   /** The block's time, in seconds since the Unix epoch. */
   readonly now: number;
@@ -79,7 +108,7 @@ export interface GuardAccess {
 const USUAL = { finality: { kind: "finalized" }, timeoutMs: 10_000 } as const;
 
 /** @throws CliError */
-export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): RoutePlace {
+function findConfig(config: string | undefined): { file: string; isRelay: boolean } {
   const { env } = process;
   const file = config ?? env["QUORATE_CONFIG"] ?? ["relay.json", "observer.json"].find(existsSync);
   const tree = file === undefined ? {} : peekConfig(file);
@@ -89,9 +118,26 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
     );
   if (file === undefined)
     throw usageError(
-      "name the route: give --config with a relay's or an observer's configuration. docs/build/relay.md shows one, and its key may be left out",
+      "name the route: give --config with a relay's or an observer's configuration, or --guard with --rpc",
     );
-  if (isRelays(tree ?? {})) {
+  return { file, isRelay: isRelays(tree ?? {}) };
+}
+
+/** The names of a configuration's routes. Null if the flags lead to one route. @throws CliError */
+export function severalRoutesOf({ config, route, guard }: Given): readonly string[] | null {
+  if (route !== undefined || guard !== undefined) return null;
+  const { file, isRelay } = findConfig(config);
+  if (isRelay) return null;
+  const loaded = loadRoutes({ file, env: process.env });
+  if (!loaded.ok) throw usageError(describeProblems(loaded.error));
+  return loaded.value.length > 1 ? loaded.value.flatMap(({ name }) => name ?? []) : null;
+}
+
+/** @throws CliError */
+function loadRoute({ config, route, rpc }: Given): RoutePlace {
+  const { env } = process;
+  const { file, isRelay } = findConfig(config);
+  if (isRelay) {
     if (route !== undefined) throw usageError("a relay has one route: leave out --route");
     const loaded = loadSettings({ schema: relaySchema, file, env });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
@@ -117,35 +163,109 @@ export function loadRoute({ config, route, rpc }: ValuesOf<typeof ROUTE>): Route
   return { source, destination: { ...USUAL, ...destination, rpcUrls, leastTipGwei, quiet }, watch };
 }
 
+function configuredRoute(given: Given): RoutePlace {
+  const route = loadRoute(given);
+  if (given.sourceRpc === undefined) return route;
+  const rpcUrls = [...new Set(given.sourceRpc)];
+  return { ...route, source: { ...route.source, rpcUrls, quorum: undefined } };
+}
+
 function isRelays(tree: object): boolean {
   const destination = "destination" in tree ? tree.destination : null;
   if (isRecord(destination) && "rpcUrls" in destination) return true;
   return process.env["QUORATE_DESTINATION_RPC_URLS"] !== undefined;
 }
 
-export function openSource({ source }: RoutePlace): SourceConnection {
+/** @param logs a reader that judges payments must find every log, whatever `source.where` says */
+export function openSource(
+  { source, topic }: RoutePlace,
+  logs: "all" | "filtered" = "all",
+): SourceConnection {
   const tools = outlastingLag(toolDependencies());
   const counters = { endpointFaults: { inc: (): void => {} } };
-  return composeSource(source, { ...tools, health: new Health(tools), counters });
+  const filter = logs === "filtered" ? filterOf(source) : undefined;
+  const dependencies = { ...tools, health: new Health(tools), counters };
+  return composeSource({ ...source, topic, filter }, dependencies);
+}
+
+/** The guard's own source. Under another one, each true payment would look forged. @throws CliError */
+export function openSourceOf(
+  { route: place, origin }: GuardAccess,
+  logs: "all" | "filtered",
+): SourceConnection & { readonly place: RoutePlace } {
+  if (place === null) throw lacksSource(origin);
+  const connection = openSource(place, logs);
+  if (mismatchesOf(origin, routeOf(place), connection.topic).length > 0)
+    throw new CliError(
+      `the guard pays for the topic ${origin.sourceEvent} of ${origin.source} on chain ${origin.sourceChainId}. The configuration names another source`,
+    );
+  return { ...connection, place };
+}
+
+/** A guard names only its event's topic. So without a configuration only the examples' event is read. */
+export const transferIn = (
+  { source, topic }: RoutePlace,
+  log: ObservedLog,
+): LoggedTransfer | null =>
+  loggedTransferOf(topic === undefined ? source.event : DEPOSIT_EVENT, log);
+
+const lacksSource = ({ sourceChainId }: GuardOrigin): CliError =>
+  usageError(
+    `it needs endpoints of the source chain ${sourceChainId}: give --source-rpc or --config`,
+  );
+
+export const noGuardAt = ({ chainId, consumer }: Destination): CliError =>
+  new CliError(
+    `chain ${chainId} has no QuorateGuard at ${consumer}: check the address and the endpoints. A QuorateLogConsumer has no limit and no pause`,
+  );
+
+/** From a configuration, or else from the guard's views. @throws CliError, ChainError */
+export async function findRoute(given: Given): Promise<RoutePlace> {
+  if (given.guard === undefined) return configuredRoute(given);
+  const access = await openGuard(given);
+  if (access.route === null) throw lacksSource(access.origin);
+  return access.route;
 }
 
 /** @param rank a pause waits out no rate limit @throws CliError, ChainError */
-export async function openGuard(
-  given: ValuesOf<typeof GUARD>,
-  rank?: "pause",
-): Promise<GuardAccess> {
-  const { route, destination } = await placeOfGuard(given);
+export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAccess> {
+  const place = await placeOfGuard(given);
+  const { destination } = place;
   const chain = new AgreedChain({ ...destination, rank }, outlastingLag(toolDependencies()));
   const head = await chain.head({});
   const block = Number(head.number);
   const history = new ConsumerHistory(chain, destination.consumer, block, {});
   const origin = await history.guard.origin(block);
-  if (origin === null)
-    throw new CliError(
-      `chain ${destination.chainId} has no QuorateGuard at ${destination.consumer}: check the address and the endpoints. A QuorateLogConsumer has no limit and no pause`,
-    );
-  const status = await history.guard.status(block);
-  return { destination, route, history, block, now: Number(head.timestampSeconds), origin, status };
+  if (origin === null) throw noGuardAt(destination);
+  return {
+    destination,
+    route: place.route ?? routeOfViews(origin, destination, given.sourceRpc),
+    history,
+    units: new Units(history),
+    block,
+    now: Number(head.timestampSeconds),
+    origin,
+    status: await history.guard.status(block),
+  };
+}
+
+function routeOfViews(
+  origin: GuardOrigin,
+  destination: Destination,
+  sourceRpc: readonly string[] | undefined,
+): RoutePlace | null {
+  const { sourceChainId: chainId, sourceEvent: topic, firstSourceBlock: startBlock } = origin;
+  const rpcUrls = sourceRpc ?? (chainId === destination.chainId ? destination.rpcUrls : null);
+  if (rpcUrls === null) return null;
+  const source = observerSchema.shape.source.safeParse({
+    rpcUrls: [...new Set(rpcUrls)],
+    chainId,
+    address: origin.source,
+    event: topic,
+    startBlock,
+  });
+  if (!source.success) throw usageError(`--source-rpc ${source.error.issues[0]?.message}`);
+  return { source: source.data, destination, watch: null, topic };
 }
 
 /** Stalled endpoints show a guard as it was, without a later theft or pause. */
@@ -159,12 +279,13 @@ export async function warnOfStalls(
   if (problem !== null) out.warn(problem);
 }
 
-async function placeOfGuard(
-  given: ValuesOf<typeof GUARD>,
+/** It reads no view of the guard. @throws CliError */
+export async function placeOfGuard(
+  given: Given,
 ): Promise<Pick<GuardAccess, "route" | "destination">> {
   const { guard: consumer, rpc: rpcUrls } = given;
   if (consumer === undefined) {
-    const route = loadRoute(given);
+    const route = configuredRoute(given);
     return { route, destination: route.destination };
   }
   if (given.config !== undefined)

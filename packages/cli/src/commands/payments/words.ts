@@ -1,7 +1,9 @@
-import { NATIVE_ASSET } from "@quorate/chain-evm/internal";
+import { NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal";
+import { parseEvmAddress } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import { formatDuration } from "@quorate/settings/duration";
 import { usageError } from "../../failure.ts";
+import { parsedBy } from "../../options.ts";
 
 /** A chain's time, which is in seconds since the Unix epoch. */
 export const timeOf = (seconds: number): string =>
@@ -19,3 +21,10 @@ export const hashOf =
     if (digits !== undefined) return `0x${digits}`;
     throw usageError(`that is no ${what}, which is 0x and 64 hexadecimal digits`);
   };
+
+/** A mistyped address would cost a whole delay, so a checksum must hold. */
+export function address(text: string): Hex {
+  const parsed = parsedBy(parseEvmAddress)(text);
+  if (!passesChecksum(text)) throw usageError(`${text} has a wrong checksum: copy it again`);
+  return `0x${parsed.slice(2)}`;
+}

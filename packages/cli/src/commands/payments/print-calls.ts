@@ -1,0 +1,30 @@
+import { flag } from "../../command.ts";
+import { fields } from "../../render/table.ts";
+import type { Output } from "../../terminal.ts";
+import type { OwnerCall } from "./owner-calls.ts";
+import type { GuardAccess } from "./route-access.ts";
+import { writeSafeFiles } from "./safe-files.ts";
+
+export const SAFE = flag(
+  "--safe <file>",
+  "also write the call for a Safe's Transaction Builder, and its announcement into a second file",
+);
+
+/** @param safe the value of `--safe` @param more further fields of the JSON document */
+export function printCalls(
+  { destination: { chainId }, now }: GuardAccess,
+  calls: readonly OwnerCall[],
+  out: Output,
+  safe: string | undefined,
+  more: object = {},
+): void {
+  const files = safe === undefined ? [] : writeSafeFiles(safe, calls, { chainId, now });
+  const texts = calls.map(({ call, change, when, from, to, value, data }) =>
+    fields(Object.entries({ call, change, when, from, to, value, data })),
+  );
+  out.answer({ chainId, calls, safeFiles: files, ...more }, texts.join("\n\n"));
+  out.note(
+    `\nNothing was sent. Give each call to the multisig that it names, on chain ${chainId}.`,
+  );
+  for (const { file, from, when } of files) out.note(`Import ${file} into ${from}: ${when}`);
+}
