@@ -2,7 +2,8 @@ import { readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DEPOSIT_EVENT, type Route } from "@quorate/chain-evm";
 import { freePort, type LoggedProcess } from "@quorate/devkit";
-import { appCommand, type LocalNode, startApp } from "@quorate/localcluster";
+import { type LocalNode, startApp } from "@quorate/localcluster";
+import { CURRENT, type Release } from "../../../release/lib/releases.ts";
 import { metricOf } from "../cluster/metrics.ts";
 
 /** Blocks on top of a source block that make it final. */
@@ -12,8 +13,11 @@ export interface ObserverProcess {
   readonly name: string;
   readonly configFile: string;
   readonly process: () => LoggedProcess;
-  /** SIGKILL, and a new process. */
-  readonly restart: (options?: { readonly loseState: boolean }) => Promise<void>;
+  /** SIGKILL, and a new process. By default it is of this checkout. */
+  readonly restart: (options?: {
+    readonly loseState?: boolean;
+    readonly release?: Release;
+  }) => Promise<void>;
   /** 0 while it does not answer. */
   readonly metric: (name: string, labels?: Readonly<Record<string, string>>) => Promise<number>;
 }
@@ -55,9 +59,10 @@ export async function startObserver(
   };
   if (watch) await writeFile(fileOf("guardian.key"), watch.privateKey, { mode: 0o600 });
   await writeFile(configFile, JSON.stringify(settings, null, 2));
-  const program = [...appCommand("@quorate/cli"), "observe"];
-  const start = (): Promise<LoggedProcess> =>
-    startApp({ program, name, configFile, logFile: fileOf("observer.log") });
+  const start = (release = CURRENT): Promise<LoggedProcess> => {
+    const program = [...release.programOf("@quorate/cli"), "observe"];
+    return startApp({ program, name, configFile, logFile: fileOf("observer.log") });
+  };
   let current = await start();
   return {
     name,
@@ -67,7 +72,7 @@ export async function startObserver(
       await current.kill();
       const files = options?.loseState ? await readdir(fileOf(".")) : [];
       for (const file of files) if (/^observer\..*db(-wal)?$/.test(file)) await rm(fileOf(file));
-      current = await start();
+      current = await start(options?.release);
     },
     metric: (metric, labels) =>
       metricOf({ url: `http://127.0.0.1:${port}` }, `observer_${metric}`, labels),

@@ -16,6 +16,8 @@ export const FUNDS_WEI = 10n ** 20n;
 export interface RelayStage {
   readonly cluster: Cluster;
   readonly bridge: GuardedBridge;
+  /** The private key of the guard's only guardian. */
+  readonly guardianKey: string;
   readonly source: SourceChain;
   readonly destination: PacedChain;
   readonly observers: readonly ObserverProcess[];
@@ -96,7 +98,8 @@ export async function setRelayStage(
     return waitUntil(check, { what, timeoutMs: 300_000, pollMs: 400, signal });
   };
   const source = new SourceChain(from, route.source);
-  return { cluster, bridge, source, destination, observers, relays, until };
+  const guardianKey = accountOn(to, 8).privateKey;
+  return { cluster, bridge, guardianKey, source, destination, observers, relays, until };
 }
 
 function accountOn({ rpcUrl, accounts }: AnvilServer, index: number) {

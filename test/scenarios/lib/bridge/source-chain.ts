@@ -28,32 +28,32 @@ export class SourceChain {
     for (let left = count; left > 0; left -= DEPOSITS_A_BLOCK)
       for (const [to, wei] of await this.#mineDeposits(Math.min(left, DEPOSITS_A_BLOCK), baseWei))
         this.owed.set(to, wei);
-    await this.#call("anvil_mine", FINALITY);
+    await this.call("anvil_mine", FINALITY);
   }
 
   /** Shows a block of deposits that lacks one confirmation, and then removes it. */
   async reorg(meanwhile: () => Promise<void>): Promise<void> {
-    const snapshot = await this.#call("evm_snapshot");
+    const snapshot = await this.call("evm_snapshot");
     await this.#mineDeposits(DEPOSITS_A_BLOCK, DEPOSIT_WEI);
-    await this.#call("anvil_mine", FINALITY - 1);
+    await this.call("anvil_mine", FINALITY - 1);
     await meanwhile();
-    await this.#call("evm_revert", snapshot);
+    await this.call("evm_revert", snapshot);
   }
 
   /** Moves the chain's clock, and makes a block of the new time final. */
   async skip(seconds: number): Promise<void> {
-    await this.#call("evm_increaseTime", seconds);
-    await this.#call("anvil_mine", FINALITY + 1);
+    await this.call("evm_increaseTime", seconds);
+    await this.call("anvil_mine", FINALITY + 1);
   }
 
   async #mineDeposits(count: number, baseWei: bigint): Promise<ReadonlyMap<string, bigint>> {
-    await this.#call("evm_setAutomine", false);
+    await this.call("evm_setAutomine", false);
     const made = new Map<string, bigint>();
     while (made.size < count) {
       const serial = ++this.#sent;
       const to = recipientOf(serial);
       const wei = baseWei + BigInt(serial);
-      await this.#call("eth_sendTransaction", {
+      await this.call("eth_sendTransaction", {
         from: this.#anvil.accounts[1]?.address,
         to: this.#vault,
         gas: quantity(100_000),
@@ -62,11 +62,11 @@ export class SourceChain {
       });
       made.set(to, wei);
     }
-    await this.#call("anvil_mine", 1);
+    await this.call("anvil_mine", 1);
     return made;
   }
 
-  #call(method: string, ...params: readonly unknown[]): Promise<unknown> {
+  call(method: string, ...params: readonly unknown[]): Promise<unknown> {
     return jsonRpc(this.#anvil.rpcUrl, method, params);
   }
 }
