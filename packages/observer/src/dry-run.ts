@@ -1,5 +1,6 @@
 import { ApiError } from "@quorate/api";
 import { attemptIdOf, FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
+import { isKept } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import { Doubt, SCAN_LIMITS, withIds } from "@quorate/deposits/internal";
 import type { Connections } from "./compose.ts";
@@ -60,7 +61,7 @@ export async function* dryRun(
     const { block, logs } = await retrying(() => source.read(next, final, signal));
     const findings: Finding[] = [];
     for (const event of withIds(route, logs))
-      if (source.keeps(event)) findings.push(await compare(event));
+      if (isKept(event, source.filter)) findings.push(await compare(event));
     yield { block, final, findings };
     next = block + 1;
   }

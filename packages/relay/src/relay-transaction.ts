@@ -1,5 +1,5 @@
 import { logKeyOf, type ObservedLog } from "@quorate/chain-evm";
-import { firstAttempts } from "@quorate/chain-evm/internal";
+import { firstAttempts, isKept } from "@quorate/chain-evm/internal";
 import { findTransaction, isAfterEnd } from "@quorate/deposits/internal";
 import { type Hex, isRetryable } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
@@ -106,7 +106,7 @@ async function finalLogsOf(
     throw new RelayError(
       `the transaction is in block ${found.block}, after source.endBlock ${settings.endBlock}: use the configuration of the route's successor`,
     );
-  const logs = found.logs.filter((log) => source.keeps(log));
+  const logs = found.logs.filter((log) => isKept(log, source.filter));
   if (logs.length === 0)
     throw new RelayError(
       `the transaction is no deposit: source.where keeps only logs with ${source.filter?.text}`,

@@ -1,4 +1,4 @@
-import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
+import { isKept, stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import {
   nameOfRoute,
@@ -52,7 +52,7 @@ export class Relay {
     const sink: TransactionSink = {
       has: (transactionHash) => state.has(transactionHash),
       accept: ({ block, logs }) => {
-        const kept = withIds(route, logs).filter((log) => source.keeps(log));
+        const kept = withIds(route, logs).filter((log) => isKept(log, source.filter));
         if (kept.length > 0) state.add(kept, block, clock.nowMs());
       },
     };

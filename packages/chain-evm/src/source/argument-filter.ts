@@ -19,7 +19,7 @@ interface Argument {
   readonly topic: Hex;
 }
 
-/** Without a filter every log is kept. */
+/** Without a filter every log is kept. Number a transaction's logs before you leave any out. */
 export function isKept(
   log: { readonly topics: readonly Hex[] },
   filter: ArgumentFilter | undefined,

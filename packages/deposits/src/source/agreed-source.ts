@@ -1,4 +1,4 @@
-import { type ArgumentFilter, isKept, type SourceHeader } from "@quorate/chain-evm/internal";
+import { type ArgumentFilter, type SourceHeader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
@@ -42,7 +42,7 @@ export class AgreedSource {
   readonly panel: Panel;
   readonly spread: FinalitySpread;
   /** Only a transaction with a log that it keeps is a lead. Its verdict has all logs of the event. */
-  readonly filter: ArgumentFilter | undefined;
+  readonly filter?: ArgumentFilter | undefined;
   readonly #clock: Clock;
   /** Each endpoint's own final block. It is not asked about later blocks. */
   #finals: readonly Answer<number>[] = [];
@@ -65,11 +65,6 @@ export class AgreedSource {
     this.panel = new Panel(endpoints, quorum, dependencies);
     this.spread = new FinalitySpread(dependencies.clock);
     this.#clock = dependencies.clock;
-  }
-
-  /** Whether the filter keeps a log. Number a transaction's logs before you leave any out. */
-  keeps(log: { readonly topics: readonly Hex[] }): boolean {
-    return isKept(log, this.filter);
   }
 
   /** The newest block that a quorum calls final. */

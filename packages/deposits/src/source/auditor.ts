@@ -1,4 +1,4 @@
-import type { SourceReceipt } from "@quorate/chain-evm/internal";
+import { isKept, type SourceReceipt } from "@quorate/chain-evm/internal";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { messageOf } from "../errors.ts";
@@ -68,7 +68,9 @@ export class Auditor {
     const problems: string[] = [];
     for (const endpoint of [...endpoints.slice(start), ...endpoints.slice(0, start)]) {
       const { receipts, problem } = yield* readReceipts(endpoint, block, signal);
-      const withEvent = receipts.filter(({ logs }) => logs.some((log) => source.keeps(log)));
+      const withEvent = receipts.filter(({ logs }) =>
+        logs.some((log) => isKept(log, source.filter)),
+      );
       this.#deps.onLeads(
         withEvent.map(({ transactionHash }) => ({ block, transactionHash, listings: {} })),
       );

@@ -1,4 +1,5 @@
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
+import { isKept } from "@quorate/chain-evm/internal";
 import {
   type AgreedSource,
   type TransactionSink,
@@ -37,12 +38,15 @@ export class Intake implements TransactionSink {
     if (this.has(transactionHash)) return;
     const stored = state.eventsOf(transactionHash);
     // A false lead says nothing about what is stored for another block.
-    if (!logs.some((log) => source.keeps(log)) && !stored.some((event) => event.block === block))
+    if (
+      !logs.some((log) => isKept(log, source.filter)) &&
+      !stored.some((event) => event.block === block)
+    )
       return;
     const found = withIds(route, logs);
     const hashes = new Set(found.map(({ hash }) => hash));
     const superseded = stored.filter(({ hash }) => !hashes.has(hash));
-    const kept = found.filter((log) => source.keeps(log));
+    const kept = found.filter((log) => isKept(log, source.filter));
     const storedHashes = new Set(stored.map(({ hash }) => hash));
     const fresh = kept.filter(({ hash }) => !storedHashes.has(hash)).length;
     // Closed events are opened with their siblings, so that the voter looks up every ordinal.
@@ -51,7 +55,8 @@ export class Intake implements TransactionSink {
     const events = found.map(({ key, hash, topics }) => {
       const seenMs = before.get(key)?.seenMs ?? Math.floor(clock.nowMs());
       const event = { key, hash, block, transactionHash, seenMs };
-      if (!source.keeps({ topics })) return { ...event, isOpen: false, attempt: NO_ATTEMPT };
+      if (!isKept({ topics }, source.filter))
+        return { ...event, isOpen: false, attempt: NO_ATTEMPT };
       return { ...event, isOpen, attempt: Math.max(before.get(key)?.attempt ?? 0, FIRST_ATTEMPT) };
     });
     state.storeVerified(transactionHash, events, superseded);
