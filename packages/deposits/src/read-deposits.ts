@@ -1,6 +1,7 @@
 // A route's deposits in order, for a command that stores nothing.
 
 import type { Route } from "@quorate/chain-evm";
+import { isKept } from "@quorate/chain-evm/internal";
 import type { Clock } from "@quorate/ports";
 import { isDoubt } from "./errors.ts";
 import { withIds } from "./rules/route.ts";
@@ -41,7 +42,7 @@ export async function* readDeposits(
   const last = Math.min(final, range.endBlock ?? final);
   for (let from = range.from; from <= last; ) {
     const { block, logs } = await patiently(() => source.read(from, last, signal));
-    const kept = withIds(range.route, logs).filter((log) => source.keeps(log));
+    const kept = withIds(range.route, logs).filter((log) => isKept(log, source.filter));
     yield { through: block, last, logs: kept };
     from = block + 1;
   }
