@@ -11,6 +11,7 @@ import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/
 import axe from "axe-core";
 import { chromium } from "playwright-core";
 import { CHROMIUM } from "../lib/chromium.ts";
+import { startGuard } from "./guard.ts";
 
 const ARTIFACTS = join(import.meta.dirname, "artifacts");
 /** What a step may take at most, in ms: machines are slow, and nothing waits longer than it must. */
@@ -221,6 +222,36 @@ try {
     await page.keyboard.press("t");
     await page.locator(theme ? `html[data-theme=${theme}]` : "html:not([data-theme])").waitFor();
   }
+
+  say("a guard that has paid all it had, and holds a payment");
+  const guard = await startGuard(cluster, servers.anvil, voteAll);
+  undo.push(() => guard.stop());
+  const paid = await guard.deposit(2n);
+  await guard.deposit(1n);
+  const held = await guard.deposit(25n);
+  const panel = page.locator("[id^=guard-]").first();
+  await panel.getByText("1 of 5 watches count").waitFor();
+  await panel.locator("[data-watch=trustee-2]").getByText("no report").waitFor();
+  await panel.locator("[data-label=Balance]").getByText("0 native empty").waitFor();
+  await panel.locator("[data-hold]").getByText("25 native").waitFor();
+  await panel
+    .locator("[data-hold]")
+    .getByText(/GMT\+9, in .* min/)
+    .waitFor();
+  await panel.locator("circle").nth(1).waitFor();
+  await page.locator("#attention").getByText("GuardLowBalance").waitFor();
+  await page.locator(`[data-tx="${paid}"]`).getByText("paid 2 native").waitFor();
+  await page.locator(`[data-tx="${held}"]`).getByText("held 25 native").waitFor();
+  await picture("5-held", true);
+
+  say("its owner announces a change, and pauses it");
+  await guard.announceAndPause();
+  await panel.getByText(`trustee-1 says: paused by ${guard.owner}`).waitFor();
+  await panel.getByText("trustee-1 says: setDelay(60), ready at").waitFor();
+  await panel.getByText("a whole delay after the pause").waitFor();
+  await page.locator("#attention").getByText("GuardPaused").waitFor();
+  await inspect("5-paused");
+  await guard.stop();
 
   say("why the node is not ready while etcd is away, and that it is again");
   // A leader ends when etcd stays away for longer than its lease, and nothing here starts it again.

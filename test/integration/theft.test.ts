@@ -20,5 +20,11 @@ test("a watch pauses a guard during a theft, and a relay pays each honest deposi
     depositedWei: ether(3),
     paidWei: ether(3),
     pauses: 1,
+    reported: [
+      expect.stringMatching(
+        /^PaymentRefuted: .* trustee-5 says: the (payment|hold) .* 0x0{63}[12] /,
+      ),
+      expect.stringMatching(/^GuardPaused: .* says: paused by 0x\w{40}, .* guardian of trustee-5$/),
+    ],
   });
 });

@@ -43,7 +43,7 @@ groups:
           severity: critical
         annotations:
           summary: "The source refutes a payment or hold of the guard, says {{ $labels.instance }}"
-          description: "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner."
+          description: "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner. See: quorate guard check"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PaymentRefuted"
       - alert: GuardPaused
         expr: observer_watch_guard_paused == 1
@@ -73,3 +73,41 @@ groups:
           summary: "The watch of {{ $labels.instance }} could not pause the guard"
           description: "Its guardian is not armed, lacks money or can't sign. Read the checks watch guardian and watch pause at the observer's /ready."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchCannotPause"
+      # The watch itself waits two minutes before it calls itself blind.
+      - alert: WatchBlind
+        expr: observer_watch_blind == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The watch of {{ $labels.instance }} is blind"
+          description: "A theft could go unseen. The watch's operator finds the cause with: quorate doctor --config observer.json"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchBlind"
+      - alert: WatchDoesNotCount
+        expr: observer_watch_counts == 0 unless observer_watch_blind == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The watch of {{ $labels.instance }} does not count"
+          description: "It would stop a theft late, or not at all. The watch's operator finds the cause with: quorate doctor --config observer.json"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchDoesNotCount"
+      - alert: GuardChangeAnnounced
+        expr: observer_watch_announcements > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The owner has announced a change of the guard that {{ $labels.instance }} watches"
+          description: "Ask the guard's owner whether it meant this call. If not, its keys are stolen, and it must revoke the call."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardChangeAnnounced"
+      - alert: GuardLowBalance
+        expr: |
+          label_replace(observer_guard_balance < observer_guard_held + observer_guard_allowance_capacity, "cause", "low", "", "")
+            or label_replace(predict_linear(observer_guard_balance[6h], 86400) < 0 and observer_guard_balance offset 1h, "cause", "falling", "", "")
+            or label_replace(observer_guard_funds_age_seconds > 900, "cause", "unread", "", "")
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The guard that {{ $labels.instance }} watches may run dry: {{ $labels.cause }}"
+          description: "Deposits wait once it is empty. Fund the guard, unless its holds are forged. See: quorate guard status"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardLowBalance"

@@ -66,3 +66,50 @@ tests:
         eval_time: 12m
         exp_samples: [{ labels: '{}', value: 1 }]
       - { expr: 'ALERTS{alertname="WatchCannotPause", alertstate="firing", instance="b"}', eval_time: 12m, exp_samples: [] }
+  - name: 'a watch that does not count raises one alert, and none while it starts'
+    interval: 15s
+    input_series:
+      - { series: 'observer_watch_counts{instance="blind"}', values: '0x60' }
+      - { series: 'observer_watch_blind{instance="blind"}', values: '1x60' }
+      - { series: 'observer_watch_counts{instance="unarmed"}', values: '0x60' }
+      - { series: 'observer_watch_blind{instance="unarmed"}', values: '0x60' }
+      - { series: 'observer_watch_announcements{instance="unarmed"}', values: '1x60' }
+      - { series: 'observer_watch_counts{instance="restarted"}', values: '1x44 0x4 1x10' }
+      - { series: 'observer_watch_blind{instance="restarted"}', values: '0x60' }
+      - { series: 'observer_watch_announcements{instance="restarted"}', values: '0x60' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="WatchBlind", alertstate="firing", instance="blind"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="WatchBlind", alertstate="firing", instance!="blind"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="WatchDoesNotCount", alertstate="firing", instance="unarmed"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="WatchDoesNotCount", alertstate="firing", instance!="unarmed"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="GuardChangeAnnounced", alertstate="firing", instance="unarmed"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="GuardChangeAnnounced", alertstate="firing", instance!="unarmed"}', eval_time: 12m, exp_samples: [] }
+  - name: 'a guard is named before it runs dry, and not while it is rich or mints'
+    interval: 1m
+    input_series:
+      - { series: 'observer_guard_balance{instance="low"}', values: '14x90' }
+      - { series: 'observer_guard_held{instance="low"}', values: '5x90' }
+      - { series: 'observer_guard_allowance_capacity{instance="low"}', values: '10x90' }
+      - { series: 'observer_guard_balance{instance="falling"}', values: '1000-1x90' }
+      - { series: 'observer_guard_funds_age_seconds{instance="unread"}', values: '0+60x90' }
+      - { series: 'observer_guard_balance{instance="rich"}', values: '5000-1x90' }
+      - { series: 'observer_guard_held{instance="rich"}', values: '5x90' }
+      - { series: 'observer_guard_allowance_capacity{instance="rich"}', values: '10x90' }
+      - { series: 'observer_guard_funds_age_seconds{instance="rich"}', values: '20x90' }
+      - { series: 'observer_guard_balance{instance="mints"}', values: '_x72 NaN NaN NaN NaN NaN NaN NaN NaN NaN' }
+      - { series: 'observer_guard_held{instance="mints"}', values: '5x90' }
+      - { series: 'observer_guard_allowance_capacity{instance="mints"}', values: '10x90' }
+    promql_expr_test:
+      - expr: count by (cause) (ALERTS{alertname="GuardLowBalance", alertstate="firing"})
+        eval_time: 80m
+        exp_samples:
+          - { labels: '{cause="low"}', value: 1 }
+          - { labels: '{cause="falling"}', value: 1 }
+          - { labels: '{cause="unread"}', value: 1 }
+      - { expr: 'ALERTS{alertname="GuardLowBalance", instance=~"rich|mints"}', eval_time: 80m, exp_samples: [] }

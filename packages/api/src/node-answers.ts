@@ -14,6 +14,7 @@ import {
   violationType,
   whole,
 } from "./fields.ts";
+import { observedGuard } from "./observed-guards.ts";
 import { observedRoute } from "./observed-routes.ts";
 import { BAN_LIST_FIELDS, STATUS_FIELDS, TRANSACTION_FIELDS } from "./precharter.ts";
 import { errorBody, verifiedReceipt } from "./refusals.ts";
@@ -137,6 +138,10 @@ export const nodeStatus = z.object({
     .array(observedRoute)
     .optional()
     .describe("What the trustees' observers report. Absent before 0.3.0."),
+  guards: z
+    .array(observedGuard)
+    .optional()
+    .describe("What the trustees' watches report. Absent before 0.4.0."),
   openTransactions: whole,
   pendingVotes: whole,
   ...STATUS_FIELDS,

@@ -14,6 +14,7 @@ import {
   WAIT_MS_MAX,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
+import { fundsReport, watchReport } from "./observed-guards.ts";
 import { address, consumerLook, routesReport } from "./observed-routes.ts";
 import { BAN_QUERY, LIFT_ROUTE } from "./precharter.ts";
 import { problemList } from "./problems.ts";
@@ -140,6 +141,23 @@ export const NODE_API = {
       summary: "Report this trustee's routes and cursors, as an observer does every 10 s",
       description: "The node tells the other nodes, and each shows them in its status.",
       body: routesReport,
+      answer: z.object({}),
+    },
+    reportWatch: {
+      ...VOTE,
+      path: "/v1/watches",
+      summary: "Report what this trustee's watch sees of a guard, as an observer does every 10 s",
+      description: "The node tells the other nodes, and each shows it as this trustee's word.",
+      body: watchReport,
+      answer: z.object({}),
+    },
+    reportFunds: {
+      ...VOTE,
+      path: "/v1/funds",
+      summary: "Report a guard's balance, holds and payments, as an observer does every 10 s",
+      description: "Only this node shows them.",
+      body: fundsReport,
+      bodyBytesMax: 65_536,
       answer: z.object({}),
     },
     consumer: {

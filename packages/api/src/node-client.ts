@@ -1,6 +1,7 @@
 import { type Json, WAIT_MS_MAX } from "./fields.ts";
 import type { FeedMessage, TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
+import type { fundsReport, watchReport } from "./observed-guards.ts";
 import type { routesReport } from "./observed-routes.ts";
 import { RETRY_AFTER_SECONDS } from "./refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
@@ -24,7 +25,7 @@ export type NodeClient = Omit<ReturnType<typeof createNodeClient>, LaterMethod> 
 };
 
 /** A wrapper for release 0.2.0 lacks these, and a program for 0.3.0 calls them without a check. */
-type LaterMethod = "votes" | "reportRoutes" | "consumer";
+type LaterMethod = "votes" | "reportRoutes" | "reportWatch" | "reportFunds" | "consumer";
 
 interface WaitOptions extends CallOptions {
   /** Statuses to wait for, at most `timeoutMs` and a minute. Look at the status that comes back. */
@@ -109,6 +110,12 @@ export function createNodeClient(access: ApiAccess) {
     /** Tells the node how far this trustee's observer is. */
     reportRoutes: (reports: Json<typeof routesReport>["routes"], options?: CallOptions) =>
       ask(routes.reportRoutes, { ...options, body: { routes: reports } }),
+    /** Tells the node what this trustee's watch sees of a guard. */
+    reportWatch: (report: Json<typeof watchReport>, options?: CallOptions) =>
+      ask(routes.reportWatch, { ...options, body: report }),
+    /** Tells the node what this trustee's observer has read of a guard's money. */
+    reportFunds: (report: Json<typeof fundsReport>, options?: CallOptions) =>
+      ask(routes.reportFunds, { ...options, body: report }),
     /** A consumer's views, as the node's chain endpoints show them. @param address in lower case */
     consumer: (address: string, options?: CallOptions) =>
       ask(routes.consumer, { ...options, params: { address } }),

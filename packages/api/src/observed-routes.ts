@@ -2,7 +2,10 @@ import { z } from "zod";
 import { flag, text, time, whole } from "./fields.ts";
 
 export const address = text.regex(/^0x[0-9a-f]{40}$/, "must be an address in lower case");
-const chainId = whole.min(1);
+export const chainId = whole.min(1);
+
+/** Printable ASCII that JSON does not escape. It can't move a terminal's cursor, or hide its length. */
+export const plainText = (charsMax: number) => text.max(charsMax).regex(/^[ !#-[\]-~]*$/);
 
 /** What all trustees must configure alike. No field takes free text, so none can name an endpoint. */
 const routeTerms = z.object({
@@ -16,6 +19,16 @@ const routeTerms = z.object({
 
 const block = whole.min(-1).describe("The last block that the observer has read.");
 
+/** Trustees compare these, though they are no part of a route's identity. 0.3.0 reports none. */
+const routeOptions = z.object({
+  endBlock: whole.min(0).optional().describe("The route's end, if it has one."),
+  // With 100 characters, 32 routes still fit the 16 KiB that a node of 0.3.0 reads.
+  where: plainText(100)
+    .optional()
+    .describe("The beginning of `source.where`, then `#` and a hash. Only the hash is compared."),
+  hasWatch: flag.optional().describe("Only if the consumer is known to be a guard."),
+});
+
 /** What an observer tells its node, and a node the other nodes. */
 export const routesReport = z.object({
   routes: z
@@ -23,6 +36,7 @@ export const routesReport = z.object({
       routeTerms.extend({
         block,
         isReading: flag.describe("False while it can't read the source, or the route is stopped."),
+        ...routeOptions.shape,
       }),
     )
     .max(32),
@@ -35,6 +49,7 @@ export const observedRoute = routeTerms.extend({
       state: z.enum(["current", "lagging", "silent"]),
       block,
       since: time.nullable().describe("Null while it is current."),
+      ...routeOptions.shape,
     }),
   ),
 });

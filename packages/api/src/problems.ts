@@ -20,11 +20,18 @@ export const REMEDIES = {
   ClockSkew: "Check the time service on both machines.",
   DiskNearlyFull: "Free some space. Never delete a journal.",
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
+  GuardChangeAnnounced:
+    "Ask the guard's owner whether it meant this call. If not, its keys are stolen, and it must revoke the call.",
+  GuardLowBalance: "Fund the guard, unless its holds are forged. See: quorate guard status",
+  GuardPaused:
+    "No deposit is paid until its owner resumes. Find out who paused it, and why, with quorate guard status.",
   LedgerDegraded:
     "Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result.",
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
+  PaymentRefuted:
+    "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner. See: quorate guard check",
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
   QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
@@ -40,6 +47,10 @@ export const REMEDIES = {
     "Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban.",
   UnexplainedRecord:
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list",
+  WatchBlind:
+    "A theft could go unseen. The watch's operator finds the cause with: quorate doctor --config observer.json",
+  WatchDoesNotCount:
+    "The watch's operator finds the cause with: quorate doctor --config observer.json",
 } as const;
 export type AlertName = keyof typeof REMEDIES;
 
@@ -124,7 +135,7 @@ export const unknownProblems = ({ message }: Error): Problem[] => [
 
 /** A theft comes first. Stuck results follow from most other problems, whose remedies come first. */
 function placeOf({ severity, alert }: Problem): number {
-  if (alert === "UnexplainedRecord") return -1;
+  if (alert === "UnexplainedRecord" || alert === "PaymentRefuted") return -1;
   if (severity === "warning") return 2;
   return alert === "SubmissionsStuck" ? 1 : 0;
 }

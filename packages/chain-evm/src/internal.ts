@@ -34,6 +34,7 @@ export {
 export { type AssetUnit, NATIVE_UNIT, readAssetUnit, readTokenBalance } from "./guard/assets.ts";
 export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
+export { type AssetBalance, readAssetBalance } from "./guard/guard-assets.ts";
 export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
 export {
   type Allowance,

@@ -2,7 +2,7 @@ import type { EvidenceDetail, EvidenceSummary, SubmissionDetailView, Transaction
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, read } from "./api.ts";
 import { clockTime, short, words } from "./format.ts";
-import { outcomeOf, valueInFull } from "./meaning.ts";
+import { type Guard, outcomeOf, valueInFull } from "./meaning.ts";
 import { Badge, Dialog, Facts, Outcome, ShortValue } from "./parts.tsx";
 
 /** What a path answers, read again when `version` changes. */
@@ -30,11 +30,12 @@ export function TransactionDetail(props: {
   txId: string;
   /** As the feed has it; what it lacks is asked for. */
   known: TransactionUpdate | undefined;
+  guards: readonly Guard[];
   explorerUrl: string | null;
   onClose: () => void;
   onEvidence: (id: string) => void;
 }) {
-  const { txId, known } = props;
+  const { txId, known, guards } = props;
   const path = encodeURIComponent(txId);
   const own = useAnswer<TransactionUpdate>(`/v1/transactions/${path}`, known);
   const evidence = useAnswer<{ evidence: EvidenceSummary[] }>(`/v1/evidence?tx=${path}`, known?.status);
@@ -49,11 +50,11 @@ export function TransactionDetail(props: {
         <>
           <Facts
             facts={[
-              ["Status", <Outcome tx={tx} />],
-              ["Final", finalityOf(tx)],
+              ["Status", <Outcome tx={tx} guards={guards} />],
+              ["Record final", finalityOf(tx)],
               ["Deadline", deadlineOf(tx)],
               ["Value", tx.value ? <code>{valueInFull(tx.value)}</code> : "–"],
-              ["Reason", outcomeOf(tx).reason ?? "–"],
+              ["Reason", outcomeOf(tx, guards).reason ?? "–"],
               ["Epoch", `${tx.epoch ?? "–"}`],
               ["On chain", <OnChain tx={tx} way={way} explorerUrl={props.explorerUrl} />],
               ["Absent", tx.absent?.join(", ") ?? "–"],
@@ -151,7 +152,7 @@ function timelineOf(
     })),
     ...(way === null ? [] : [{ at: way.queuedAt, what: "queued for the chain" }]),
     ...(way?.history ?? []).map((h) => ({ at: h.at, what: `nonce ${h.nonce}: ${words(h.to)}` })),
-    ...moment(way?.confirmedAt, "confirmed"),
+    ...moment(way?.confirmedAt, "its record is confirmed"),
   ];
   return moments.sort((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0));
 }

@@ -5,6 +5,7 @@ import { type ApiError, takeLinkedToken, token } from "./api.ts";
 import { Cluster } from "./cluster.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
 import { clockTime } from "./format.ts";
+import { Guards } from "./guards.tsx";
 import { checkInWords, outcomeOf, valueInFull } from "./meaning.ts";
 import { Badge, Dialog, Facts, Section, Tile } from "./parts.tsx";
 import { Plots } from "./plots.tsx";
@@ -32,12 +33,13 @@ function Page() {
   const [selectedId, setSelectedId] = useState<string>();
   const [open, setOpen] = useState<Open | null>(null);
   const [theme, nextTheme] = useTheme();
+  const guards = state.status?.guards;
   const shown = useMemo(() => {
     const wanted = filter.trim().toLowerCase();
     const texts = (tx: State["transactions"][number]): string =>
-      `${tx.txId} ${tx.status} ${outcomeOf(tx).label} ${tx.value ?? ""} ${valueInFull(tx.value ?? "")}`.toLowerCase();
+      `${tx.txId} ${tx.status} ${outcomeOf(tx, guards).label} ${tx.value ?? ""} ${valueInFull(tx.value ?? "")}`.toLowerCase();
     return wanted === "" ? state.transactions : state.transactions.filter((tx) => texts(tx).includes(wanted));
-  }, [filter, state.transactions]);
+  }, [filter, state.transactions, guards]);
   const selected = shown.findIndex(({ txId }) => txId === selectedId);
 
   // At once, not after the next frame: a key that comes right after a dialog closes is meant for the page.
@@ -82,6 +84,7 @@ function Page() {
         {needsToken ? <TokenForm problem={problem} onToken={again} /> : <Banner state={state} />}
         <Attention state={state} />
         {status !== null && <Tiles state={state} />}
+        <Guards state={state} />
         <Plots state={state} />
         <Trustees state={state} />
         <Routes status={state.status} />
@@ -90,6 +93,7 @@ function Page() {
             <div>
               <Transactions
                 transactions={shown.slice(0, 50)}
+                guards={guards ?? []}
                 totalNodes={status.totalNodes}
                 filter={filter}
                 selected={selected}
@@ -119,6 +123,7 @@ function Page() {
           key={open.id}
           txId={open.id}
           known={state.transactions.find(({ txId }) => txId === open.id)}
+          guards={guards ?? []}
           explorerUrl={state.explorerUrl}
           onClose={close}
           onEvidence={(id) => setOpen({ kind: "evidence", id })}

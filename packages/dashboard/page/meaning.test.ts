@@ -1,5 +1,11 @@
 import { expect, it } from "vitest";
-import { checkInWords, valueInFull, violationsOf, whyNoTransactions } from "./meaning.ts";
+import {
+  checkInWords,
+  outcomeOf,
+  valueInFull,
+  violationsOf,
+  whyNoTransactions,
+} from "./meaning.ts";
 
 it("leads from a source transaction's hash to quorate deposit", () => {
   const hash = `0x${"5e".repeat(32)}`;
@@ -30,4 +36,17 @@ it("shows an amount in decimal, and a hash with its leading zeros", () => {
   const hash = `0x00${"ab".repeat(31)}`;
   expect(valueInFull(`${BigInt(hash)}`)).toBe(hash);
   expect(valueInFull("25000000000000000000")).toBe("25000000000000000000");
+});
+
+it("calls a deposit's record neither confirmed nor good, and says who refutes it", () => {
+  const key = `0x${"5e".repeat(32)}`;
+  const record = { txId: `${key}:1`, status: "CONFIRMED" } as const;
+  const watches = [{ nodeId: "b", report: { refuted: { first: [{ key }] } } }, { report: null }];
+  expect(outcomeOf({ ...record, txId: "tx-1" })).toMatchObject({ label: "confirmed" });
+  expect(outcomeOf(record)).toMatchObject({ label: "recorded", tone: "busy" });
+  expect(outcomeOf(record, [{ watches }] as never)).toEqual({
+    label: "refuted",
+    tone: "bad",
+    reason: "by the word of b",
+  });
 });

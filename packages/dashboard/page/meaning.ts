@@ -1,4 +1,4 @@
-import type { Check, TransactionUpdate } from "@quorate/api";
+import type { Check, NodeStatus, TransactionUpdate } from "@quorate/api";
 import { type Tone, toneOf, words } from "./format.ts";
 
 // The API's codes in plain words. A code that is unknown here is shown as it is.
@@ -19,8 +19,36 @@ interface Outcome {
   readonly reason: string | null;
 }
 
+export type Guard = NonNullable<NodeStatus["guards"]>[number];
+
+/** The id of an observed log is its KEY and an attempt. */
+const DEPOSIT_ID = /^(0x[0-9a-f]{64}):\d+$/;
+
+/** The cluster only records a deposit. A forged one is recorded like a true one, and paying is the consumer's job. */
+function outcomeOfDeposit(key: string, guards: readonly Guard[]): Outcome {
+  const refuting = guards
+    .flatMap(({ watches }) => watches)
+    .filter(({ report }) => report?.refuted.first.some((claim) => claim.key === key));
+  if (refuting.length > 0) {
+    const reason = `by the word of ${refuting.map(({ nodeId }) => nodeId).join(", ")}`;
+    return { label: "refuted", tone: "bad", reason };
+  }
+  const funds = guards.flatMap((guard) => guard.funds ?? []);
+  const paid = funds.flatMap(({ payments }) => payments).find((one) => one.key === key);
+  // Not "good": a forgery is paid too, before a watch can refute it.
+  if (paid !== undefined) return { label: "paid", tone: "quiet", reason: paid.amount.text };
+  const held = funds.flatMap(({ holds }) => holds.first).find((one) => one.key === key);
+  if (held !== undefined) return { label: "held", tone: "warn", reason: held.amount.text };
+  return { label: "recorded", tone: "busy", reason: "a record is no payment" };
+}
+
 /** The API calls every abort Byzantine, but a missed deadline is no attack. */
-export function outcomeOf({ status, reason }: TransactionUpdate): Outcome {
+export function outcomeOf(
+  { txId, status, reason }: TransactionUpdate,
+  guards: readonly Guard[] = [],
+): Outcome {
+  const key = DEPOSIT_ID.exec(txId)?.[1];
+  if (key !== undefined && status === "CONFIRMED") return outcomeOfDeposit(key, guards);
   if (status !== "ABORTED_BYZANTINE")
     return { label: words(status), tone: toneOf(status), reason: null };
   const why = reason ? reasonInWords(reason) : "this node has no record of the reason";

@@ -2,7 +2,7 @@ import type { Check, TransactionUpdate } from "@quorate/api";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { short, type Tone, toneOf, words } from "./format.ts";
-import { checkInWords, outcomeOf, valueInFull } from "./meaning.ts";
+import { checkInWords, type Guard, outcomeOf, valueInFull } from "./meaning.ts";
 
 export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return <span class={`badge ${tone}`}>{children}</span>;
@@ -12,8 +12,11 @@ export function Status({ code }: { code: string }) {
   return <Badge tone={toneOf(code)}>{words(code)}</Badge>;
 }
 
-export function Outcome({ tx }: { tx: TransactionUpdate }) {
-  const { tone, label } = outcomeOf(tx);
+/** The ends of an address or a hash. */
+export const Hex = ({ text }: { text: string }) => <span title={text}>{short(text, 6)}</span>;
+
+export function Outcome({ tx, guards }: { tx: TransactionUpdate; guards: readonly Guard[] }) {
+  const { tone, label } = outcomeOf(tx, guards);
   return <Badge tone={tone}>{label}</Badge>;
 }
 

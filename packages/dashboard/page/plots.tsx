@@ -4,7 +4,7 @@ import { Section } from "./parts.tsx";
 import { bucketsOf, chainLatencies, decisionLatencies, type Ended, endedOf, type Latency } from "./series.ts";
 import type { State } from "./state.ts";
 
-const percent = (share: number): string => `${100 * share}%`;
+export const percent = (share: number): string => `${100 * share}%`;
 
 /** Plots the ids that the page holds anyway. Longer history is Grafana's job. */
 export function Plots({ state }: { state: State }) {
@@ -73,7 +73,7 @@ function Latencies({ title, points }: { title: string; points: readonly Latency[
 }
 
 /** The labels are HTML and the marks are placed in percent, so nothing is distorted at any width. */
-function Plot(props: { title: string; summary: ComponentChildren; top: string; fromMs: number; toMs: number; children: ComponentChildren }) {
+export function Plot(props: { title: string; summary: ComponentChildren; top: string; fromMs: number; toMs: number; children: ComponentChildren }) {
   return (
     <figure>
       <figcaption>

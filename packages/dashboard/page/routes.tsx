@@ -1,10 +1,8 @@
 import type { NodeStatus } from "@quorate/api";
-import { clockTime, short } from "./format.ts";
-import { Badge, Section, Table } from "./parts.tsx";
+import { clockTime } from "./format.ts";
+import { Badge, Hex, Section, Table } from "./parts.tsx";
 
 type Route = NonNullable<NodeStatus["routes"]>[number];
-
-const Hex = ({ text }: { text: string }) => <span title={text}>{short(text, 6)}</span>;
 
 /** Each route that an observer reports, with every trustee's cursor on it. */
 export function Routes({ status }: { status: NodeStatus | null }) {
@@ -32,9 +30,13 @@ export function Routes({ status }: { status: NodeStatus | null }) {
 function Cursor({ nodeId, route }: { nodeId: string; route: Route }) {
   const own = route.trustees.find((trustee) => trustee.nodeId === nodeId);
   if (own === undefined) return <div class="note">{nodeId}: no report</div>;
+  const hasEnd = route.trustees.some(({ endBlock }) => endBlock !== undefined);
+  const hasFilter = route.trustees.some(({ where }) => where !== undefined);
   return (
     <div>
-      {nodeId}: {own.block} {own.state !== "current" && <Badge tone="warn">{own.state} since {clockTime(own.since)}</Badge>}
+      {nodeId}: {own.block} {own.state !== "current" && <Badge tone="warn">{own.state} since {clockTime(own.since)}</Badge>}{" "}
+      {hasEnd && (own.endBlock === undefined ? <Badge tone="warn">no end</Badge> : <small>ends at {own.endBlock}</small>)}{" "}
+      {hasFilter && (own.where === undefined ? <Badge tone="warn">no filter</Badge> : <small class="long">where {own.where}</small>)}
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
 import { ago, clockTime, short, words } from "./format.ts";
-import { outcomeOf, reasonInWords, violationsOf, whyNoTransactions } from "./meaning.ts";
+import { type Guard, outcomeOf, reasonInWords, violationsOf, whyNoTransactions } from "./meaning.ts";
 import { Badge, Bar, Checks, Facts, Outcome, Section, ShortValue, Status, Table } from "./parts.tsx";
 import type { Ban, State, SubmitterView } from "./state.ts";
 
@@ -60,13 +60,14 @@ function TrusteeState({ trustee }: { trustee: TrusteeView }) {
 
 export function Transactions(props: {
   transactions: readonly TransactionUpdate[];
+  guards: readonly Guard[];
   totalNodes: number;
   filter: string;
   selected: number;
   onFilter: (text: string) => void;
   onOpen: (txId: string) => void;
 }) {
-  const { transactions, filter, selected, onOpen } = props;
+  const { transactions, guards, filter, selected, onOpen } = props;
   return (
     <Section
       id="transactions"
@@ -96,7 +97,7 @@ export function Transactions(props: {
           Transaction: ({ txId }) => <button type="button" class="link" title={txId}>{short(txId, 14)}</button>,
           Status: (tx) => (
             <>
-              <Outcome tx={tx} /> <small>{outcomeOf(tx).reason}</small>
+              <Outcome tx={tx} guards={guards} /> <small>{outcomeOf(tx, guards).reason}</small>
               {violationsOf(tx).map(({ text, isOffence }) => (
                 <small key={text} class={`violation ${isOffence ? "bad" : ""}`}>{text}</small>
               ))}

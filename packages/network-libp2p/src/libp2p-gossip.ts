@@ -71,6 +71,8 @@ export class Libp2pGossip implements Gossip {
   readonly link: DirectLink;
   /** What each trustee's observers report. */
   readonly notices: Notices;
+  /** What each trustee's watches report. */
+  readonly watchNotices: Notices;
   readonly #options: GossipOptions;
   readonly #topic: string;
   readonly #clock: Clock;
@@ -107,6 +109,12 @@ export class Libp2pGossip implements Gossip {
     this.notices = new Notices(`/quorate/${options.clusterId}/routes/1`, {
       clock: deps.clock,
       admits: (peer) => this.#admits(peer),
+    });
+    this.watchNotices = new Notices(`/quorate/${options.clusterId}/watches/1`, {
+      clock: deps.clock,
+      admits: (peer) => this.#admits(peer),
+      // 32 reports of the greatest length fit.
+      bytesMax: 64 * 1_024,
     });
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
     this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
@@ -240,6 +248,7 @@ export class Libp2pGossip implements Gossip {
     this.#node = node;
     await this.link.attach(node);
     await this.notices.attach(node);
+    await this.watchNotices.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);
     this.#connector.start(node);

@@ -4,7 +4,7 @@ import type { Clock } from "@quorate/ports";
 import { toPeerId } from "./identity.ts";
 import type { Node } from "./libp2p-node.ts";
 
-/** A node's 32 routes take 10 KiB. */
+/** A node's 32 routes fit, even with their longest values. */
 const NOTICE_BYTES_MAX = 16 * 1_024;
 /** How long a notice's stream may last, in ms. */
 const STREAM_MS = 5_000;
@@ -13,6 +13,8 @@ interface NoticesDeps {
   readonly clock: Clock;
   /** Whether the peer is a trustee that is not banned. */
   readonly admits: (peer: PeerId) => boolean;
+  /** A longer notice is dropped. By default 16 KiB. */
+  readonly bytesMax?: number;
 }
 
 /**
@@ -72,10 +74,10 @@ export class Notices {
   async #receive(stream: Stream, { remotePeer }: Connection): Promise<void> {
     const peer = toPeerId(remotePeer);
     if (peer === null || !this.#deps.admits(peer)) return;
-    const data = new Uint8Array(NOTICE_BYTES_MAX);
+    const data = new Uint8Array(this.#deps.bytesMax ?? NOTICE_BYTES_MAX);
     let length = 0;
     for await (const chunk of stream) {
-      if (length + chunk.byteLength > NOTICE_BYTES_MAX) return;
+      if (length + chunk.byteLength > data.length) return;
       data.set(chunk.subarray(), length);
       length += chunk.byteLength;
     }

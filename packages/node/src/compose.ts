@@ -211,6 +211,7 @@ export function composeNode(
     chain: settings.chain,
     charter: () => node.set,
     notices: gossip.notices,
+    watchNotices: gossip.watchNotices,
   });
   const routes = {
     ...self,
@@ -221,6 +222,7 @@ export function composeNode(
     clock,
     logStatus: order.logStatus,
     observedRoutes: () => desk.view(),
+    observedGuards: () => desk.guards(),
   };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);

@@ -1,4 +1,5 @@
 // For Quorate's own packages. These names may change in any release.
+export { fundsMetrics } from "./funds/metrics.ts";
 export { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 export { skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 export { refuseTwins, runRoutes } from "./run-observer.ts";

@@ -7,6 +7,7 @@ import { composeConnections, type Connections } from "./compose.ts";
 import { ObserverError } from "./errors.ts";
 import { observerGauges } from "./metrics.ts";
 import { Observer } from "./observer.ts";
+import { reportedFilter } from "./report/reported-filter.ts";
 import { explainStateError, ObserverState } from "./state.ts";
 import { readStatus } from "./voting/standing.ts";
 import { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
@@ -282,7 +283,8 @@ export class RouteRunner implements Runner {
     let verdict = first;
     for (let turn = 1; ; turn++) {
       const spreadMs = Math.max(knownMs, source.spread.spreadMs);
-      await unlessRefused(node.reportRoutes([this.#reportOf(connections, state)], { signal }));
+      const report = this.#reportOf(connections, state, verdict);
+      await unlessRefused(node.reportRoutes([report], { signal }));
       const status = await unlessRefused(node.status({ signal }));
       if (status !== null)
         health.report("deadline", deadlineProblem(status.rules.deadlineMs, spreadMs));
@@ -297,14 +299,22 @@ export class RouteRunner implements Runner {
     }
   }
 
-  #reportOf({ route, topic, health }: Connections, state: ObserverState): RouteReport {
+  #reportOf(
+    { route, topic, health, source }: Connections,
+    state: ObserverState,
+    verdict: RouteVerdict,
+  ): RouteReport {
     const { finality } = this.#route.settings.source;
+    const isGuard = typeof verdict.firstSourceBlock === "number";
     return {
       ...route,
       topic,
       finality: finality.kind === "confirmations" ? String(finality.blocks) : finality.kind,
       block: state.cursor().block,
       isReading: health.checks().some(({ name, ok }) => name === "source" && ok),
+      endBlock: this.#endBlock,
+      where: source.filter && reportedFilter(source.filter),
+      ...(isGuard && { hasWatch: this.#route.settings.watch !== undefined }),
     };
   }
 }

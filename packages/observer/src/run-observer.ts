@@ -7,6 +7,7 @@ import { type ObserverSettings, VERSION } from "@quorate/settings";
 import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { ObserverError } from "./errors.ts";
+import { guardTasks } from "./report/guard-tasks.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
 import { RouteRunner } from "./route-runner.ts";
 import type { Runner } from "./runner.ts";
@@ -47,6 +48,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
   const flagsOf = ({ name }: RouteSettings): Pick<RunOptions, "fromBlock" | "liftEnd"> =>
     (options.route ?? name) === name ? options : {};
   for (const route of routes) refuseExcludedBlock(route, flagsOf(route).fromBlock);
+  const reports: Record<string, Task> = {};
   const runners = routes.flatMap((route): Runner[] => {
     const { name, settings } = route;
     const own = name === null ? logger : logger.child({ route: name });
@@ -60,6 +62,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     const source = { ...settings.source, endBlock: voting.endBlock };
     const watching = new WatchRunner(name, { ...settings, source, watch }, environment);
     watching.open();
+    Object.assign(reports, guardTasks({ ...settings, watch }, watching, environment));
     return [voting, watching];
   });
   const server = createOpsServer({
@@ -88,7 +91,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
   try {
     throwIfAllFailed(runners);
     await server.start();
-    await runTasks(Object.fromEntries(tasks), logger, options);
+    await runTasks({ ...Object.fromEntries(tasks), ...reports }, logger, options);
     logger.info("stopped");
   } finally {
     await server.stop();

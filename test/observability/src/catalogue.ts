@@ -12,7 +12,12 @@ import {
 } from "@quorate/engine";
 import { createGossipMetrics } from "@quorate/network-libp2p";
 import { observerCounters, observerGauges } from "@quorate/observer";
-import { watchCounters, watchGauges, watchStateGauges } from "@quorate/observer/internal";
+import {
+  fundsMetrics,
+  watchCounters,
+  watchGauges,
+  watchStateGauges,
+} from "@quorate/observer/internal";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { relayCounters, relayGauges } from "@quorate/relay/internal";
 import { etcdMetrics } from "@quorate/store-etcd";
@@ -89,6 +94,7 @@ const SOURCES: readonly Source[] = [
   { subject: "The watch of a guard", apps: ["observer"], declare: watchCounters },
   { subject: "The watch of a guard", apps: ["observer"], declare: watchGauges },
   { subject: "The watch of a guard", apps: ["observer"], declare: watchStateGauges },
+  { subject: "A watched guard's funds", apps: ["observer"], declare: fundsMetrics },
   { subject: "Payments", apps: ["relay"], declare: relayCounters },
   { subject: "Payments", apps: ["relay"], declare: relayGauges },
 ];

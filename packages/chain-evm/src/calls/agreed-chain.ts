@@ -52,6 +52,18 @@ export class AgreedChain {
     );
   }
 
+  /** The time of the canonical block at a height, in seconds since the Unix epoch. */
+  async timeAt(number: bigint, options: AbortOptions): Promise<number> {
+    const time = await readAgreed(
+      this.pool,
+      "block",
+      async (call) => (await reads.blockByNumber(call, number))?.timestampSeconds ?? null,
+      options,
+    );
+    if (time === null) throw passing("RPC_DISAGREE", `the chain endpoints lack block ${number}`);
+    return Number(time);
+  }
+
   async balanceWei(address: string, options: AbortOptions): Promise<bigint> {
     return middleOf(
       await readSeveral(this.pool, (call) => reads.balanceOf(call, address), options),

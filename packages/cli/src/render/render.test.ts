@@ -155,5 +155,26 @@ describe("a node's status", () => {
     const quiet = { ...status, checks: [], problems: [] };
     expect(renderStatus(quiet, healthOf([]), PLAIN)).toMatch(/could win\n\nno problems$/);
     expect(renderStatus(quiet, unknownHealth("no link"), PLAIN)).toMatch(/may not: no link$/);
+
+    const cursor = { block: 9, state: "current" };
+    const cursors = [
+      { ...cursor, nodeId: "trustee-1", endBlock: 500 },
+      { ...cursor, nodeId: "trustee-2" },
+    ];
+    const watches = [
+      { nodeId: "trustee-1", state: "counts", detail: "" },
+      { nodeId: "trustee-2", state: "stale", detail: "it reports no more", heardAt: since },
+    ];
+    const statements = [{ kind: "refuted", text: "the hold", trustees: ["trustee-2"] }];
+    const observed = {
+      routes: [{ topic: "0x11", trustees: cursors }],
+      guards: [{ watches, statements }],
+    };
+    const bridged = renderStatus({ ...quiet, ...observed }, healthOf([]), PLAIN);
+    expect(bridged).toMatch(/trustee-1 +block 9, current, ends at block 500\n.*-2 .*, no end\n/);
+    expect(bridged).toMatch(
+      /^state +unknown.*\nrefuted +trustee-2 says: the hold\nwatches +1 of 2 /m,
+    );
+    expect(bridged).toContain(`trustee-2  stale since ${since}: it reports no more`);
   });
 });

@@ -1,6 +1,7 @@
 import type { NodeStatus, Problem, TrusteeView } from "@quorate/api";
 import { healthLine, type SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
+import { renderGuard, renderRoute } from "./observed.ts";
 import { fields, table } from "./table.ts";
 
 export function paintHealth(health: SubmitterHealth, style: Style): string {
@@ -72,26 +73,8 @@ export function renderStatus(
       ? style.warn(`this node works, but the submitter may not: ${submitter.text}`)
       : "no problems";
   const routes = (status.routes ?? []).map((route) => renderRoute(route, status, style));
+  const guards = (status.guards ?? []).map((guard) => renderGuard(guard, style));
+  const observed = [...routes, ...guards];
   // Last, where the eye is after the command.
-  return [head, checks, trustees, ...routes, ...warnings, said.join("\n") || calm].join("\n\n");
-}
-
-/** A route, and each trustee's cursor on it. */
-function renderRoute(
-  route: NonNullable<NodeStatus["routes"]>[number],
-  { trustees }: NodeStatus,
-  style: Style,
-): string {
-  const cursors = trustees.map(({ nodeId }): [string, string] => {
-    const own = route.trustees.find((trustee) => trustee.nodeId === nodeId);
-    if (own === undefined) return [`  ${nodeId}`, style.dim("no report")];
-    const state = own.state === "current" ? style.good(own.state) : style.warn(own.state);
-    return [`  ${nodeId}`, `block ${own.block}, ${state}`];
-  });
-  return fields([
-    ["route from", `${route.source} on chain ${route.sourceChainId}, finality ${route.finality}`],
-    ["event", route.topic],
-    ["to", `${route.consumer} on chain ${route.destinationChainId}`],
-    ...cursors,
-  ]);
+  return [head, checks, trustees, ...observed, ...warnings, said.join("\n") || calm].join("\n\n");
 }

@@ -12,6 +12,7 @@ import {
 } from "@quorate/api";
 import { isoTime, type TxStatus } from "@quorate/core";
 import { createOnsets, type OpsServer, serve } from "@quorate/http";
+import { problemsOfGuards } from "../observers/guard-problems.ts";
 import { problemsOfRoutes } from "../observers/route-problems.ts";
 import {
   problemsOfSubmitter,
@@ -104,6 +105,7 @@ export function problemsOf(
     ...(others.events ?? []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
+    ...problemsOfGuards(status),
     ...problemsOfRoutes(status),
   ]);
 }

@@ -33,6 +33,7 @@ export interface StatusContext {
     | "contractAddress"
   >;
   readonly observedRoutes?: () => NonNullable<NodeStatus["routes"]>;
+  readonly observedGuards?: () => NonNullable<NodeStatus["guards"]>;
   readonly clusterId: string;
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
@@ -155,6 +156,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     order: context.logStatus ? "trustees" : "etcd",
     log: context.logStatus?.() ?? null,
     routes: context.observedRoutes?.() ?? [],
+    guards: context.observedGuards?.() ?? [],
     threshold: set.threshold,
     totalNodes: set.trustees.length,
     faultBounds: { ...bounds, liveness },

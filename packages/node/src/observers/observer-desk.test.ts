@@ -143,3 +143,22 @@ test("a read token may ask for a consumer, and may not report", async () => {
   const report = { method: "POST", url: "/v1/routes", headers, payload: { routes: [ROUTE] } };
   expect((await app.inject(report)).statusCode).toBe(403);
 });
+
+test("trustees are named by their ends, and one that has reached its end does not lag", async () => {
+  const { pass, causes } = setUp();
+  const ended = { ...ROUTE, endBlock: 100 };
+  await pass(100, (at, seconds) => [at < 2 ? ended : growing(seconds)]);
+  expect(causes()).toEqual([
+    expect.stringMatching(`endBlock.*: 100 at ${ONE}, .*; none at .*${FOUR}$`),
+  ]);
+  await pass(10, () => [ended]);
+  expect(causes()).toEqual([]);
+});
+
+test("filters are compared by their hashes, and not by the names of their arguments", async () => {
+  const { pass, causes } = setUp();
+  await pass(10, (at) => [{ ...ROUTE, where: at === 3 ? "payee=7 #ab" : "to=7 #ab" }]);
+  expect(causes()).toEqual([]);
+  await pass(10, (at) => [{ ...ROUTE, where: at === 3 ? "to=8 #cd" : "to=7 #ab" }]);
+  expect(causes()).toEqual([expect.stringMatching(`source.where.*; to=8 #cd at ${FOUR}$`)]);
+});

@@ -1,15 +1,23 @@
 import { NODE_API } from "@quorate/api";
 import { type ConsumerChain, type ConsumerLook, readConsumer } from "@quorate/chain-evm/internal";
-import { type Charter, ok, parseJson, type PeerId } from "@quorate/core";
+import { type Charter, isRecord, ok, parseJson, type PeerId } from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/http";
 import type { Clock } from "@quorate/ports";
 import { type ObservedRoute, RouteBoard } from "./route-board.ts";
+import { type ObservedGuard, WatchBoard, WATCHES_OF_A_TRUSTEE_MAX } from "./watch-board.ts";
 
 const { routes } = NODE_API;
 
 const TELL_MS = 10_000;
+/** A watch's changed report is passed on after so many ms, together with further changes. */
+const NEWS_MS = 1_000;
 /** Reading a consumer costs eight requests to each endpoint. So at most `max` are read, and cached, in each `freshMs`. */
 const LOOKS = { freshMs: 5_000, max: 32 } as const;
+
+interface Notices {
+  listen(onNotice: (from: PeerId, data: Uint8Array) => void): void;
+  tellAll(data: Uint8Array): void;
+}
 
 export interface ObserverDeskDependencies {
   readonly clock: Clock;
@@ -17,21 +25,23 @@ export interface ObserverDeskDependencies {
   readonly chain: ConsumerChain;
   /** The charter in force. It is first called after `start`. */
   readonly charter: () => Charter;
-  readonly notices: {
-    listen(onNotice: (from: PeerId, data: Uint8Array) => void): void;
-    tellAll(data: Uint8Array): void;
-  };
+  readonly notices: Notices;
+  /** Without them the node shows only its own trustee's watches. */
+  readonly watchNotices?: Notices;
 }
 
 /**
  * What a node does for its observers. It reads a consumer's contract for them, because they have no
  * endpoint of the cluster's chain. It also exchanges their reports with the other nodes:
  *
- *     observer ─ POST /v1/routes ─► node ─ a notice every 10 s ─► each other node ─► status
+ *     observer ─ POST /v1/routes ──► node ─ a notice every 10 s ─► each other node ─► status
+ *              └ POST /v1/watches ─►
  */
 export class ObserverDesk {
   readonly #deps: ObserverDeskDependencies;
   readonly #board: RouteBoard;
+  readonly #watches: WatchBoard;
+  #cancelNews: (() => void) | null = null;
   readonly #looks = new Map<string, Promise<ConsumerLook>>();
   #looksSinceMs = Number.NEGATIVE_INFINITY;
 
@@ -39,11 +49,23 @@ export class ObserverDesk {
     this.#deps = dependencies;
     this.#board = new RouteBoard(dependencies.clock);
     dependencies.notices.listen((from, data) => this.#hear(from, data));
+    this.#watches = new WatchBoard(dependencies.clock);
+    dependencies.watchNotices?.listen((from, data) => this.#hearWatches(from, data));
   }
 
   addRoutes(app: OpsServer["app"]): void {
     serve(app, routes.reportRoutes, ({ body }) => {
       this.#board.note(this.#deps.peerId, body.routes);
+      return {};
+    });
+    serve(app, routes.reportWatch, ({ body }) => {
+      const { clock, peerId } = this.#deps;
+      const isNews = this.#watches.note(peerId, body);
+      if (isNews) this.#cancelNews ??= clock.schedule(NEWS_MS, () => this.#tellWatches());
+      return {};
+    });
+    serve(app, routes.reportFunds, ({ body }) => {
+      this.#watches.noteFunds(body);
       return {};
     });
     serve(app, routes.consumer, async ({ params }) => ({
@@ -60,16 +82,44 @@ export class ObserverDesk {
       this.#board.prune(charter().trustees);
       const own = this.#board.reportsOf(peerId);
       if (own.length > 0) notices.tellAll(Buffer.from(JSON.stringify({ routes: own })));
+      this.#watches.prune(charter().trustees);
+      this.#tellWatches();
       cancel = clock.schedule(TELL_MS, tell);
     };
     if (signal.aborted) return;
-    signal.addEventListener("abort", () => cancel());
+    signal.addEventListener("abort", () => {
+      cancel();
+      this.#cancelNews?.();
+    });
     tell();
   }
 
   view(): readonly ObservedRoute[] {
     const { trustees, rules } = this.#deps.charter();
     return this.#board.view(trustees, rules.deadlineMs);
+  }
+
+  guards(): readonly ObservedGuard[] {
+    return this.#watches.view(this.#deps.charter().trustees, this.view());
+  }
+
+  #tellWatches(): void {
+    const { peerId, watchNotices } = this.#deps;
+    this.#cancelNews?.();
+    this.#cancelNews = null;
+    const watches = this.#watches.latestOf(peerId);
+    if (watches.length > 0) watchNotices?.tellAll(Buffer.from(JSON.stringify({ watches })));
+  }
+
+  /** Like a notice of routes, one that can't be read is dropped. */
+  #hearWatches(from: PeerId, data: Uint8Array): void {
+    const json = parseJson(new TextDecoder().decode(data), "a notice", ok);
+    const listed = json.ok && isRecord(json.value) ? json.value["watches"] : null;
+    if (!Array.isArray(listed) || listed.length > WATCHES_OF_A_TRUSTEE_MAX) return;
+    for (const entry of listed) {
+      const report = routes.reportWatch.body.safeParse(entry);
+      if (report.success) this.#watches.note(from, report.data);
+    }
   }
 
   /** A notice that can't be read is dropped, and is held against no trustee. */

@@ -19,9 +19,9 @@ export const TERMS = Object.keys(SETTING_OF_TERM) as readonly (keyof typeof SETT
 /** The same limit as for one report. A further route displaces the one that was heard longest ago. */
 const ROUTES_OF_A_TRUSTEE_MAX = 32;
 /** Observers and nodes report every 10 s, so three reports in a row are missing. */
-const SILENT_MS = 35_000;
+export const SILENT_MS = 35_000;
 /** A route counts as closed when no trustee has reported it for this long. */
-const FORGET_MS = 3_600_000;
+export const FORGET_MS = 3_600_000;
 /** A cursor may always be behind for this long. A report takes up to 20 s to arrive. */
 const PATIENCE_MS_MIN = 60_000;
 
@@ -32,7 +32,7 @@ interface Entry {
   readonly behind: { readonly block: number; readonly sinceMs: number } | null;
 }
 
-interface Trustee {
+export interface Trustee {
   readonly nodeId: string;
   readonly peerId: PeerId;
 }
@@ -59,7 +59,9 @@ export class RouteBoard {
     this.#entries.set(trustee, entries);
     for (const report of reports) {
       const key = keyOf(report);
-      const hasReached = (block: number): boolean => report.isReading && report.block >= block;
+      const hasEnded = report.block >= (report.endBlock ?? Infinity);
+      const hasReached = (block: number): boolean =>
+        hasEnded || (report.isReading && report.block >= block);
       let behind = entries.get(key)?.behind ?? null;
       if (behind === null || hasReached(behind.block)) {
         const block = this.#blockToReach(key);
@@ -96,8 +98,9 @@ export class RouteBoard {
       for (const [key, entry] of this.#entries.get(peerId) ?? []) {
         // A running observer has left this route, as after a correction of its settings.
         if (hasObserver && !observed.has(key)) continue;
-        const { block, isReading: _, ...terms } = entry.report;
-        const own = { nodeId, block, ...this.#stateOf(entry, patienceMs) };
+        const { block, isReading: _, endBlock, where, hasWatch, ...terms } = entry.report;
+        const state = this.#stateOf(entry, patienceMs);
+        const own = { nodeId, block, ...state, endBlock, where, hasWatch };
         routes.set(key, { ...terms, trustees: [...(routes.get(key)?.trustees ?? []), own] });
       }
     }

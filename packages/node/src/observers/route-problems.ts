@@ -2,6 +2,8 @@ import type { NodeStatus, Problem } from "@quorate/api";
 import { type ObservedRoute, SETTING_OF_TERM, TERMS } from "./route-board.ts";
 
 const COMPARE = "Compare the trustees' observer.json. All must name the same routes.";
+const AGREE =
+  "Set the same value in each observer.json. An observer of 0.3.0 must be upgraded first.";
 const RESTART = "Ask the operators whose observers report no more to start them.";
 const ASK = "Ask its operator to run: quorate doctor --config observer.json";
 
@@ -26,7 +28,27 @@ export function problemsOfRoutes({
     const cause = `the routes of ${nodeId} differ from the others': ${difference}`;
     return [warning(cause, COMPARE, null), ...delayOf(nodeId, own)];
   });
-  return [...shortageOf(routes, trustees.length, threshold), ...ofTrustees];
+  return [
+    ...shortageOf(routes, trustees.length, threshold),
+    ...ofTrustees,
+    ...routes.flatMap(disagreementsOn),
+  ];
+}
+
+/** Says who has which end, or which filter. An observer of 0.3.0 has neither. */
+function disagreementsOn(route: ObservedRoute): Problem[] {
+  const reporting = route.trustees.filter(({ state }) => state !== "silent");
+  return (["endBlock", "where"] as const).flatMap((setting) => {
+    // Trustees may name an event's arguments differently, so of a filter only its hash counts.
+    const byValue = Map.groupBy(reporting, (one) => String(one[setting]).split("#").at(-1));
+    if (byValue.size < 2) return [];
+    const groups = [...byValue.values()].map(
+      (those) =>
+        `${those[0]?.[setting] ?? "none"} at ${those.map(({ nodeId }) => nodeId).join(", ")}`,
+    );
+    const cause = `the trustees differ in source.${setting} of ${nameOf(route)}: ${groups.join("; ")}`;
+    return [warning(cause, AGREE, null)];
+  });
 }
 
 /**

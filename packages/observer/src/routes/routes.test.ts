@@ -273,6 +273,7 @@ describe("a guard's route", () => {
       void world.run([route], { fromBlock: 0, liftEnd: 4 });
       await expect.poll(hasRead(world, 5), WAIT).toBe(true);
       expect(await world.failing()).toContainEqual(expect.stringMatching(/^end: .*--lift-end 5$/));
+      expect(world.reports.at(-1)).toMatchObject({ endBlock: 5, hasWatch: false });
       expect(await world.get("/metrics")).toMatch(/^observer_block_age_seconds 0$/m);
       expect(votedIds(world)).toEqual([idOf(EARLY)]);
     });

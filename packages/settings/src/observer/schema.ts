@@ -133,6 +133,9 @@ const watch = z
       .meta({
         help: "a missing transaction refutes a payment once the source's final block is so much later; it covers the two chains' clocks",
       }),
+    mints: z.boolean().optional().meta({
+      help: "the guard mints what it pays, so a low balance raises no alert",
+    }),
     quiet,
     pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often a new block is looked for" }),
     timeoutMs,

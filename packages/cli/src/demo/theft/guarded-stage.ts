@@ -1,5 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { createNodeClient, type Problem } from "@quorate/api";
 import { logHashOf, type ObservedLog } from "@quorate/chain-evm";
 import {
   deployGuardedBridge,
@@ -167,6 +168,21 @@ export class GuardedStage {
 
   untilPaused(): Promise<void> {
     return this.until("the watch to pause the guard", () => this.bridge.guard.isPaused());
+  }
+
+  /** Waits until the first trustee's node, which has no watch, names the theft and who paused. */
+  async untilReported({ nodes: [node] }: LocalCluster): Promise<readonly Problem[]> {
+    assert(node !== undefined, "a cluster has a node");
+    const client = createNodeClient(node);
+    let found: readonly Problem[] = [];
+    await this.until("another trustee's status to show the theft", async () => {
+      const { problems } = await client.problems({ signal: this.signal });
+      const refuted = problems.find(({ alert }) => alert === "PaymentRefuted");
+      const paused = problems.find(({ cause }) => cause.includes("paused by"));
+      found = refuted && paused ? [refuted, paused] : [];
+      return found.length > 0;
+    });
+    return found;
   }
 
   /** Sends calls of the owner, one after another. @throws CliError if the guard refuses one */

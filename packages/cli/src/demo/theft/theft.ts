@@ -25,6 +25,8 @@ export interface TheftResult {
   readonly depositedWei: string;
   readonly paidWei: string;
   readonly pauses: number;
+  /** What `status` said during the theft, at a trustee without a watch. */
+  readonly reported: readonly string[];
 }
 
 const needsOf = (name: string): ClusterNeeds => ({
@@ -87,6 +89,9 @@ export async function playTheft(
   tell("a minute passes. The source's final block is now later than the payment, and lacks it");
   await stage.untilPaused();
   tell("the watch in trustee-5's observer has paused the guard");
+  const reported = (await stage.untilReported(robbed)).map((one) => `${one.alert}: ${one.cause}`);
+  tell("the other trustees' status and page say:");
+  for (const line of reported) tell(`  ${line}`);
   await present(large, "EnforcedPause");
   const second = await bridge.deposit(BOB, AMOUNTS.bob * ETHER);
   tell(`Bob deposits ${AMOUNTS.bob} ether, which can't be paid for now`);
@@ -122,6 +127,7 @@ export async function playTheft(
     depositedWei: String(BigInt(first.data) + BigInt(second.data)),
     paidWei: String(alice + bob),
     pauses: (await bridge.events()).filter(({ kind }) => kind === "paused").length,
+    reported,
   };
 }
 

@@ -12,6 +12,7 @@ import { createMetrics } from "@quorate/telemetry";
 import { peekConfig } from "../../find-tokens.ts";
 import type { Env } from "../../options.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkGuardBalance } from "./guard-balance.ts";
 import { checkHeads } from "./heads.ts";
 import { checkEndpoint, checkProcess } from "./observer-look.ts";
 
@@ -45,6 +46,7 @@ export async function lookAtRelay(
     checkHeads("source", source, clock),
     checkHeads("destination", destination, clock),
     checkConsumer(settings, composed.value),
+    checkGuardBalance(composed.value.chain, destination.consumer),
     checkPayer(settings, composed.value),
     checkProcess(settings.api, "relay --follow"),
   ]);

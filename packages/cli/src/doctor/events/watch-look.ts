@@ -1,4 +1,4 @@
-import { LogProbe, outlastingLag } from "@quorate/chain-evm/internal";
+import { AgreedChain, LogProbe, outlastingLag } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import type { Environment } from "@quorate/deposits/internal";
 import {
@@ -12,6 +12,7 @@ import {
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkGuardBalance } from "./guard-balance.ts";
 import { checkHeads } from "./heads.ts";
 
 /** Whether a route's watch would see a theft, and could pause. It sends no transaction. */
@@ -44,11 +45,13 @@ export async function lookAtWatch(
   if (!guard.ok) return [...endpoints, fail(guard.problem)];
   const { firstSourceBlock, look } = guard.value;
   const detail = `it pays from source block ${firstSourceBlock} on`;
+  const chain = new AgreedChain({ ...watch, chainId: destination.chainId }, connections);
   return [
     ...endpoints,
     look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
     await checkGuardian(connections),
     ...(await checkDelay(look.delayMs, watch, connections)),
+    ...(watch.mints === true ? [] : await checkGuardBalance(chain, destination.consumer)),
   ];
 }
 

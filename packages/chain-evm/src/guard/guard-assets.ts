@@ -1,0 +1,36 @@
+import { type AbortOptions, ChainError } from "@quorate/ports";
+import type { AgreedChain } from "../calls/agreed-chain.ts";
+import type { Hex } from "../consumer/ids.ts";
+import { type AssetUnit, readAssetUnit, readTokenBalance } from "./assets.ts";
+import { NATIVE_ASSET } from "./guard-calls.ts";
+
+/** What an account has of an asset. */
+export interface AssetBalance {
+  readonly unit: AssetUnit;
+  /** In the smallest unit. Null if the asset is no token, or does not answer. */
+  readonly balance: bigint | null;
+}
+
+/** An asset may be any contract, so its failure is a result here, and no error. */
+export async function readAssetBalance(
+  chain: AgreedChain,
+  {
+    asset,
+    holder,
+    block,
+  }: { readonly asset: Hex; readonly holder: string; readonly block: number },
+  options: AbortOptions,
+): Promise<AssetBalance> {
+  const token = { read: chain.contractReader(options), address: asset, block };
+  const unit = await readAssetUnit(token).catch(nullIfUnserved);
+  const balance = await (asset === NATIVE_ASSET
+    ? chain.balanceWei(holder, options)
+    : readTokenBalance(token, holder)
+  ).catch(nullIfUnserved);
+  return { unit: unit ?? { decimals: null, symbol: null }, balance };
+}
+
+function nullIfUnserved(error: unknown): null {
+  if (error instanceof ChainError) return null;
+  throw error;
+}

@@ -1,0 +1,29 @@
+import { type AgreedChain, ConsumerHistory, readAssetBalance } from "@quorate/chain-evm/internal";
+import { formatAmount } from "@quorate/deposits/internal";
+import { type DoctorCheck, probe, verdicts } from "../check.ts";
+
+/** What a guard has of each asset with an allowance. Nothing for a consumer that is no guard. */
+export async function checkGuardBalance(
+  chain: AgreedChain,
+  guard: string,
+): Promise<readonly DoctorCheck[]> {
+  const { ok, warn, skip } = verdicts("guard balance");
+  const found = await probe(async (signal) => {
+    const block = Number((await chain.head({ signal })).number);
+    const reader = new ConsumerHistory(chain, guard, block, { signal }).guard;
+    if ((await reader.origin(block)) === null) return [];
+    const assets = (await reader.allowances(block)).map(async ({ asset, capacity }) => ({
+      asset,
+      capacity,
+      ...(await readAssetBalance(chain, { asset, holder: guard, block }, { signal })),
+    }));
+    return await Promise.all(assets);
+  });
+  if (!found.ok) return [skip(found.problem)];
+  return found.value.map(({ asset, capacity, balance, unit }) => {
+    if (balance === null)
+      return warn(`${asset} tells no balance`, "check that this asset is a token on this chain");
+    const detail = `it has ${formatAmount(balance, unit)}, and its allowance is ${formatAmount(capacity, unit)}`;
+    return balance >= capacity ? ok(detail) : warn(detail, `fund ${guard}, unless it mints`);
+  });
+}

@@ -1,0 +1,60 @@
+import { clockTime, short, type Tone } from "./format.ts";
+import { Funds } from "./funds.tsx";
+import type { Guard } from "./meaning.ts";
+import { Badge, Section } from "./parts.tsx";
+import type { State } from "./state.ts";
+
+const STATEMENTS: Readonly<Record<Guard["statements"][number]["kind"], readonly [label: string, tone: Tone]>> = {
+  paused: ["paused", "bad"],
+  unpaused: ["open", "good"],
+  refuted: ["refuted", "bad"],
+  overdue: ["overdue", "warn"],
+  announced: ["announced", "warn"],
+};
+
+const WATCH_TONES: Readonly<Record<Guard["watches"][number]["state"], Tone>> = {
+  counts: "good",
+  "does not count": "warn",
+  blind: "bad",
+  stale: "warn",
+  "no watch": "quiet",
+  "no report": "quiet",
+};
+
+/** Each guard, as the trustees' watches report it. */
+export function Guards({ state: { status, nowMs } }: { state: State }) {
+  return <>{status?.guards?.map((guard) => <GuardSection key={`${guard.chainId} ${guard.address}`} guard={guard} nowMs={nowMs} />)}</>;
+}
+
+function GuardSection({ guard, nowMs }: { guard: Guard; nowMs: number }) {
+  const { address, chainId, statements, watches } = guard;
+  const counting = watches.filter(({ state }) => state === "counts").length;
+  const isStateKnown = statements.some(({ kind }) => kind === "paused" || kind === "unpaused");
+  return (
+    <Section
+      id={`guard-${chainId}-${address}`}
+      title={`Guard ${short(address)} on ${chainId}`}
+      aside={<Badge tone={counting === 0 ? "bad" : counting < watches.length ? "warn" : "good"}>{counting} of {watches.length} watches count</Badge>}
+    >
+      <ul class="conditions">
+        {!isStateKnown && <li><Badge tone="warn">unknown</Badge> No watch reports whether it is paused.</li>}
+        {statements.map(({ kind, text, trustees }) => (
+          <li key={`${kind} ${text}`}>
+            <Badge tone={STATEMENTS[kind][1]}>{STATEMENTS[kind][0]}</Badge>{" "}
+            <b>{trustees.join(", ")} {trustees.length === 1 ? "says" : "say"}:</b> {text}
+          </li>
+        ))}
+      </ul>
+      <h3>Watches, each by its trustee's own word</h3>
+      <ul class="watches">
+        {watches.map(({ nodeId, state, detail, heardAt }) => (
+          <li key={nodeId} data-watch={nodeId}>
+            {nodeId} <Badge tone={WATCH_TONES[state]}>{state}</Badge>{" "}
+            <small>{detail}{state === "stale" && `, since ${clockTime(heardAt)}`}</small>
+          </li>
+        ))}
+      </ul>
+      <Funds funds={guard.funds} nowMs={nowMs} />
+    </Section>
+  );
+}

@@ -1,0 +1,92 @@
+import { type AlertName, type NodeStatus, type Problem, problemOf } from "@quorate/api";
+import type { ObservedGuard, ObservedWatch } from "./watch-board.ts";
+import type { Statement } from "./watch-words.ts";
+
+type Status = Pick<NodeStatus, "guards" | "trustees" | "nodeId">;
+
+interface Meaning {
+  readonly severity: Problem["severity"];
+  readonly alert: AlertName;
+  readonly what: string;
+}
+
+/** An overdue claim is no problem of its own: the watch pauses, or reports that it can't. */
+const MEANINGS: Partial<Record<Statement["kind"], Meaning>> = {
+  refuted: { severity: "critical", alert: "PaymentRefuted", what: "has a refuted payment or hold" },
+  paused: { severity: "critical", alert: "GuardPaused", what: "is paused" },
+  announced: {
+    severity: "warning",
+    alert: "GuardChangeAnnounced",
+    what: "has an announced change",
+  },
+};
+
+/** Names a theft, a pause and an announcement, each watch that does not count, and a guard without one, or without money. */
+export function problemsOfGuards({ guards = [], trustees, nodeId: self }: Status): Problem[] {
+  // An offline or banned trustee is reported already.
+  const present = trustees.filter(({ online, banned }) => online && !banned);
+  return [
+    ...problemsOfStatements(guards, self),
+    ...guards.flatMap((guard) => lackOfWatches(guard, self)),
+    ...present.flatMap(({ nodeId }) => worstLapseOf(nodeId, guards)),
+    ...guards.flatMap(lackOfFunds),
+  ];
+}
+
+/**
+ * Of each kind, the list has the first statement of each other trustee. So no trustee can flood it,
+ * or push another's word out of it.
+ */
+function problemsOfStatements(guards: readonly ObservedGuard[], self: string): Problem[] {
+  const heard = new Set<string>();
+  const problems: Problem[] = [];
+  for (const guard of guards)
+    for (const { kind, text, trustees } of guard.statements) {
+      const meaning = MEANINGS[kind];
+      const turns = trustees.map((one) => `${kind} ${one} ${one === self ? nameOf(guard) : ""}`);
+      if (meaning === undefined || turns.every((turn) => heard.has(turn))) continue;
+      for (const turn of turns) heard.add(turn);
+      const say = `${trustees.join(", ")} ${trustees.length === 1 ? "says" : "say"}`;
+      const cause = `${nameOf(guard)} ${meaning.what}: ${say}: ${text}`;
+      problems.push(problemOf(meaning.severity, meaning.alert, cause));
+    }
+  return problems;
+}
+
+/** It is only a warning while a trustee does not report: a watch of 0.3.0 protects without saying so. */
+function lackOfWatches(guard: ObservedGuard, self: string): Problem[] {
+  const { watches } = guard;
+  const speaking = watches.filter(({ state }) => state !== "no report");
+  // One other trustee's guard is its own mistake or claim.
+  const isKnown = speaking.length > 1 || speaking[0]?.nodeId === self;
+  if (!isKnown || watches.some(({ state }) => state === "counts")) return [];
+  return speaking.length === watches.length
+    ? [problemOf("critical", "WatchBlind", `no watch of ${nameOf(guard)} counts`)]
+    : [problemOf("warning", "WatchDoesNotCount", `no watch of ${nameOf(guard)} is known to count`)];
+}
+
+/** One problem for all of a trustee's watches. */
+function worstLapseOf(nodeId: string, guards: readonly ObservedGuard[]): Problem[] {
+  const own = guards.flatMap((guard) =>
+    guard.watches.filter((watch) => watch.nodeId === nodeId).map((watch) => ({ guard, watch })),
+  );
+  const inState = (state: ObservedWatch["state"]) => own.find(({ watch }) => watch.state === state);
+  const worst = inState("blind") ?? inState("does not count") ?? inState("stale");
+  if (worst === undefined) return [];
+  const { state, detail, heardAt } = worst.watch;
+  const name = `the watch of ${nodeId} on ${nameOf(worst.guard)}`;
+  if (state === "blind")
+    return [problemOf("critical", "WatchBlind", `${name} is blind: ${detail}`)];
+  const since = state === "stale" ? heardAt : null;
+  return [problemOf("warning", "WatchDoesNotCount", `${name} does not count: ${detail}`, since)];
+}
+
+function lackOfFunds(guard: ObservedGuard): Problem[] {
+  const low = guard.funds?.assets.find(({ isLow }) => isLow);
+  if (low === undefined) return [];
+  const figures = `it has ${low.balance?.text}, for holds of ${low.held.text} and an allowance of ${low.capacity.text}`;
+  return [problemOf("warning", "GuardLowBalance", `${nameOf(guard)} runs dry: ${figures}`)];
+}
+
+const nameOf = ({ address, chainId }: ObservedGuard): string =>
+  `guard ${address} of chain ${chainId}`;

@@ -1,0 +1,131 @@
+import type { Checked, NODE_API, NodeStatus } from "@quorate/api";
+import { isoTime, type PeerId } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import { FORGET_MS, type ObservedRoute, SILENT_MS, type Trustee } from "./route-board.ts";
+import { lapsesInWords, statementsOf } from "./watch-words.ts";
+
+export type WatchReport = Checked<typeof NODE_API.routes.reportWatch>["body"];
+type FundsReport = Checked<typeof NODE_API.routes.reportFunds>["body"];
+export type ObservedGuard = NonNullable<NodeStatus["guards"]>[number];
+export type ObservedWatch = ObservedGuard["watches"][number];
+
+/** As many as routes. A further watch displaces the one that was heard longest ago. */
+export const WATCHES_OF_A_TRUSTEE_MAX = 32;
+/** An older report is not passed on, because the other nodes would take it for a new one. */
+const PASSED_ON_MS = 15_000;
+
+interface Entry {
+  readonly report: WatchReport;
+  readonly heardMs: number;
+}
+
+type Place = Pick<ObservedGuard, "chainId" | "address">;
+
+const keyOf = ({ chainId, address }: Place): string => `${chainId} ${address}`;
+const guardOf = ({ chainId, guard }: WatchReport | FundsReport): Place => ({
+  chainId,
+  address: guard,
+});
+const consumerOf = (route: ObservedRoute): Place => ({
+  chainId: route.destinationChainId,
+  address: route.consumer,
+});
+
+/**
+ * What each trustee's watches have last reported. A report is that trustee's word: it is only shown,
+ * and never changes a vote, a ban or a pause.
+ */
+export class WatchBoard {
+  readonly #clock: Clock;
+  /** By trustee and guard. Each trustee's watch that was heard longest ago comes first. */
+  readonly #entries = new Map<PeerId, Map<string, Entry>>();
+  /** Of this node's own observers, by guard, in the same order. */
+  readonly #funds = new Map<string, { readonly report: FundsReport; readonly heardMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** @returns whether the report differs from that watch's last one */
+  note(trustee: PeerId, report: WatchReport): boolean {
+    const entries = this.#entries.get(trustee) ?? new Map<string, Entry>();
+    this.#entries.set(trustee, entries);
+    const key = keyOf(guardOf(report));
+    const before = entries.get(key);
+    entries.delete(key);
+    entries.set(key, { report, heardMs: this.#clock.monotonicMs() });
+    for (const old of [...entries.keys()].slice(0, -WATCHES_OF_A_TRUSTEE_MAX)) entries.delete(old);
+    return JSON.stringify(before?.report) !== JSON.stringify(report);
+  }
+
+  noteFunds(report: FundsReport): void {
+    const funds = this.#funds;
+    const key = keyOf(guardOf(report));
+    funds.delete(key);
+    funds.set(key, { report, heardMs: this.#clock.monotonicMs() });
+    for (const old of [...funds.keys()].slice(0, -WATCHES_OF_A_TRUSTEE_MAX)) funds.delete(old);
+  }
+
+  /** The trustee's reports that are new enough to be passed on. */
+  latestOf(trustee: PeerId): readonly WatchReport[] {
+    const entries = [...(this.#entries.get(trustee)?.values() ?? [])];
+    return entries.filter((one) => this.#ageMs(one) <= PASSED_ON_MS).map(({ report }) => report);
+  }
+
+  /** Forgets former trustees, and watches that have long been silent. */
+  prune(trustees: readonly Trustee[]): void {
+    for (const [peerId, entries] of this.#entries) {
+      if (!trustees.some((trustee) => trustee.peerId === peerId)) this.#entries.delete(peerId);
+      for (const [key, entry] of entries) if (this.#ageMs(entry) > FORGET_MS) entries.delete(key);
+    }
+    for (const [key, entry] of this.#funds)
+      if (this.#ageMs(entry) > FORGET_MS) this.#funds.delete(key);
+  }
+
+  /** Each guard that a watch reports, or that a route leads to. Those of the most usual routes come first. */
+  view(trustees: readonly Trustee[], routes: readonly ObservedRoute[]): readonly ObservedGuard[] {
+    const entries = trustees.flatMap(({ peerId }) => [
+      ...(this.#entries.get(peerId)?.values() ?? []),
+    ]);
+    const watched = new Set(entries.map(({ report }) => keyOf(guardOf(report))));
+    const isGuarded = (route: ObservedRoute): boolean =>
+      watched.has(keyOf(consumerOf(route))) ||
+      route.trustees.some(({ hasWatch }) => hasWatch !== undefined);
+    // A watch goes on while its route is stopped.
+    const fresh = entries.filter((entry) => this.#ageMs(entry) <= SILENT_MS);
+    const places = [
+      ...routes.filter(isGuarded).map(consumerOf),
+      ...fresh.map(({ report }) => guardOf(report)),
+    ];
+    const routesTo = Map.groupBy(routes, (route) => keyOf(consumerOf(route)));
+    return [...new Map(places.map((place) => [keyOf(place), place]))].map(([key, place]) => {
+      const observers = (routesTo.get(key) ?? []).flatMap((route) => route.trustees);
+      const watches = trustees.map(({ nodeId, peerId }): ObservedWatch => {
+        const own = observers.filter((observer) => observer.nodeId === nodeId);
+        const hasNone = own.length > 0 && own.every(({ hasWatch }) => hasWatch === false);
+        return { nodeId, ...this.#watchOf(this.#entries.get(peerId)?.get(key), hasNone) };
+      });
+      const funds = this.#funds.get(key)?.report;
+      return { ...place, watches, statements: statementsOf(watches), funds };
+    });
+  }
+
+  /** @param hasNone the trustee's observer says that it runs no watch */
+  #watchOf(entry: Entry | undefined, hasNone: boolean): Omit<ObservedWatch, "nodeId"> {
+    const unheard = { heardAt: null, report: null };
+    const isFresh = entry !== undefined && this.#ageMs(entry) <= SILENT_MS;
+    if (hasNone && !isFresh) return { state: "no watch", detail: "", ...unheard };
+    if (entry === undefined)
+      return { state: "no report", detail: "it is down, or of release 0.3.0", ...unheard };
+    const { report } = entry;
+    const heardAt = isoTime(Math.round(this.#clock.nowMs() - this.#ageMs(entry)));
+    if (!isFresh) return { state: "stale", detail: "it reports no more", heardAt, report };
+    const lapsed = report.lapses.length > 0 ? "does not count" : "counts";
+    const state = report.isBlind ? "blind" : lapsed;
+    return { state, detail: lapsesInWords(report.lapses), heardAt, report };
+  }
+
+  #ageMs({ heardMs }: { readonly heardMs: number }): number {
+    return this.#clock.monotonicMs() - heardMs;
+  }
+}

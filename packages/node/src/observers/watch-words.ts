@@ -1,0 +1,83 @@
+// The watches' reports in words. `status`, the page and the list of problems all show these.
+
+import type { NodeStatus } from "@quorate/api";
+import { isoTime } from "@quorate/core";
+
+type Guard = NonNullable<NodeStatus["guards"]>[number];
+type Watch = Guard["watches"][number];
+export type Statement = Guard["statements"][number];
+type Said = Omit<Statement, "trustees">;
+
+const LAPSES = new Map([
+  ["stopped", "it has stopped"],
+  ["source", "the source's endpoints give no current answer"],
+  ["destination", "the endpoints of the guard's chain give no current answer"],
+  ["behind", "it has not caught up"],
+  ["unarmed", "its guardian is not armed"],
+  ["funds", "its guardian can't pay for a pause, or can't sign one"],
+]);
+
+const ORDER: readonly Statement["kind"][] = [
+  "paused",
+  "unpaused",
+  "refuted",
+  "overdue",
+  "announced",
+];
+
+export const lapsesInWords = (lapses: readonly string[]): string =>
+  lapses.map((lapse) => LAPSES.get(lapse) ?? lapse).join("; ");
+
+/** What the watches say, each statement with the trustees that make it. */
+export function statementsOf(watches: readonly Watch[]): Statement[] {
+  const said = watches.flatMap((watch) =>
+    [...pauseOf(watch, watches), ...findingsOf(watch)].map((one) => ({ ...one, ...watch })),
+  );
+  const groups = Map.groupBy(said, ({ kind, text }) => `${kind} ${text}`).values();
+  const statements = [...groups].flatMap((group): Statement[] => {
+    const trustees = [...new Set(group.map(({ nodeId }) => nodeId))];
+    return group.slice(0, 1).map(({ kind, text }) => ({ kind, text, trustees }));
+  });
+  return statements.sort((a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind));
+}
+
+/** The word of a stale or blind watch never says that all is well. */
+function pauseOf(watch: Watch, all: readonly Watch[]): Said[] {
+  const seesNoPause = ({ state, report }: Watch): boolean =>
+    state !== "stale" && state !== "blind" && report?.isPaused === false;
+  if (seesNoPause(watch)) return [{ kind: "unpaused", text: "no pause" }];
+  const { state, report } = watch;
+  const isOutdated = state === "stale" && all.some(seesNoPause);
+  if (report?.isPaused !== true || isOutdated) return [];
+  const { pausedBy } = report;
+  if (pausedBy === null) return [{ kind: "paused", text: marked(watch, "paused") }];
+  const owners = all.filter((one) => one.report?.guardian === pausedBy).map(({ nodeId }) => nodeId);
+  const whose = owners.length === 0 ? "" : `, reported as the guardian of ${owners.join(" and ")}`;
+  return [{ kind: "paused", text: marked(watch, `paused by ${pausedBy}${whose}`) }];
+}
+
+function findingsOf(watch: Watch): Said[] {
+  if (watch.report === null) return [];
+  const { refuted, overdue, announcements } = watch.report;
+  const listed = (kind: Said["kind"], count: number, texts: readonly string[]): Said[] => {
+    const rest = count > texts.length ? [`${count - texts.length} more`] : [];
+    return [...texts, ...rest].map((text) => ({ kind, text: marked(watch, text) }));
+  };
+  const claims = refuted.first.map(
+    ({ kind, ordinal, transactionHash, why }) =>
+      `the ${kind === "paid" ? "payment" : "hold"} for ordinal ${ordinal} of ${transactionHash} (${why})`,
+  );
+  const calls = announcements.first.map(
+    ({ call, readyAt }) => `${call}, ready at ${isoTime(1_000 * readyAt)}`,
+  );
+  const late =
+    overdue === 0 ? [] : [`payments and holds that are not verified in time: ${overdue}`];
+  return [
+    ...listed("refuted", refuted.count, claims),
+    ...listed("overdue", 0, late),
+    ...listed("announced", announcements.count, calls),
+  ];
+}
+
+const marked = ({ state }: Watch, text: string): string =>
+  state === "stale" ? `${text}, in a stale report` : text;

@@ -1,0 +1,197 @@
+import type { createNodeClient } from "@quorate/api";
+import {
+  AgreedChain,
+  type AssetBalance,
+  type AssetUnit,
+  ConsumerHistory,
+  outlastingLag,
+  readAssetBalance,
+} from "@quorate/chain-evm/internal";
+import {
+  decimalOf,
+  type Environment,
+  formatAmount,
+  Health,
+  messageOf,
+} from "@quorate/deposits/internal";
+import type { AbortOptions, Hex } from "@quorate/ports";
+import type { ObserverSettings } from "@quorate/settings";
+import type { WatchSettings } from "@quorate/settings/internal";
+import { type FundsMetrics, fundsMetrics } from "./metrics.ts";
+import { type GuardPast, PaymentList } from "./payment-list.ts";
+
+export type FundsReport = Parameters<ReturnType<typeof createNodeClient>["reportFunds"]>[0];
+
+/** The bounds of `POST /v1/funds`. */
+const LISTED = { assets: 16, holds: 20 } as const;
+/** A round follows after so many of the watch's polls, and at the latest after so many ms. */
+const PAUSE = { polls: 15, ms: 30_000, whileBehindMs: 5_000 } as const;
+const NO_UNIT: AssetUnit = { decimals: null, symbol: null };
+
+interface AssetFunds extends AssetBalance {
+  readonly asset: Hex;
+  /** Null for an asset that only holds or payments name. */
+  readonly allowance: { readonly capacity: bigint; readonly available: bigint } | null;
+  readonly held: bigint;
+}
+
+/**
+ * Reads a guard's money for the page and the metrics. No judgement rests on it. It has clients of its
+ * own, asks one thing at a time at the lowest rank, and outlasts every failure, so it holds up no watch.
+ */
+export class GuardFunds {
+  readonly #destination: ObserverSettings["destination"];
+  readonly #watch: WatchSettings;
+  readonly #environment: Environment;
+  readonly #health: Health;
+  readonly #metrics: FundsMetrics;
+  readonly #list: PaymentList;
+  #chain: AgreedChain | null = null;
+  /** Paid, by asset, and not yet counted in whole tokens. */
+  readonly #paid = new Map<Hex, bigint>();
+  #report: FundsReport | null = null;
+  #readMs: number;
+
+  constructor(
+    destination: ObserverSettings["destination"],
+    watch: WatchSettings,
+    environment: Environment,
+  ) {
+    const { clock, metrics } = environment;
+    this.#destination = destination;
+    this.#watch = watch;
+    this.#environment = environment;
+    this.#health = new Health(environment);
+    this.#readMs = clock.monotonicMs();
+    this.#metrics = fundsMetrics(metrics, () => (clock.monotonicMs() - this.#readMs) / 1_000);
+    this.#list = new PaymentList(watch.startBlock, ({ asset, amount }) =>
+      this.#paid.set(asset, (this.#paid.get(asset) ?? 0n) + amount),
+    );
+  }
+
+  /** Of the last round that has ended well. Null before the first. */
+  get report(): FundsReport | null {
+    return this.#report;
+  }
+
+  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const usualMs = Math.min(PAUSE.ms, PAUSE.polls * this.#watch.pollMs);
+    for (;;) {
+      const hasMore = await this.#read({ signal }).catch((error: unknown) => {
+        signal.throwIfAborted();
+        this.#health.report("the guard's funds", messageOf(error));
+        return false;
+      });
+      const pauseMs = hasMore ? Math.min(usualMs, PAUSE.whileBehindMs) : usualMs;
+      await this.#environment.clock.sleep(pauseMs, { signal });
+    }
+  }
+
+  /** @returns whether events or holds are left to read */
+  async #read(options: AbortOptions): Promise<boolean> {
+    const { chainId, consumer } = this.#destination;
+    const { clock } = this.#environment;
+    // A round has many reads at one block, and would seldom pass a load balancer otherwise.
+    this.#chain ??= new AgreedChain(
+      { ...this.#watch, chainId, rank: "read" },
+      outlastingLag(this.#environment),
+    );
+    const chain = this.#chain;
+    const block = Number((await chain.head(options)).number);
+    const history = new ConsumerHistory(chain, consumer, block, options);
+    const isPaused = await history.guard.isPaused(block);
+    const allowances = await history.guard.allowances(block);
+    const past: GuardPast = {
+      block,
+      events: (from, to) => history.events({ kinds: ["paid", "held"] }, from, to),
+      heldUntil: async (logHash) => (await history.guard.holdOf(logHash, block))?.until ?? null,
+      timeOf: (number) => chain.timeAt(BigInt(number), options),
+    };
+    // Endpoints that serve no old events still show a balance.
+    const { hasMore, isComplete } = await this.#list.update(past).catch((error: unknown) => {
+      options.signal?.throwIfAborted();
+      this.#health.report("the guard's payments", messageOf(error));
+      return { hasMore: false, isComplete: false };
+    });
+    const { holds, payments } = this.#list;
+    const named = new Set([...allowances, ...holds, ...payments].map(({ asset }) => asset));
+    const assets: AssetFunds[] = [];
+    for (const asset of [...named].slice(0, LISTED.assets)) {
+      const found = await readAssetBalance(chain, { asset, holder: consumer, block }, options);
+      const allowance = allowances.find((one) => one.asset === asset) ?? null;
+      const held = holds.reduce(
+        (sum, hold) => (hold.asset === asset ? sum + hold.amount : sum),
+        0n,
+      );
+      const balance = this.#watch.mints === true ? null : found.balance;
+      assets.push({ asset, unit: found.unit, balance, allowance, held });
+    }
+    this.#readMs = clock.monotonicMs();
+    this.#report = { ...this.#listsOf(assets, isPaused), block, isComplete };
+    this.#measure(assets, isPaused);
+    return hasMore;
+  }
+
+  #listsOf(
+    assets: readonly AssetFunds[],
+    isPaused: boolean,
+  ): Omit<FundsReport, "block" | "isComplete"> {
+    const { holds, payments } = this.#list;
+    const amountOf = (asset: Hex, units: bigint) => {
+      const unit = assets.find((one) => one.asset === asset)?.unit ?? NO_UNIT;
+      return { units: String(units), text: formatAmount(units, unit) };
+    };
+    return {
+      chainId: this.#destination.chainId,
+      guard: this.#destination.consumer.toLowerCase(),
+      readAt: Math.floor(this.#environment.clock.nowMs() / 1_000),
+      assets: assets.map(({ asset, balance, allowance, held }) => ({
+        asset,
+        balance: balance === null ? null : amountOf(asset, balance),
+        available: amountOf(asset, allowance?.available ?? 0n),
+        capacity: amountOf(asset, allowance?.capacity ?? 0n),
+        held: amountOf(asset, held),
+        isLow: balance !== null && balance < held + (allowance?.capacity ?? 0n),
+      })),
+      holds: {
+        count: holds.length,
+        first: holds.slice(0, LISTED.holds).map((hold) => ({
+          key: hold.key,
+          transactionHash: hold.transactionHash,
+          to: hold.to,
+          amount: amountOf(hold.asset, hold.amount),
+          until: isPaused ? null : hold.until,
+        })),
+      },
+      payments: payments.map(({ key, asset, amount, time }) => ({
+        key,
+        asset,
+        amount: amountOf(asset, amount),
+        at: time,
+      })),
+    };
+  }
+
+  #measure(assets: readonly AssetFunds[], isPaused: boolean): void {
+    const metrics = this.#metrics;
+    for (const { asset, unit, balance, allowance, held } of assets) {
+      if (allowance === null) continue;
+      // A token that does not answer this time must not look 10^18 times as large.
+      const whole = (units: bigint | null): number =>
+        units === null || unit.decimals === null
+          ? Number.NaN
+          : Number(decimalOf(units, unit.decimals));
+      metrics.balance.set({ asset }, whole(balance));
+      metrics.available.set({ asset }, whole(allowance.available));
+      metrics.capacity.set({ asset }, whole(allowance.capacity));
+      metrics.held.set({ asset }, whole(held));
+      if (unit.decimals !== null) metrics.paid.inc({ asset }, whole(this.#paid.get(asset) ?? 0n));
+    }
+    this.#paid.clear();
+    const { holds } = this.#list;
+    const until = isPaused ? Number.NaN : (holds[0]?.until ?? Number.NaN);
+    const nowSeconds = this.#environment.clock.nowMs() / 1_000;
+    metrics.holds.set({}, holds.length);
+    metrics.nextHoldSeconds.set({}, Math.max(0, until - nowSeconds));
+  }
+}

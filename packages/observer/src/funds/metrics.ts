@@ -1,0 +1,37 @@
+import type { Counter, Gauge, MetricsFactory } from "@quorate/ports";
+
+export interface FundsMetrics {
+  readonly balance: Gauge<"asset">;
+  readonly available: Gauge<"asset">;
+  readonly capacity: Gauge<"asset">;
+  readonly held: Gauge<"asset">;
+  readonly paid: Counter<"asset">;
+  readonly holds: Gauge;
+  readonly nextHoldSeconds: Gauge;
+}
+
+/** Only assets with an allowance get a label, because a thief can name any other. */
+export function fundsMetrics(factory: MetricsFactory, ageSeconds?: () => number): FundsMetrics {
+  const labels = ["asset"] as const;
+  const amount = (name: string, help: string) => factory.gauge({ name, help, labels });
+  factory.gauge({
+    name: "observer_guard_funds_age_seconds",
+    help: "Time since these figures were last read, or since the start.",
+    ...(ageSeconds && { collect: ageSeconds }),
+  });
+  return {
+    balance: amount(
+      "observer_guard_balance",
+      "In whole tokens, like the next four. NaN if it is unknown, or with watch.mints.",
+    ),
+    available: amount("observer_guard_allowance_available", "What the guard would pay at once."),
+    capacity: amount("observer_guard_allowance_capacity", "The full allowance."),
+    held: amount("observer_guard_held", "The sum of the open holds."),
+    paid: factory.counter({ name: "observer_guard_paid_total", help: "The sum paid.", labels }),
+    holds: factory.gauge({ name: "observer_guard_holds", help: "Open holds." }),
+    nextHoldSeconds: factory.gauge({
+      name: "observer_guard_next_hold_seconds",
+      help: "Time until the first hold ends. NaN without one, and during a pause.",
+    }),
+  };
+}

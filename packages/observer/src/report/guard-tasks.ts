@@ -1,0 +1,29 @@
+import type { Environment } from "@quorate/deposits/internal";
+import type { Task } from "@quorate/runtime/internal";
+import { GuardFunds } from "../funds/guard-funds.ts";
+import type { WatchedSettings } from "../watch/compose-watch.ts";
+import type { WatchRunner } from "../watch/watch-runner.ts";
+import { reporter } from "./reporter.ts";
+import { watchReportOf } from "./watch-report.ts";
+
+/** What shows a guard at the node. These tasks go on while the watch or its route is stopped. */
+export function guardTasks(
+  { node, destination, watch }: WatchedSettings,
+  runner: WatchRunner,
+  environment: Environment,
+): Record<string, Task> {
+  const funds = new GuardFunds(destination, watch, environment);
+  return {
+    [`${runner.name}, reporting`]: reporter(node, environment, {
+      subject: "the watch",
+      make: () => watchReportOf(destination, runner.state()),
+      send: (client, report, signal) => client.reportWatch(report, { signal }),
+    }),
+    [`${runner.name}, reading funds`]: (options) => funds.run(options),
+    [`${runner.name}, reporting funds`]: reporter(node, environment, {
+      subject: "the guard's funds",
+      make: () => funds.report,
+      send: (client, report, signal) => client.reportFunds(report, { signal }),
+    }),
+  };
+}

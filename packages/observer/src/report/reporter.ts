@@ -1,0 +1,53 @@
+import { ApiError, createNodeClient } from "@quorate/api";
+import { type Environment, Health, messageOf } from "@quorate/deposits/internal";
+import type { Task } from "@quorate/runtime/internal";
+import { type ObserverSettings, readSecret } from "@quorate/settings";
+
+/** How often a report is made, and how often an unchanged one is sent, in ms. */
+const LOOK_MS = 1_000;
+const REPEAT_MS = 10_000;
+
+export interface Reporting<Report> {
+  /** Names it in the log. */
+  readonly subject: string;
+  /** Null while there is nothing to report. */
+  readonly make: () => Report | null;
+  readonly send: (
+    node: ReturnType<typeof createNodeClient>,
+    report: Report,
+    signal: AbortSignal,
+  ) => Promise<unknown>;
+}
+
+/**
+ * Sends a report to the node when it changes, and else every 10 s. It is a task of its own and
+ * outlasts every failure, so no node can hold up what it reports on.
+ */
+export function reporter<Report>(
+  { url, tokenFile }: ObserverSettings["node"],
+  environment: Environment,
+  { subject, make, send }: Reporting<Report>,
+): Task {
+  const { clock } = environment;
+  const health = new Health(environment);
+  let sent = { text: "", atMs: Number.NEGATIVE_INFINITY };
+  const sendIfDue = async (signal: AbortSignal): Promise<void> => {
+    const report = make();
+    const now = { text: JSON.stringify(report), atMs: clock.monotonicMs() };
+    if (report === null || (now.text === sent.text && now.atMs - sent.atMs < REPEAT_MS)) return;
+    sent = now;
+    const token = readSecret(tokenFile, "token file");
+    await send(createNodeClient({ url, token }), report, signal);
+  };
+  return async ({ signal }) => {
+    for (; ; await clock.sleep(LOOK_MS, { signal })) {
+      try {
+        await sendIfDue(signal);
+      } catch (error) {
+        signal.throwIfAborted();
+        const isOldNode = error instanceof ApiError && error.httpStatus === 404;
+        if (!isOldNode) health.report(`report of ${subject}`, messageOf(error));
+      }
+    }
+  };
+}
