@@ -4,7 +4,6 @@ export { openWallet } from "./bridge/wallet.ts";
 export { AgreedChain } from "./calls/agreed-chain.ts";
 export {
   CallSender,
-  type CallSenderOptions,
   type Ending,
 } from "./calls/call-sender.ts";
 export { type Call, simulate } from "./calls/simulate.ts";
@@ -22,7 +21,6 @@ export {
 export {
   type ConsumerSource,
   differencesFromRoute,
-  type LogState,
   type ReadContract,
 } from "./consumer/consumer-views.ts";
 export {
@@ -42,7 +40,6 @@ export {
   describeGuardCall,
   type ForgedPayment,
   guardCalls,
-  guardErrorOf,
   NATIVE_ASSET,
 } from "./guard/guard-calls.ts";
 export {
@@ -50,15 +47,12 @@ export {
   NOTICE_TOPICS,
   PAYMENT_TOPICS,
   type PaymentEvent,
-  readGuardEvents,
   readNotice,
   readPayment,
 } from "./guard/guard-events.ts";
 export {
-  type GuardBlock,
   type GuardOrigin,
   GuardReader,
-  type GuardRequest,
   type GuardStatus,
   type HoldTimes,
 } from "./guard/guard-reader.ts";

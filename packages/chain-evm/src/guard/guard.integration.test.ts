@@ -332,6 +332,12 @@ describe("with other contracts", () => {
           super._update(from, to, amount - fee);
         }
       }
+      contract SilentToken is Token {
+        function transfer(address to, uint256 amount) public override returns (bool) {
+          _transfer(msg.sender, to, amount);
+          assembly { stop() }
+        }
+      }
       contract Recipient {
         uint256 private mode;
         bytes private data;
@@ -345,8 +351,8 @@ describe("with other contracts", () => {
       }`);
   });
 
-  async function tokenGuard() {
-    const token = await stage.deploy(built.Token);
+  async function tokenGuard(contract = built.Token) {
+    const token = await stage.deploy(contract);
     const guard = await stage.deployGuard({
       contract: built.GuardedTokenPayout,
       args: [token.address],
@@ -381,6 +387,12 @@ describe("with other contracts", () => {
     expect(await guard.recordAndPresent(outer)).toBe("paid");
     const reentered = keccak256(toHex("ReentrancyGuardReentrantCall()")).slice(0, 10);
     expect(await recipient.read("answer")).toBe(reentered);
+  });
+
+  test("a token whose transfer returns nothing is paid", async () => {
+    const { token, guard } = await tokenGuard(built.SilentToken);
+    expect(await guard.recordAndPresent(depositOf(1, 10n, RECIPIENT))).toBe("paid");
+    expect(await token.read("balanceOf", RECIPIENT)).toBe(10n);
   });
 
   test("a token's fee is borne by the user on both sides, and never by the bridge", async () => {
