@@ -59,6 +59,7 @@ export default defineConfig({
         exclude: [INTEGRATION, ...WORLDS, ...SEEDED, ...MODELS, ...NEVER],
         // The slowest property takes 20 s of a slow core.
         testTimeout: 90_000,
+        hookTimeout: 90_000,
         // The default leaves one core idle, which is half of a small machine.
         maxWorkers: "100%",
         ...POLL,
