@@ -31,6 +31,10 @@ const SELECT = `SELECT key, log_hash AS logHash, transaction_hash AS transaction
   queue, judgement, why, since_ms AS sinceMs, looks, seen_ms AS seenMs, in_vain_ms AS inVainMs,
   counted_ms AS countedMs FROM claim CROSS JOIN asking USING (log_hash)`;
 
+/** An overdue claim is still unverified, so its age goes on. */
+const stemOf = (kind: Judgement["kind"]): Judgement["kind"] =>
+  kind === "overdue" ? "unverified" : kind;
+
 /**
  * The claims that the source has not verified, and when each is looked at next. No judgement is for
  * good but `verified`, since a reorg of the destination can undo a pause, a resumption or a move.
@@ -128,7 +132,8 @@ export class ClaimBook {
    */
   note(claim: OpenClaim, judgement: Judgement, queue: Standing["kind"]): void {
     const nowMs = Math.floor(this.#clock.nowMs());
-    const sinceMs = judgement.kind === claim.judgement ? claim.sinceMs : nowMs;
+    const isSame = stemOf(judgement.kind) === stemOf(claim.judgement);
+    const sinceMs = isSame ? claim.sinceMs : nowMs;
     const isForgotten = judgement.kind === "void" && nowMs - sinceMs >= WATCH_LIMITS.voidKeptMs;
     const unchanged = "log_hash = ? AND block = ? AND since_ms = ?";
     const identity = [claim.logHash, claim.block, claim.sinceMs];

@@ -352,6 +352,8 @@ describe("the time that a claim is asked for in vain", () => {
     expect(stage.pauses).toBe(0);
     await stage.step(2);
     expect(stage.pauses).toBe(1);
+    const { oldestUnverifiedSeconds } = stage.running.watch.figures();
+    expect(1_000 * oldestUnverifiedSeconds).toBeGreaterThan(DELAY_MS);
     expect(stage.running.watch.state().overdue).toMatchObject({
       count: 1,
       first: [{ kind: "paid" }],
