@@ -78,6 +78,8 @@ export class Referee {
         loss !== null && loss === this.#losses[chain] ? this.#lostMs[chain] + TICK_MS : 0;
       this.#losses[chain] = loss;
     }
+    // A watch asks the source only once it has read its guard. Until then it does not count.
+    if (state?.isPaused === null) this.#lostMs.source = 0;
     const isWhole = state !== null && CHAINS.every((chain) => this.#losses[chain] === null);
     this.#calmMs = isWhole ? this.#calmMs + TICK_MS : 0;
     if (state !== null) {
