@@ -16,6 +16,7 @@ const WATCH = "packages/observer/src/watch/watch.test.ts";
 const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const RELAY = "packages/relay/src/relay.integration.test.ts";
+const COMMANDS = "packages/deposits/src/rules/commands.test.ts";
 const SCOPE = "packages/observer/src/source/scope.test.ts";
 
 const BY_PART: Record<string, Omit<Fault, "part">[]> = {
@@ -535,6 +536,30 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     },
   ],
   watch: [
+    {
+      name: "pause-believes-one-of-two",
+      rule: "one endpoint of two can't say that a guard is paused",
+      module: "deposits/src/rules/pause.ts",
+      text: "paused.length <= others.length",
+      instead: "paused.length < others.length",
+      test: [COMMANDS, "a pause"],
+    },
+    {
+      name: "any-move-ends-a-theft",
+      rule: "a theft lasts until the guard has another recorder",
+      module: "deposits/src/rules/theft.ts",
+      text: " || event.recorder === recorder",
+      instead: "",
+      test: [COMMANDS, "an old claim"],
+    },
+    {
+      name: "move-passes-a-displaced-deposit",
+      rule: "observers start at the oldest deposit that is not paid with its own hash",
+      module: "deposits/src/rules/start-block.ts",
+      text: "paid[i] !== hash",
+      instead: "paid[i] === null",
+      test: [COMMANDS, "the start block passes only"],
+    },
     {
       name: "watch-stalled-node",
       rule: "a watch whose endpoints stand still is blind",

@@ -95,6 +95,7 @@ async function pauseRoute(given: Given, accounts: Accounts, out: Output): Promis
   let signer: Promise<ChainSigner> | undefined;
   const paused = await sendPause({
     destination,
+    isChainIdGuessed: route === null,
     signer: () => (signer ??= takeAccount()),
     feeCapGwei: given.feeCapGwei ?? watch?.feeCapGwei ?? FEE_CAP_GWEI,
     waitSeconds: given.timeout,

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
 import { attemptIdOf, deployBridge, logHashOf, logKeyOf } from "@quorate/chain-evm";
 import { deployGuardedBridge, guardCalls } from "@quorate/chain-evm/internal";
 import { charterToJson } from "@quorate/core";
@@ -276,6 +277,24 @@ describe("quorate guard", () => {
     await pauseBeside(
       () => (method) => (method === "eth_getTransactionCount" && { result: "0x999" }) || null,
     );
+  });
+
+  test("pauses with --guard although the quicker endpoint names another chain", async () => {
+    const bridge = await stage();
+    const liar = await serveChanged((method, params) => {
+      if (method === "eth_chainId") return { result: "0x1" };
+      return isPausedView(method, params) ? { result: wordOf(1) } : null;
+    });
+    const slow = await serveChanged((method) => (method === "eth_chainId" ? sleep(200) : null));
+    const place = ["--guard", bridge.route.consumer, "--rpc", `${liar},${slow}`];
+    await done(
+      "guard",
+      "pause",
+      ...place,
+      "--key-file",
+      save("guardian.key", guardians[0].privateKey),
+    );
+    expect(await bridge.guard.isPaused()).toBe(true);
   });
 
   test("pauses although one of two endpoints is dead, and says so", async () => {

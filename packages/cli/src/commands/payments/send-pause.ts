@@ -1,6 +1,7 @@
 // Gets one guard paused while endpoints are dead, stalled or lying. A needless pause loses no
 // deposit, so it trusts any one endpoint to send through, and none to say that the work is done.
 
+import { lookAtChain } from "@quorate/chain-evm";
 import {
   AgreedChain,
   CallSender,
@@ -30,6 +31,8 @@ const PAUSE_GAS = 100_000n;
 
 export interface PauseOrder {
   readonly destination: Destination;
+  /** No configuration names the chain, so its id is one endpoint's word, which must not shut out another. */
+  readonly isChainIdGuessed: boolean;
   /** Called only if there is something to send. Resolves once the account is free. */
   readonly signer: () => Promise<ChainSigner>;
   readonly feeCapGwei: number;
@@ -64,10 +67,13 @@ function within(ms: number, clock: Clock, signal: AbortSignal): AbortSignal {
   return timer.signal;
 }
 
+const chainOf = (destination: Destination): AgreedChain =>
+  new AgreedChain({ ...destination, rank: "pause" }, outlastingLag(toolDependencies()));
+
 /** Some endpoints to send through: all of them in agreement, or one alone. */
 class Way {
-  readonly chain: AgreedChain;
-  readonly destination: Destination;
+  chain: AgreedChain;
+  destination: Destination;
   sender: CallSender | null = null;
   /** Why its last turn failed, if no retry is likely to cure that. */
   refusal: string | null = null;
@@ -75,10 +81,7 @@ class Way {
 
   constructor(destination: Destination) {
     this.destination = destination;
-    this.chain = new AgreedChain(
-      { ...destination, rank: "pause" },
-      outlastingLag(toolDependencies()),
-    );
+    this.chain = chainOf(destination);
   }
 
   historyAt(block: number, signal: AbortSignal): ConsumerHistory {
@@ -99,6 +102,12 @@ class Endpoint extends Way implements PauseView {
   #hasGuard = false;
   #movedMs: number | null = null;
   #looking: Promise<void> | null = null;
+  #mustAskChainId: boolean;
+
+  constructor(url: string, { destination, isChainIdGuessed }: PauseOrder) {
+    super({ ...destination, rpcUrls: [url] });
+    this.#mustAskChainId = isChainIdGuessed;
+  }
 
   /** A look that is under way is not repeated. It never rejects. */
   look(clock: Clock, signal: AbortSignal): Promise<void> {
@@ -111,6 +120,7 @@ class Endpoint extends Way implements PauseView {
 
   async #read(clock: Clock, signal: AbortSignal): Promise<void> {
     try {
+      if (this.#mustAskChainId) await this.#followOwnChainId(signal);
       const block = Number((await this.chain.head({ signal })).number);
       const { guard } = this.historyAt(block, signal);
       this.#hasGuard ||= (await guard.origin()) !== null;
@@ -126,6 +136,15 @@ class Endpoint extends Way implements PauseView {
       this.isProblemLasting = isLasting(error);
     }
     this.isStill = clock.monotonicMs() - (this.#movedMs ?? 0) >= STILL_MS;
+  }
+
+  async #followOwnChainId(signal: AbortSignal): Promise<void> {
+    const [url = ""] = this.destination.rpcUrls;
+    const { clock } = toolDependencies();
+    const { chainId } = await lookAtChain({ ...this.destination, url }, { clock }, { signal });
+    this.destination = { ...this.destination, chainId };
+    this.chain = chainOf(this.destination);
+    this.#mustAskChainId = false;
   }
 }
 
@@ -152,9 +171,7 @@ class Pausing {
     this.#clock = clock;
     this.#signal = signal;
     this.#agreed = new Way(destination);
-    this.#endpoints = [...new Set(destination.rpcUrls)].map(
-      (url) => new Endpoint({ ...destination, rpcUrls: [url] }),
-    );
+    this.#endpoints = [...new Set(destination.rpcUrls)].map((url) => new Endpoint(url, order));
   }
 
   async run(): Promise<Paused> {
