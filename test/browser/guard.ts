@@ -45,8 +45,9 @@ export async function startGuard(
       await finalize();
       const id = attemptIdOf(logKeyOf(bridge.route, log), FIRST_ATTEMPT);
       await voteAll(id, logHashOf(bridge.route, log));
-      const isPresented = async () => (await bridge.present(log, FIRST_ATTEMPT)).kind === "done";
-      await waitUntil(isPresented, { what: "the record", timeoutMs: 60_000, pollMs: 250, signal });
+      const isRecorded = async () => (await bridge.recordedAttempt(log)) !== null;
+      await waitUntil(isRecorded, { what: "the record", timeoutMs: 60_000, pollMs: 250, signal });
+      await bridge.present(log, FIRST_ATTEMPT);
       return id;
     },
     announceAndPause: async (): Promise<void> => {
