@@ -9,10 +9,13 @@ import {MessagePath} from "./MessagePath.sol";
 /// @notice It has no guard, so t stolen keys can have it accept anything on its path. Require it
 /// beside another module, in an aggregation whose threshold needs both.
 /// @dev Its `source` is the Mailbox of the origin. The Mailbox of this chain refuses replays.
-/// Hyperlane's tools guess a module's kind from views such as `recipient` and `paused`, so it has none of these.
 contract QuorateIsm is QuorateLogConsumer {
     /// @notice Tells Hyperlane's relayers that `verify` needs no metadata.
     uint8 public constant moduleType = 6;
+    /// @notice Marks a module that is told of each message in advance. Only its presence matters.
+    /// @dev Hyperlane's tools guess a module's kind from its views. Without this one, `hyperlane warp apply`
+    /// takes the module for a test module, and installs a new one that accepts everything. With it, that command fails.
+    uint256 public constant VERIFIED_MASK_INDEX = 255;
     /// @notice The first topic of the event that the observers follow.
     bytes32 public constant sourceEvent = keccak256("Dispatch(address,uint32,bytes32,bytes)");
 

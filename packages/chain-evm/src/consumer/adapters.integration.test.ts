@@ -101,6 +101,14 @@ describe("the Hyperlane module", () => {
     expect(await accepts(slice(messageOf(), 0, 77))).toBe(true);
   });
 
+  test("has the views by which Hyperlane's tools tell it from a test module", async () => {
+    const { ism } = await deployIsm();
+    expect([await ism.read("moduleType"), await ism.read("VERIFIED_MASK_INDEX")]).toEqual([
+      6,
+      255n,
+    ]);
+  });
+
   test.each(["sender", "recipient"])("can't be deployed without a %s", async (name) => {
     const path = { ...PATH, [name]: zeroAddress };
     await expect(deployVerifier(QuorateIsm, path)).rejects.toThrow("IncompletePath");
