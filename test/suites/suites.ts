@@ -44,6 +44,7 @@ export const SUITES: readonly Suite[] = [
   suite("sim-blocks", "trustees", "sim:log --blocks"),
   suite("release", null, "scenarios release"),
   ...inBothOrders("bridge"),
+  suite("adapters", "trustees", "scenarios adapters"),
   ...inBothOrders("incidents", "chromium"),
   ...inBothOrders("profiles"),
   suite("compose", "etcd", "test:compose --all-recipes"),

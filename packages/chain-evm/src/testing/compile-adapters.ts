@@ -36,6 +36,13 @@ export const compileAdapters = () =>
       }
     }
 
+    /// Stands for a LayerZero executor or verifier that asks no fee.
+    contract FreeWorker {
+      fallback(bytes calldata) external returns (bytes memory) {
+        return abi.encode(0);
+      }
+    }
+
     /// Stands for any other contract. It makes calls in its own name, and answers each call with zero.
     contract StandIn {
       event Called(bytes data);

@@ -29,12 +29,13 @@ export interface WatchPlace {
   readonly privateKey: string;
 }
 
-/** `quorate observe` beside a trustee's node. */
+/** `quorate observe` beside a trustee's node. @param source is put over that section of its settings */
 export async function startObserver(
   node: Pick<LocalNode, "name" | "url" | "configFile">,
   route: Route,
   rpcUrls: readonly string[],
   watch?: WatchPlace,
+  source: object = {},
 ): Promise<ObserverProcess> {
   const name = `observer of ${node.name}`;
   const fileOf = (file: string): string => join(dirname(node.configFile), file);
@@ -51,6 +52,7 @@ export async function startObserver(
       finality: FINALITY,
       pollMs: 400,
       recheckMs: 10_000,
+      ...source,
     },
     destination: { chainId: route.destinationChainId, consumer: route.consumer },
     api: { port },
