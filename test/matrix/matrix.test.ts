@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { EXEMPTIONS, type Exception, KNOWN_FAULTS } from "./exceptions.ts";
 import { PROFILES } from "./profiles/profiles.ts";
 import { Stage } from "./stage.ts";
+import { checkOfDelay } from "./users/commands.ts";
 import { USERS } from "./users/users.ts";
 
 const find = (exceptions: readonly Exception[], user: string, profile: string) =>
@@ -22,6 +23,15 @@ describe.each(Object.entries(USERS))("%s", (user, { play, tasks }) => {
       stage.destination.expectNoWaste();
     });
   }
+});
+
+test("doctor warns of a delay whose half lacks the source's time to finality", async () => {
+  const stage = new Stage(PROFILES.ethereum);
+  stage.playPast({ arePaid: true });
+  stage.open();
+  expect(await checkOfDelay(stage, 600_000)).toBeUndefined();
+  // The margin alone takes half of the delay.
+  expect(await checkOfDelay(stage, 43_200_000)).toMatchObject({ level: "warn" });
 });
 
 test("each exception names cells that exist, and says why", () => {

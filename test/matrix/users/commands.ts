@@ -85,6 +85,13 @@ const doctorOf =
 export const relayDoctor = doctorOf(relayConfig, "payer");
 export const watchDoctor = doctorOf(watchConfig, "watch guardian");
 
+/** What the doctor of a watch with this margin says of the guard's delay. */
+export async function checkOfDelay(stage: Stage, marginMs: number): Promise<object | undefined> {
+  const { watch, ...rest } = watchConfig(stage);
+  const { checks } = await quorate(stage, { ...rest, watch: { ...watch, marginMs } }, "doctor");
+  return checks.find(({ name }) => name === "watch delay");
+}
+
 /** @param lines a doctor's checks, as "LEVEL NAME: DETAIL", with each of two accounts */
 export function expectDiagnosis(
   { profile }: Stage,
