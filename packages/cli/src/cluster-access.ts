@@ -49,7 +49,10 @@ export interface ClusterAccess {
   readonly etcd?: EtcdTallyStore | undefined;
   /** The same store where it is the trustees' log. */
   readonly log?: LogFiles | undefined;
-  readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
+  readonly chain: Pick<
+    Chain,
+    "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei" | "charterAt" | "head"
+  >;
   /** The charters as signatures and the contract support them, never as etcd alone tells them. */
   readonly config: ClusterConfig;
   /** Those of etcd's bans that these charters verify, and that have not ended. */

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   createCertificateSigner,
   loadKeyFile,
@@ -13,6 +14,7 @@ import {
   checkProposal,
   type EvmAddress,
   parseBytes32,
+  type ProposalProgress,
   progressOf,
   proposalsToDrop,
   type Signature,
@@ -35,6 +37,9 @@ import {
   whyHeldBack,
 } from "../log/log-checks.ts";
 import { checkRulesSwitch } from "./rules-switch.ts";
+
+/** Nodes tell each other their approvals every two seconds. This waits for three. */
+const GOSSIP = { looks: 7, pauseMs: 500 } as const;
 
 export interface ApproveOptions {
   /** File with the key that pays for the call that puts the charter in force. */
@@ -158,7 +163,7 @@ export async function signProposal(
     terminal.note(
       `not signed: this configuration holds no key of a trustee of charter ${config.set.epoch}`,
     );
-  const progress = progressOf(charter, all, config.set, chain.domain, recoverSigner);
+  const progress = await countApprovals({ charter, signatures: all }, cluster);
   const file = jsonDocument(charterToJson({ charter, signatures: progress.signatures }));
   if (out !== undefined) await writeFile(out, `${file}\n`);
   const payer = payWith ?? key;
@@ -192,6 +197,30 @@ export async function signProposal(
   return block !== null;
 }
 
+/**
+ * Counts those too that were given since this command read the proposal. Else, of two trustees who
+ * give the last approvals at once, each would leave the sending to the other.
+ */
+async function countApprovals(
+  { charter, signatures }: CharterProposal,
+  { store, log, chain, config }: ClusterAccess,
+): Promise<ProposalProgress> {
+  const count = (all: CharterProposal["signatures"]): ProposalProgress =>
+    progressOf(charter, all, config.set, chain.domain, recoverSigner);
+  let progress = count(signatures);
+  // etcd has the others' approvals at once. Nodes gossip them, and only after the first one.
+  const looks = log === undefined || progress.approved.length < 2 ? 1 : GOSSIP.looks;
+  for (let look = 0; look < looks && progress.complete === null; look++) {
+    if (look > 0) await sleep(GOSSIP.pauseMs);
+    const proposals = await store
+      .readProposals()
+      .catch((error: unknown) => (error instanceof StoreError ? [] : Promise.reject(error)));
+    const stored = proposals.find((one) => one.charter.fingerprint === charter.fingerprint);
+    progress = count(new Map([...(stored?.signatures ?? []), ...signatures]));
+  }
+  return progress;
+}
+
 export const signerOf = async (keyFile: string) =>
   createCertificateSigner({ privateKey: await loadKeyFile(keyFile) });
 
@@ -207,8 +236,12 @@ async function putInForce(
     return (await send(chain.encodeAdvance(config.set, next), payer)).blockNumber;
   } catch (cause) {
     if (!(cause instanceof ChainError) || cause.code !== "REVERTED") throw cause;
+    // A trustee that approved at the same moment may have sent this very charter.
+    const { epoch, fingerprint } = next.charter;
+    if ((await chain.charterAt(epoch, "latest")) === fingerprint)
+      return (await chain.head()).number;
     throw new CliError(
-      `the contract refuses charter ${next.charter.epoch} (${next.charter.fingerprint}): another one was first, or its time is over. See ${COMMAND} proposals`,
+      `the contract refuses charter ${next.charter.epoch} (${next.charter.fingerprint}): another one was first, its time is over, or another trustee is sending it. See ${COMMAND} proposals`,
       { cause },
     );
   }

@@ -222,6 +222,29 @@ describe("a change of the charter", () => {
     const send = () =>
       Promise.reject(new ChainError("REVERTED", "WrongPrevious", { retryable: false }));
     await expect(approve("dora", hash, {}, { send })).rejects.toThrow("another one was first");
+    await proposalsAction(terminal, await as("dora"));
+    expect(terminal.stderr()).toMatch(new RegExp(`is not in force yet.* approve ${hash}`));
+  });
+
+  it("sends a proposal whose last two approvals come at once, and neither command fails", async () => {
+    const hash = await propose(ADD_FRIDA);
+    await approve("ben", hash);
+    const both = await Promise.all(["cleo", "dora"].map((name) => as(name)));
+    await Promise.all(
+      both.map((cluster) => {
+        const chain = Object.assign(cluster.chain, {
+          charterAt: async () => hash,
+          head: async () => ({ number: 9n }),
+        });
+        const send = (data, key) =>
+          sent.length === 0
+            ? cluster.send(data, key)
+            : Promise.reject(new ChainError("REVERTED", "WrongPrevious", { retryable: false }));
+        return approveAction([hash], {}, terminal, { ...cluster, chain, send });
+      }),
+    );
+    expect(sent).toHaveLength(1);
+    expect(terminal.stdout()).toContain("in force since block 9");
   });
 });
 

@@ -171,6 +171,11 @@ export async function proposalsAction(
   });
   const text = texts.join("\n") || `nothing is proposed to charter ${current.epoch}`;
   out.answer({ epoch: current.epoch, proposals: documents }, text);
+  for (const { charter, fits, progress } of proposals)
+    if (fits.ok && progress.complete !== null)
+      out.warn(
+        `a proposal has all its approvals, and is not in force yet. To send it: ${COMMAND} approve ${charter.fingerprint}`,
+      );
   if (open > 1 && !out.json)
     out.note(
       `${open} proposals are rivals: the contract takes the one that is complete first, and the others end with it`,
