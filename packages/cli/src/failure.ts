@@ -17,6 +17,9 @@ export class CliError extends Error {
   }
 }
 
+/** Standard output has failed. Its last line may be cut. */
+export class OutputError extends CliError {}
+
 /** A wrong argument: exit code 2, as for a wrong flag. */
 export function usageError(message: string): CliError {
   return new CliError(message.replaceAll(/.+/g, withLetters), { exitCode: EXIT.usage });

@@ -1,6 +1,9 @@
+import { writeFileSync } from "node:fs";
+import { Socket } from "node:net";
 import { createInterface } from "node:readline/promises";
 import { isatty } from "node:tty";
 import { styleText } from "node:util";
+import { codeOf, OutputError } from "./failure.ts";
 
 type Format = Parameters<typeof styleText>[0];
 
@@ -55,7 +58,7 @@ export function processTerminal(): Terminal {
   const isInteractive = isatty(0) && isatty(2);
   return {
     isInteractive,
-    data: (text) => void process.stdout.write(`${printable(text)}\n`),
+    data: (text) => writeData(`${printable(text)}\n`),
     note: (text) => void process.stderr.write(`${printable(text)}\n`),
     confirm: async (question) => {
       if (!isInteractive) return true;
@@ -68,6 +71,21 @@ export function processTerminal(): Terminal {
     style: styleFor(process.stderr),
     dataStyle: styleFor(process.stdout),
   };
+}
+
+/** Node's stream to a file reports a failure only later, and a short write never. @throws OutputError */
+function writeData(text: string): void {
+  const stream: NodeJS.WritableStream = process.stdout;
+  const isFile = "fd" in stream && !(stream instanceof Socket);
+  if (!isFile) return void stream.write(text);
+  try {
+    writeFileSync(process.stdout.fd, text);
+  } catch (cause) {
+    const why = codeOf(cause) === "ENOSPC" ? "the disk is full" : codeOf(cause);
+    throw new OutputError(`the output can't be written (${why}), so its file is incomplete`, {
+      cause,
+    });
+  }
 }
 
 /** All that is invisible or moves the cursor, but the ends of lines and tabs. */

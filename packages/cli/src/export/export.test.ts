@@ -3,7 +3,7 @@ import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { readVotes } from "@quorate/files/votes";
 import { sampleLedger } from "@quorate/ledger";
 import { expect, test } from "vitest";
-import { done, failure, quorate, serve } from "../testing/fixtures.ts";
+import { done, failure, quorate, quorateProgram, runProcess, serve } from "../testing/fixtures.ts";
 import { FORMATS } from "./formats.ts";
 
 const IDS = Array.from({ length: 7 }, (_, i) => `sample-${i}`);
@@ -102,4 +102,13 @@ test("a wrong cursor or a missing ledger gives an error and no rows", async () =
 test.each(["", "/", "/ledger"])("audit finds the ledger at /quorate%s", async (end) => {
   const { stdout } = await quorate("audit", `${await serveNode()}${end}`, "--json");
   expect(JSON.parse(stdout)).toMatchObject({ verdict: "PASS" });
+});
+
+test("an export to a full disk fails, and names no cursor", async () => {
+  const line = [...quorateProgram(), "export", "--node", await serveNode()];
+  expect(await runProcess(["sh", "-c", '"$@" >/dev/full', "sh", ...line])).toEqual({
+    code: 1,
+    stdout: "",
+    stderr: "quorate: the output can't be written (the disk is full), so its file is incomplete\n",
+  });
 });

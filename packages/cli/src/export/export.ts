@@ -1,7 +1,7 @@
 import { ledgerAt } from "@quorate/ledger-io";
 import { configuredKind, nodeClientFrom, submitterClientFrom } from "../clients.ts";
 import { choice, command, flag, type ValuesOf } from "../command.ts";
-import { usageError } from "../failure.ts";
+import { OutputError, usageError } from "../failure.ts";
 import { NODE, SUBMITTER, wholeNumber } from "../options.ts";
 import type { Output } from "../terminal.ts";
 import { FORMATS, type ResultRow, rowOf } from "./formats.ts";
@@ -51,7 +51,7 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
         cursor = result.cursor;
       }
     } catch (error) {
-      if (count > 0 && !out.json)
+      if (count > 0 && !out.json && !(error instanceof OutputError))
         out.warn(`the export broke off after ${count} results; continue with --after ${cursor}`);
       throw error;
     }
