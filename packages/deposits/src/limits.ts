@@ -6,7 +6,7 @@ export const SCAN_LIMITS = {
   listingGraceMs: 5_000,
   /** How long after the quorum an endpoint may call a block final, in ms. OP Stack nodes poll Ethereum's finality every 384 s, each on its own timer. */
   endpointBehindMsMax: 900_000,
-  /** Every client keeps this many blocks below the final one. Older ranges are probed for receipts. */
+  /** Older ranges are probed for receipts. A client that keeps fewer blocks, as `reth --minimal` does, is unfit, and `doctor` names it. */
   unprunedBlocks: 128,
   /** Leads whose receipts are read at once. An endpoint gets at most two requests for each. */
   leadsAtOnce: 16,

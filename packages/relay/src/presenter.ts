@@ -217,6 +217,6 @@ export class Presenter {
     if (receipt !== null) this.#budget.settle(charge, receipt.gasUsed);
     const outcome = kind === "mined" ? receipt.status : kind;
     counters.transactions.inc({ outcome });
-    logger.info("a transaction has ended", { key: entry.key, hash: receipt?.hash, outcome });
+    logger.info("a transaction has ended", { logKey: entry.key, hash: receipt?.hash, outcome });
   }
 }

@@ -162,7 +162,8 @@ export class Relay {
     const { counters, logger } = this.#connections;
     counters.steps.inc({ stage });
     const fields = {
-      key,
+      // The logger takes a field named `key` for a secret.
+      logKey: key,
       transactionHash: log.transactionHash,
       ordinal: log.ordinal,
       stage,

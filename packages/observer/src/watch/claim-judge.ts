@@ -290,7 +290,7 @@ export class ClaimJudge {
 }
 
 const fieldsOf = ({ claim, why }: Cause): Readonly<Record<string, unknown>> => ({
-  key: claim.key,
+  logKey: claim.key,
   logHash: claim.logHash,
   transactionHash: claim.transactionHash,
   ordinal: claim.ordinal,

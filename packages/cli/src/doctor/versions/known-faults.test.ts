@@ -8,8 +8,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { checkEtcdVersions, checkSqliteVersion, hasPermissionHoles } from "./known-faults.ts";
 
 test("each line of etcd has holes until its own mended release", () => {
-  const faulty = ["3.4.45", "3.5.4", "3.5.33", "3.5.35", "3.6.9", "3.7.0"];
-  const mended = ["3.5.36", "3.5.100", "3.6.14", "3.7.1", "3.10.0", "4.0.0"];
+  const faulty = ["3.4.45", "3.5.4", "3.5.33", "3.5.35", "3.6.9", "3.7.0", "3.7.4"];
+  const mended = ["3.5.36", "3.5.100", "3.6.14", "3.7.5", "3.10.0", "4.0.0"];
   expect([...faulty, ...mended].filter(hasPermissionHoles)).toEqual(faulty);
 });
 

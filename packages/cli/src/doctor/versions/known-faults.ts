@@ -6,7 +6,7 @@ import { type NodeSettings, securityOf } from "@quorate/settings";
 import { check, type DoctorCheck, probe } from "../check.ts";
 
 /** The first release of each line whose permission checks have no known hole. 3.4 has none. */
-const ETCD_MENDED = ["3.5.36", "3.6.14", "3.7.1"] as const;
+const ETCD_MENDED = ["3.5.36", "3.6.14", "3.7.5"] as const;
 const SQLITE_MENDED = "3.51.3";
 const TIMEOUT_MS = 3_000;
 
