@@ -1,6 +1,7 @@
 // The registry of all that Quorate stores or sends. formats.test.ts holds it against the product's
 // source, each release's fixtures and the upgrade page.
 
+import { writeBridgeFile } from "./lib/bridge-file.ts";
 import { LOG_NODE, NODE } from "./lib/file-readers.ts";
 import {
   after,
@@ -207,6 +208,15 @@ export const STORED: readonly StoredFormat[] = [
   {
     ...configuration("`relay.json`", "payments/relay.json", "relay.json"),
     versions: { "0.3.0": 1 },
+  },
+  {
+    name: "[bridge file](bridge.md)",
+    versions: { "0.4.0": 1 },
+    file: "made/bridge.json",
+    mark: after("quorate-bridge/"),
+    reader: "bridge.json",
+    declaredAs: ["bridge"],
+    write: writeBridgeFile,
   },
   {
     name: "`tokens.json`",

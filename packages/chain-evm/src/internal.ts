@@ -1,5 +1,6 @@
 // For Quorate's own packages. These names are no offer, and may change in any release.
 
+export { payoutBytecode } from "./bridge/bridge.generated.ts";
 export { openWallet } from "./bridge/wallet.ts";
 export { AgreedChain } from "./calls/agreed-chain.ts";
 export {
@@ -20,8 +21,10 @@ export {
 } from "./consumer/consumer-state.ts";
 export {
   type ConsumerSource,
+  type ContractAt,
   differencesFromRoute,
   type ReadContract,
+  readViews,
 } from "./consumer/consumer-views.ts";
 export {
   type ConsumerChain,
@@ -29,11 +32,31 @@ export {
   passesChecksum,
   readConsumer,
 } from "./consumer/read-consumer.ts";
+export { type Artifact, loadArtifact } from "./deployment/artifact.ts";
+export {
+  costOfCall,
+  hasCode,
+  newestBlockNumber,
+  readWord,
+  withChecksum,
+} from "./chain-facts.ts";
+export { bareName, creationDataOf, integerOf } from "./deployment/constructor-arguments.ts";
+export {
+  addressOfCreation,
+  ContractCreator,
+  type Creation,
+} from "./contract-creator.ts";
 export { type AssetUnit, NATIVE_UNIT, readAssetUnit, readTokenBalance } from "./guard/assets.ts";
 export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
 export { type AssetBalance, readAssetBalance } from "./guard/guard-assets.ts";
-export { guardAbi, mockRecorderAbi, mockRecorderBytecode } from "./guard/guard.generated.ts";
+export {
+  guardAbi,
+  guardedPayoutAbi,
+  guardedPayoutBytecode,
+  mockRecorderAbi,
+  mockRecorderBytecode,
+} from "./guard/guard.generated.ts";
 export {
   type Allowance,
   callHashOf,

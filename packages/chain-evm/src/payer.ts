@@ -36,9 +36,14 @@ export type SignerPayerOptions = Omit<PayerOptions, "privateKey"> & {
   readonly signer: ChainSigner;
 };
 
-const SENDING = { timeoutMs: 10_000, bumpAfterMs: 12_000, rank: "transaction", needed: 1 } as const;
+export const SENDING = {
+  timeoutMs: 10_000,
+  bumpAfterMs: 12_000,
+  rank: "transaction",
+  needed: 1,
+} as const;
 /** A node without a fee cap passes this one. */
-const NO_CAP_WEI = 2n ** 128n;
+export const NO_CAP_WEI = 2n ** 128n;
 /** How long it waits, in ms: for a failure to pass before it sends, behind another nonce, and for a block. */
 const WAIT_MS = { unsent: 5_000, blocked: 40_000, unmined: 120_000 } as const;
 const POLL_MS = 200;
@@ -103,7 +108,8 @@ export async function pay(
       return { receipt, created };
     }
     const ranOutOfGas = gasUsed >= needed;
-    const canRaise = raises < GAS_RAISES_MAX && (block === null || gas < block);
+    const hasNonceLeft = call.nonce === undefined && raises < GAS_RAISES_MAX;
+    const canRaise = hasNonceLeft && (block === null || gas < block);
     if (!ranOutOfGas || !canRaise) {
       const why = ranOutOfGas
         ? `${gas} gas was too little, though the endpoints estimate less: use another endpoint`

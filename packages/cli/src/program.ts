@@ -30,6 +30,9 @@ const MODULES = [
   words(() => import("./commands/relay.ts"), {
     relay: "pay recorded deposits: present their logs to the consumer contract",
   }),
+  words(() => import("./commands/bridge/bridge.ts"), {
+    bridge: "set up a bridge from one public file: keys, deployment, configurations, check",
+  }),
   words(() => import("./commands/payments/deposit.ts"), {
     deposit: "follow a source transaction's logs to their payment",
   }),

@@ -1,2 +1,3 @@
 export { createReviewFile, REVIEW_FILE, reviewPathOf } from "./journals/review-file.ts";
 export { createVoteJournal, type JournalOwner } from "./journals/vote-journal.ts";
+export { lineOfKey } from "./json.ts";

@@ -34,6 +34,23 @@ export function parseSavedJson(text: string): Result<unknown, string> {
   }
 }
 
+/** The line of a key such as `a.0.b` in valid JSON. For a missing key, that of its nearest group. */
+export function lineOfKey(text: string, path: string): number {
+  return lineWithin(parse(text).body, path);
+}
+
+function lineWithin(node: ValueNode, path: string): number {
+  const children =
+    node.type === "Object" ? node.members : node.type === "Array" ? node.elements : [];
+  for (const [index, child] of children.entries()) {
+    const key =
+      child.type === "Member" && child.name.type === "String" ? child.name.value : String(index);
+    if (path === key) return child.loc.start.line;
+    if (path.startsWith(`${key}.`)) return lineWithin(child.value, path.slice(key.length + 1));
+  }
+  return node.loc.start.line;
+}
+
 /** A key for a message. One that looks like no name may be a secret in the wrong place. */
 export function showKey(key: string): string {
   return /^[$A-Za-z_-]{1,30}\d{0,3}$/.test(key) ? `"${key}"` : "(not shown)";

@@ -1,7 +1,7 @@
 // For Quorate's own packages. These names may change in any release.
 export { fundsMetrics } from "./funds/metrics.ts";
 export { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
-export { skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
+export { finalityProblem, skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 export { refuseTwins, runRoutes } from "./run-observer.ts";
 export { composeWatch, readOwnGuard, type WatchConnections } from "./watch/compose-watch.ts";
 export { delayProblem } from "./watch/delay.ts";

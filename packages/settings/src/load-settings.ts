@@ -166,7 +166,7 @@ function put(tree: Tree, path: string, value: unknown): void {
   else group[last] = value;
 }
 
-const EXPECTED: Readonly<Record<string, string>> = {
+export const EXPECTED: Readonly<Record<string, string>> = {
   string: "a text",
   number: "a number",
   int: "a whole number",

@@ -217,6 +217,7 @@ export class CallSender {
 
   /** Sends a call with the lowest free nonce. Call `tend` first. If it rejects, nothing was sent. */
   async send(call: Call, gasLimit: bigint, options: AbortOptions): Promise<void> {
+    if (call.nonce !== undefined) return await this.#open(call.nonce, call, gasLimit, options);
     const { isForPayer } = this.#options;
     let nonce = max(this.#count, isForPayer ? await this.#pendingCount(options) : 0n);
     while (this.#slots.has(nonce)) nonce++;

@@ -12,6 +12,8 @@ export interface Call {
   /** Null makes a contract of `data`. Only a key in memory signs that. */
   readonly to: EvmAddress | null;
   readonly data: Hex;
+  /** For a call that is not safe to repeat with another. Default: the lowest free one. */
+  readonly nonce?: bigint;
 }
 
 export interface Refusal {

@@ -1,10 +1,9 @@
 import { systemClock } from "@quorate/telemetry";
 import { command, flag, repeated, type ValuesOf } from "../command.ts";
-import type { DoctorCheck } from "../doctor/check.ts";
 import { diagnose } from "../doctor/diagnose.ts";
-import { exitCodeIf, usageError } from "../failure.ts";
+import { reportChecks } from "../doctor/report.ts";
+import { usageError } from "../failure.ts";
 import type { ApiKind } from "../options.ts";
-import { table } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
 
 const INPUTS = {
@@ -45,17 +44,7 @@ async function run(
   if (file === null && set.length === 0 && process.env["QUORATE_CLUSTER_ID"] === undefined)
     throw usageError("give the configuration to check: --config FILE");
   const checks = await diagnose({ file, set, env: process.env, kind }, systemClock());
-  const count = (level: DoctorCheck["level"]) => checks.filter((c) => c.level === level).length;
-  const ok = count("fail") === 0;
-  const { good, warn, bad, dim } = out.dataStyle;
-  const rows = checks.flatMap(({ name, level, detail, advice }) => [
-    [name, { ok: good, warn, fail: bad }[level](level), detail],
-    ...(advice === null ? [] : [["", "", dim(`→ ${advice}`)]]),
-  ]);
-  const sum = `${count("ok")} ok, ${count("warn")} to look at, ${count("fail")} failed`;
-  const text = `${table(["CHECK", "", "DETAIL"], rows, dim)}\n\n${(ok ? good : bad)(sum)}`;
-  out.answer({ ok, checks }, text);
-  return exitCodeIf(ok);
+  return reportChecks(checks, out);
 }
 
 export const COMMANDS = { doctor };

@@ -1,4 +1,5 @@
-import { basename } from "node:path";
+import { writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { loadSettings } from "../load-settings.ts";
 import { fileOf } from "../testing/fixtures.ts";
@@ -34,6 +35,21 @@ test("a route takes what it lacks from the shared settings, and has a file of it
     "deposits A() http://secret 500 observer.db",
     "refunds B() http://b 1000 observer-refunds.db",
   ]);
+});
+
+test("a route's own file is in the folder of QUORATE_STATE_FILE, unless it exists elsewhere", () => {
+  const routes = [
+    { name: "a", stateFile: "new.db" },
+    { name: "b" },
+    { name: "c", stateFile: "/other/c.db" },
+    { name: "d", stateFile: "old.db" },
+  ];
+  const file = fileOf({ ...ONE, routes });
+  const old = join(dirname(file), "old.db");
+  writeFileSync(old, "");
+  const { value } = loadRoutes({ file, env: { QUORATE_STATE_FILE: "/data/observer.db" } });
+  const files = value.map(({ settings }) => settings.stateFile);
+  expect(files).toEqual(["/data/new.db", "/data/observer-b.db", "/other/c.db", old]);
 });
 
 test.each([

@@ -1,4 +1,5 @@
-import { extname } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, extname, resolve } from "node:path";
 import { err, isRecord, ok, type Result } from "@quorate/core";
 import type { z } from "zod";
 import { didYouMean, envNameOf } from "../environment.ts";
@@ -24,7 +25,7 @@ type Loaded<T> = Result<T, readonly Problem[]>;
 
 /** Each route takes one of the node's 50 places for listeners, and a share of its 2,000 requests a second. */
 const ROUTES_MAX = 16;
-const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
+export const ROUTE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 const GROUPS = ["source", "destination", "watch"] as const;
 const ROUTE_KEYS = ["name", ...GROUPS, "stateFile"];
 
@@ -52,7 +53,7 @@ export function loadRoutes(request: Request): Loaded<Routes> {
   for (const [index, own] of entries.entries()) {
     const place = `routes.${index}`;
     const name = meaningOf({ kind: "text" }, at(own, "name"));
-    if (!isRecord(own) || typeof name !== "string" || !NAME.test(name)) {
+    if (!isRecord(own) || typeof name !== "string" || !ROUTE_NAME.test(name)) {
       problem(`${place}.name`, "must be 1 to 32 lower-case letters, digits or hyphens");
       continue;
     }
@@ -111,7 +112,9 @@ function loadRoute(
     set: set.filter((pair) => !ownPaths.some((path) => pair.startsWith(`${path}=`))),
   });
   if (!loaded.ok) return loaded;
-  const { stateFile } = loaded.value;
+  const stateFile = hasOwnFile
+    ? ownStateFile(loaded.value.stateFile, String(tree["stateFile"]), { file, env })
+    : loaded.value.stateFile;
   return ok({
     name,
     settings: {
@@ -123,6 +126,16 @@ function loadRoute(
       consumer: String(at(tree, "destination.consumer")),
     },
   });
+}
+
+/**
+ * A container's QUORATE_STATE_FILE names its volume, and its configuration is read-only. So a route's
+ * own relative file goes into that volume too, unless the file exists beside the configuration.
+ */
+function ownStateFile(besideConfig: string, written: string, { file, env }: Request): string {
+  const shared = meaningOf({ kind: "file" }, env[envNameOf("stateFile")]);
+  if (typeof shared !== "string" || existsSync(besideConfig)) return besideConfig;
+  return resolve(dirname(file ?? "."), dirname(shared), written);
 }
 
 /** `observer.db` becomes `observer-NAME.db`. */

@@ -59,7 +59,7 @@ export async function updateConfig(
   await replaceFile(file, `${JSON.stringify(updated, null, 2)}\n`);
 }
 
-function readConfig(file: string): Record<string, unknown> {
+export function readConfig(file: string): Record<string, unknown> {
   const json = readJson(file);
   if (!json.ok) throw new CliError(`${file} ${json.error.why}`);
   if (!isRecord(json.value)) throw new CliError(`${file} must hold one JSON object`);

@@ -27,6 +27,7 @@ import { readCharterFile } from "../../signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
 import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
+import { noteForBridges } from "./bridge-needs.ts";
 import { chooseChain, finalityFrom, hasUsualFactory } from "./chain-choice.ts";
 import {
   COMPOSE_ADDRESSES,
@@ -102,6 +103,7 @@ export const createCluster = command({
     "  --etcd https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379 \\",
     "  --postgres postgres://quorate@db/quorate --rpc https://one.example,https://another.example",
   ],
+  notes: "A bridge needs --value-bits 256, which can't be changed later, and --deadline-ms 15m.",
   run,
 });
 
@@ -183,6 +185,8 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
       `chain ${chain.chainId}: ${chosen.join(", ")} (${why.join(", ")})`,
     ].join("\n"),
   );
+  const forBridges = noteForBridges(charter);
+  if (!terminal.json && forBridges !== null) terminal.note(`note: ${forBridges}`);
   if (!terminal.json) terminal.note(isCompose ? composeSteps(options) : nextSteps(options));
 }
 

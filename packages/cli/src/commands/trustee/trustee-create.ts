@@ -105,6 +105,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
       ? [
           `hand ${card} to the one who makes the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
           `put all that comes back into ${out}, folders too, and let it replace none of yours`,
+          `for a bridge, also send the address that this prints: ${COMMAND} bridge key ${join(out, "guardian.key")}`,
         ]
       : [
           `compare the cluster's charter with another trustee: ${joined.charter}`,

@@ -1,0 +1,53 @@
+// What the set-up of a bridge asks of a chain. Each function may reject with a ChainError.
+
+import type { Hex } from "@quorate/ports";
+import { getAddress, size, toFunctionSelector } from "viem";
+import type { AgreedChain } from "./calls/agreed-chain.ts";
+import { CallSender } from "./calls/call-sender.ts";
+import { readAgreed } from "./client/agreement.ts";
+import { codeAt } from "./client/chain-reads.ts";
+import type { PoolDependencies } from "./client/endpoint-pool.ts";
+import { callAt, type ContractAt } from "./consumer/consumer-views.ts";
+import { NATIVE_ASSET } from "./guard/guard-calls.ts";
+import { NO_CAP_WEI, type PayerOptions, SENDING } from "./payer.ts";
+import { toEvmAddress } from "./rpc/hex.ts";
+import { quantity, readQuantity } from "./rpc/rpc-shapes.ts";
+
+/** In EIP-55's letter case, by which a mistyped digit is noticed. */
+export const withChecksum = (address: string): string => getAddress(address);
+
+export function hasCode({ pool }: AgreedChain, address: string, block?: number): Promise<boolean> {
+  const tag = block === undefined ? "latest" : quantity(BigInt(block));
+  return readAgreed(pool, "code", async (call) => (await codeAt(call, address, tag)) !== "0x", {});
+}
+
+/** As one endpoint says. Unlike `AgreedChain.head`, it works on a source chain without EIP-1559. */
+export async function newestBlockNumber({ pool }: AgreedChain): Promise<number> {
+  const read = await pool.read(
+    async (call) => readQuantity(await call("eth_blockNumber", []), "block number"),
+    {},
+  );
+  return Number(read);
+}
+
+/** What a view without parameters returns. Null if there is none, or it returns other than one word. */
+export async function readWord(contract: ContractAt, view: string): Promise<bigint | null> {
+  const data: Hex = await callAt(contract, toFunctionSelector(`function ${view}()`));
+  return size(data) === 32 ? BigInt(data) : null;
+}
+
+/** What an account must hold to send a call now, as the sender of single calls prices it. */
+export async function costOfCall(
+  { rpcUrls, chainId, leastTipGwei }: Omit<PayerOptions, "privateKey">,
+  { gas, dataBytes }: { readonly gas: bigint; readonly dataBytes: number },
+  dependencies: PoolDependencies,
+): Promise<bigint> {
+  const signer = {
+    address: toEvmAddress(NATIVE_ASSET),
+    sign: () => Promise.reject(new Error("a quote signs nothing")),
+  };
+  const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, signer };
+  const caps = { feeCapWei: NO_CAP_WEI, loneCapWei: NO_CAP_WEI };
+  const sender = new CallSender({ ...settings, ...caps }, dependencies);
+  return (await sender.quote(gas, dataBytes, {})).costWei;
+}

@@ -1,0 +1,86 @@
+import type { EvmAddress } from "@quorate/core";
+import type { ChainReceipt, Hex } from "@quorate/ports";
+import { getContractAddress, size } from "viem";
+import type { AgreedChain } from "./calls/agreed-chain.ts";
+import { currentCount } from "./calls/payer-reads.ts";
+import { readAgreed } from "./client/agreement.ts";
+import { codeAt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
+import type { PoolDependencies } from "./client/endpoint-pool.ts";
+import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
+import { chainOf, pay, type PayerOptions } from "./payer.ts";
+import { addressHex, toEvmAddress } from "./rpc/hex.ts";
+import { quantity, readData } from "./rpc/rpc-shapes.ts";
+import { createLocalSigner } from "./signer/local-signer.ts";
+import { costOfCall } from "./chain-facts.ts";
+
+/** An account's nonce, which makes at most one contract. Stored before the sending, it lets a deployment be repeated. */
+export interface Creation {
+  readonly payer: EvmAddress;
+  readonly nonce: number;
+}
+
+/** `open`: the nonce is unused. `void`: a transaction has used it, and left no contract. */
+export type CreationState = "deployed" | "open" | "void";
+
+export const addressOfCreation = ({ payer, nonce }: Creation): EvmAddress =>
+  toEvmAddress(getContractAddress({ from: addressHex(payer), nonce: BigInt(nonce) }));
+
+/**
+ * Deploys a user's contract. It takes CREATE, because through a CREATE2 factory a constructor would
+ * see that factory as its caller, and may make it the owner. Each method may reject with a ChainError.
+ */
+export class ContractCreator {
+  readonly address: EvmAddress;
+  readonly #payer: PayerOptions;
+  readonly #deps: PoolDependencies;
+  readonly #chain: AgreedChain;
+
+  constructor(payer: PayerOptions, dependencies: PoolDependencies) {
+    this.address = createLocalSigner(payer).address;
+    this.#payer = payer;
+    this.#deps = dependencies;
+    this.#chain = chainOf(payer, dependencies);
+  }
+
+  /** The first nonce behind the transactions that wait in the pools. */
+  async nextNonce(): Promise<number> {
+    const account = { from: addressHex(this.address), at: "pending" } as const;
+    return Number(await currentCount(this.#chain.pool, account, {}));
+  }
+
+  /** Count and code are of one block, so that a deployment that is mined meanwhile is never called void. */
+  async stateOf(creation: Creation): Promise<CreationState> {
+    const { number } = await this.#chain.head({});
+    const address = addressHex(addressOfCreation(creation));
+    return await readAgreed<CreationState>(
+      this.#chain.pool,
+      "deployment",
+      async (call) => {
+        const count = await transactionCountAt(call, addressHex(creation.payer), number);
+        if ((await codeAt(call, address, quantity(number))) !== "0x") return "deployed";
+        return count > BigInt(creation.nonce) ? "void" : "open";
+      },
+      {},
+    );
+  }
+
+  /** Runs the constructor, which costs nothing. @throws ChainError REVERTED with the contract's own error */
+  async rehearse(data: Hex): Promise<{ readonly costWei: bigint; readonly runtimeCode: Hex }> {
+    const { pool } = this.#chain;
+    const transaction = { from: addressHex(this.address), data };
+    const estimates = await gatherEstimates(pool, (call) => estimateGas(call, transaction), {});
+    const gas = withHeadroom(chooseEstimate(estimates, await blockGas(pool, {})));
+    const runtimeCode = await pool.read(
+      async (call) => readData(await call("eth_call", [transaction, "latest"]), "code"),
+      {},
+    );
+    const costWei = await costOfCall(this.#payer, { gas, dataBytes: size(data) }, this.#deps);
+    return { costWei, runtimeCode };
+  }
+
+  /** Sends with this nonce and no other, and waits for a block. */
+  async send(data: Hex, nonce: number): Promise<ChainReceipt> {
+    const call = { to: null, data, nonce: BigInt(nonce) };
+    return (await pay(this.#payer, call, this.#deps, {})).receipt;
+  }
+}

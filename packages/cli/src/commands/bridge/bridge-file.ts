@@ -1,0 +1,114 @@
+// The public file that describes a bridge. Each complaint about it names a key and its line.
+
+import { argumentFilterOf, passesChecksum } from "@quorate/chain-evm/internal";
+import { eventTopicOf } from "@quorate/chain-evm/source";
+import { formatMark, isRecord, whyNewer } from "@quorate/core";
+import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";
+import { lineOfKey } from "@quorate/files/internal";
+import type { Hex } from "@quorate/ports";
+import { replaceFile } from "@quorate/settings";
+import { type Bridge, type BridgeProblem, parseBridge } from "@quorate/settings/internal";
+import { argument } from "../../command.ts";
+import { CliError, usageError } from "../../failure.ts";
+
+export const FILE = argument<string | undefined>("[file]", "the bridge file; else bridge.json");
+
+export type Tree = Readonly<Record<string, unknown>>;
+
+export interface BridgeFile {
+  readonly path: string;
+  readonly text: string;
+  /** As it is written, for configurations that repeat its parts. */
+  readonly tree: Tree;
+  readonly bridge: Bridge;
+  /** The first topic of `source.event`. */
+  readonly topic: Hex;
+}
+
+/** @throws CliError */
+export function readBridgeFile(path = "bridge.json"): BridgeFile {
+  const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
+  if (!text.ok)
+    throw usageError(`${path} ${text.error.why}: docs/operate/bridge.md shows a bridge file`);
+  return parseBridgeFile(path, text.value);
+}
+
+function parseBridgeFile(path: string, text: string): BridgeFile {
+  const json = parseSavedJson(text);
+  if (!json.ok) throw usageError(`${path} ${json.error}`);
+  const tree = json.value;
+  if (!isRecord(tree)) throw usageError(`${path} must hold one JSON object`);
+  const newer = whyNewer(tree, "bridge", path);
+  if (newer !== null) throw usageError(newer);
+  const parsed = parseBridge(tree);
+  const problems = [...(parsed.ok ? [] : parsed.error), ...mistypedAddresses(tree, [])];
+  if (!parsed.ok) throw refusal({ path, text }, problems);
+  const bridge = parsed.value;
+  const topic = eventTopicOf(bridge.source.event);
+  if (!topic.ok) problems.push({ path: "source.event", message: topic.error });
+  else problems.push(...contradictions(bridge));
+  if (!topic.ok || problems.length > 0) throw refusal({ path, text }, problems);
+  return { path, text, tree, bridge, topic: topic.value };
+}
+
+function mistypedAddresses(json: unknown, keys: readonly string[]): readonly BridgeProblem[] {
+  if (typeof json === "object" && json !== null)
+    return Object.entries(json).flatMap(([key, one]) => mistypedAddresses(one, [...keys, key]));
+  if (typeof json !== "string" || !/^0x[0-9a-fA-F]{40}$/.test(json) || passesChecksum(json))
+    return [];
+  return [
+    { path: keys.join("."), message: "fails its checksum, so a digit is wrong: copy it again" },
+  ];
+}
+
+function* contradictions({ source, guard, destination }: Bridge): Iterable<BridgeProblem> {
+  if ((source.endBlock ?? source.startBlock) < source.startBlock)
+    yield { path: "source.endBlock", message: "must be at least source.startBlock" };
+  const filter = source.where && argumentFilterOf(source.event, source.where);
+  if (filter?.ok === false) {
+    // Its sentence begins with the key.
+    const [path = "", ...words] = filter.error.split(" ");
+    yield { path, message: words.join(" ") };
+  }
+  if (guard === undefined && destination.function === undefined)
+    yield {
+      path: "guard",
+      message:
+        "is missing. For a consumer that is no guard, set destination.function to the name of its function that takes a log",
+    };
+  if (guard !== undefined && destination.function !== undefined)
+    yield { path: "destination.function", message: "goes only with a consumer that is no guard" };
+}
+
+/** Such as "line 7, guard.delay". A missing key has the line of its group. */
+export const placeOf = ({ text }: Pick<BridgeFile, "text">, key: string): string =>
+  `line ${lineOfKey(text, key)}, ${key}`;
+
+export function refusal(
+  file: Pick<BridgeFile, "path" | "text">,
+  problems: readonly BridgeProblem[],
+): CliError {
+  const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
+  // A private key may have been pasted where a name belongs.
+  const lines = problems.map(({ path, message }) =>
+    `  ${placeOf(file, path)}: ${message}`.replace(/[0-9a-f]{64}(?=[^:]*: )/i, "…"),
+  );
+  return usageError(`${file.path} has ${count}:\n${lines.join("\n")}`);
+}
+
+/** The same file with other groups, in memory. Its lines stay those of the saved file. */
+export function withGroups(file: BridgeFile, groups: Tree): BridgeFile {
+  const tree = { format: formatMark("bridge"), ...file.tree, ...groups };
+  return { ...parseBridgeFile(file.path, JSON.stringify(tree)), text: file.text };
+}
+
+/** Writes it whole or not at all. @throws CliError if the saved file has changed since it was read */
+export async function saveBridgeFile(file: BridgeFile): Promise<BridgeFile> {
+  if (readBridgeFile(file.path).text !== file.text)
+    throw new CliError(
+      `${file.path} has changed meanwhile, and nothing was sent: repeat the command`,
+    );
+  const text = `${JSON.stringify(file.tree, null, 2)}\n`;
+  await replaceFile(file.path, text);
+  return { ...file, text };
+}

@@ -1,0 +1,310 @@
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { text } from "node:stream/consumers";
+import { DEPOSIT_EVENT, payoutAbi } from "@quorate/chain-evm";
+import {
+  guardAbi,
+  guardedPayoutAbi,
+  guardedPayoutBytecode,
+  payoutBytecode,
+} from "@quorate/chain-evm/internal";
+import { startAnvil } from "@quorate/devkit";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
+
+const scratch = useScratch();
+// One chain plays both parts, and the recorder stands in for the source contract.
+const chain = await startAnvil();
+afterAll(() => chain.stop());
+const { rpcUrl, chainId } = chain;
+const headers = { "content-type": "application/json" };
+const forward = async (body) => (await fetch(rpcUrl, { method: "POST", headers, body })).text();
+const rpc = async (method, ...params) =>
+  JSON.parse(await forward(JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }))).result;
+const fund = (address) => rpc("anvil_setBalance", address, `0x${(10n ** 18n).toString(16)}`);
+const save = (name, json) => {
+  writeFileSync(scratch(name), JSON.stringify(json, null, 2));
+  return scratch(name);
+};
+const ENDPOINTS = ["--source-rpc", rpcUrl, "--rpc", rpcUrl];
+
+let written;
+let guardian;
+let keys = 0;
+
+async function newPayer() {
+  const file = scratch(`payer-${keys++}.key`);
+  const address = await done("bridge", "key", file);
+  await fund(address);
+  const sent = async () => Number(await rpc("eth_getTransactionCount", address, "pending"));
+  const deploy = (bridge, ...more) =>
+    quorate(
+      "bridge",
+      "deploy",
+      bridge,
+      "--cluster",
+      scratch("prod"),
+      "--artifact",
+      scratch("Guard.json"),
+      "--pay-with",
+      file,
+      ...ENDPOINTS,
+      ...more,
+    );
+  return { file, address, sent, deploy };
+}
+
+async function deployed(name, bridge, ...more) {
+  const { code, stderr } = await (await newPayer()).deploy(save(name, bridge), ...more);
+  expect(code, stderr).toBe(0);
+  return scratch(name);
+}
+
+const createCluster = (name, ...more) =>
+  quorate(
+    ..."cluster create --trustees 4 --threshold 3 --order trustees".split(" "),
+    "--out",
+    scratch(name),
+    ...more,
+  );
+
+beforeAll(async () => {
+  await createCluster(
+    "prod",
+    "--value-bits",
+    "256",
+    "--deadline-ms",
+    "15m",
+    "--rpc",
+    `${rpcUrl}/?coordinator`,
+  );
+  const source = await done(
+    "cluster",
+    "deploy-contract",
+    scratch("prod"),
+    "--pay-with",
+    (await newPayer()).file,
+  );
+  guardian = await done("bridge", "key", scratch("prod/trustee-1/guardian.key"));
+  save("Guard.json", { abi: [...guardAbi, ...guardedPayoutAbi], bytecode: guardedPayoutBytecode });
+  save("Payout.json", { abi: payoutAbi, bytecode: payoutBytecode });
+  const allowances = [{ asset: "native", capacity: "1.5 tokens", refill: "1d" }];
+  written = {
+    name: "ether",
+    source: { chainId, address: source, event: DEPOSIT_EVENT, startBlock: 1 },
+    destination: { chainId },
+    guard: { owner: source, delay: "24h", guardians: { anna: guardian }, allowances },
+  };
+});
+
+test("a key is private, and is never written over", async () => {
+  const file = scratch("prod/trustee-1/guardian.key");
+  expect(await done("bridge", "key", file)).toBe(guardian);
+  expect(statSync(file).mode & 0o777).toBe(0o600);
+});
+
+test("a cluster of 64 bits is told at its creation that it is no bridge's, and is refused", async () => {
+  expect((await createCluster("narrow")).stderr).toContain("--value-bits 256 --deadline-ms 15m");
+  const { deploy } = await newPayer();
+  expect(await deploy(save("narrow.json", written), "--cluster", scratch("narrow"))).toMatchObject(
+    failure(2, "64-bit"),
+  );
+});
+
+describe("deploy", () => {
+  test("refuses what the chain or the artifact contradicts, and sends and writes nothing", async () => {
+    const { deploy, sent } = await newPayer();
+    const { source, guard } = written;
+    const own = /0x\w{40}\b/.exec(readFileSync(scratch("prod/trustee-2/card.json"), "utf8"))[0];
+    const token = [{ ...guard.allowances[0], asset: guardian }];
+    for (const [change, key] of [
+      [{ source: { ...source, chainId: 5 } }, "line 4, source.chainId"],
+      [{ source: { ...source, address: guardian } }, "line 5, source.address"],
+      [{ source: { ...source, event: "Deposit(address,uint128)" } }, "line 6, source.event"],
+      [{ destination: { chainId: 5 } }, "line 10, destination.chainId"],
+      [{ guard: { ...guard, guardians: { anna: own } } }, "line 16, guard.guardians.anna"],
+      [{ guard: { ...guard, allowances: token } }, "line 21, guard.allowances.0.capacity"],
+      [{ arguments: { token: 1 } }, "line 27, arguments.token"],
+      [
+        { source: { ...source, finality: 4 }, arguments: { confirmationsMax: 5 } },
+        "line 8, source.finality",
+      ],
+    ]) {
+      const file = save("wrong.json", { ...written, ...change });
+      expect(await deploy(file)).toMatchObject(failure(2, key));
+      expect(readJson(file)).toEqual({ ...written, ...change });
+    }
+    expect(await sent()).toBe(0);
+  });
+
+  test("deploys once, where its dry run said, and names who lacks funds", async () => {
+    const { deploy, sent, address } = await newPayer();
+    const file = save("once.json", written);
+    await rpc("anvil_setBalance", address, "0x1");
+    expect(await deploy(file)).toMatchObject(failure(1, `${address} has`));
+    const { stdout } = await deploy(file, "--dry-run");
+    expect(readJson(file)).toEqual(written);
+    await fund(address);
+    const lacking = new RegExp(
+      `fund the guard: ${stdout}[^]*fund guardian anna[^]*fund trustee trustee-4`,
+    );
+    const ending = { code: 0, stdout, stderr: expect.stringMatching(lacking) };
+    expect(await deploy(file)).toEqual(ending);
+    expect(await deploy(file)).toEqual(ending);
+    expect(await (await newPayer()).deploy(file)).toEqual(ending);
+    // A copy from before the deployment.
+    expect(await deploy(save("once.json", written))).toMatchObject(failure(1, stdout));
+    expect(await sent()).toBe(1);
+  });
+
+  /** Fails after the file is written: its endpoint refuses the transaction, and may pass it on all the same. */
+  async function interrupted(payer, isPassedOn) {
+    const proxy = await serve(async (request, response) => {
+      const body = await text(request);
+      const { id, method } = JSON.parse(body);
+      if (method !== "eth_sendRawTransaction") return response.end(await forward(body));
+      if (isPassedOn) await forward(body);
+      const error = { code: -32_000, message: "insufficient funds for gas * price + value" };
+      response.end(JSON.stringify({ jsonrpc: "2.0", id, error }));
+    });
+    const file = save("interrupted.json", written);
+    expect(await payer.deploy(file, "--rpc", proxy)).toMatchObject(
+      failure(1, "Repeat this command"),
+    );
+    return { file, address: readJson(file).deployment.address };
+  }
+
+  test("keeps the nonce of a transaction that waits in the pool", async () => {
+    const payer = await newPayer();
+    await rpc("evm_setAutomine", false);
+    onTestFinished(() => rpc("evm_setAutomine", true));
+    const { file, address } = await interrupted(payer, true);
+    expect(await payer.sent()).toBe(1);
+    expect(await (await newPayer()).deploy(file)).toMatchObject(failure(2, "deployment.payer"));
+    const proxy = await serve(async (request, response) => {
+      const body = await text(request);
+      const answer = await forward(body);
+      if (body.includes("eth_sendRawTransaction")) await rpc("evm_mine");
+      response.end(answer);
+    });
+    expect(await payer.deploy(file, "--rpc", proxy)).toMatchObject({ code: 0, stdout: address });
+    expect(await payer.sent()).toBe(1);
+  });
+
+  test("takes a new nonce if another transaction has used the first", async () => {
+    const payer = await newPayer();
+    const { file, address } = await interrupted(payer, false);
+    await rpc("anvil_setNonce", payer.address, "0x1");
+    await rpc("evm_mine");
+    expect((await payer.deploy(file)).code).toBe(0);
+    expect(readJson(file).deployment).toMatchObject({
+      nonce: 1,
+      address: expect.not.stringMatching(address),
+    });
+  });
+});
+
+describe("with a deployed guard", () => {
+  let file;
+  const home = (name = "") => scratch("prod/trustee-1", name);
+  const configure = (bridge, ...more) =>
+    quorate("bridge", "configure", "observer", bridge, "--dir", home(), ...ENDPOINTS, ...more);
+  beforeAll(async () => {
+    file = await deployed("bridge.json", written);
+  });
+
+  test("check names each key that differs, and a guardian without funds", async () => {
+    const failed = async (bridge) => {
+      const { code, stdout } = await quorate("bridge", "check", bridge, ...ENDPOINTS, "--json");
+      const names = JSON.parse(stdout).checks.filter(({ level }) => level === "fail");
+      return [code, ...names.map(({ name }) => name)];
+    };
+    expect(await failed(file)).toEqual([1, "guardian anna"]);
+    await fund(guardian);
+    expect(await failed(file)).toEqual([0]);
+    const { source, cluster, guard, ...rest } = readJson(file);
+    const other = chain.accounts[0].address;
+    const allowances = [{ asset: "native", capacity: "1500000000000000001 units", refill: "1d" }];
+    await rpc("evm_mine");
+    const changed = save("changed.json", {
+      ...rest,
+      deployment: { ...rest.deployment, block: rest.deployment.block + 2 },
+      source: { ...source, event: "Other()", startBlock: 0 },
+      cluster: { ...cluster, id: "prdo" },
+      guard: { ...guard, owner: other, delay: "25h", guardians: { anna: other }, allowances },
+    });
+    const differing = `cluster.id source.event source.startBlock guard.owner guard.delay
+      guard.guardians.anna guard.guardians guard.allowances.0 deployment.block`;
+    expect(await failed(changed)).toEqual([1, ...differing.split(/\s+/)]);
+    expect(
+      await configure(save("slow.json", { ...readJson(file), guard: { ...guard, delay: "25h" } })),
+    ).toMatchObject(failure(2, "guard.delay"));
+    expect(existsSync(home("observer.json"))).toBe(false);
+  });
+
+  test("a trustee gets a watch and its own endpoints, and a repeat never widens its route", async () => {
+    const { deployment, source, ...rest } = readJson(file);
+    const where = { to: guardian };
+    const ended = save("ended.json", {
+      ...rest,
+      deployment,
+      source: { ...source, endBlock: 90, where },
+    });
+    expect(await configure(ended)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("fund trustee trustee-1"),
+    });
+    expect(readJson(home("node.json")).chain.rpcUrls).toEqual([rpcUrl]);
+    const config = readJson(home("observer.json"));
+    expect(config.routes).toEqual([
+      {
+        name: "ether",
+        source: { ...source, endBlock: 90, where, rpcUrls: [rpcUrl] },
+        destination: { chainId, consumer: deployment.address },
+        watch: { rpcUrls: [rpcUrl], startBlock: deployment.block, keyFile: "guardian.key" },
+      },
+    ]);
+    Object.assign(config.routes[0].source, { startBlock: 2, timeoutMs: 500 });
+    save("prod/trustee-1/observer.json", config);
+    expect((await configure(file)).stderr).toMatch(/startBlock stays 2[^]*endBlock stays 90/);
+    delete config.routes[0].source.where;
+    expect(readJson(home("observer.json"))).toEqual(config);
+  });
+
+  test("a consumer that is no guard becomes a second route, under another name only", async () => {
+    const plain = {
+      ...written,
+      guard: undefined,
+      destination: { chainId, function: "pay" },
+      arguments: { vault: written.source.address },
+    };
+    const second = await deployed("plain.json", plain, "--artifact", scratch("Payout.json"));
+    const before = readFileSync(home("observer.json"), "utf8");
+    expect(await configure(second)).toMatchObject(failure(2, "another name"));
+    expect(readFileSync(home("observer.json"), "utf8")).toBe(before);
+    expect((await configure(save("plain.json", { ...readJson(second), name: "plain" }))).code).toBe(
+      0,
+    );
+    const { routes } = readJson(home("observer.json"));
+    expect(routes.map(({ name, watch }) => [name, watch?.keyFile])).toEqual([
+      ["ether", "guardian.key"],
+      ["plain", undefined],
+    ]);
+  });
+
+  test("a relay gets a configuration that doctor accepts, but not with a guardian's key", async () => {
+    mkdirSync(scratch("relay"));
+    const words = ["bridge", "configure", "relay", file, "--dir", scratch("relay"), ...ENDPOINTS];
+    expect(await quorate(...words, "--key", home("guardian.key"))).toMatchObject(
+      failure(2, "guardian's key"),
+    );
+    await fund(await done("bridge", "key", scratch("relay/relay.key")));
+    const { checks } = JSON.parse(
+      (await quorate("doctor", "--config", await done(...words, "--api-port", "0"), "--json"))
+        .stdout,
+    );
+    expect(checks.filter(({ name }) => ["consumer", "payer"].includes(name))).toMatchObject([
+      { level: "ok" },
+      { level: "ok" },
+    ]);
+  });
+});

@@ -1,0 +1,41 @@
+import { command, group } from "../../command.ts";
+import { reportChecks } from "../../doctor/report.ts";
+import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
+import { FILE, placeOf, readBridgeFile } from "./bridge-file.ts";
+import { CLUSTER, openCluster } from "./cluster-of-bridge.ts";
+import { checkDeployment, checkPlan } from "./compare.ts";
+import { configure } from "./configure.ts";
+import { deploy } from "./deploy.ts";
+import { checkAccounts, checkGuardFunds, guardiansOf, tellNext } from "./funds.ts";
+import { key } from "./key.ts";
+
+const check = command({
+  about: "compare the chains with the bridge file, and list the accounts that lack funds",
+  inputs: { path: FILE, ...ENDPOINTS, cluster: CLUSTER },
+  examples: ["quorate bridge check --source-rpc https://a.example --rpc https://x.example"],
+  notes: `It compares the contract's views, not its code. With --cluster it also checks the trustees'
+accounts. Exit code 1 if anything differs, or an account can't pay for one call.`,
+  run: async (given, out) => {
+    const file = readBridgeFile(given.path);
+    const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
+    const chains = await openChains(file, given, out);
+    const access = { file, chains, allowances: await allowancesOf(file, chains) };
+    const compared = [...(await checkPlan(access)), ...(await checkDeployment(access))];
+    const accounts = [...guardiansOf(file.bridge), ...(cluster?.payers ?? [])];
+    const funds = [...(await checkGuardFunds(access)), ...(await checkAccounts(access, accounts))];
+    const placed = compared.map((one) =>
+      out.json ? one : { ...one, name: placeOf(file, one.name) },
+    );
+    const exitCode = reportChecks([...placed, ...funds], out);
+    const isSame = compared.every(({ level }) => level !== "fail");
+    if (!out.json)
+      tellNext(out, isSame ? funds : [], [
+        isSame
+          ? "make a small deposit, and follow it: see docs/operate/bridge.md"
+          : "send no money there until you know why it differs. After an owner's change, update the file",
+      ]);
+    return exitCode;
+  },
+});
+
+export const COMMANDS = { bridge: group({ key, deploy, configure, check }) };

@@ -1,0 +1,282 @@
+// Compares the chains with a bridge file. Each check is named by the file's key.
+
+import {
+  bareName,
+  GuardReader,
+  hasCode,
+  integerOf,
+  NATIVE_ASSET,
+  newestBlockNumber,
+  readViews,
+  readWord,
+} from "@quorate/chain-evm/internal";
+import { isRecord } from "@quorate/core";
+import { formatAmount } from "@quorate/deposits/internal";
+import { finalityProblem } from "@quorate/observer/internal";
+import type { Bridge } from "@quorate/settings/internal";
+import { COMMAND } from "../../command-name.ts";
+import { check, type DoctorCheck, notChecked, probe, verdicts } from "../../doctor/check.ts";
+import type { Output } from "../../terminal.ts";
+import { durationOf } from "../payments/words.ts";
+import type { BridgeChains, PlannedAllowance } from "./bridge-chains.ts";
+import { type BridgeFile, placeOf, refusal, type Tree } from "./bridge-file.ts";
+
+export interface BridgeAccess {
+  readonly file: BridgeFile;
+  readonly chains: BridgeChains;
+  readonly allowances: readonly PlannedAllowance[];
+}
+
+/** A watch needs the source's finality and its margin before it can refute a hold. */
+const DELAY_SECONDS_ADVISED = 3_600;
+
+const isAddress = (json: unknown): json is string =>
+  typeof json === "string" && /^0x[0-9a-f]{40}$/i.test(json);
+
+/** Prints the warnings. @throws CliError with each failed check's key and line */
+export function insistOn(checks: readonly DoctorCheck[], file: BridgeFile, out: Output): void {
+  const wordsOf = ({ detail, advice }: DoctorCheck): string =>
+    advice === null ? detail : `${detail}: ${advice}`;
+  for (const one of checks)
+    if (one.level === "warn") out.warn(`${placeOf(file, one.name)}: ${wordsOf(one)}`);
+  const failed = checks.filter(({ level }) => level === "fail");
+  if (failed.length > 0)
+    throw refusal(
+      file,
+      failed.map((one) => ({ path: one.name, message: wordsOf(one) })),
+    );
+}
+
+/** What can be judged before the deployment. @param isSourceFuture the source may lack code */
+export async function checkPlan(
+  { file: { bridge }, chains, allowances }: BridgeAccess,
+  isSourceFuture = false,
+): Promise<readonly DoctorCheck[]> {
+  const { source, destination, cluster, guard } = bridge;
+  const checks: DoctorCheck[] = [];
+  const lacking = (chainId: number): string => `chain ${chainId} has no contract there`;
+  const expectCode = async (
+    key: string,
+    address: string,
+    level: "warn" | "fail",
+    advice: string,
+  ): Promise<void> => {
+    if (!(await hasCode(chains.destination, address)))
+      checks.push(check(key, level, lacking(destination.chainId), advice));
+  };
+  if (!(await hasCode(chains.source, source.address)))
+    checks.push(
+      check(
+        "source.address",
+        isSourceFuture ? "warn" : "fail",
+        lacking(source.chainId),
+        "a consumer's source can never change",
+      ),
+    );
+  const newest = await newestBlockNumber(chains.source);
+  if (source.startBlock > newest + 1)
+    checks.push(
+      check(
+        "source.startBlock",
+        "warn",
+        `chain ${source.chainId} is only at block ${newest}`,
+        "no deposit before the start is ever paid",
+      ),
+    );
+  if (cluster !== undefined)
+    await expectCode(
+      "cluster.recorder",
+      cluster.recorder,
+      "fail",
+      `deploy it first, with ${COMMAND} cluster deploy-contract`,
+    );
+  for (const [name, value] of Object.entries(bridge.arguments))
+    if (isAddress(value) && !(await hasCode(chains.source, value)))
+      await expectCode(`arguments.${name}`, value, "warn", "nor has the source chain");
+  checks.push(...checkFinality(source, integerOf(bridge.arguments["confirmationsMax"])));
+  if (guard === undefined) return checks;
+  await expectCode(
+    "guard.owner",
+    guard.owner,
+    "warn",
+    "a multisig must be deployed on this chain too, and a single key can take all funds",
+  );
+  for (const { key, asset } of allowances)
+    if (asset !== NATIVE_ASSET)
+      await expectCode(`${key}.asset`, asset, "warn", "so it is no token");
+  if (guard.delay < DELAY_SECONDS_ADVISED)
+    checks.push(
+      check(
+        "guard.delay",
+        "warn",
+        "it leaves the watches little time",
+        "see docs/operate/theft.md",
+      ),
+    );
+  return checks;
+}
+
+/** An adapter that vouches for confirmations needs observers that wait for them. */
+function checkFinality(
+  { finality }: Bridge["source"],
+  confirmationsMax: bigint | null,
+): readonly DoctorCheck[] {
+  const problem = finalityProblem(finality, Number(confirmationsMax ?? 0));
+  return problem === null ? [] : [check("source.finality", "fail", problem)];
+}
+
+function same(key: string, found: string | null | undefined, expected: string): DoctorCheck {
+  const { ok, fail } = verdicts(key);
+  return found === expected
+    ? ok(expected)
+    : fail(`the contract has ${found ?? "none"}, and the file ${expected}`);
+}
+
+/** Compares the deployed consumer's views with the file. It does not verify the contract's code. */
+export async function checkDeployment(access: BridgeAccess): Promise<readonly DoctorCheck[]> {
+  const { file, chains } = access;
+  const { source, cluster, guard, deployment } = file.bridge;
+  const undeployed = `the coordinator runs ${COMMAND} bridge deploy, and hands out the file afterwards`;
+  if (deployment === undefined || cluster === undefined)
+    return [check(deployment ? "cluster" : "deployment", "fail", "is missing", undeployed)];
+  const consumer = chains.at(deployment.address);
+  const [recorder, clusterId, chainId, address, topic, firstBlock] = await readViews(consumer, [
+    "recorder",
+    "clusterId",
+    "sourceChainId",
+    "source",
+    "sourceEvent",
+    "firstSourceBlock",
+  ]);
+  if (!recorder)
+    return [check("deployment.address", "fail", "the chain has no consumer there", undeployed)];
+  const checks = [
+    same("cluster.id", clusterId, cluster.id),
+    same("cluster.recorder", recorder, cluster.recorder),
+    same("source.chainId", chainId, String(source.chainId)),
+    same("source.address", address, source.address),
+    ...(await checkArguments(access, deployment.address)),
+    ...("confirmationsMax" in file.bridge.arguments
+      ? []
+      : checkFinality(source, await readWord(consumer, "confirmationsMax"))),
+  ];
+  const isGuard = Boolean(topic && firstBlock);
+  if (isGuard !== (guard !== undefined))
+    return [
+      ...checks,
+      check(
+        "guard",
+        "fail",
+        isGuard ? "is missing, but the contract is a guard" : "the contract is no guard",
+      ),
+    ];
+  if (guard === undefined) return checks;
+  return [
+    ...checks,
+    same("source.event", topic, file.topic),
+    checkStart(source.startBlock, Number(firstBlock)),
+    ...(await checkGuard(access, guard, deployment.address)),
+    ...(await checkBlock(access, deployment)),
+  ];
+}
+
+/** A watch that begins after the deployment never sees the holds in between. */
+async function checkBlock(
+  { chains }: BridgeAccess,
+  { address, block }: NonNullable<Bridge["deployment"]>,
+): Promise<readonly DoctorCheck[]> {
+  const { fail, skip } = verdicts("deployment.block");
+  if (block <= Number(await readWord(chains.at(address), "deployedAtBlock"))) return [];
+  const newest = await newestBlockNumber(chains.destination);
+  if (block > newest) return [fail(`the chain is only at block ${newest}`)];
+  // On some rollups that view has the parent chain's number, so only an old state can tell.
+  const earlier = await probe(() => hasCode(chains.destination, address, block - 1));
+  if (!earlier.ok) return [skip(earlier.problem)];
+  return earlier.value ? [fail("the guard was deployed earlier")] : [];
+}
+
+function checkStart(startBlock: number, firstBlock: number): DoctorCheck {
+  if (startBlock <= firstBlock)
+    return same("source.startBlock", String(firstBlock), String(startBlock));
+  const advice = `lower it, unless all deposits before ${startBlock} are paid`;
+  return check("source.startBlock", "warn", `the guard pays from block ${firstBlock} on`, advice);
+}
+
+/** Compares each address and number, also in a struct, with the view of its name. The others are named. */
+async function checkArguments(
+  { file, chains }: BridgeAccess,
+  consumer: string,
+): Promise<readonly DoctorCheck[]> {
+  const checks: DoctorCheck[] = [];
+  const unseen: string[] = [];
+  const compare = async (group: Tree, within: string): Promise<void> => {
+    for (const [name, value] of Object.entries(group)) {
+      if (isRecord(value)) {
+        await compare(value, `${within}${name}.`);
+        continue;
+      }
+      const view = bareName(name);
+      const expected = isAddress(value) ? BigInt(value) : integerOf(value);
+      const isComparable = expected !== null && expected >= 0n && /^[A-Za-z]\w*$/.test(view);
+      const found = isComparable ? await readWord(chains.at(consumer), view) : null;
+      const textOf = (word: bigint): string =>
+        isAddress(value) ? `0x${word.toString(16).padStart(40, "0")}` : String(word);
+      if (found === null || expected === null) unseen.push(within + name);
+      else checks.push(same(`arguments.${within}${name}`, textOf(found), textOf(expected)));
+    }
+  };
+  await compare(file.bridge.arguments, "");
+  if (unseen.length === 0) return checks;
+  return [
+    ...checks,
+    notChecked("arguments", `no view of the same name shows ${unseen.join(", ")}`),
+  ];
+}
+
+async function checkGuard(
+  { chains, allowances }: BridgeAccess,
+  guard: NonNullable<Bridge["guard"]>,
+  address: string,
+): Promise<readonly DoctorCheck[]> {
+  const { read } = chains.at(address);
+  const reader = new GuardReader(address, (_method, params) =>
+    read(...(params as Parameters<typeof read>)),
+  );
+  const [status, guardians, limits] = await Promise.all([
+    reader.status(),
+    reader.guardians(),
+    reader.allowances(),
+  ]);
+  const checks = [
+    same("guard.owner", status.owner, guard.owner),
+    same("guard.delay", durationOf(status.delaySeconds), durationOf(guard.delay)),
+  ];
+  if (status.isPaused)
+    checks.push(check("guard", "warn", "it is paused", `see ${COMMAND} guard status`));
+
+  for (const [name, account] of Object.entries<string>(guard.guardians)) {
+    const key = `guard.guardians.${name}`;
+    const found = guardians.find((one) => one.address === account);
+    if (found?.isArmed === false)
+      checks.push(check(key, "warn", `${account} can't pause`, "the owner must re-arm it"));
+    else checks.push(same(key, found?.address, account));
+  }
+  const named = Object.values<string>(guard.guardians);
+  for (const one of guardians)
+    if (!named.includes(one.address))
+      checks.push(check("guard.guardians", "fail", `the contract also has ${one.address}`));
+
+  for (const planned of allowances) {
+    const found = limits.find(({ asset }) => asset === planned.asset);
+    const wordsOf = ({
+      capacity,
+      refillSeconds,
+    }: Pick<PlannedAllowance, "capacity" | "refillSeconds">): string =>
+      `${formatAmount(capacity, planned.unit)} in ${durationOf(refillSeconds)}`;
+    checks.push(same(planned.key, found && wordsOf(found), wordsOf(planned)));
+  }
+  for (const { asset, capacity } of limits)
+    if (capacity > 0n && !allowances.some((one) => one.asset === asset))
+      checks.push(check("guard.allowances", "fail", `the contract also has one for ${asset}`));
+  return checks;
+}

@@ -1,0 +1,160 @@
+// A party's configuration: the bridge file's public part, its own endpoints, and all that it has set before.
+
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { isIPv6 } from "node:net";
+import { isRecord, type Result } from "@quorate/core";
+import { describeProblems, type NodeSettings, replaceFile } from "@quorate/settings";
+import { usageError } from "../../failure.ts";
+import { readConfig } from "../cluster/cluster-directory.ts";
+import { type BridgeFile, refusal, type Tree } from "./bridge-file.ts";
+
+interface Own {
+  readonly sourceRpc: readonly string[];
+  readonly rpc: readonly string[];
+  readonly apiPort: number | undefined;
+  readonly warn: (text: string) => void;
+}
+
+const groupOf = (json: unknown): Tree => (isRecord(json) ? json : {});
+
+export const readExistingConfig = (path: string): Tree =>
+  existsSync(path) ? readConfig(path) : {};
+
+/** Adds or updates the route of the bridge's name. @param own `keyFile` is null for no watch. @throws CliError */
+export function observerConfig(
+  file: BridgeFile,
+  own: Own & { readonly node: NodeSettings; readonly keyFile: string | null },
+  before: Tree,
+): Tree {
+  const { name, destination, deployment } = file.bridge;
+  const shared = ["source", "destination", "watch"].filter((key) => key in before);
+  if (shared.length > 0)
+    throw usageError(
+      `observer.json has ${shared.join(", ")} outside the list routes, which a new route would inherit. Move them into their routes: see docs/build/observer.md#several-routes`,
+    );
+  const routes: readonly Tree[] = [before["routes"] ?? []].flat().map(groupOf);
+  const old = routes.find((route) => route["name"] === name);
+  refuseOtherConsumer(
+    file,
+    old ?? {},
+    `observer.json has a route of this name for another consumer: give the new bridge another name`,
+  );
+  for (const other of routes.filter((route) => route !== old)) {
+    if (isSameConsumer(file, other))
+      throw refusal(file, [
+        { path: "name", message: `observer.json has this bridge as ${String(other["name"])}` },
+      ]);
+    if ("watch" in other && (groupOf(other["watch"])["keyFile"] ?? "guardian.key") === own.keyFile)
+      throw usageError(
+        `the watch of ${String(other["name"])} uses ${own.keyFile}, and each needs its own key: give --key`,
+      );
+  }
+  const { chainId, quiet, leastTipGwei } = destination;
+  const watch = {
+    ...groupOf(old?.["watch"]),
+    rpcUrls: own.rpc,
+    startBlock: deployment?.block,
+    keyFile: own.keyFile,
+    ...defined({ quiet, leastTipGwei, mints: file.bridge.guard?.mints }),
+  };
+  const route = {
+    ...old,
+    name,
+    source: sourceOf(file, own, old ?? {}),
+    destination: { chainId, consumer: consumerOf(file) },
+    watch: own.keyFile === null ? undefined : watch,
+  };
+  return {
+    node: { url: urlOf(own.node.api), tokenFile: "vote.token" },
+    ...withApiPort(before, own),
+    routes:
+      old === undefined ? [...routes, route] : routes.map((one) => (one === old ? route : one)),
+  };
+}
+
+/** @throws CliError */
+export function relayConfig(
+  file: BridgeFile,
+  own: Own & { readonly keyFile: string },
+  before: Tree,
+): Tree {
+  refuseOtherConsumer(
+    file,
+    before,
+    "relay.json is for another consumer, and a relay serves one: name another directory with --dir",
+  );
+  const { leastTipGwei, ...destination } = groupOf(file.tree["destination"]);
+  const sender = { ...groupOf(before["sender"]), ...defined({ leastTipGwei }) };
+  return {
+    ...withApiPort(before, own),
+    source: sourceOf(file, own, before),
+    destination: {
+      ...groupOf(before["destination"]),
+      ...destination,
+      rpcUrls: own.rpc,
+      consumer: consumerOf(file),
+    },
+    payerKeyFile: own.keyFile,
+    sender: Object.keys(sender).length > 0 ? sender : undefined,
+  };
+}
+
+/**
+ * An older bridge file must not widen the route: the blocks before a raised start may be settled by
+ * hand, and those after an end belong to a successor.
+ */
+function sourceOf(file: BridgeFile, { sourceRpc, warn }: Own, before: Tree): Tree {
+  const { where: _replaced, finality: _agreed, ...old } = groupOf(before["source"]);
+  const written = groupOf(file.tree["source"]);
+  const startBlock = Math.max(file.bridge.source.startBlock, Number(old["startBlock"] ?? 0));
+  const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, startBlock };
+  for (const key of ["startBlock", "endBlock"].filter((one) => source[one] !== written[one]))
+    warn(
+      `your source.${key} stays ${String(source[key])}, although ${file.path} takes more blocks`,
+    );
+  return source;
+}
+
+const consumerOf = ({ tree }: BridgeFile): unknown => groupOf(tree["deployment"])["address"];
+
+function isSameConsumer({ bridge }: BridgeFile, route: Tree): boolean {
+  return (
+    String(groupOf(route["destination"])["consumer"]).toLowerCase() === bridge.deployment?.address
+  );
+}
+
+function refuseOtherConsumer(file: BridgeFile, route: Tree, message: string): void {
+  if ("destination" in route && !isSameConsumer(file, route)) throw usageError(message);
+}
+
+const defined = (tree: Tree): Tree =>
+  Object.fromEntries(Object.entries(tree).filter(([, value]) => value !== undefined));
+
+const withApiPort = (config: Tree, { apiPort }: Own): Tree => ({
+  ...config,
+  api: { ...groupOf(config["api"]), ...defined({ port: apiPort }) },
+});
+
+function urlOf({ host, port }: NodeSettings["api"]): string {
+  const local = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
+  return `http://${isIPv6(local) ? `[${local}]` : local}:${port}`;
+}
+
+/** Replaces the file only by one that its process accepts. @throws CliError */
+export async function writeConfig(
+  path: string,
+  config: Tree,
+  load: (draft: string) => Result<unknown, Parameters<typeof describeProblems>[0]>,
+): Promise<void> {
+  const text = `${JSON.stringify(config, null, 2)}\n`;
+  const draft = `${path}.draft`;
+  await replaceFile(draft, text);
+  const loaded = load(draft);
+  await rm(draft);
+  if (!loaded.ok)
+    throw usageError(
+      `${path} was not written: ${describeProblems(loaded.error).replaceAll(draft, path)}`,
+    );
+  await replaceFile(path, text);
+}

@@ -1,0 +1,193 @@
+// Writes an observer's or a relay's configuration from the bridge file, once the chain agrees with that.
+
+import { existsSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import { withChecksum } from "@quorate/chain-evm/internal";
+import { type EvmAddress, hostOf } from "@quorate/core";
+import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
+import { loadRoutes, relaySchema } from "@quorate/settings/internal";
+import { command, flag, flagOr, group, toggle, type ValuesOf } from "../../command.ts";
+import { COMMAND } from "../../command-name.ts";
+import { usageError } from "../../failure.ts";
+import { wholeNumber } from "../../options.ts";
+import { shellWord } from "../../render/shell-word.ts";
+import type { Output } from "../../terminal.ts";
+import { readCard } from "../card-file.ts";
+import { updateConfig } from "../cluster/cluster-directory.ts";
+import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
+import { type BridgeFile, FILE, readBridgeFile, refusal } from "./bridge-file.ts";
+import { insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
+import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
+import { observerConfig, readExistingConfig, relayConfig, writeConfig } from "./configurations.ts";
+import { type Account, checkAccounts, guardiansOf, tellNext, unfunded } from "./funds.ts";
+import { addressOfKey } from "./key.ts";
+
+const apiPortOr = (usual: number): ReturnType<typeof flag<number>> =>
+  flag(
+    "--api-port <port>",
+    `for /health, /ready and /metrics; else ${usual}`,
+    wholeNumber(0, 65_535),
+  );
+
+const OBSERVER_PORT = 7_801;
+const RELAY_PORT = 7_901;
+
+const observer = command({
+  about: "write a trustee's observer.json, with its watch; a second bridge becomes a second route",
+  inputs: {
+    path: FILE,
+    directory: flagOr(".", "--dir <dir>", "the trustee's directory, with node.json"),
+    ...ENDPOINTS,
+    key: flag("--key <file>", "the guardian's key; else guardian.key in that directory"),
+    isUnwatched: toggle("--without-watch", "for a trustee that is no guardian"),
+    apiPort: apiPortOr(OBSERVER_PORT),
+  },
+  examples: [
+    "quorate bridge configure observer --dir anna \\",
+    "  --source-rpc https://a.example,https://b.example,https://c.example \\",
+    "  --rpc https://x.example,https://y.example,https://z.example",
+  ],
+  notes: `A node that has never run also gets --rpc, in place of the coordinator's endpoints. Repeat the
+command when the bridge file changes: settings that you have added stay.`,
+  run: async (given, out) => {
+    const { directory } = given;
+    const file = readBridgeFile(given.path);
+    const nodeFile = join(directory, "node.json");
+    const node = readNode(nodeFile);
+    insistOnCluster(file, node, nodeFile);
+    const trustee = await trusteeIn(directory);
+    refuseCharterKeys(file, trustee);
+    const keyFile = given.key ?? join(directory, "guardian.key");
+    const isWatched = file.bridge.guard !== undefined && !given.isUnwatched;
+    const guardian = isWatched ? [await guardianWith(keyFile, file)] : [];
+    const access = await verify(file, given, out);
+
+    const config = join(directory, "observer.json");
+    const own = {
+      ...given,
+      warn: out.warn,
+      node,
+      keyFile: isWatched ? nameFrom(directory, keyFile) : null,
+    };
+    const written = observerConfig(file, own, {
+      api: { port: OBSERVER_PORT },
+      ...readExistingConfig(config),
+    });
+    await writeConfig(config, written, (draft) => loadRoutes({ file: draft, env: {} }));
+    if (!existsSync(node.outcomesFile)) {
+      await updateConfig(nodeFile, "chain", { rpcUrls: given.rpc });
+      out.note(`${nodeFile} has your endpoints: ${given.rpc.map(hostOf).join(", ")}`);
+    }
+    if (given.sourceRpc.length < 3)
+      out.warn(
+        "name three source endpoints of different providers: with fewer, one can stop your votes, or get you banned",
+      );
+
+    const funds = await checkAccounts(access, [
+      ...guardian,
+      ...(node.order === "trustees" ? trustee : []),
+    ]);
+    out.answer({ config, route: file.bridge.name, isWatched, unfunded: unfunded(funds) }, config);
+    tellNext(out, funds, [
+      `compare the cluster's charter with another trustee: ${node.charter}`,
+      `${COMMAND} node --config ${shellWord(nodeFile)}`,
+      `${COMMAND} observe --config ${shellWord(config)}`,
+    ]);
+  },
+});
+
+const relay = command({
+  about: "write a relay's relay.json",
+  inputs: {
+    path: FILE,
+    directory: flagOr(".", "--dir <dir>", "the relay's directory"),
+    ...ENDPOINTS,
+    key: flag("--key <file>", "the key that pays for gas; else relay.key in that directory"),
+    apiPort: apiPortOr(RELAY_PORT),
+  },
+  examples: [
+    "quorate bridge configure relay --source-rpc https://a.example --rpc https://x.example",
+  ],
+  notes: "Repeat it when the bridge file changes: settings that you have added stay.",
+  run: async (given, out) => {
+    const { directory } = given;
+    const file = readBridgeFile(given.path);
+    const keyFile = given.key ?? join(directory, "relay.key");
+    const address = await addressOfOwn(keyFile, "");
+    if (guardiansOf(file.bridge).some((guardian) => guardian.address === address))
+      throw usageError(
+        `${keyFile} is a guardian's key, whose pause must not wait behind payments. Make another`,
+      );
+    const access = await verify(file, given, out);
+
+    const config = join(directory, "relay.json");
+    const own = { ...given, warn: out.warn, keyFile: nameFrom(directory, keyFile) };
+    const written = relayConfig(file, own, {
+      api: { port: RELAY_PORT },
+      ...readExistingConfig(config),
+    });
+    await writeConfig(config, written, (draft) =>
+      loadSettings({ schema: relaySchema, file: draft, env: {} }),
+    );
+
+    const funds = await checkAccounts(access, [{ role: "relay", name: file.bridge.name, address }]);
+    out.answer({ config, address, unfunded: unfunded(funds) }, config);
+    tellNext(out, funds, [`${COMMAND} relay --config ${shellWord(config)} --follow`]);
+  },
+});
+
+export const configure = group({ observer, relay }, (self) => {
+  self.description("write a party's configuration from the bridge file");
+});
+
+/** @throws CliError if the chain differs from the file */
+async function verify(
+  file: BridgeFile,
+  given: ValuesOf<typeof ENDPOINTS>,
+  out: Output,
+): Promise<BridgeAccess> {
+  const chains = await openChains(file, given, out);
+  const access = { file, chains, allowances: await allowancesOf(file, chains) };
+  insistOn([...(await checkPlan(access)), ...(await checkDeployment(access))], file, out);
+  return access;
+}
+
+function readNode(file: string): NodeSettings {
+  if (!existsSync(file))
+    throw usageError(
+      `${file} is missing: copy all that the coordinator has sent into your directory, and name that with --dir`,
+    );
+  const loaded = loadSettings({ schema: nodeSchema, file, env: process.env });
+  if (loaded.ok) return loaded.value;
+  throw usageError(describeProblems(loaded.error));
+}
+
+/** Empty if the directory has no card. */
+async function trusteeIn(directory: string): Promise<readonly Account[]> {
+  const file = join(directory, "card.json");
+  if (!existsSync(file)) return [];
+  const { nodeId, evmAddress } = (await readCard(file)).trustee;
+  return [{ role: "trustee", name: nodeId, address: evmAddress }];
+}
+
+async function addressOfOwn(keyFile: string, otherwise: string): Promise<EvmAddress> {
+  if (existsSync(keyFile)) return await addressOfKey(keyFile);
+  throw usageError(
+    `the key file is missing: name it with --key, or make it with ${COMMAND} bridge key FILE${otherwise}`,
+  );
+}
+
+async function guardianWith(keyFile: string, file: BridgeFile): Promise<Account> {
+  const otherwise = ". If you are no guardian, add --without-watch";
+  const address = await addressOfOwn(keyFile, otherwise);
+  const found = guardiansOf(file.bridge).find((guardian) => guardian.address === address);
+  if (found !== undefined) return found;
+  const message = `lacks ${withChecksum(address)}, the address of ${keyFile}${otherwise}`;
+  throw refusal(file, [{ path: "guard.guardians", message }]);
+}
+
+/** Relative inside the directory, so that the directory can move into a container. */
+function nameFrom(directory: string, file: string): string {
+  const name = relative(directory, file);
+  return name.startsWith("..") ? resolve(file) : name;
+}

@@ -1,0 +1,114 @@
+// From a bridge file and an artifact to the transaction that deploys the consumer.
+
+import {
+  type Artifact,
+  type ContractCreator,
+  creationDataOf,
+  withChecksum,
+} from "@quorate/chain-evm/internal";
+import { formatAmount } from "@quorate/deposits/internal";
+import { ChainError, type Hex } from "@quorate/ports";
+import type { Bridge, BridgeProblem } from "@quorate/settings/internal";
+import { CliError } from "../../failure.ts";
+import { fields } from "../../render/table.ts";
+import { assetOf, durationOf } from "../payments/words.ts";
+import { refusal } from "./bridge-file.ts";
+import type { BridgeAccess } from "./compare.ts";
+
+/** Encodes the constructor's arguments, and runs it at the endpoints. @throws CliError */
+export async function prepareCreation(
+  access: BridgeAccess,
+  artifact: Artifact,
+  creator: ContractCreator,
+): Promise<{ readonly data: Hex; readonly costWei: bigint }> {
+  const { file } = access;
+  const misfit = misfitOf(file.bridge, artifact);
+  if (misfit !== null) throw refusal(file, [misfit]);
+  const data = creationDataOf(artifact, {
+    known: knownArguments(access),
+    given: file.bridge.arguments,
+  });
+  if (!data.ok)
+    throw refusal(
+      file,
+      data.error.map(({ name, message }) => ({ path: `arguments.${name}`, message })),
+    );
+  const { costWei, runtimeCode } = await creator.rehearse(data.value).catch((cause: unknown) => {
+    if (!(cause instanceof ChainError) || cause.retryable) throw cause;
+    throw new CliError(
+      `${artifact.name} can't be deployed, and nothing was sent: ${cause.message}`,
+      { cause },
+    );
+  });
+  // A guard's event is immutable, so its topic stands in the code.
+  if (artifact.isGuard && runtimeCode !== "0x" && !runtimeCode.includes(file.topic.slice(2)))
+    throw refusal(file, [
+      { path: "source.event", message: `is not the event that ${artifact.name} pays for` },
+    ]);
+  return { data: data.value, costWei };
+}
+
+function misfitOf(
+  { cluster, guard, destination }: Bridge,
+  { name, isGuard, presenters }: Artifact,
+): BridgeProblem | null {
+  if (cluster === undefined)
+    return { path: "cluster", message: "is missing: give --cluster with the cluster's directory" };
+  if (isGuard !== (guard !== undefined))
+    return {
+      path: "guard",
+      message: isGuard ? `is missing, but ${name} is a guard` : `${name} is no guard`,
+    };
+  if (isGuard || presenters.includes(destination.function ?? "")) return null;
+  const message = `must name a function of ${name} that takes a log and an attempt: ${presenters.join(", ") || "it has none"}`;
+  return { path: "destination.function", message };
+}
+
+/** By the names in `QuorateGuard.Settings`, and in the constructor of `QuorateLogConsumer`. */
+function knownArguments({ file, allowances }: BridgeAccess): Readonly<Record<string, unknown>> {
+  const { source, cluster, guard } = file.bridge;
+  return {
+    recorder: cluster?.recorder,
+    clusterId: cluster?.id,
+    sourceChainId: source.chainId,
+    source: source.address,
+    firstSourceBlock: source.startBlock,
+    ...(guard && {
+      owner: guard.owner,
+      guardians: Object.values(guard.guardians),
+      delaySeconds: guard.delay,
+      allowances,
+    }),
+  };
+}
+
+/** What a person confirms. */
+export function describePlan(
+  { file, allowances }: BridgeAccess,
+  name: string,
+  address: string,
+): string {
+  const { source, destination, cluster, guard } = file.bridge;
+  return fields([
+    ["contract", `${name} at ${address} on chain ${destination.chainId}`],
+    [
+      "source",
+      `${withChecksum(source.address)} on chain ${source.chainId}, from block ${source.startBlock}`,
+    ],
+    [
+      "cluster",
+      cluster ? `${cluster.id}, with the recorder ${withChecksum(cluster.recorder)}` : null,
+    ],
+    ["owner", guard ? withChecksum(guard.owner) : null],
+    ["guardians", guard ? Object.keys(guard.guardians).join(", ") : null],
+    ["delay", guard ? durationOf(guard.delay) : null],
+    ...allowances.map(({ asset, capacity, refillSeconds, unit }): [string, string] => [
+      "allowance",
+      `${formatAmount(capacity, unit)} in ${durationOf(refillSeconds)}, of ${assetOf(asset)}`,
+    ]),
+    ...Object.entries(file.bridge.arguments).map(([key, value]): [string, string] => [
+      key,
+      JSON.stringify(value),
+    ]),
+  ]);
+}

@@ -1,0 +1,221 @@
+import { loadKeyFile } from "@quorate/chain-evm";
+import {
+  addressOfCreation,
+  ConsumerError,
+  ContractCreator,
+  type Creation,
+  hasCode,
+  loadArtifact,
+  readConsumerFacts,
+  withChecksum,
+} from "@quorate/chain-evm/internal";
+import type { EvmAddress } from "@quorate/core";
+import { ChainError } from "@quorate/ports";
+import { toolDependencies } from "@quorate/provision";
+import { command, flag, required, toggle, type ValuesOf } from "../../command.ts";
+import { COMMAND } from "../../command-name.ts";
+import { CliError, must } from "../../failure.ts";
+import type { Output } from "../../terminal.ts";
+import { shortDeadlineWarning } from "../cluster/bridge-needs.ts";
+import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
+import {
+  type BridgeFile,
+  FILE,
+  readBridgeFile,
+  refusal,
+  saveBridgeFile,
+  withGroups,
+} from "./bridge-file.ts";
+import { CLUSTER, openCluster } from "./cluster-of-bridge.ts";
+import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
+import { describePlan, prepareCreation } from "./creation-plan.ts";
+import {
+  checkAccounts,
+  checkGuardFunds,
+  guardiansOf,
+  inCoins,
+  tellNext,
+  unfunded,
+} from "./funds.ts";
+
+const INPUTS = {
+  path: FILE,
+  artifact: required("--artifact <file>", "the compiled consumer, from Foundry, Hardhat or solc"),
+  contract: flag("--contract <name>", "one of several consumers in that file"),
+  cluster: CLUSTER,
+  payWith: required("--pay-with <file>", "private key that pays; a guard gives it no rights"),
+  ...ENDPOINTS,
+  dryRun: toggle("--dry-run", "check all and print the address, but send and write nothing"),
+  isSourceFuture: toggle("--future-source", "the source contract is deployed later"),
+  isAnother: toggle("--another", "deploy although this key has deployed a consumer for the route"),
+};
+type Given = ValuesOf<typeof INPUTS>;
+
+/** How many of the payer's last transactions are searched for a deployment that the file has lost. */
+const NONCES_SEARCHED = 32;
+
+export const deploy = command({
+  about: "deploy your compiled guard or other consumer as the bridge file says",
+  inputs: INPUTS,
+  examples: [
+    "quorate bridge deploy --cluster prod --artifact out/Payout.sol/Payout.json \\",
+    "  --pay-with deployer.key --source-rpc https://a.example --rpc https://x.example",
+  ],
+  notes: `It adds "cluster" and "deployment" to the file before it sends. After a crash, repeat it with the
+same key: it never deploys twice. The constructor's parameters are filled by name, from the file and
+its "arguments".`,
+  run,
+});
+
+async function run(given: Given, out: Output): Promise<void> {
+  let file = readBridgeFile(given.path);
+  const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
+  if (cluster !== null) {
+    const recorder = withChecksum(cluster.chain.contractAddress);
+    file = withGroups(file, { cluster: { id: cluster.clusterId, recorder } });
+    const warning = shortDeadlineWarning(cluster.charter);
+    if (warning !== null) out.warn(warning);
+  }
+  const privateKey = await loadKeyFile(given.payWith);
+  const chains = await openChains(file, given, out);
+  const planned = { file, chains, allowances: await allowancesOf(file, chains) };
+  const creator = new ContractCreator({ ...chains.sending, privateKey }, toolDependencies());
+
+  const isThere = await isDeployed(planned);
+  if (isThere) out.note("it was deployed already");
+  const access = isThere ? planned : await create(planned, creator, given, out);
+  if (access === null) return;
+  insistOn(await checkDeployment(access), access.file, out);
+  const isUnsaved =
+    JSON.stringify(access.file.tree) !== JSON.stringify(JSON.parse(access.file.text));
+  if (isUnsaved && !given.dryRun) await saveBridgeFile(access.file);
+
+  const { deployment } = access.file.bridge;
+  const accounts = [...guardiansOf(file.bridge), ...(cluster?.payers ?? [])];
+  const funds = [...(await checkGuardFunds(access)), ...(await checkAccounts(access, accounts))];
+  out.answer(
+    { ...deployment, isNew: !isThere, unfunded: unfunded(funds) },
+    withChecksum(deployment?.address ?? ""),
+  );
+  tellNext(out, funds, [
+    `publish ${file.path}, and hand each trustee its directory of the cluster`,
+    `each trustee: ${COMMAND} bridge configure observer`,
+    `each relay: ${COMMAND} bridge configure relay`,
+    `the owner, before any money goes in: ${COMMAND} bridge check`,
+  ]);
+}
+
+async function isDeployed({ file, chains }: BridgeAccess): Promise<boolean> {
+  const { deployment } = file.bridge;
+  return deployment !== undefined && (await hasCode(chains.destination, deployment.address));
+}
+
+/** The nonce is in the file before it is signed, and a nonce makes one contract. @returns null in a dry run */
+async function create(
+  access: BridgeAccess,
+  creator: ContractCreator,
+  given: Given,
+  out: Output,
+): Promise<BridgeAccess | null> {
+  const { file, chains } = access;
+  const artifact = must(loadArtifact(given.artifact, given.contract));
+  insistOn(await checkPlan(access, given.isSourceFuture), file, out);
+  const { data, costWei } = await prepareCreation(access, artifact, creator);
+  const resumed = await unfinishedCreation(file, creator);
+  const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
+  if (resumed === null && !given.isAnother) await refuseSecond(access, creation);
+  const address = withChecksum(addressOfCreation(creation));
+  out.note(describePlan(access, artifact.name, address));
+
+  const balanceWei = await chains.destination.balanceWei(creator.address, {});
+  const lack = `${withChecksum(creator.address)} has ${inCoins(balanceWei)}, and the deployment may need ${inCoins(costWei)}: fund it`;
+  if (given.dryRun) {
+    if (balanceWei < costWei) out.warn(lack);
+    out.answer({ address: address.toLowerCase(), ...creation, costWei, isDryRun: true }, address);
+    return null;
+  }
+  if (balanceWei < costWei) throw new CliError(lack);
+  if (!(await out.confirm("Deploy it?"))) throw new CliError("nothing was sent");
+
+  // The block is a lower bound, which also holds after a crash.
+  const block =
+    (resumed && file.bridge.deployment?.block) ??
+    Number((await chains.destination.head({})).number);
+  const deployment = { address, block, payer: withChecksum(creation.payer), nonce: creation.nonce };
+  const saved = await saveBridgeFile(withGroups(file, { deployment }));
+  out.note(`deploying to chain ${chains.sending.chainId} and waiting for a block…`);
+  await send(creator, creation, data);
+  return { ...access, file: saved };
+}
+
+/** Resolves once the endpoints agree that the contract is there. */
+async function send(
+  creator: ContractCreator,
+  creation: Creation,
+  data: `0x${string}`,
+): Promise<void> {
+  const repeat = `Repeat this command with the same key: it deploys nothing twice`;
+  const failure = await creator.send(data, creation.nonce).then(
+    () => null,
+    (error: unknown) => (error instanceof ChainError ? error : Promise.reject(error)),
+  );
+  const { clock } = toolDependencies();
+  // After a failure, an earlier run's transaction may have taken the nonce.
+  for (let looks = failure === null ? 30 : 1; looks > 0; looks--) {
+    if ((await creator.stateOf(creation).catch(() => null)) === "deployed") return;
+    await clock.sleep(1_000, {});
+  }
+  throw new CliError(
+    `${failure?.message ?? "the endpoints do not show the contract yet"}. ${repeat}`,
+    { cause: failure },
+  );
+}
+
+/** What an earlier run has begun. Null if there is none, or its nonce has gone to something else. */
+async function unfinishedCreation(
+  file: BridgeFile,
+  creator: ContractCreator,
+): Promise<Creation | null> {
+  const { deployment } = file.bridge;
+  if (deployment === undefined) return null;
+  const { address, payer, nonce } = deployment;
+  if (payer === undefined || nonce === undefined || addressOfCreation({ payer, nonce }) !== address)
+    throw refusal(file, [
+      {
+        path: "deployment.address",
+        message: 'the chain has no contract there. To deploy one, remove "deployment"',
+      },
+    ]);
+  if ((await creator.stateOf({ payer, nonce })) === "void") return null;
+  if (payer === creator.address) return { payer, nonce };
+  const message = `this account's deployment may still be mined. Repeat the command with its key, or remove "deployment" if nothing was sent`;
+  throw refusal(file, [{ path: "deployment.payer", message }]);
+}
+
+/** An older copy of the file knows of no deployment. Two funded consumers would pay each deposit twice. */
+async function refuseSecond(
+  { file, chains }: BridgeAccess,
+  { payer, nonce }: Creation,
+): Promise<void> {
+  const { source, destination } = file.bridge;
+  const isForRoute = async (consumer: EvmAddress): Promise<boolean> => {
+    if (!(await hasCode(chains.destination, consumer))) return false;
+    const route = {
+      sourceChainId: source.chainId,
+      source: source.address,
+      destinationChainId: destination.chainId,
+      consumer,
+    };
+    return await readConsumerFacts(chains.at(consumer).read, route, file.topic, "latest").then(
+      () => true,
+      (error: unknown) => (error instanceof ConsumerError ? false : Promise.reject(error)),
+    );
+  };
+  for (let earlier = nonce - 1; earlier >= Math.max(0, nonce - NONCES_SEARCHED); earlier--) {
+    const address = addressOfCreation({ payer, nonce: earlier });
+    if (await isForRoute(address))
+      throw new CliError(
+        `this key has deployed ${withChecksum(address)} for the same source, and two consumers would pay each deposit twice. Take the copy of ${file.path} that names it. For a successor or a second try, add --another`,
+      );
+  }
+}

@@ -1,0 +1,95 @@
+// Which accounts of a bridge lack money.
+
+import {
+  costOfCall,
+  NATIVE_ASSET,
+  NATIVE_UNIT,
+  readTokenBalance,
+  withChecksum,
+} from "@quorate/chain-evm/internal";
+import { formatAmount } from "@quorate/deposits/internal";
+import { toolDependencies } from "@quorate/provision";
+import type { Bridge } from "@quorate/settings/internal";
+import { check, type DoctorCheck } from "../../doctor/check.ts";
+import type { Output } from "../../terminal.ts";
+import type { BridgeAccess } from "./compare.ts";
+
+/** One call of each role, generously: a pause, a delivery with its signatures, and a payment. */
+const CALLS = {
+  guardian: { gas: 100_000n, dataBytes: 4, name: "a pause" },
+  trustee: { gas: 500_000n, dataBytes: 2_000, name: "a delivery" },
+  relay: { gas: 500_000n, dataBytes: 400, name: "a payment" },
+} as const;
+
+export interface Account {
+  readonly role: keyof typeof CALLS;
+  readonly name: string;
+  readonly address: string;
+}
+
+export const guardiansOf = ({ guard }: Bridge): readonly Account[] =>
+  Object.entries(guard?.guardians ?? {}).map(([name, address]) => ({
+    role: "guardian",
+    name,
+    address,
+  }));
+
+export const inCoins = (wei: bigint): string => formatAmount(wei, NATIVE_UNIT);
+
+/** Fails for each account that can't pay for one call at today's price. */
+export async function checkAccounts(
+  { chains }: BridgeAccess,
+  accounts: readonly Account[],
+): Promise<readonly DoctorCheck[]> {
+  const checks: DoctorCheck[] = [];
+  for (const [role, some] of Map.groupBy(accounts, (account) => account.role)) {
+    const costWei = await costOfCall(chains.sending, CALLS[role], toolDependencies());
+    for (const { name, address } of some) {
+      const wei = await chains.destination.balanceWei(address, {});
+      const detail = `${withChecksum(address)} has ${inCoins(wei)}`;
+      const advice = `${CALLS[role].name} may need ${inCoins(costWei)} now, and far more in a rush`;
+      checks.push(
+        wei >= costWei
+          ? check(`${role} ${name}`, "ok", detail)
+          : check(`${role} ${name}`, "fail", detail, advice),
+      );
+    }
+  }
+  return checks;
+}
+
+/** Only a warning, because the owner funds the guard after its check. */
+export async function checkGuardFunds({
+  file,
+  chains,
+  allowances,
+}: BridgeAccess): Promise<readonly DoctorCheck[]> {
+  const guard = file.bridge.deployment?.address;
+  if (guard === undefined || file.bridge.guard?.mints) return [];
+  const checks = allowances.map(async ({ asset, unit }) => {
+    const balance =
+      asset === NATIVE_ASSET
+        ? await chains.destination.balanceWei(guard, {})
+        : await readTokenBalance(chains.at(asset), guard);
+    if (balance === null) return [];
+    const detail = `${withChecksum(guard)} has ${formatAmount(balance, unit)}`;
+    if (balance > 0n) return [check("the guard", "ok", detail)];
+    return [check("the guard", "warn", detail, "it pays nothing. If it mints, set guard.mints")];
+  });
+  return (await Promise.all(checks)).flat();
+}
+
+export const unfunded = (funds: readonly DoctorCheck[]): readonly DoctorCheck[] =>
+  funds.filter(({ level }) => level !== "ok");
+
+/** Ends a command with what comes next. */
+export function tellNext(
+  out: Output,
+  funds: readonly DoctorCheck[],
+  steps: readonly string[],
+): void {
+  const funding = unfunded(funds).map(
+    ({ name, detail, advice }) => `fund ${name}: ${detail}; ${advice}`,
+  );
+  out.note(["", "Next:", ...[...funding, ...steps].map((step) => `  ${step}`)].join("\n"));
+}

@@ -1,0 +1,222 @@
+// Plays docs/operate/bridge.md with the installed package. Four trustees and a coordinator each have
+// a folder, and type the page's lines with their own names, addresses and endpoints. The test sends
+// their public files around, and does what people do with a wallet.
+
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { askRpc, freePort, startAnvil } from "@quorate/devkit";
+import { createWalletClient, http, publicActions } from "viem";
+import { privateKeyToAccount } from "viem/accounts";
+import { expect, onTestFinished, test } from "vitest";
+import { bundleRelease } from "../../scripts/lib/bundler.mjs";
+import { deploySafe } from "../lib/safe.ts";
+import { newDirectory, started } from "./world.ts";
+
+const ROOT = join(import.meta.dirname, "../..");
+const NAMES = ["anna", "ben", "cleo", "dora"];
+const RECIPIENT = `0x${"ab".repeat(20)}`;
+const CONTRACTS = `import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
+  import "contracts/examples/GuardedTokenPayout.sol";
+  import "contracts/examples/TokenVault.sol";
+  contract Dollar is ERC20("Our Dollar", "OUSD") {
+    constructor() { _mint(msg.sender, 1e15); }
+    function decimals() public pure override returns (uint8) { return 6; }
+  }`;
+const run = promisify(execFile);
+
+const page = readFileSync(join(ROOT, "docs/operate/bridge.md"), "utf8");
+const steps = page
+  .split(/^## \d\. /m)
+  .slice(1)
+  .map((section) => ({
+    isTrustees: section.startsWith("Each trustee"),
+    lines: [...section.matchAll(/^```sh\n([^]*?)\n```/gm)].flatMap(([, block]) =>
+      block.replaceAll(/\\\n\s*/g, "").split("\n"),
+    ),
+  }));
+
+test("the page has at most 800 words, and six commands for a trustee", () => {
+  expect(page.trim().split(/\s+/).length).toBeLessThanOrEqual(800);
+  expect(steps.filter(({ isTrustees }) => isTrustees).flatMap(({ lines }) => lines)).toHaveLength(
+    6,
+  );
+});
+
+async function install(project) {
+  const dist = await bundleRelease(join(ROOT, ".cache", "packed-bridge"));
+  mkdirSync(project);
+  writeFileSync(join(project, "package.json"), "{}");
+  await run("sh", ["-c", 'npm install --no-audit "./$(npm pack --silent "$0")"', dist], {
+    cwd: project,
+  });
+  return join(project, "node_modules/.bin");
+}
+
+async function startChain(chainId) {
+  const chain = await started(startAnvil({ chainId, blockTimeSeconds: 1 }));
+  const account = privateKeyToAccount(chain.accounts[0].privateKey);
+  const wallet = createWalletClient({
+    account,
+    transport: http(chain.rpcUrl),
+    pollingInterval: 200,
+  }).extend(publicActions);
+  const mined = async (sending) => wallet.waitForTransactionReceipt({ hash: await sending });
+  const deploy = async (contract, ...args) => {
+    const { contractAddress: address } = await mined(wallet.deployContract({ ...contract, args }));
+    const call = (functionName, args) => ({ ...contract, address, functionName, args });
+    return {
+      address,
+      read: (name, ...args) => wallet.readContract(call(name, args)),
+      write: (name, ...args) => mined(wallet.writeContract(call(name, args))),
+    };
+  };
+  return { ...chain, deploy };
+}
+
+test("four organisations that share only public files get a deposit paid", {
+  tags: "slow",
+  timeout: 900_000,
+}, async () => {
+  // The compiler takes seconds to load, which a run without slow tests must not pay.
+  const { compileWithKit } = await import("../../packages/chain-evm/src/testing/compile-kit.ts");
+  const { Dollar, TokenVault, GuardedTokenPayout } = compileWithKit(CONTRACTS);
+  const scratch = await newDirectory();
+  const bin = await install(join(scratch, "installed"));
+  const [source, destination] = await Promise.all([1, 31_337].map(startChain));
+  const [coin, token] = await Promise.all([source.deploy(Dollar), destination.deploy(Dollar)]);
+  const vault = await source.deploy(TokenVault, coin.address);
+  const safe = await deploySafe({ rpcUrl: destination.rpcUrl, ...destination.accounts[1] });
+
+  const at = (party, ...path) => join(scratch, party, ...path);
+  const save = (path, text) => {
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, text);
+  };
+  const sent = [];
+  const send = (from, to) => {
+    cpSync(from, to, { recursive: true });
+    const files = statSync(to).isFile() ? [to] : globSync(join(to, "**"));
+    sent.push(
+      ...files.filter((file) => statSync(file).isFile()).map((file) => readFileSync(file, "utf8")),
+    );
+  };
+  const ports = {};
+  for (const party of [...NAMES, "coordinator"]) {
+    mkdirSync(at(party));
+    ports[party] = { gossip: await freePort(), api: await freePort() };
+  }
+
+  /** Types a line of the page. Each account that a new key has is funded, as the page says. */
+  async function type(party, written) {
+    const gossip = `/ip4/127.0.0.1/tcp/${ports[party].gossip}`;
+    const line = written
+      .replace("/dns4/anna.example/tcp/4001", gossip)
+      .replaceAll(
+        /https:\/\/([a-z])\.example/g,
+        (_, host) => `${host < "x" ? source.rpcUrl : destination.rpcUrl}/?${host}`,
+      )
+      .replaceAll(/\banna\b/g, party);
+    // One machine plays five, so the usual ports would collide.
+    const isAboutNode = / node | configure observer /.test(line);
+    const env = {
+      PATH: [bin, dirname(process.execPath), "/usr/bin", "/bin"].join(delimiter),
+      HOME: at(party),
+      QUORATE_API_PORT: String(isAboutNode ? ports[party].api : 0),
+      QUORATE_NETWORK_LISTEN: gossip,
+    };
+    if (line.endsWith(" &")) {
+      const file = at(party, `${line.split(" ")[1]}.log`);
+      const log = openSync(file, "w");
+      const child = spawn("sh", ["-c", `exec ${line.slice(0, -2)}`], {
+        cwd: at(party),
+        env,
+        stdio: ["ignore", log, log],
+      });
+      const ended = once(child, "exit");
+      onTestFinished(async ({ task }) => {
+        child.kill();
+        await ended;
+        if (task.result?.state === "fail")
+          console.log(file, readFileSync(file, "utf8").slice(-1_500));
+      });
+      return "";
+    }
+    const { stdout } = await run("sh", ["-c", line], {
+      cwd: at(party),
+      env,
+      timeout: 400_000,
+    }).catch((error) => expect.fail(`${error.message}\n${error.stdout}`));
+    if (/ bridge key | trustee create /.test(line))
+      await askRpc(destination.rpcUrl, "anvil_setBalance", [
+        /0x\w{40}/.exec(stdout)[0],
+        "0xde0b6b3a7640000",
+      ]);
+    return stdout.trim();
+  }
+  async function play(party, lines) {
+    let last = "";
+    for (const line of lines) last = await type(party, line);
+    return last;
+  }
+  const [keys, cluster, deploy, start, check, relay] = steps.map(({ lines }) => lines);
+
+  const addresses = { VAULT: vault.address, SAFE: safe.address, TOKEN: token.address };
+  for (const name of NAMES) {
+    addresses[name.toUpperCase()] = await play(name, keys);
+    send(at(name, name, "card.json"), at("coordinator", "cards", `${name}.json`));
+  }
+  await play("coordinator", cluster);
+
+  const bridge = /```json\n([^]*?)```/
+    .exec(page)[1]
+    .replaceAll(/\b[A-Z]{3,}\b/g, (word) => addresses[word])
+    .replace("21000000", "1")
+    .replace('"finalized"', "2")
+    .replace('"chainId": 100', `"chainId": ${destination.chainId}`);
+  save(at("coordinator", "bridge.json"), bridge);
+  const artifact = {
+    abi: GuardedTokenPayout.abi,
+    bytecode: { object: GuardedTokenPayout.bytecode },
+  };
+  save(at("coordinator", /--artifact (\S+)/.exec(deploy[0])[1]), JSON.stringify(artifact));
+  const guard = await play("coordinator", deploy);
+
+  for (const name of NAMES) {
+    send(at("coordinator", "bridge.json"), at(name, "bridge.json"));
+    send(at("coordinator", "prod", name), at(name, "received"));
+    await play(name, start);
+  }
+  const checked = await play("coordinator", check);
+  expect(checked).toMatch(/guard.allowances.0 +ok +30,000 OUSD in 1d/);
+  expect(checked).toMatch(new RegExp(`guard.owner +ok +${safe.address}`));
+  expect(checked).toMatch(/arguments.token +ok/);
+  await token.write("transfer", guard, 1_000_000_000n);
+
+  await play("coordinator", relay.slice(0, -1));
+  await coin.write("approve", vault.address, 12_500_000n);
+  const { transactionHash } = await vault.write("deposit", RECIPIENT, 12_500_000n);
+  expect(await type("coordinator", relay.at(-1).replace("TXHASH", transactionHash))).toContain(
+    "paid in",
+  );
+  expect(await token.read("balanceOf", RECIPIENT)).toBe(12_500_000n);
+
+  // Any trustee's watch can pause, with the configuration as it was written.
+  expect(await type("dora", "quorate guard pause --config dora/observer.json")).toContain("paused");
+  const secrets = globSync(at("*", "**", "*.{key,token}")).filter(
+    (file) => !file.includes("/installed/"),
+  );
+  expect(secrets).toHaveLength(NAMES.length * 5 + 2);
+  for (const file of secrets)
+    expect(sent.join()).not.toContain(readFileSync(file, "utf8").trim().replace(/^0x/, ""));
+});
