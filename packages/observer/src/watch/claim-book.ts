@@ -78,7 +78,10 @@ export class ClaimBook {
    * The longest due of each queue, and its oldest unverified claim: a flood of others must not keep
    * that one from becoming overdue. `hasMore` if a queue had more than its share.
    */
-  due(share: number): { readonly claims: readonly OpenClaim[]; readonly hasMore: boolean } {
+  due(share: number = WATCH_LIMITS.claimsAtOnce): {
+    readonly claims: readonly OpenClaim[];
+    readonly hasMore: boolean;
+  } {
     const nowMs = this.#clock.monotonicMs();
     const pages = QUEUES.map((queue) =>
       this.#select("WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?", queue, nowMs, share),
