@@ -179,7 +179,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   "chain-evm": CHAIN_FOLDERS,
   deposits: { rules: [], source: [] },
   // The watch distrusts the cluster, so it shares no code with the voter.
-  observer: { funds: [], report: ["funds", "watch"], routes: [], voting: [], watch: [] },
+  observer: { funds: [], routes: [], voting: [], watch: [], report: ["funds", "watch"] },
 };
 
 /** The files at a package's top that its folders may import. They import only each other. */

@@ -18,7 +18,7 @@ const watchFile =
     const subject = rowsOf(file).get("subject")?.[0].description ?? "{}";
     const database = openWatchFile(file, JSON.parse(subject));
     const cursor = new ScanState(database, 0).cursor();
-    const { claims } = new ClaimBook(database, new SimClock(), 1_000).due();
+    const { claims } = new ClaimBook(database, new SimClock(), 1_000).due(16);
     database.close();
     return { cursor, claims, rows: rowsOf(file) };
   };
