@@ -542,7 +542,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "deposits/src/rules/pause.ts",
       text: "paused.length <= others.length",
       instead: "paused.length < others.length",
-      test: [COMMANDS, "a pause"],
+      test: [COMMANDS, "the other is behind, and untried"],
     },
     {
       name: "any-move-ends-a-theft",
@@ -550,7 +550,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "deposits/src/rules/theft.ts",
       text: " || event.recorder === recorder",
       instead: "",
-      test: [COMMANDS, "an old claim"],
+      test: [COMMANDS, "before a move to the same recorder"],
     },
     {
       name: "move-passes-a-displaced-deposit",
