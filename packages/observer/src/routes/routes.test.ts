@@ -271,10 +271,12 @@ describe("a guard's route", () => {
       const { world, route } = await setUpEnded();
       delete route.settings.source.endBlock;
       void world.run([route], { fromBlock: 0, liftEnd: 4 });
-      await expect.poll(hasRead(world, 5), WAIT).toBe(true);
-      expect(await world.failing()).toContainEqual(expect.stringMatching(/^end: .*--lift-end 5$/));
-      expect(world.reports.at(-1)).toMatchObject({ endBlock: 5, hasWatch: false });
+      // The first may be a late one of the earlier run.
+      const reportsAtEnd = () => world.reports.filter(({ block }) => block === 5).length;
+      await expect.poll(reportsAtEnd, WAIT).toBeGreaterThan(1);
       expect(await world.get("/metrics")).toMatch(/^observer_block_age_seconds 0$/m);
+      expect(await world.failing()).toContainEqual(expect.stringMatching(/^end: .*--lift-end 5$/));
+      expect(world.reports.filter(({ block }) => block > 5)).toEqual([]);
       expect(votedIds(world)).toEqual([idOf(EARLY)]);
     });
 
