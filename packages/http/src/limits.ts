@@ -6,6 +6,8 @@ export const HTTP_LIMITS = {
   httpConnectionsPerCallerMax: 1_000,
   /** Connections that wait in the kernel: Linux's own default limit. In a shorter queue a burst displaces clients. */
   httpBacklog: 4_096,
+  /** Sockets that listen on the one port: so many connections are accepted in a turn of the event loop. */
+  httpListeners: 32,
   /** How long a connection may outlast its time limit, or one without a token the server's stop, in ms. */
   httpGraceMs: 1_000,
   /** Nesting of a request body: a batch of votes has three levels. */

@@ -22,6 +22,7 @@ import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
 import { refusalOf } from "./http-errors.ts";
 import { HTTP_LIMITS } from "./limits.ts";
+import { listenWidely } from "./listeners.ts";
 import type { MetricsText } from "./metrics-text.ts";
 import { createOnsets } from "./onsets.ts";
 import { refuseOddShapes } from "./request-shape.ts";
@@ -105,7 +106,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     clientErrorHandler: (_error, socket) => answerMalformedRequest(socket),
   });
   let stopping = false;
-  let started: Promise<void> | undefined;
+  let started: ReturnType<typeof listen> | undefined;
   let closed: Promise<void> | undefined;
   shapeErrors(app, options);
   guardRoutes(app, options.tokens);
@@ -118,9 +119,9 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   app.register(async (scope) => addRoutes(scope, options, problems));
 
   const close = async (): Promise<void> => {
-    await started?.catch(() => undefined);
+    const closeListeners = await started?.catch(() => undefined);
     const timer = setTimeout(() => connections.closeTokenless(), HTTP_LIMITS.httpGraceMs);
-    await app.close().finally(() => clearTimeout(timer));
+    await Promise.all([closeListeners?.(), app.close()]).finally(() => clearTimeout(timer));
   };
   const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
     stopping = true;
@@ -163,16 +164,17 @@ function noSchemas(): never {
 async function listen(
   app: FastifyInstance,
   { host, port, logger }: OpsServerOptions,
-): Promise<void> {
+): ReturnType<typeof listenWidely> {
   try {
-    await app.listen({ host, port, backlog: HTTP_LIMITS.httpBacklog });
+    const closeListeners = await listenWidely(app, { host, port });
+    logger.info("api listening", { ...addressOf(app) });
+    return closeListeners;
   } catch (cause) {
     const failed = `cannot listen on ${host.includes(":") ? `[${host}]` : host}:${port}`;
     throw systemErrorCode(cause) === "EADDRINUSE"
       ? new TelemetryError("ADDRESS_IN_USE", `${failed}: the address is in use`, cause)
       : new TelemetryError("LISTEN_FAILED", failed, cause);
   }
-  logger.info("api listening", { ...addressOf(app) });
 }
 
 function addressOf({ server }: FastifyInstance): ReturnType<OpsServer["address"]> {

@@ -1,5 +1,5 @@
 import { type Answer, type Checked, checkRequest, Refusal, type Route } from "@quorate/api";
-import type { FastifyInstance, FastifyReply } from "fastify";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { HTTP_LIMITS } from "./limits.ts";
 
 const COSTLY = { rateLimit: { max: HTTP_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } };
@@ -10,6 +10,7 @@ type Outcome<R extends Route> = Answer<R> | Refusal | string;
 export type Handler<R extends Route> = (
   request: Checked<R>,
   reply: Pick<FastifyReply, "code" | "header">,
+  headers?: FastifyRequest["headers"],
 ) => Outcome<R> | Promise<Outcome<R>>;
 
 /**
@@ -33,7 +34,7 @@ export function serve<R extends Route>(
       const params = structuredClone(request.params);
       const checked = checkRequest(route, { params, query: request.query, body: request.body });
       if (checked instanceof Refusal) return sendRefusal(reply, checked);
-      const outcome = await Promise.try(handle, checked, reply).catch(refusalOf);
+      const outcome = await Promise.try(handle, checked, reply, request.headers).catch(refusalOf);
       if (outcome instanceof Refusal) return sendRefusal(reply, outcome);
       return reply.type("application/json; charset=utf-8").send(outcome);
     },

@@ -1,0 +1,64 @@
+import { once } from "node:events";
+import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
+import type { FastifyInstance } from "fastify";
+import { HTTP_LIMITS } from "./limits.ts";
+
+/**
+ * Listens, where it can with many sockets on the one port. Node accepts one connection from each
+ * in a turn of its loop, and a busy process has only a few turns a second.
+ *
+ * SO_REUSEPORT would let a second process of this user share the port. So a bind without it must
+ * succeed first, under a lock that keeps another start from coming between the two. Without the lock
+ * there is one ordinary listener, which any other refuses.
+ * @returns closes the further listeners, and resolves when their connections have ended
+ */
+export async function listenWidely(
+  app: FastifyInstance,
+  address: { readonly host: string; readonly port: number },
+): Promise<() => Promise<void>> {
+  const options = { ...address, backlog: HTTP_LIMITS.httpBacklog };
+  const further: Server[] = [];
+  const close = async (): Promise<void> => void (await Promise.all(further.map(closed)));
+  // An abstract socket has the port's scope, and ends with its process.
+  const mayShare = process.platform === "linux" && address.port !== 0;
+  const lock = mayShare ? await tryListen({ path: `\0quorate/listen/${address.port}` }) : null;
+  try {
+    const shared = { ...options, reusePort: true };
+    const isShared = lock !== null && (await canListen(address)) && (await canListen(shared));
+    await app.listen(isShared ? shared : options);
+    const bound = app.server.address();
+    if (!isShared || bound === null || typeof bound === "string") return close;
+    const pass = (socket: Socket): void => void app.server.emit("connection", socket);
+    while (1 + further.length < HTTP_LIMITS.httpListeners) {
+      const server = await tryListen({ ...shared, host: bound.address }, pass);
+      if (server === null) break;
+      further.push(server);
+    }
+    return close;
+  } finally {
+    if (lock !== null) await closed(lock);
+  }
+}
+
+async function tryListen(
+  options: ListenOptions,
+  onConnection = (socket: Socket): void => void socket.destroy(),
+): Promise<Server | null> {
+  // The options of node:http's own listener.
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, onConnection);
+  try {
+    await once(server.listen(options), "listening");
+  } catch {
+    return null;
+  }
+  // A failed accept loses one connection, and must not end the process.
+  return server.on("error", () => undefined);
+}
+
+async function canListen(options: ListenOptions): Promise<boolean> {
+  const trial = await tryListen(options);
+  if (trial !== null) await closed(trial);
+  return trial !== null;
+}
+
+const closed = (server: Server): Promise<unknown> => new Promise((done) => server.close(done));
