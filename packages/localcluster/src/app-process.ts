@@ -2,12 +2,16 @@ import { askJson, type LoggedProcess, spawnLogged, waitReady } from "@quorate/de
 import type { AbortOptions } from "@quorate/ports";
 import { cleanEnvironment } from "./app-command.ts";
 import { LocalClusterError } from "./errors.ts";
+import { StartProgress } from "./start-progress.ts";
 
-// Two cores shared with other clusters' starts.
+// Without any progress. Two cores are shared with other clusters' starts.
 const READY_TIMEOUT_MS = 60_000;
-// Each question takes CPU from the processes that start.
-const READY_POLL_MS = 200;
 const PROBE_TIMEOUT_MS = 2_000;
+
+export interface ReadyOptions extends AbortOptions {
+  /** Shared by apps that start together. */
+  readonly progress?: StartProgress;
+}
 
 /** Starts an app in a process of its own, with its output in a file. It is not ready yet. */
 export function startApp(parameters: {
@@ -32,25 +36,45 @@ export function startApp(parameters: {
   });
 }
 
-/** Waits until an app's `/ready` says yes. @throws LocalClusterError with its reasons and the last lines of its log */
+/**
+ * Waits until an app's `/ready` says yes, for as long as it or those that start with it make progress.
+ * @throws LocalClusterError with its reasons and the last lines of its log
+ */
 export async function awaitReady(
   running: LoggedProcess,
   name: string,
   url: string,
-  { signal }: AbortOptions = {},
+  { signal, progress = new StartProgress() }: ReadyOptions = {},
 ): Promise<void> {
   let answer = { ready: false, reasons: "it does not answer" };
   const isReady = async (asking: AbortSignal): Promise<boolean> => {
     const now = await readReadiness(url, { signal: asking });
     if (!asking.aborted) answer = now;
+    if (now.reasons !== silenceOf(url)) progress.noteAnswer(name, now);
     return now.ready;
   };
-  const wait = { name, timeoutMs: READY_TIMEOUT_MS, pollMs: READY_POLL_MS, signal };
-  await waitReady(running, isReady, wait).catch((cause: Error) => {
-    signal?.throwIfAborted();
-    throw new LocalClusterError(`${name} (${url}): ${answer.reasons}; ${cause.message}`, { cause });
-  });
+  for (let timeoutMs = READY_TIMEOUT_MS; ; ) {
+    try {
+      return await waitReady(running, isReady, {
+        name,
+        timeoutMs,
+        pollMs: progress.pollMs,
+        signal,
+      });
+    } catch (cause) {
+      signal?.throwIfAborted();
+      timeoutMs = Math.ceil(READY_TIMEOUT_MS - progress.stillMs);
+      if (timeoutMs > 0 && running.exit() === null) continue;
+      const why = running.exit() === null ? ` no progress for ${READY_TIMEOUT_MS / 1_000} s:` : "";
+      const { message } = cause as Error;
+      throw new LocalClusterError(`${name} (${url}): ${answer.reasons};${why} ${message}`, {
+        cause,
+      });
+    }
+  }
 }
+
+const silenceOf = (url: string): string => `nothing answers at ${url}`;
 
 /** Asks `/ready` once. Never throws: whoever does not answer is not ready. */
 export async function readReadiness(
@@ -61,5 +85,5 @@ export async function readReadiness(
   const either = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
   const answer = await askJson<{ ready: boolean; reasons: string[] }>(`${url}/ready`, either);
   if (answer?.ready === true) return { ready: true, reasons: "" };
-  return { ready: false, reasons: answer?.reasons?.join("; ") ?? `nothing answers at ${url}` };
+  return { ready: false, reasons: answer?.reasons?.join("; ") ?? silenceOf(url) };
 }

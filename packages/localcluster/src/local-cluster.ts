@@ -28,12 +28,13 @@ import {
   writeCluster,
 } from "@quorate/provision";
 import { type AppName, appCommand } from "./app-command.ts";
-import { awaitReady, startApp } from "./app-process.ts";
+import { awaitReady, type ReadyOptions, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";
 import { LocalClusterError, lacking } from "./errors.ts";
 import type { LocalServers } from "./local-servers.ts";
+import { StartProgress } from "./start-progress.ts";
 
-export interface StartOptions extends AbortOptions {
+export interface StartOptions extends ReadyOptions {
   /** Added to its environment, for this run. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -229,9 +230,10 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   try {
     const expected = byNumber.filter((node) => parameters.absent?.includes(node.name) !== true);
     const wanted = parameters.withSubmitter === false ? expected : [...expected, ...submitters];
+    const progress = new StartProgress(wanted.length, onProgress);
     // Side by side: nodes become ready only once they see each other.
     const starts = wanted.map(
-      (app) => (either: AbortSignal) => app.start({ signal: either }).then(() => app),
+      (app) => (either: AbortSignal) => app.start({ signal: either, progress }).then(() => app),
     );
     await startTogether<LocalApp[]>(starts, { signal });
   } catch (error) {

@@ -9,7 +9,7 @@ import type { DevSummary } from "./summary.ts";
 import type { SuperviseOptions } from "./supervise.ts";
 import { flagOf } from "./last-run.ts";
 
-/** Starts a supervisor in a process of its own, and waits for its summary. Each step of its start has a deadline. */
+/** Starts a supervisor in a process of its own, and waits for its summary. Each step of its start ends when it makes no progress. */
 export async function startDetached(
   options: SuperviseOptions,
   placeFlags: Readonly<Record<string, string | number | undefined>>,
@@ -29,8 +29,11 @@ export async function startDetached(
     stdio: ["ignore", log.fd, log.fd, "ipc"],
   });
   terminal.note(`starting ${options.shape.trustees} trustees and their servers (log: ${logFile})…`);
-  const ended = once(child, "exit").then(() => []);
-  const [summary]: DevSummary[] = await Promise.race([once(child, "message"), ended]);
+  const ready = Promise.withResolvers<DevSummary>();
+  child.on("message", (message: DevSummary | string) =>
+    typeof message === "string" ? terminal.note(message) : ready.resolve(message),
+  );
+  const summary = await Promise.race([ready.promise, once(child, "exit").then(() => undefined)]);
   if (summary === undefined)
     throw new CliError(`the cluster did not start:\n${await readFile(logFile, "utf8")}`);
   child.disconnect();

@@ -76,7 +76,11 @@ export function supervise(
           rules,
           ledger: { anchorMs: 60_000 },
           ...given,
-          onProgress: terminal.note,
+          onProgress: (text) => {
+            terminal.note(text);
+            // Behind --detach a parent shows it.
+            if (process.connected) process.send?.(text);
+          },
           onDeath,
         });
         const summary = await summaryOf(directory, servers, made, { isOwnChain, warnings });

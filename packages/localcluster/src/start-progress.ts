@@ -1,0 +1,53 @@
+/** How far an app is, by its `/ready`. */
+interface Readiness {
+  readonly ready: boolean;
+  readonly reasons: string;
+}
+
+const TELL_EVERY_MS = 5_000;
+/** Each question takes CPU from the processes that start: at most fifty a second, over all of them. */
+const POLL_MS = { min: 200, perApp: 20 };
+
+/**
+ * The progress of apps that start together. A first answer, a further peer and readiness each count
+ * once, so a start that goes in circles makes none.
+ */
+export class StartProgress {
+  readonly #apps: number;
+  readonly #tell: (message: string) => void;
+  /** By app that has answered, the most peers that it has reported. */
+  readonly #peers = new Map<string, number>();
+  readonly #ready = new Set<string>();
+  #movedAtMs = performance.now();
+  #toldAtMs = performance.now();
+
+  constructor(apps = 1, tell: (message: string) => void = () => {}) {
+    this.#apps = apps;
+    this.#tell = tell;
+  }
+
+  get pollMs(): number {
+    return Math.max(POLL_MS.min, POLL_MS.perApp * this.#apps);
+  }
+
+  /** For how many ms no app has got further. */
+  get stillMs(): number {
+    return performance.now() - this.#movedAtMs;
+  }
+
+  noteAnswer(name: string, { ready, reasons }: Readiness): void {
+    const peers = Number(/(\d+) other trustees connected/.exec(reasons)?.[1] ?? 0);
+    const most = this.#peers.get(name) ?? -1;
+    if (ready ? this.#ready.has(name) : peers <= most) return;
+    this.#peers.set(name, Math.max(most, peers));
+    if (ready) this.#ready.add(name);
+    this.#movedAtMs = performance.now();
+    const isDue = this.#movedAtMs - this.#toldAtMs >= TELL_EVERY_MS;
+    if (!isDue || this.#ready.size === this.#apps) return;
+    this.#toldAtMs = this.#movedAtMs;
+    const mostPeers = Math.max(...this.#peers.values());
+    this.#tell(
+      `of ${this.#apps} processes ${this.#peers.size} answer and ${this.#ready.size} are ready; nodes have up to ${mostPeers} peers`,
+    );
+  }
+}
