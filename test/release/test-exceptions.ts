@@ -4,6 +4,14 @@
  */
 export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly string[]>>> = {
   "0.3.0": {
+    "A node opens ids as earlier ones end, and at least two a second. These tests count by the former estimates.":
+      [
+        "packages/engine/src/trustee-node.test.ts > overload a node refuses what it can't record, says so, and never casts a refused vote",
+        "packages/engine/src/trustee-node.test.ts > overload a node takes as many votes as it recorded in the last second, though their ids are lone",
+        "packages/engine/src/trustee-node.test.ts > overload before a submitter that is behind each signed result makes room for one id, and small requests go first",
+        "packages/engine/src/trustee-node.test.ts > overload before a submitter that is behind 50 signed results hold votes up for 5000 ms at most",
+        "packages/engine/src/trustee-node.test.ts > overload before a submitter that is behind 200 signed results hold votes up for 10000 ms at most",
+      ],
     "A request that an endpoint refuses for its rate is now repeated after a pause. These tests stop the clock.":
       [
         "packages/observer/src/source/faulty-providers.test.ts > two endpoints go on while the third serves blocks but no logs if one of them is a block behind",

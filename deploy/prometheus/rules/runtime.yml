@@ -26,13 +26,13 @@ groups:
           description: "It sees less than half of the recorded votes, or lacks blocks, so its answers are old. Check its CPU, and its way to etcd or to the other trustees."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeBehind"
       - alert: NodeOverloaded
-        expr: rate(votes_refused_overload_total[1m]) > 0
+        expr: rate(votes_refused_overload_total[1m]) > 0 or parked_votes > 0
         for: 2m
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
-          description: "It refuses {{ $value | printf \"%.1f\" }} votes of its own clients a second, because the cluster does not record them fast enough. Send fewer votes, or give the nodes more CPU."
+          description: "It refuses or parks votes of its own clients, because earlier ids do not end fast enough. Send fewer votes, or give the nodes more CPU."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeOverloaded"
       - alert: LedgerDegraded
         expr: ledger_mode{mode="DEGRADED"} == 1

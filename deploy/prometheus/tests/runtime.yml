@@ -70,12 +70,14 @@ tests:
       - { series: 'votes_refused_overload_total{instance="a"}', values: '0+30x40' }
       - { series: 'votes_refused_overload_total{instance="b"}', values: '0x21 9000x20' }
       - { series: 'votes_refused_overload_total{instance="c"}', values: '0x40' }
+      - { series: 'parked_votes{instance="d"}', values: '900x40' }
     promql_expr_test:
       - expr: min by (instance, severity) (ALERTS{alertname="NodeOverloaded", alertstate="firing"})
         eval_time: 6m
         exp_samples:
           - { labels: '{instance="a", severity="warning"}', value: 1 }
-      - expr: min by (instance) (ALERTS{alertname="NodeOverloaded", alertstate="firing", instance!="a"})
+          - { labels: '{instance="d", severity="warning"}', value: 1 }
+      - expr: min by (instance) (ALERTS{alertname="NodeOverloaded", alertstate="firing", instance!~"a|d"})
         eval_time: 6m
         exp_samples: []
   - name: 'a node sees a tenth of the votes, one sees them a scrape later, and one has just started'

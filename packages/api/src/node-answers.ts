@@ -25,8 +25,11 @@ const cast = z.object({
   value,
   outcome: z
     .enum(["RECORDED", "PENDING"])
-    .describe("PENDING: published, and not recorded within ten seconds. Ask for the transaction."),
+    .describe("PENDING: parked, or published and not recorded within ten seconds. Repeat it."),
   status: txStatus.nullable(),
+  parked: flag
+    .optional()
+    .describe("It waits unsigned for room. Repeat it after Retry-After, or it expires."),
 });
 export type CastVote = Json<typeof cast>;
 

@@ -60,7 +60,7 @@ export const NODE_API = {
       path: "/v1/votes",
       summary: "Cast this trustee's vote",
       description:
-        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt. TX_ABORTED has none: that vote is recorded, without effect.",
+        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt. TX_ABORTED has none: that vote is recorded, without effect. With the header `Prefer: respond-async` an overloaded node parks the vote instead of refusing it.",
       body: vote,
       answer: answers.voteTaken,
       otherAnswers: { 202: answers.voteTaken },
@@ -71,7 +71,7 @@ export const NODE_API = {
       path: "/v1/votes/batch",
       summary: "Cast many votes",
       description:
-        "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. An answer with OVERLOADED anywhere has the header Retry-After.",
+        "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. `Prefer: respond-async` applies to all votes. An answer with a parked vote or OVERLOADED anywhere has the header Retry-After.",
       body: batch,
       // 256 votes with the longest ids are under 50 KiB.
       bodyBytesMax: 65_536,

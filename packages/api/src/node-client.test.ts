@@ -70,6 +70,68 @@ test.each([
   },
 );
 
+/** A client of a server that answers each vote of a batch. */
+async function batching(resultOf, headers = {}) {
+  const requests = [];
+  const flying = { now: 0, most: 0 };
+  const { url, close } = await loopbackServer(async (request, response) => {
+    flying.most = Math.max(flying.most, ++flying.now);
+    const { votes } = JSON.parse(await text(request));
+    requests.push({ prefer: request.headers.prefer, votes: votes.length });
+    await new Promise((resolve) => setTimeout(resolve, 20));
+    flying.now--;
+    const results = votes.map(resultOf);
+    response.writeHead(200, headers).end(JSON.stringify({ nodeId: "n", results }));
+  });
+  return { client: createNodeClient({ url, token: undefined }), close, requests, flying };
+}
+const RECORDED = { outcome: "RECORDED", status: "COLLECTING" };
+const PARKED = { httpStatus: 202, outcome: "PENDING", status: null, parked: true };
+
+test("votes that may park share four connections, and each gets its own answer", async () => {
+  const { client, requests, flying } = await batching((vote) =>
+    vote.txId.length > 128
+      ? { httpStatus: 400, ...refusal("TX_ID_INVALID") }
+      : { httpStatus: 200, ...vote, ...RECORDED },
+  );
+  const ids = Array.from({ length: 1_536 }, (_, i) => `tx-${i}`);
+  const stop = new AbortController();
+  const [long, dropped, ...others] = await Promise.allSettled([
+    client.vote("x".repeat(70_000), "7", { park: true }),
+    client.vote("dropped", "7", { park: true, signal: stop.signal }),
+    ...ids.map((txId) => client.vote(txId, "7", { park: true })),
+    Promise.resolve(stop.abort(new Error("enough"))),
+  ]);
+  expect([long.reason.code, dropped.reason.message]).toEqual(["TX_ID_INVALID", "enough"]);
+  expect(others.slice(0, -1).map(({ value }) => value)).toEqual(
+    ids.map((txId) => ({ txId, value: "7", nodeId: "n", ...RECORDED })),
+  );
+  expect(requests.map(({ votes }) => votes).toSorted((a, b) => a - b)).toEqual([
+    1,
+    ...Array(6).fill(256),
+  ]);
+  expect([requests[0].prefer, flying.most <= 4]).toEqual(["respond-async", true]);
+});
+
+test("a parked vote waits for Retry-After, and each timeout says that it may still be cast", async () => {
+  const mayBeCast = { message: expect.stringContaining("may still be cast") };
+  const slow = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 9 });
+  await expect(slow.client.vote("tx", "7", { park: true, retryMs: 8_000 })).rejects.toMatchObject({
+    code: "PENDING",
+    ...mayBeCast,
+  });
+  expect(slow.requests).toHaveLength(1);
+  const gone = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 0.01 });
+  const onRetry = (error) => {
+    gone.close();
+    if (error.code === "UNREACHABLE") throw error;
+  };
+  await expect(gone.client.vote("tx", "7", { park: true, onRetry })).rejects.toMatchObject({
+    code: "UNREACHABLE",
+    ...mayBeCast,
+  });
+});
+
 test("a transaction nobody voted on is null, not an error", async () => {
   const { client, asked } = await answering(404, '{"error":{"code":"TX_UNKNOWN","message":"no"}}');
   expect(await client.transaction("a:b")).toBeNull();

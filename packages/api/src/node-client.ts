@@ -1,10 +1,12 @@
 import { type Json, WAIT_MS_MAX } from "./fields.ts";
-import type { FeedMessage, TransactionView } from "./node-answers.ts";
+import type { CastVote, FeedMessage, TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
 import type { fundsReport, watchReport } from "./observed-guards.ts";
 import type { routesReport } from "./observed-routes.ts";
 import { RETRY_AFTER_SECONDS } from "./refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
+import type { Answer } from "./route.ts";
+import { type Ballot, type BatchAnswer, VoteBatcher } from "./vote-batcher.ts";
 
 const { routes } = NODE_API;
 
@@ -40,6 +42,14 @@ interface RetryOptions extends CallOptions {
   readonly onRetry?: (refusal: ApiError) => void;
 }
 
+interface ParkOptions {
+  /**
+   * An overloaded node keeps the vote until it has room, instead of refusing it. So it may be cast
+   * after the call has given up. `vote` then sends the votes that wait together in batches.
+   */
+  readonly park?: boolean | undefined;
+}
+
 interface BanOptions extends CallOptions {
   /** Also list the bans that a charter has lifted. */
   readonly withLifts?: boolean | undefined;
@@ -52,23 +62,33 @@ interface EventOptions extends RetryOptions {
 
 /** A client of a node. Every call may reject with an ApiError. @throws TypeError when the URL is none */
 export function createNodeClient(access: ApiAccess) {
-  const { url, ask, askText, open } = connect({ ...access, kind: "node", timeoutMs: TIMEOUT_MS });
+  const server = connect({ ...access, kind: "node", timeoutMs: TIMEOUT_MS });
+  const { url, ask, askText, open } = server;
+  const voteBatch = async (
+    votes: readonly Ballot[],
+    { park, ...options }: CallOptions & ParkOptions = {},
+  ): Promise<BatchAnswer> => {
+    const call = { ...options, body: { votes }, prefer: park ? "respond-async" : undefined };
+    const { answer, ...timing } = await server.askTimed(routes.voteBatch, call);
+    return { ...answer, ...timing };
+  };
+  const batcher = new VoteBatcher((votes) => voteBatch(votes, { park: true }));
   return {
     url,
     token: access.token,
     /** Casts the node's own vote, and repeats it until it is recorded. The same value twice counts once. */
-    vote: (txId: string, value: string, options: RetryOptions = {}) =>
-      retry(options, async () => {
-        const taken = await ask(routes.vote, { ...options, body: { txId, value } });
-        if (taken.outcome === "RECORDED") return taken;
-        const why = `the vote on ${txId} is signed, but it is not recorded yet; repeat it. If that lasts, "quorate status" says why`;
-        throw new ApiError("PENDING", why, { httpStatus: 202 });
-      }),
+    vote: (
+      txId: string,
+      value: string,
+      options: RetryOptions & ParkOptions = {},
+    ): Promise<Answer<typeof routes.vote>> =>
+      options.park
+        ? voteParking(batcher, { txId, value }, options)
+        : retry(options, async () =>
+            recorded(await ask(routes.vote, { ...options, body: { txId, value } })),
+          ),
     /** Casts up to 256 votes in one request, without retries. Each has its own result, in order. */
-    voteBatch: (
-      votes: readonly { readonly txId: string; readonly value: string }[],
-      options?: CallOptions,
-    ) => ask(routes.voteBatch, { ...options, body: { votes } }),
+    voteBatch,
     /**
      * Each committed change once and in order, over broken connections.
      * A `hello` says that earlier changes are not replayed: read the present state then.
@@ -154,15 +174,55 @@ async function* dataOf({ body }: Response): AsyncGenerator<string> {
   }
 }
 
-async function retry<T>({ retryMs = RETRY_MS, onRetry }: RetryOptions, call: () => Promise<T>) {
+const MAY_BE_CAST = "may still be cast, so repeat it until it is recorded";
+
+/** @throws ApiError PENDING */
+function recorded<Vote extends CastVote>(vote: Vote): Vote {
+  if (vote.outcome === "RECORDED") return vote;
+  const why = vote.parked
+    ? `the node is overloaded, and has parked the vote on ${vote.txId}. It ${MAY_BE_CAST}`
+    : `the vote on ${vote.txId} is signed, but it is not recorded yet; repeat it`;
+  throw new ApiError("PENDING", `${why}. If that lasts, "quorate status" says why`, {
+    httpStatus: 202,
+  });
+}
+
+async function voteParking(batcher: VoteBatcher, ballot: Ballot, options: RetryOptions) {
+  let wasParked = false;
+  let retryAfterMs: number | undefined;
+  const attempt = async () => {
+    retryAfterMs = undefined;
+    const taken = await batcher.cast(ballot, options);
+    wasParked ||= taken.vote.parked === true;
+    if (taken.vote.parked) retryAfterMs = taken.retryAfterMs;
+    return recorded(taken.vote);
+  };
+  // Without jitter, so that the votes of a batch stay together.
+  const pauseMs = (): number => retryAfterMs ?? 1_000 * RETRY_AFTER_SECONDS;
+  return await retry(options, attempt, pauseMs).catch((cause: unknown) => {
+    const isOpen = cause instanceof ApiError && cause.retryable && cause.code !== "PENDING";
+    if (!wasParked || !isOpen) throw cause;
+    const message = `${cause.message}. The vote was parked earlier, and ${MAY_BE_CAST}`;
+    const { httpStatus, receipt } = cause;
+    throw new ApiError(cause.code, message, { httpStatus, receipt, cause });
+  });
+}
+
+/** No back-off: other trustees may open the id at any time, and then its deadline runs. */
+const jitteredPauseMs = (): number => 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
+
+async function retry<T>(
+  { retryMs = RETRY_MS, onRetry }: RetryOptions,
+  call: () => Promise<T>,
+  nextPauseMs = jitteredPauseMs,
+) {
   const untilMs = performance.now() + retryMs;
   for (;;) {
     try {
       return await call();
     } catch (error) {
       if (!(error instanceof ApiError && error.retryable)) throw error;
-      // No back-off: other trustees may open the id at any time, and then its deadline runs.
-      const pauseMs = 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
+      const pauseMs = nextPauseMs();
       if (performance.now() + pauseMs > untilMs) throw error;
       onRetry?.(error);
       await sleep(pauseMs);

@@ -37,16 +37,23 @@ export class ApiError extends Error {
   }
 }
 
+type RawCall = CallOptions & {
+  readonly body?: object | undefined;
+  /** The header Prefer. */
+  readonly prefer?: string | undefined;
+};
+
 /** One raw request: a POST of JSON when it has a body. It follows no redirect, so the token goes nowhere else. */
 export function fetchApi(
   { url, token }: ApiAccess,
   path: string,
-  { body, signal }: CallOptions & { readonly body?: object | undefined } = {},
+  { body, signal, prefer }: RawCall = {},
 ): Promise<Response> {
   return fetch(`${url}${path}`, {
     headers: {
       ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
       ...(body === undefined ? {} : { "content-type": "application/json" }),
+      ...(prefer === undefined ? {} : { prefer }),
     },
     ...(body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }),
     redirect: "manual",
@@ -68,6 +75,7 @@ export interface Call extends CallOptions {
   readonly params?: Readonly<Record<string, string>>;
   readonly query?: Readonly<Record<string, Parameter>>;
   readonly body?: object;
+  readonly prefer?: string | undefined;
   /** How long the server was asked to wait before it answers. */
   readonly waitMs?: number;
 }
@@ -77,6 +85,9 @@ export type Query<R extends { readonly query: z.ZodObject }> = {
   readonly [Name in keyof z.output<R["query"]>]?: z.output<R["query"]>[Name] | undefined;
 };
 
+/** A parked vote expires after a minute, whatever a proxy says. */
+const RETRY_AFTER_MS_MAX = 30_000;
+
 /** What a client is made of. @throws TypeError when the URL is none */
 export function connect(given: Server) {
   const server = { ...given, url: new URL(given.url).href.replace(/\/+$/, "") };
@@ -84,6 +95,13 @@ export function connect(given: Server) {
     url: server.url,
     ask: async <R extends Route>(route: R, call?: Call) =>
       (await request(server, route, call)).answer as Answer<R>,
+    /** The answer, with `retryAfterMs` if it has the header Retry-After. */
+    askTimed: async <R extends Route>(route: R, call?: Call) => {
+      const { answer, response } = await request(server, route, call);
+      const seconds = Number(response.headers.get("retry-after"));
+      const retryAfterMs = Math.min(1_000 * seconds, RETRY_AFTER_MS_MAX);
+      return { answer: answer as Answer<R>, ...(seconds > 0 && { retryAfterMs }) };
+    },
     /** The answer, byte for byte. */
     askText: async (route: Route, call?: Call) => (await request(server, route, call)).text,
     /** A stream of events, which is cut when the call's time is over. */
@@ -133,11 +151,13 @@ function proxyAdvice(status: number, url: string): string {
   return "";
 }
 
-async function exchange(server: Server, path: string, { signal, body, waitMs = 0 }: Call) {
+async function exchange(server: Server, path: string, call: Call) {
+  const { signal, body, prefer, waitMs = 0 } = call;
   const timeout = AbortSignal.timeout(Math.ceil(waitMs + server.timeoutMs));
   try {
     const response = await fetchApi(server, path, {
       body,
+      prefer,
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     });
     return { response, body: isStream(response) ? "" : await response.text() };

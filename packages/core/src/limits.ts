@@ -43,27 +43,30 @@ export const LIMITS = {
   validSignaturesMax: 2_500,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */
   pendingVotesMax: 50_000,
-  /** How long an own vote should wait for its record under overload, in ms. */
-  intakeWaitMs: 1_000,
   /**
-   * Own votes that may always wait. A calm node takes two full batches. An overloaded one takes
+   * Ids that lack votes under a running deadline, with the own votes that wait for their record. The window holds the
+   * decisions of `spanMs`, and at least twice `intakeVotesMin`. An id stays for one default deadline at most.
+   */
+  undecidedWindow: { spanMs: 2_000, max: 4_096, graceMs: 5_000, staysMs: 30_000 },
+  /**
+   * Own votes that may always wait for their record. A calm node takes two full batches. An overloaded one takes
    * one, because each trustee may open other ids. If recording a vote has taken more than 8 s,
    * `slow` applies for the next 5 s.
    */
   intakeVotesMin: { calm: 512, overloaded: 256, slow: 64 },
-  /** When a node refuses new ids because the submitter is behind. */
-  intakeBacklog: {
-    /** Ids that wait for the submitter: a few seconds of its work. */
-    max: 2_048,
-    /** Each vote of a request counts so often, so a full batch gets half of `max`. */
-    weight: 4,
-    /** A result that comes so soon after its settle window shows that none waits. */
-    promptMs: 3_000,
-    /** The submitter counts as working for so long a result. So it can't hold votes below ten a second. */
-    resultMs: 100,
-    /** At most so long after its last batch. */
-    awayMs: 10_000,
-  },
+  /**
+   * Settled results that wait for signatures. A calm node takes `max`. An overloaded one takes the signatures of
+   * `spanMs`, and at least a batch. A starved submitter may pause for 20 s, so only a longer silence lifts the window.
+   */
+  unsignedWindow: { spanMs: 5_000, min: 256, max: 2_048, liftsAfterMs: 30_000 },
+  /** Ids that a node opens even while a window is full. Their decision shows that the ids before them are stuck. */
+  idsPerSecondMin: 2,
+  /** Unsigned votes that wait for room: a few MB. Their clients are told to repeat them several times before they expire. */
+  parkedVotes: { max: 20_000, expiresMs: 60_000, retrySecondsMax: 10 },
+  /** @deprecated Unused: see `undecidedWindow`. */
+  intakeWaitMs: 1_000,
+  /** @deprecated Unused: see `unsignedWindow`. */
+  intakeBacklog: { max: 2_048, weight: 4, promptMs: 3_000, resultMs: 100, awayMs: 10_000 },
   /** Results that wait for the chain. With so many a node refuses new ids: half an hour at 50 ids a second. */
   undeliveredResultsMax: 100_000,
   /** The oldest of those, which a node looks for in the contract. Its watch has room for `viewTransactionsMax`, so new results fit beside them. */

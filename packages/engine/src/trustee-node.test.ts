@@ -243,7 +243,7 @@ describe("overload", () => {
     etcd.isAway = true;
     expect([await taken(names(LEAST)), load()?.ok]).toEqual([LEAST, true]);
     await tally.pass(10_000);
-    expect(await taken(["refused"])).toBe(0);
+    expect(await taken(["by-the-least-rate", "refused"])).toBe(1);
     expect(load()).toMatchObject({ ok: false, advisory: true });
     expect(metrics.value("votes_refused_overload_total")).toBe(1);
     etcd.isAway = false;
@@ -265,86 +265,22 @@ describe("overload", () => {
     expect(await taken(["open", "signed"])).toBe(2);
   });
 
-  describe("before a submitter that is behind", () => {
-    /** The node's client has voted on 1,024 ids, which wait for the submitter since five seconds. */
-    async function behind() {
-      const parts = await begin();
-      const { tally, store, taken } = parts;
-      for (const round of ["a", "b"]) {
-        expect(await taken(names(LEAST, round))).toBe(LEAST);
-        await tally.pass(2_500);
-      }
-      /** The submitter claims these, and the node signs them. */
-      const sign = async (ids: readonly string[]): Promise<void> => {
-        for (const id of ids) await tally.decide(id);
-        const items = ids.map((id) => ({ txId: tx(id), value: SEVEN }));
-        const batch = { kind: "results", charter: CLUSTER.set.fingerprint, items } as const;
-        await store.ask(batch);
-        await tally.pass(100);
-      };
-      const hasRoom = (votes: number) => parts.node.intake?.hasRoom(votes);
-      return { ...parts, sign, hasRoom };
-    }
-
-    test("each signed result makes room for one id, and small requests go first", async () => {
-      const { sign, hasRoom, taken, load, tally } = await behind();
-      await sign(names(100, "a"));
-      expect(hasRoom(256)).toBe(true);
-      await taken(names(100, "c"));
-      expect([hasRoom(256), hasRoom(1)]).toEqual([false, true]);
-      await tally.pass(100);
-      expect(await taken(names(LEAST, "d"))).toBe(LEAST);
-      await tally.pass(100);
-      // The backlog is three times `LEAST` now.
-      const { max, weight } = LIMITS.intakeBacklog;
-      const room = (max - 3 * LEAST) / weight;
-      expect([hasRoom(room - 1), hasRoom(room)]).toEqual([true, false]);
-      expect(await taken(names(LEAST, "e"))).toBe(max - 3 * LEAST - weight);
-      expect(load()?.detail).toContain("the submitter is behind");
-    });
-
-    test.each([
-      [50, 5_000],
-      [200, 10_000],
-    ])("%i signed results hold votes up for %i ms at most", async (results, ms) => {
-      const { sign, hasRoom, taken, tally } = await behind();
-      await sign(names(results, "a"));
-      await taken(names(results, "c"));
-      expect(hasRoom(256)).toBe(false);
-      await tally.pass(ms);
-      expect(hasRoom(256)).toBe(true);
-    });
-
-    test("what piled up while it was away does not count", async () => {
-      const { sign, hasRoom, taken, tally } = await behind();
-      for (const round of ["c", "d", "e"]) {
-        expect(await taken(names(LEAST, round))).toBe(LEAST);
-        await tally.pass(500);
-      }
-      await sign(names(100, "a"));
-      expect(hasRoom(256)).toBe(true);
-    });
-
-    test("a batch that is asked for again is no work", async () => {
-      const { sign, hasRoom, taken, tally, store } = await behind();
-      await sign(names(50, "a"));
-      await taken(names(100, "c"));
-      await tally.pass(5_000);
-      const [asked = expect.fail()] = await store.asked();
-      await store.withdraw([asked.id]);
-      await store.ask(asked.batch);
-      await tally.pass(100);
-      expect([(await store.asked())[0]?.signatures.size, hasRoom(256)]).toEqual([1, true]);
-    });
-
-    test("a result soon after its settle window shows that the others will never come", async () => {
-      const { sign, hasRoom, taken, tally } = await behind();
-      await taken(["prompt"]);
-      await tally.pass(LIMITS.intakeBacklog.promptMs + CLUSTER.set.rules.settleMs / 2);
-      await sign([...names(50, "a"), "prompt"]);
-      await taken(names(100, "c"));
-      expect(hasRoom(256)).toBe(true);
-    });
+  test("a parked vote is signed only when there is room", async () => {
+    const { tally, node, etcd, journal, metrics, taken, load } = await begin();
+    await taken(names(LEAST));
+    const ids = names(100, "parked").map(tx);
+    for (const txId of ids) expect(node.parking.park(txId, SEVEN, true)).toBe(1);
+    const signed = () => ids.filter((txId) => journal.get(txId) !== undefined);
+    etcd.isAway = true;
+    await tally.pass(5_050);
+    expect([signed(), metrics.value("parked_votes")]).toEqual([
+      ids.slice(0, 10),
+      expect.closeTo(90, -1),
+    ]);
+    expect(load()?.detail).toContain("has parked 90 votes");
+    etcd.isAway = false;
+    await tally.pass(5_000);
+    expect([signed(), await tally.status("parked-99")]).toEqual([ids, "COLLECTING"]);
   });
 
   test("votes on open ids take the place of new ones", async () => {
@@ -352,23 +288,6 @@ describe("overload", () => {
     await tally.vote("open", ".7");
     await tally.pass(100);
     expect(await taken(["open", ...names(LEAST)])).toBe(LEAST);
-  });
-
-  test("a node takes as many votes as it recorded in the last second, though their ids are lone", async () => {
-    const { tally, taken } = await begin();
-    for (const round of ["a", "b"]) {
-      expect(await taken(names(LEAST, round))).toBe(LEAST);
-      await tally.pass(50);
-    }
-    const more = await taken(names(2 * LEAST, "c"));
-    expect(more).toBeGreaterThan(1.8 * LEAST);
-    expect(more).toBeLessThan(2 * LEAST);
-    await tally.pass(3_000);
-    expect(await taken(names(LEAST, "soon"))).toBe(LIMITS.intakeVotesMin.overloaded);
-    await tally.pass(5_000);
-    // Repetitions are answered at once, and are no measure.
-    await taken([...names(LEAST, "a"), ...names(LEAST, "b")]);
-    expect(await taken(names(2 * LEAST, "d"))).toBe(LEAST);
   });
 });
 
@@ -439,6 +358,23 @@ describe("ids from before the start", () => {
     const cast = peek(node.cast(tx("new"), SEVEN));
     await tally.pass(100);
     expect(cast.value()).toMatchObject({ kind: "RECORDED" });
+  });
+
+  test("an open id behind a backlog is known at once, though the sweep rests", async () => {
+    const { tally, node, store } = stage();
+    await tally.vote("open", ".7");
+    const {
+      transactions: [open],
+    } = await store.listOpen({ after: null, limit: 1 });
+    const backlog = (limit) => names(limit).map((txId) => ({ ...open, txId, status: "SUBMITTED" }));
+    vi.spyOn(store, "listOpen").mockImplementation(async ({ after, limit }) => {
+      await tally.clock.sleep(100);
+      const isLast = after === "xxx";
+      const transactions = isLast ? [open] : backlog(limit);
+      return { transactions, orphans: [], next: isLast ? null : `${after ?? ""}x` };
+    });
+    await Promise.all([node.start(), tally.pass(700)]);
+    expect(node.view.status(tx("open"))).toBe("COLLECTING");
   });
 
   test("an open id that the index lacks is added to it, and gets its deadline", async () => {

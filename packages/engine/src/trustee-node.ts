@@ -316,7 +316,8 @@ export class TrusteeNode {
     tasks.start("presence", (until) => this.#announcer.run(gossip.status().listening, until));
     parts.publisher.onView(this.view.withStatus("COLLECTING"));
     const onFound = (txIds: readonly TxId[]): void => {
-      for (const part of [parts.lone, parts.deadlines, parts.publisher]) part.onView(txIds);
+      for (const part of [parts.lone, parts.deadlines, parts.publisher, parts.intake])
+        part.onView(txIds);
     };
     tasks.start("sweep", (until) => this.#earlier.sweep(revision, onFound, until));
     await this.#earlier.awaitQuickSweep();
@@ -327,12 +328,7 @@ export class TrusteeNode {
 
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome> {
-    if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
-    if (this.#oldIds.has(txId)) return Promise.resolve({ kind: "ARCHIVED" });
-    if (!this.#wired.ordering.mayVote) return Promise.resolve({ kind: "REJOINING" });
-    const bound = this.#wired.ordering.expiredVoteOn?.(txId) ?? value;
-    if (bound !== value) return Promise.resolve({ kind: "ALREADY_VOTED", value: bound });
-    return this.#parts.intake.cast(txId, value, hasRoom);
+    return this.#parts?.intake.cast(txId, value, hasRoom) ?? Promise.resolve({ kind: "STOPPED" });
   }
 
   /** Judges a batch as a whole, before `cast`. Undefined until the node has started. */
@@ -340,9 +336,22 @@ export class TrusteeNode {
     return this.#parts?.intake;
   }
 
+  /** The queue of votes that wait for room. Undefined until the node has started. */
+  get parking(): Pick<NodeParts["intake"], "canPark" | "park"> | undefined {
+    return this.#parts?.intake;
+  }
+
+  #objectionTo(txId: TxId, value: Value): CastOutcome | null {
+    if (this.#oldIds.has(txId)) return { kind: "ARCHIVED" };
+    if (!this.#wired.ordering.mayVote) return { kind: "REJOINING" };
+    const bound = this.#wired.ordering.expiredVoteOn?.(txId) ?? value;
+    return bound === value ? null : { kind: "ALREADY_VOTED", value: bound };
+  }
+
   /** Stops taking votes, lets those under way be recorded until the signal aborts, and leaves the network. */
   async stop(options: AbortOptions = {}): Promise<void> {
     const { gossip, store } = this.#deps;
+    this.#parts?.intake.stop();
     await this.#parts?.publisher.stop();
     // Under load there would always be another vote: those of others are with the others too.
     gossip.setValidator(() => "IGNORE");
@@ -422,6 +431,7 @@ export class TrusteeNode {
       isJournalComplete: () => this.#earlier.isJournalComplete,
       undeliveredResults: () =>
         this.#claimed?.size ?? this.#wired.ordering.undeliveredResults?.() ?? 0,
+      objectionTo: (txId, value) => this.#objectionTo(txId, value),
       isOld: (txId) => this.#oldIds.has(txId),
       isAuthor: (peer) => this.#authors.has(peer),
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
@@ -430,6 +440,7 @@ export class TrusteeNode {
     parts.lone.onView(this.view.withStatus("COLLECTING"));
     parts.deadlines.onView(this.view.withStatus("COLLECTING"));
     parts.deadlines.onView(this.view.withStatus("THRESHOLD_REACHED"));
+    parts.intake.onView(this.view.withStatus("COLLECTING"));
     return parts;
   }
 
@@ -514,5 +525,6 @@ export class TrusteeNode {
     const { gossip } = this.#deps;
     const status = { ...gossip.status(), self: gossip.localPeerId };
     this.#board.refresh(this.config.set, this.view, status, this.checks());
+    this.#board.noteParked(this.#parts?.intake.parkedVotes ?? 0);
   }
 }

@@ -23,7 +23,7 @@ import type { Absences } from "./trustee/byzantine/absences.ts";
 import { type AccusationDependencies, Accusations } from "./trustee/byzantine/accusations.ts";
 import { Admission, type AdmissionDependencies } from "./trustee/voting/admission.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "./trustee/voting/deadline-monitor.ts";
-import { Intake } from "./trustee/voting/intake.ts";
+import { Intake, type IntakeDependencies } from "./trustee/voting/intake.ts";
 import { LoneTransactions } from "./trustee/voting/lone-transactions.ts";
 import { type CastOutcome, refusalByRules } from "./trustee/receipts/refusal.ts";
 import {
@@ -43,6 +43,7 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
   Omit<AdmissionDependencies, "offer" | "onOffered" | "lone" | "onBadSignature" | "onRefusedVote"> &
   Omit<DeadlineDependencies, "pipeline"> &
   NodeUses<"chain" | "config" | "problems" | "recover"> &
+  Pick<IntakeDependencies, "objectionTo" | "undeliveredResults"> &
   Pick<AccusationDependencies, "onBan"> & {
     readonly store: OrderedTally;
     readonly accusations: AccusationJournal;
@@ -52,7 +53,6 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
     readonly trusteeSigner: TrusteeSigner;
     readonly outcomes: OutcomeJournal;
     readonly journal: VoteJournal;
-    readonly undeliveredResults: () => number;
     readonly isOld: (txId: TxId) => boolean;
     /** This node has seen these ids in the contract, at a final block. */
     readonly onConfirmed: (txIds: ReadonlySet<TxId>) => void;
@@ -73,13 +73,13 @@ export type NodeParts = ReturnType<typeof wireNode>;
  *
  *     ordering → courier → each trustee's cosigner → courier → chain → confirmations → ordering
  *
- * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` is the ordering's vote queue.
+ * `intake` holds new ids back under overload. `lone` holds the quota of new ids. `pipeline` is the ordering's vote queue.
  * `deadlines` reports when time is up. `accusations` keeps evidence on disk until the tally has it.
  * With etcd a node has no courier: the submitter asks for signatures, and sends.
  */
 export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dependencies) {
   const { nodeId } = options;
-  const { ordering, inbox, delivery, retired, isOwnTally } = wired;
+  const { ordering, inbox, delivery, retired, isOwnTally, hasSubmitter } = wired;
   const { absences, receipts } = deps;
   const observers: ((observation: NodeObservation) => void)[] = [];
   const traced = delivery && logSpansOf(deps);
@@ -92,7 +92,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
     signer: deps.trusteeSigner,
     journal: deps.outcomes,
     spentValue: (txId) => retired?.spentValue(txId),
-    onSigned: (txIds, settleMs): void => intake.noteSigned(txIds, settleMs),
+    onSigned: (txIds): void => intake.noteSigned(txIds),
   });
   const confirmations = new Confirmations(options.chain, {
     ...deps,
@@ -139,7 +139,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
   const lone = new LoneTransactions({ ...deps, pipeline });
   const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
   const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
-  const intake = new Intake(nodeId, { ...deps, lone, publisher });
+  const intake = new Intake(nodeId, { ...deps, lone, deadlines, publisher, hasSubmitter });
   const admission = new Admission({
     ...deps,
     lone,
@@ -154,7 +154,7 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
   /** A revision is in the view. */
   function onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
     for (const step of [pipeline, publisher, admission, deadlines, lone]) step.onView(touched);
-    cosigner.onChanges(set, touched);
+    for (const step of [intake, cosigner]) step.onChanges(set, touched);
     confirmations.onView(touched);
   }
 
@@ -182,7 +182,9 @@ export function wireNode(options: WiringOptions, wired: WiredOrdering, deps: Dep
   function onPeerVote(vote: VerifiedVote): boolean {
     traced?.blocks.noteVote(vote);
     accusations.taken(vote);
-    return lone.offer(vote);
+    const isTaken = lone.offer(vote);
+    intake.onOpened(vote.vote.txId);
+    return isTaken;
   }
 
   function onRefused(vote: VerifiedVote, code: RefusedByRules): void {

@@ -27,7 +27,11 @@ import { overriding } from "./shared/util/port-overrides.ts";
 import type { PipelineOptions } from "./etcd/pipeline/vote-pipeline-options.ts";
 
 /** etcd, as a node uses it. */
-export type NodeStore = TallyStore & SignatureAnswers;
+export type NodeStore = TallyStore &
+  SignatureAnswers & {
+    /** The submitters that lead or stand by. */
+    readSubmitters?(): Promise<readonly unknown[]>;
+  };
 
 interface EtcdPorts {
   readonly order?: undefined;
@@ -76,6 +80,8 @@ export interface WiredOrdering {
   readonly delivery?: OwnLogPorts;
   /** No other party can write the tally. */
   readonly isOwnTally: boolean;
+  /** Absent where the ordering can't tell, or needs no submitter. */
+  readonly hasSubmitter?: (() => Promise<boolean>) | undefined;
   readonly retired?: RetiredIds | undefined;
   readonly witness?: Witness | undefined;
 }
@@ -120,5 +126,8 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
     { nodeId, ...pipeline },
     { ...shared, store, metrics: shared.nodeMetrics },
   );
-  return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, retired, witness };
+  const hasSubmitter = async (): Promise<boolean> =>
+    (await ports.store.readSubmitters?.())?.length !== 0;
+  const parts = { hasSubmitter, retired, witness };
+  return { ordering, feed: ordering, store, inbox: store, isOwnTally: false, ...parts };
 }

@@ -18,6 +18,16 @@ it("a vote is retried while the node is overloaded, and the command says so", as
   });
 });
 
+it("with --park, a timeout says that the vote may still be cast", async () => {
+  const parked = { txId: "tx", value: "7", outcome: "PENDING", status: null, parked: true };
+  const url = await serve(({ headers }, response) => {
+    const results = headers.prefer === "respond-async" ? [{ httpStatus: 202, ...parked }] : [];
+    response.writeHead(200, { "retry-after": 5 }).end(JSON.stringify({ nodeId: "n", results }));
+  });
+  const said = await quorate("vote", "tx", "7", "--park", "--timeout", "3", "--node", url);
+  expect(said).toEqual(failure(1, "may still be cast"));
+});
+
 const STATUS = {
   clusterId: "c",
   nodeId: "n",

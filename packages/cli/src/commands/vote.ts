@@ -44,6 +44,7 @@ const INPUTS = {
   yes: toggle("-y, --yes", "do not ask before a vote against other trustees"),
   node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
   all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
+  park: toggle("--park", "let an overloaded node keep the vote; it may be cast after a timeout"),
   wait: toggle("-w, --wait", "follow each transaction to its end; exit code 1 if one is aborted"),
   timeout: flagOr(
     120,
@@ -53,6 +54,11 @@ const INPUTS = {
   ),
 };
 type Given = ValuesOf<typeof INPUTS>;
+
+interface Ballot extends Pick<Given, "timeout" | "park"> {
+  readonly txId: string;
+  readonly value: string;
+}
 
 const vote = command({
   inputs: INPUTS,
@@ -126,7 +132,12 @@ async function voteOnce(given: Given, asks: boolean, out: Output): Promise<numbe
       out,
     );
   }
-  return await castAndFollow(clients, { ...ballot, timeout: given.timeout }, given, out);
+  return await castAndFollow(
+    clients,
+    { ...ballot, timeout: given.timeout, park: given.park },
+    given,
+    out,
+  );
 }
 
 async function valueTextOf(
@@ -147,7 +158,7 @@ async function valueTextOf(
 
 async function castAndFollow(
   clients: readonly NodeClient[],
-  ballot: { txId: string; value: string; timeout: number },
+  ballot: Ballot,
   { all, wait }: Given,
   out: Output,
 ): Promise<number> {
@@ -174,18 +185,14 @@ async function castAndFollow(
   return exitCodeIf(end.status === "CONFIRMED");
 }
 
-async function cast(
-  client: NodeClient,
-  { txId, value, timeout }: { txId: string; value: string; timeout: number },
-  out: Output,
-) {
+async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, out: Output) {
   let retries = 0;
   const onRetry = (error: ApiError): void => {
     // A person who has mistyped the URL must not wait for that.
-    if (error.code === "UNREACHABLE") throw error;
+    if (error.code === "UNREACHABLE" && !(park && retries > 0)) throw error;
     if (retries++ === 0) out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
   };
-  const retry = { retryMs: timeout * 1_000, onRetry };
+  const retry = { retryMs: timeout * 1_000, onRetry, park };
   const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
     if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));

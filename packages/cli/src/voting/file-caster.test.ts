@@ -8,7 +8,7 @@ const ABORTED = refuse("TX_ABORTED", { txId: "it", why: "SILENT_FAILURE" });
 const ARCHIVED = refuse("TX_ARCHIVED", { txId: "it", outcome: "the contract holds 1 for it" });
 
 /** Casts to a server that answers each vote by its row, and by how often it has come. */
-async function cast(rows, answer, timeoutMs = 0) {
+async function cast(rows, answer, timeoutMs = 0, park = false) {
   const sent = new Map();
   const url = await serve(async (request, response) => {
     if (request.method === "GET") return response.writeHead(410).end(JSON.stringify(ARCHIVED.body));
@@ -16,6 +16,8 @@ async function cast(rows, answer, timeoutMs = 0) {
       sent.set(vote.txId, (sent.get(vote.txId) ?? 0) + 1);
       const status = answer(Number(vote.value), sent.get(vote.txId));
       if (status instanceof Refusal) return { httpStatus: status.status, ...status.body };
+      if (status === "parked" && request.headers.prefer === "respond-async")
+        return { httpStatus: 202, ...vote, outcome: "PENDING", status: null, parked: true };
       return { httpStatus: 200, ...vote, outcome: "RECORDED", status };
     });
     return response.end(JSON.stringify({ nodeId: "n", results }));
@@ -25,7 +27,7 @@ async function cast(rows, answer, timeoutMs = 0) {
     value: BigInt(line),
     line,
   }));
-  const options = { timeoutMs, onProgress: () => {}, signal: new AbortController().signal };
+  const options = { timeoutMs, park, onProgress: () => {}, signal: new AbortController().signal };
   const caster = new FileCaster(createNodeClient({ url }), votes, options);
   const stopped = await caster.cast().then(() => null, String);
   return { ...caster.counts, sent: sent.size, stopped };
@@ -71,6 +73,14 @@ it("a temporary refusal is retried, and a ban ends the run", async () => {
     sent: 256,
     stopped: expect.stringContaining("banned"),
   });
+});
+
+it("parked votes are all repeated, and a timeout says that they may still be cast", async () => {
+  const times = [];
+  const parked = (row, count) => ((times[row] = count), "parked");
+  const { stopped } = await cast(300, parked, 900, true);
+  expect(stopped).toContain("may still be cast");
+  expect(times).toEqual(Array(256).fill(times[0]));
 });
 
 it("an archived id is done only if it has the row's value", async () => {

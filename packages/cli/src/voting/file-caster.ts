@@ -25,6 +25,8 @@ export interface RowFailure {
 export interface CasterOptions {
   /** How long nothing may move before it gives up. */
   readonly timeoutMs: number;
+  /** Lets an overloaded node park the votes. */
+  readonly park?: boolean | undefined;
   readonly onProgress: (text: string) => void;
   readonly signal: AbortSignal;
 }
@@ -55,6 +57,8 @@ export class FileCaster {
   #batchSize: number = BATCH_MAX;
   /** The last temporary refusal of this round. */
   #refusal: string | null = null;
+  /** When to repeat the votes that were parked in this round; null without any. */
+  #parkedForMs: number | null = null;
 
   constructor(client: NodeClient, votes: readonly FileVote[], options: CasterOptions) {
     this.#client = client;
@@ -117,6 +121,7 @@ export class FileCaster {
     while (!isDone()) {
       const before = this.#describeCounts();
       this.#refusal = null;
+      this.#parkedForMs = null;
       await round();
       if (this.#describeCounts() !== before) {
         movedAtMs = performance.now();
@@ -125,7 +130,7 @@ export class FileCaster {
       const cause = this.#describeWait();
       if (performance.now() - movedAtMs >= timeoutMs)
         throw new CliError(`no progress for ${formatDuration(timeoutMs)} (--timeout): ${cause}`);
-      await sleep(RETRY_AFTER_SECONDS * 1_000);
+      await sleep(this.#parkedForMs ?? RETRY_AFTER_SECONDS * 1_000);
       signal.throwIfAborted();
       onProgress(`${before}; ${cause}`);
     }
@@ -145,6 +150,8 @@ export class FileCaster {
     const batch = [...this.#unrecorded].slice(0, this.#batchSize);
     if (batch.length === 0) return;
     await this.#send(batch);
+    // Parked votes expire unless all of them are repeated.
+    if (this.#parkedForMs !== null) return;
     const wasRefused = batch.every((vote) => this.#unrecorded.has(vote));
     this.#batchSize = wasRefused
       ? Math.max(BATCH_MIN, this.#batchSize / 2)
@@ -153,11 +160,11 @@ export class FileCaster {
 
   /** Casts or repeats votes, and files each by its answer. After a temporary refusal it stays put. */
   async #send(batch: readonly FileVote[]): Promise<void> {
-    const { signal, onProgress } = this.#options;
+    const { signal, park, onProgress } = this.#options;
     const before = this.#describeCounts();
     try {
       const votes = batch.map(({ txId, value }) => ({ txId, value: value.toString() }));
-      const { results } = await this.#client.voteBatch(votes, { signal });
+      const { results, retryAfterMs } = await this.#client.voteBatch(votes, { signal, park });
       for (const [at, vote] of batch.entries()) {
         const result = results[at];
         if (result === undefined) throw new CliError("the node has answered only part of a batch");
@@ -168,6 +175,7 @@ export class FileCaster {
             new ApiError(code, message, { httpStatus: result.httpStatus }),
           );
         } else if (result.outcome === "RECORDED") this.#onRecorded(vote, result.status);
+        else if (result.parked) this.#parkedForMs = retryAfterMs ?? RETRY_AFTER_SECONDS * 1_000;
         else this.#refusal = "votes are signed, but the cluster has not recorded them yet";
       }
     } catch (error) {
@@ -221,6 +229,8 @@ export class FileCaster {
   }
 
   #describeWait(): string {
+    if (this.#parkedForMs !== null)
+      return "the node is overloaded, and has parked votes that may still be cast";
     if (this.#refusal !== null) return this.#refusal;
     if (this.#undecided.size === 0) return "waiting for the chain";
     return `waiting for other trustees to vote on ${this.#undecided.size} of the ids`;

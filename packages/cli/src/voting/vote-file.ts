@@ -17,6 +17,7 @@ export interface FileOptions {
   readonly valueColumn: string | undefined;
   readonly dryRun: true | undefined;
   readonly wait: true | undefined;
+  readonly park: true | undefined;
   /** Whether a person is there to answer a question. */
   readonly asks: boolean;
   readonly timeoutMs: number;
@@ -96,14 +97,14 @@ function describeAmbiguous(lines: readonly number[]): string {
 async function castThrough(
   client: NodeClient,
   votes: readonly FileVote[],
-  { wait, timeoutMs, signal }: FileOptions & { readonly signal: AbortSignal },
+  { wait, park, timeoutMs, signal }: FileOptions & { readonly signal: AbortSignal },
   out: Output,
 ): Promise<NodeReport> {
   let nodeId: string | null = null;
   let stopped: string | null = null;
   const progress = progressOf(out);
   const onProgress = (text: string): void => progress(`${nodeId}: ${text}`);
-  const caster = new FileCaster(client, votes, { timeoutMs, signal, onProgress });
+  const caster = new FileCaster(client, votes, { timeoutMs, park, signal, onProgress });
   try {
     const status = await readPatiently(() => client.status({ signal }));
     nodeId = status.nodeId;

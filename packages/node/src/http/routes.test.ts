@@ -62,8 +62,8 @@ async function startNode() {
   const { app } = createOpsServer({ ...listen, checks: () => [], tokens: () => [entry] });
   addRoutes(app, { ...shared, ...self, node });
   await app.ready();
-  const ask = async (url: string, payload?: object) => {
-    const headers = { authorization: `Bearer ${token}` };
+  const ask = async (url: string, payload?: object, more = {}) => {
+    const headers = { authorization: `Bearer ${token}`, ...more };
     const method = payload === undefined ? "GET" : "POST";
     const response = await app.inject({ method, url, headers, ...(payload && { payload }) });
     kit.assertDocumented(NODE_API, method, url, response);
@@ -127,6 +127,34 @@ test("a nearly full node takes all new ids of a batch, or none", async () => {
   await clock.advance(1_000);
   const results = Array(3).fill({ outcome: "RECORDED" });
   expect(await three).toMatchObject([200, undefined, { results }]);
+});
+
+test("on request a full node parks votes, refuses a second value, and casts them later", async () => {
+  const { clock, ask } = await fullNode();
+  const prefer = { prefer: "wait=5, Respond-Async" };
+  const parked = { outcome: "PENDING", parked: true, status: null };
+  const vote = (txId, value, more) => ask("/v1/votes", { txId, value }, more);
+  expect(await vote("a", "7", prefer)).toMatchObject([202, "1", parked]);
+  const batch = { votes: [...batchOf("b").votes, { txId: "c", value: "x" }] };
+  expect(await ask("/v1/votes/batch", batch, prefer)).toMatchObject([
+    200,
+    "1",
+    { results: [{ httpStatus: 202, ...parked }, { error: { code: "VALUE_INVALID" } }] },
+  ]);
+  expect(await vote("a", "8", prefer)).toMatchObject(refused(409, "ALREADY_VOTED"));
+  // OVERLOADED would say that it is not cast.
+  expect(await vote("a", "7")).toMatchObject([202, "1", parked]);
+  expect(await vote("d", "7", { prefer: "x-respond-async" })).toMatchObject([503, "1", OVERLOADED]);
+  await clock.advance(2_000);
+  expect(await vote("a", "7", prefer)).toMatchObject([200, undefined, { outcome: "RECORDED" }]);
+});
+
+test("a full queue refuses a batch at once, with one receipt", async () => {
+  const { node, ask } = await fullNode();
+  for (let i = 0; i < LIMITS.parkedVotes.max; i++) node.parking.park(`parked-${i}`, 7n, true);
+  const send = (...ids) => ask("/v1/votes/batch", batchOf(...ids), { prefer: "respond-async" });
+  expect(await send("a", "b")).toMatchObject([503, "1", OVERLOADED]);
+  expect(await send("parked-0")).toMatchObject([200, "10", { results: [{ parked: true }] }]);
 });
 
 const refused = (status: number, code: string) => [status, undefined, { error: { code } }];

@@ -46,28 +46,40 @@ export interface RouteContext extends EvidenceContext, ReceiptContext, StatusCon
   readonly store: TallyReader;
 }
 
+/** What a request to vote has found. */
+interface Room {
+  readonly hasRoom: boolean | undefined;
+  /** Its votes on new ids are parked. */
+  readonly parks: boolean;
+  /** Set once a vote of it is parked. */
+  retrySeconds: number | null;
+}
+
 /** The node's HTTP API. */
 export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   const { node, nodeId } = context;
   const add = <R extends Route>(route: R, handle: Handler<R>) =>
     serve(app, route, handle, storeRefusal);
-  add(routes.vote, async ({ body }, reply) => {
-    const result = await withTimeout((timeout) => castOne(context, body, timeout));
-    if (isOverloaded(result)) reply.header("retry-after", RETRY_AFTER_SECONDS);
+  add(routes.vote, async ({ body }, reply, headers) => {
+    const room = roomFor(node, 1, headers?.["prefer"]);
+    const result = await withTimeout((timeout) => castOne(context, body, timeout, room));
+    setRetryAfter(reply, [result], room);
     if (result instanceof Refusal) return result;
     reply.code(httpStatusOf(result));
     return { ...result, nodeId };
   });
 
-  add(routes.voteBatch, async ({ body }, reply) => {
-    const hasRoom = node.intake?.hasRoom(body.votes.length);
-    const whole = hasRoom ? null : refuseWholeBatch(context, body.votes);
-    if (whole !== null) reply.header("retry-after", RETRY_AFTER_SECONDS);
-    if (whole !== null) return whole;
+  add(routes.voteBatch, async ({ body }, reply, headers) => {
+    const room = roomFor(node, body.votes.length, headers?.["prefer"]);
+    const whole = room.hasRoom || room.parks ? null : refuseWholeBatch(context, body.votes);
+    if (whole !== null) {
+      setRetryAfter(reply, [whole], room);
+      return whole;
+    }
     const cast = await withTimeout((timeout) =>
-      Promise.all(body.votes.map((vote) => castOne(context, vote, timeout, hasRoom))),
+      Promise.all(body.votes.map((vote) => castOne(context, vote, timeout, room))),
     );
-    if (cast.some(isOverloaded)) reply.header("retry-after", RETRY_AFTER_SECONDS);
+    setRetryAfter(reply, cast, room);
     const results = cast.map((result) =>
       result instanceof Refusal
         ? { httpStatus: result.status, ...result.body }
@@ -135,6 +147,24 @@ const httpStatusOf = ({ outcome }: CastVote): number => (outcome === "PENDING" ?
 const isOverloaded = (result: CastVote | Refusal): boolean =>
   result instanceof Refusal && result.body.error.code === "OVERLOADED";
 
+/** @param prefer the request's header Prefer, a list by RFC 7240 */
+function roomFor(node: TrusteeNode, votes: number, prefer: string | string[] | undefined): Room {
+  const mayPark = /(^|,)\s*respond-async\s*($|[,;])/i.test(String(prefer ?? ""));
+  const hasRoom = node.intake?.hasRoom(votes, mayPark);
+  const parks = mayPark && !hasRoom && node.parking?.canPark === true;
+  return { hasRoom, parks, retrySeconds: null };
+}
+
+/** A refused vote must come again sooner than a parked one. */
+function setRetryAfter(
+  reply: Parameters<Handler<Route>>[1],
+  results: readonly (CastVote | Refusal)[],
+  room: Room,
+): void {
+  const seconds = results.some(isOverloaded) ? RETRY_AFTER_SECONDS : room.retrySeconds;
+  if (seconds !== null) reply.header("retry-after", seconds);
+}
+
 /** One refusal and one receipt for all votes, by their ids alone. Null when a vote needs its own answer. */
 function refuseWholeBatch(context: RouteContext, votes: readonly unknown[]): Refusal | null {
   const parsed = votes.map((vote) => parseTxId(isRecord(vote) ? vote["txId"] : undefined));
@@ -148,7 +178,7 @@ async function castOne(
   context: RouteContext,
   vote: unknown,
   timeout: Promise<null>,
-  hasRoom?: boolean,
+  room: Room,
 ): Promise<CastVote | Refusal> {
   const fields = isRecord(vote) ? vote : {};
   const txId = parseTxId(fields["txId"]);
@@ -157,12 +187,17 @@ async function castOne(
     withReceipt(context, refusal, vote, txId.ok ? txId.value : null);
   if (!txId.ok) return refused(refuse("TX_ID_INVALID", { why: txId.error.message }));
   if (!value.ok) return refused(refuse("VALUE_INVALID", { why: value.error.message }));
+  const cast = { txId: txId.value, value: value.value.toString() };
+  const retrySeconds = context.node.parking?.park(txId.value, value.value, room.parks) ?? null;
+  if (retrySeconds !== null) {
+    room.retrySeconds = retrySeconds;
+    return { ...cast, outcome: "PENDING", status: null, parked: true };
+  }
   const wasInView = context.node.view.status(txId.value) !== null;
-  const casting = context.node.cast(txId.value, value.value, hasRoom);
+  const casting = context.node.cast(txId.value, value.value, room.hasRoom);
   const outcome = await Promise.race([casting, timeout]);
   if (outcome !== null && outcome.kind !== "RECORDED")
     return refused(refusalOf(outcome, txId.value, whyNoSay(txId.value, context)));
-  const cast = { txId: txId.value, value: value.value.toString() };
   const seen = statusOf(context.node, cast.txId);
   if (outcome === null) return { ...cast, outcome: "PENDING", status: seen };
   // It may have been confirmed while this node was away.

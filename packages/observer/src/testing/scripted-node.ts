@@ -43,6 +43,7 @@ const COLLECTING = {
 export class ScriptedNode {
   url = "";
   valueBits = 256;
+  parksVote = (_txId: string): boolean => false;
   /** The votes that it took, in order. */
   readonly votes: { readonly txId: string; readonly value: string }[] = [];
   /** How an id differs from a collecting one. An id without an entry and a vote is unknown. */
@@ -98,6 +99,8 @@ export class ScriptedNode {
     const results = votes.map((vote) => {
       const refusal = this.refuseVote(vote.txId);
       if (refusal !== null) return { httpStatus: refusal.status, ...refusal.body };
+      if (this.parksVote(vote.txId))
+        return { ...vote, httpStatus: 202, outcome: "PENDING", status: null, parked: true };
       this.votes.push(vote);
       return { ...vote, httpStatus: 200, outcome: "RECORDED", status: "COLLECTING" };
     });

@@ -15,6 +15,8 @@ export interface Entry extends OpenEvent {
   lookUpAtMs: number;
   /** Before this time the observer joins the attempt, but does not open it. */
   opensAtMs: number;
+  /** The node holds its vote without room. The vote is repeated at `opensAtMs`. */
+  isParked: boolean;
   /** Why the last lookup or vote failed. */
   problem: string | null;
   hasConflict: boolean;
@@ -56,6 +58,7 @@ export class Agenda {
         ...event,
         ...times,
         phase: "unread",
+        isParked: false,
         problem: null,
         hasConflict: false,
         isClear: false,
@@ -70,16 +73,25 @@ export class Agenda {
   setPhase(entry: Entry, phase: Entry["phase"]): void {
     if (entry.phase !== phase) entry.phaseSinceMs = this.#clock.monotonicMs();
     entry.phase = phase;
+    if (phase !== "unopened") entry.isParked = false;
+  }
+
+  notePark(entry: Entry, retryAfterMs: number): void {
+    entry.isParked = true;
+    entry.opensAtMs = this.#clock.monotonicMs() + retryAfterMs;
   }
 
   /**
    * How many more ids this observer may open now. An id that still collects after two deadlines is
    * lone, and does not count: events that only this trustee sees must not hold up the others.
+   * A parked vote counts until its repeat is due.
    */
   room(deadlineMs: number): number {
-    const sinceMs = this.#clock.monotonicMs() - 2 * deadlineMs;
-    const collecting = this.entries().filter(
-      (entry) => entry.phase === "collecting" && entry.phaseSinceMs > sinceMs,
+    const nowMs = this.#clock.monotonicMs();
+    const collecting = this.entries().filter((entry) =>
+      entry.isParked
+        ? entry.opensAtMs > nowMs
+        : entry.phase === "collecting" && entry.phaseSinceMs > nowMs - 2 * deadlineMs,
     );
     return Math.max(0, OBSERVER_LIMITS.collectingMax - collecting.length);
   }

@@ -112,6 +112,21 @@ describe("votes", () => {
     expect([check("votes"), node.votes]).toEqual(["works", [voteOn(other), first]]);
   });
 
+  test("a parked vote is repeated once a second, and counts as an opened id", async () => {
+    const logs = Array.from({ length: 260 }, (_, i) => rawLog(5, i));
+    const { work, node, check } = await setStage(logs);
+    const asked = [];
+    node.parksVote = (txId) => asked.push(txId) > 0;
+    await work();
+    const firstIds = logs.slice(0, 256).map((one) => voteOn(one).txId);
+    expect([asked.splice(0), check("votes")]).toEqual([firstIds, "works"]);
+    await work(1_000);
+    expect(asked).toEqual(firstIds);
+    node.parksVote = () => false;
+    await work(1_000);
+    expect(node.votes.map(({ txId }) => txId)).toEqual(firstIds);
+  });
+
   test("256 ids are opened at a time, any open one is joined, and lone ones give way", async () => {
     const logs = Array.from({ length: 260 }, (_, i) => rawLog(5, i));
     const { work, node } = await setStage(logs);

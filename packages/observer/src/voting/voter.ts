@@ -1,4 +1,4 @@
-import { ApiError, type NodeClient, type NodeStatus } from "@quorate/api";
+import { ApiError, type NodeClient, type NodeStatus, RETRY_AFTER_SECONDS } from "@quorate/api";
 import { FIRST_ATTEMPT, type Route } from "@quorate/chain-evm";
 import { backoffMs, formatValueHex } from "@quorate/core";
 import type { Health } from "@quorate/deposits/internal";
@@ -244,17 +244,19 @@ export class Voter {
       txId: idOf(entry),
       value: BigInt(entry.hash).toString(),
     }));
-    const { results } = await node.voteBatch(votes, { signal }).catch((error: unknown) => {
+    const answer = await node.voteBatch(votes, { signal, park: true }).catch((error: unknown) => {
       // An overloaded node refuses new ids only. The rounds must go on for the open ones.
       if (!(error instanceof ApiError && error.code === "OVERLOADED")) throw error;
-      return { results: votes.map(() => ({ error })) };
+      return { results: votes.map(() => ({ error })), retryAfterMs: undefined };
     });
+    const { results, retryAfterMs = 1_000 * RETRY_AFTER_SECONDS } = answer;
     for (const [at, entry] of entries.entries()) {
       const result = results[at];
       if (result === undefined) continue;
       if (!("error" in result)) {
         if (result.outcome === "RECORDED") counters.events.inc({ step: "voted" });
-        if (entry.phase === "unopened") agenda.setPhase(entry, "collecting");
+        if (result.parked) agenda.notePark(entry, retryAfterMs);
+        else if (entry.phase === "unopened") agenda.setPhase(entry, "collecting");
       } else if (result.error.code === "ALREADY_VOTED") {
         entry.problem = result.error.message;
         this.#reportConflict(entry, result.error.message);

@@ -13,7 +13,7 @@ import type {
 /** Transactions in one read of the store. Parsing them holds the event loop for some milliseconds. */
 export const PAGE = 500;
 /** Smaller, because a start waits for one page of a backlog, and its code is still cold. */
-const PAGE_AT_START = 100;
+export const PAGE_AT_START = 100;
 
 /** Before `cluster upgrade` the index lacks the ids that release 0.1.0 has opened. */
 export function isIndexFilled(config: ClusterConfig): boolean {

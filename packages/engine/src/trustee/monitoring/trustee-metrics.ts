@@ -71,6 +71,10 @@ export function trusteeMetrics(factory: MetricsFactory) {
       name: "quorum_trustees_voting",
       help: "Trustees that are online, not banned and not absent, this node included.",
     }),
+    parked: factory.gauge({
+      name: "parked_votes",
+      help: "Unsigned votes of this node's own clients that wait for room.",
+    }),
     check: factory.gauge({
       name: "node_check",
       help: "1 while this node passes the check of its readiness, by check; not a number for a check that it does not have.",
@@ -109,6 +113,10 @@ export class TrusteeBoard {
           this.#metrics.missedVotes.inc({ node: nodeId });
       }
     for (const [node, count] of counts) this.#metrics.votes.inc({ node }, count);
+  }
+
+  noteParked(votes: number): void {
+    this.#metrics.parked.set({}, votes);
   }
 
   /** A vote came straight from its trustee. Both times in ms since the Unix epoch. */

@@ -69,7 +69,7 @@ export interface CosignerDependencies
   /** Whether the cluster used an id before its migration. */
   readonly isOld?: (txId: TxId) => boolean;
   /** Told of the results of a batch that are new to the journal. */
-  readonly onSigned?: (txIds: readonly TxId[], settleMs: number) => void;
+  readonly onSigned?: (txIds: readonly TxId[]) => void;
 }
 
 /** A batch that the submitter wants signed. */
@@ -306,7 +306,7 @@ export class Cosigner implements BatchListener {
     const signature = await signDocument(signer, document, chain.domain, options);
     await inbox.answer(id, signer.address, signature, options);
     const news = judged.value.map(({ txId }) => txId);
-    if (batch.kind === "results") this.#deps.onSigned?.(news, charter.rules.settleMs);
+    if (batch.kind === "results") this.#deps.onSigned?.(news);
     return null;
   }
 

@@ -6,7 +6,12 @@ import type { Absences } from "../byzantine/absences.ts";
 import type { Muted } from "../../shared/evidence/muted.ts";
 import type { Options } from "../../shared/uses.ts";
 import type { NodeUses } from "../uses.ts";
-import { isIndexFilled, pagesAtStart } from "../../shared/tally/open-index.ts";
+import {
+  isIndexFilled,
+  PAGE_AT_START,
+  pagesAtStart,
+  pagesOf,
+} from "../../shared/tally/open-index.ts";
 import { Sweep, type SweepPlan } from "../../shared/tally/sweep.ts";
 import { completeJournal, type OwnVoteDependencies } from "./own-votes.ts";
 
@@ -28,16 +33,20 @@ interface Dependencies
 const PRUNE_EVERY_MS = 600_000;
 /** A small store is swept within this time. */
 const SWEEP_WAIT_MS = 100;
+/** The index of an overloaded cluster has fewer entries. A longer one is the backlog of an outage. */
+const SEARCHED_ENTRIES_MAX = 10_000;
 
 /**
  * What a node learns of the ids that were stored before it started. `load` reads the open ones from
- * the index. `sweep` reads all in the background: it completes the vote journal, restores absences,
- * and finds open ids that the index lacks.
+ * the index, up to a backlog. `sweep` first finds those among the backlog. Then it reads all ids in
+ * the background: it completes the vote journal, restores absences, and finds open ids that the index lacks.
  */
 export class EarlierIds {
   readonly #nodeId: NodeId;
   readonly #deps: Dependencies;
   #isJournalComplete = false;
+  /** False if `load` may have left a part of the index unread. */
+  #hasLoadedAll = true;
   readonly #swept = Promise.withResolvers<void>();
 
   constructor(nodeId: NodeId, dependencies: Dependencies) {
@@ -56,6 +65,7 @@ export class EarlierIds {
       await completeJournal(this.#nodeId, page, this.#deps, options);
       const voting = page.filter(({ status }) => !isSettled(status));
       await this.#putInView(voting, options);
+      this.#hasLoadedAll = page.length < PAGE_AT_START;
     }
   }
 
@@ -64,12 +74,19 @@ export class EarlierIds {
    * @param startRevision where this node's change stream began
    * @param onFound told of ids that are being voted on, once they are in the view
    */
-  sweep(
+  async sweep(
     startRevision: bigint,
     onFound: (txIds: readonly TxId[]) => void,
     options: Options,
   ): Promise<void> {
     const { absences, muted, config, isOwnTally } = this.#deps;
+    const takeUp = async (voting: readonly ListedTransaction[]): Promise<void> => {
+      muted.inherit(voting.flatMap(({ txId, created }) => (created <= startRevision ? txId : [])));
+      await this.#putInView(voting, options);
+      onFound(voting.map(({ txId }) => txId));
+    };
+    // The sweep reads the index again, and reports a store that fails.
+    if (!this.#hasLoadedAll) await this.#searchBacklog(takeUp, options).catch(() => {});
     const plan: SweepPlan = {
       onPage: async (page) => {
         this.#deps.onListed(page);
@@ -77,12 +94,7 @@ export class EarlierIds {
         for (const tx of page) absences.noteStored(tx);
         for (const { txId, status } of page)
           if (status === "ABORTED_BYZANTINE") this.#deps.onAborted(txId);
-        const voting = page.filter(({ status }) => !isSettled(status));
-        muted.inherit(
-          voting.flatMap(({ txId, created }) => (created <= startRevision ? txId : [])),
-        );
-        await this.#putInView(voting, options);
-        onFound(voting.map(({ txId }) => txId));
+        await takeUp(page.filter(({ status }) => !isSettled(status)));
       },
       onEnd: async () => {
         this.#isJournalComplete = true;
@@ -92,7 +104,22 @@ export class EarlierIds {
       pruneEveryMs: PRUNE_EVERY_MS,
       isIndexFilled: () => isOwnTally || isIndexFilled(config()),
     };
-    return new Sweep(plan, this.#deps).run(options);
+    await new Sweep(plan, this.#deps).run(options);
+  }
+
+  /** Without a pause, because an overloaded node takes an id that it does not know for a new one, while its deadline runs. */
+  async #searchBacklog(
+    takeUp: (collecting: readonly ListedTransaction[]) => Promise<void>,
+    options: Options,
+  ): Promise<void> {
+    let entries = 0;
+    for await (const page of pagesOf(this.#deps.store, "listOpen", options)) {
+      const collecting = page.filter(({ status }) => status === "COLLECTING");
+      await completeJournal(this.#nodeId, collecting, this.#deps, options);
+      await takeUp(collecting);
+      entries += page.length;
+      if (entries >= SEARCHED_ENTRIES_MAX) return;
+    }
   }
 
   /** Waits briefly for the sweep, so that in a small cluster even the first vote needs no read. */

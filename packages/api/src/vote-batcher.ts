@@ -1,0 +1,109 @@
+import { API_LIMITS } from "./fields.ts";
+import type { CastVote } from "./node-answers.ts";
+import { NODE_API } from "./node-api.ts";
+import { ApiError, type CallOptions } from "./request.ts";
+import type { Answer } from "./route.ts";
+
+export interface Ballot {
+  readonly txId: string;
+  readonly value: string;
+}
+
+export type BatchAnswer = Answer<typeof NODE_API.routes.voteBatch> & {
+  /** When to repeat the votes that are parked or refused for now. */
+  readonly retryAfterMs?: number;
+};
+
+interface Taken {
+  readonly vote: CastVote & { readonly nodeId: string };
+  readonly retryAfterMs: number | undefined;
+}
+
+interface Waiting {
+  readonly ballot: Ballot;
+  readonly resolve: (taken: Taken) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** A request may wait ten seconds for a record, so one at a time is too few. */
+const REQUESTS_MAX = 4;
+/** For the list around the votes. */
+const ENVELOPE_BYTES = 16;
+
+/** Sends single votes in batches, over a few connections. A busy node pays for each request. */
+export class VoteBatcher {
+  readonly #send: (ballots: readonly Ballot[]) => Promise<BatchAnswer>;
+  /** Oldest first. */
+  readonly #waiting = new Set<Waiting>();
+  #requests = 0;
+  #isScheduled = false;
+
+  constructor(send: (ballots: readonly Ballot[]) => Promise<BatchAnswer>) {
+    this.#send = send;
+  }
+
+  /** Sends the vote once. @throws ApiError, or the reason of the signal */
+  async cast(ballot: Ballot, { signal }: CallOptions): Promise<Taken> {
+    signal?.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<Taken>();
+    const waiting = { ballot, resolve, reject };
+    const abort = (): void => {
+      this.#waiting.delete(waiting);
+      reject(signal?.reason);
+    };
+    signal?.addEventListener("abort", abort);
+    this.#waiting.add(waiting);
+    this.#flushSoon();
+    return await promise.finally(() => signal?.removeEventListener("abort", abort));
+  }
+
+  /** After the other votes that are due in this turn of the event loop. */
+  #flushSoon(): void {
+    if (this.#isScheduled || this.#waiting.size === 0) return;
+    this.#isScheduled = true;
+    setTimeout(() => {
+      this.#isScheduled = false;
+      while (this.#requests < REQUESTS_MAX && this.#waiting.size > 0)
+        void this.#request(this.#takeBatch());
+    });
+  }
+
+  /** A vote that is too long for any request goes alone, and spoils no other. */
+  #takeBatch(): readonly Waiting[] {
+    const batch: Waiting[] = [];
+    let bytes = ENVELOPE_BYTES;
+    for (const waiting of this.#waiting.values().take(API_LIMITS.votesPerFrameMax)) {
+      bytes += new TextEncoder().encode(`${JSON.stringify(waiting.ballot)},`).length;
+      if (batch.length > 0 && bytes > NODE_API.routes.voteBatch.bodyBytesMax) break;
+      this.#waiting.delete(waiting);
+      batch.push(waiting);
+    }
+    return batch;
+  }
+
+  async #request(batch: readonly Waiting[]): Promise<void> {
+    this.#requests++;
+    try {
+      const { nodeId, results, retryAfterMs } = await this.#send(batch.map((one) => one.ballot));
+      for (const [at, { resolve, reject }] of batch.entries()) {
+        const result = results[at];
+        if (result === undefined) reject(partAnswered());
+        else if ("error" in result) {
+          const { code, message, receipt = null } = result.error;
+          reject(new ApiError(code, message, { httpStatus: result.httpStatus, receipt }));
+        } else {
+          const { httpStatus: _, ...vote } = result;
+          resolve({ vote: { ...vote, nodeId }, retryAfterMs });
+        }
+      }
+    } catch (error) {
+      for (const { reject } of batch) reject(error);
+    } finally {
+      this.#requests--;
+      this.#flushSoon();
+    }
+  }
+}
+
+const partAnswered = (): ApiError =>
+  new ApiError("NOT_A_NODE", "the node has answered only part of a batch", { httpStatus: 200 });

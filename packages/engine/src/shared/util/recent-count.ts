@@ -1,0 +1,19 @@
+/** Counts recent events. The count decays exponentially, so at a steady rate it is the events of one span. */
+export class RecentCount {
+  readonly #spanMs: number;
+  #count = 0;
+  #atMs = Number.NEGATIVE_INFINITY;
+
+  constructor(spanMs: number) {
+    this.#spanMs = spanMs;
+  }
+
+  add(events: number, nowMs: number): void {
+    this.#count = this.at(nowMs) + events;
+    this.#atMs = nowMs;
+  }
+
+  at(nowMs: number): number {
+    return this.#count * Math.exp((this.#atMs - nowMs) / this.#spanMs);
+  }
+}

@@ -1,0 +1,215 @@
+import { LIMITS } from "@quorate/core";
+import { SimClock } from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { names } from "../../testing/fixtures.ts";
+import { Intake } from "./intake.ts";
+
+const FIRST = 2 * LIMITS.intakeVotesMin.calm;
+const SECOND = LIMITS.unsignedWindow.max;
+
+/** An intake whose votes are recorded at once. The test says what the other trustees do. */
+function stage({ settleMs = 0, ...more } = {}) {
+  const clock = new SimClock();
+  const statuses = new Map();
+  const world = { cast: [], outcome: "RECORDED", undelivered: 0 };
+  const intake = new Intake("self", {
+    clock,
+    metrics: { votesRefusedOverload: { inc: () => {} } },
+    view: {
+      status: (txId) => statuses.get(txId) ?? null,
+      record: () => ({ epoch: 1 }),
+      votes: () => new Map(),
+    },
+    sets: () => new Map([[1, { rules: { settleMs } }]]),
+    journal: { get: () => undefined },
+    lone: { isOpen: (txId) => statuses.has(txId) },
+    deadlines: { isOpen: (txId) => !txId.startsWith("lone") },
+    publisher: { cast: async (txId) => (world.cast.push(txId), { kind: world.outcome }) },
+    objectionTo: () => null,
+    undeliveredResults: () => world.undelivered,
+    ...more,
+  });
+  const become = (status, txIds) => {
+    for (const txId of txIds) statuses.set(txId, status);
+    intake.onChanges({ changes: txIds.map((txId) => ({ kind: "vote", txId })) }, txIds);
+  };
+  return Object.assign(world, {
+    clock,
+    intake,
+    open: (txIds) => become("COLLECTING", txIds),
+    decide: (txIds) => become("THRESHOLD_REACHED", txIds),
+    abort: (txIds) => become("ABORTED_BYZANTINE", txIds),
+    park: (txIds) => txIds.map((txId) => intake.park(txId, 7n, true)),
+    /** Without the least rate. */
+    hasRoom: () => intake.hasRoom(1, true),
+  });
+}
+
+describe("ids that lack votes", () => {
+  test("fill the first window for 30 s, and lone ones do not", async () => {
+    const { clock, open, hasRoom } = stage();
+    open([...names(FIRST, "lone"), ...names(FIRST - 1)]);
+    expect(hasRoom()).toBe(true);
+    open(["last"]);
+    await clock.advance(29_000);
+    expect(hasRoom()).toBe(false);
+    await clock.advance(1_001);
+    open(names(FIRST));
+    expect(hasRoom()).toBe(true);
+  });
+
+  test("leave 5 s after a later id is decided, but not for an earlier one or an abort", async () => {
+    const { clock, open, decide, abort, hasRoom } = stage();
+    for (const txIds of [["earlier"], names(FIRST + 9), ["aborted"], ["later"]]) {
+      open(txIds);
+      await clock.advance(10);
+    }
+    // The second is a late vote.
+    decide(["earlier"]);
+    decide(["earlier"]);
+    abort(["aborted"]);
+    await clock.advance(5_000);
+    decide(["later"]);
+    await clock.advance(4_999);
+    expect(hasRoom()).toBe(false);
+    await clock.advance(1);
+    expect(hasRoom()).toBe(true);
+  });
+
+  test("may be more in a cluster that decides many", () => {
+    const { intake, open, decide, hasRoom } = stage({ settleMs: 60_000 });
+    decide(names(3_000, "done"));
+    open(names(2_999));
+    expect([hasRoom(), intake.hasRoom(4)]).toEqual([true, false]);
+  });
+});
+
+describe("results that wait for signatures", () => {
+  test("count once they have settled, and a later signature ends their wait", async () => {
+    const { clock, intake, decide, hasRoom } = stage({ settleMs: 600_000 });
+    decide([...names(SECOND), "later"]);
+    await clock.advance(599_000);
+    expect(hasRoom()).toBe(true);
+    await clock.advance(1_000);
+    expect(hasRoom()).toBe(false);
+    intake.noteSigned(["later"]);
+    expect(hasRoom()).toBe(true);
+  });
+
+  test.each([
+    [200, 15],
+    [5, 10],
+    [1, 29],
+  ])("stay few when %i are signed every %i s", async (batch, everySeconds) => {
+    const { clock, intake, decide } = stage();
+    const waiting = [];
+    for (let second = 1; second <= 600; second++) {
+      await clock.advance(1_000);
+      const txIds = names(100, `at-${second}`);
+      if (intake.hasRoom(txIds.length)) {
+        await Promise.all(txIds.map((txId) => intake.cast(txId, 7n, true)));
+        decide(txIds);
+        waiting.push(...txIds);
+      } else intake.refuses(txIds);
+      if (second % everySeconds === 0) intake.noteSigned(waiting.splice(0, batch));
+    }
+    expect(waiting.length).toBeLessThan(SECOND + 600 * LIMITS.idsPerSecondMin + 100);
+  });
+
+  test("hold nothing up after 30 s of silence, and afterwards each signature makes room for one", async () => {
+    const { clock, intake, decide, hasRoom } = stage();
+    decide(names(3 * SECOND, "pile"));
+    await clock.advance(29_000);
+    expect(hasRoom()).toBe(false);
+    await clock.advance(1_000);
+    expect(hasRoom()).toBe(true);
+    intake.noteSigned(["pile-0"]);
+    decide(names(SECOND));
+    expect(hasRoom()).toBe(false);
+    intake.noteSigned(["pile-1"]);
+    expect(hasRoom()).toBe(true);
+  });
+
+  test.each([
+    ["none runs", async () => false, true],
+    ["one runs", async () => true, false],
+    ["etcd can't say", () => Promise.reject(new Error("away")), false],
+  ])("hold nothing up without a submitter: %s", async (_, hasSubmitter, isLifted) => {
+    const { clock, decide, hasRoom } = stage({ hasSubmitter });
+    decide(names(SECOND));
+    await clock.advance(1_000);
+    decide(["more"]);
+    await clock.advance(1);
+    expect(hasRoom()).toBe(isLifted);
+  });
+});
+
+describe("parked votes", () => {
+  function full() {
+    const world = stage();
+    world.open(names(FIRST, "stuck"));
+    return world;
+  }
+
+  test("are cast oldest first, two a second without room, and a repeat keeps its place", async () => {
+    const { clock, cast, park, decide } = full();
+    park([...names(99), "tx-0"]);
+    await clock.advance(2_000);
+    expect(cast).toEqual(names(4));
+    decide(["tx-3"]);
+    await clock.advance(5_100);
+    expect(cast).toEqual(names(99));
+  });
+
+  test("are cast at once when another trustee opens their id", () => {
+    const { intake, cast, park, open } = full();
+    park(names(9));
+    intake.onOpened("tx-8");
+    open(["tx-7", "other"]);
+    expect(cast).toEqual(["tx-8", "tx-7"]);
+  });
+
+  test("leave a request that can't wait its own two ids a second", async () => {
+    const { clock, intake, park } = full();
+    park(names(99));
+    await clock.advance(1_000);
+    expect([intake.hasRoom(2), intake.hasRoom(3)]).toEqual([true, false]);
+  });
+
+  test("wait while the chain's backlog is full, and expire unless they are repeated", async () => {
+    const world = full();
+    const { clock, intake, cast, park } = world;
+    world.undelivered = LIMITS.undeliveredResultsMax;
+    park(["forgotten", "repeated"]);
+    await clock.advance(59_000);
+    park(["repeated"]);
+    await clock.advance(1_000);
+    intake.onOpened("forgotten");
+    expect(cast).toEqual([]);
+    world.undelivered = 0;
+    await clock.advance(2_000);
+    expect([cast, intake.parkedVotes]).toEqual([["repeated"], 0]);
+  });
+
+  test("that have failed are not parked again, so that their client learns why", async () => {
+    const world = full();
+    world.outcome = "ARCHIVED";
+    world.park(names(9));
+    await world.clock.advance(500);
+    expect(world.park(["tx-0"])).toEqual([null]);
+    expect(await world.intake.cast("tx-0", 7n, false)).toEqual({ kind: "ARCHIVED" });
+  });
+
+  test("are not signed by a node that must not vote any more, or has stopped", async () => {
+    let objection = null;
+    const { clock, intake, cast, park } = stage({ objectionTo: () => objection });
+    park(["rejoining"]);
+    objection = { kind: "REJOINING" };
+    await clock.advance(1_000);
+    objection = null;
+    park(["stopped"]);
+    intake.stop();
+    await clock.advance(1_000);
+    expect(cast).toEqual([]);
+  });
+});

@@ -1,0 +1,56 @@
+import { LIMITS, type TxId, type Value } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+
+/** Unsigned votes that wait for room, oldest first. One that its client does not repeat expires. */
+export class ParkedVotes {
+  readonly #clock: Clock;
+  readonly #votes = new Map<TxId, { readonly value: Value; readonly expiresAtMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** With the expired ones, until `dropExpired`. */
+  get size(): number {
+    return this.#votes.size;
+  }
+
+  get isFull(): boolean {
+    return this.#votes.size >= LIMITS.parkedVotes.max;
+  }
+
+  get oldest(): TxId | undefined {
+    return this.#votes.keys().next().value;
+  }
+
+  get(txId: TxId): Value | undefined {
+    const vote = this.#votes.get(txId);
+    return vote && vote.expiresAtMs > this.#clock.monotonicMs() ? vote.value : undefined;
+  }
+
+  /** A vote that waits already keeps its place. */
+  put(txId: TxId, value: Value): void {
+    const expiresAtMs = this.#clock.monotonicMs() + LIMITS.parkedVotes.expiresMs;
+    this.#votes.set(txId, { value, expiresAtMs });
+  }
+
+  remove(txId: TxId): void {
+    this.#votes.delete(txId);
+  }
+
+  /** The oldest ids that have not expired. */
+  first(count: number): readonly TxId[] {
+    const waiting = this.#votes.keys().filter((txId) => this.get(txId) !== undefined);
+    return [...waiting.take(count)];
+  }
+
+  dropExpired(): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [txId, { expiresAtMs }] of this.#votes)
+      if (expiresAtMs <= nowMs) this.#votes.delete(txId);
+  }
+
+  clear(): void {
+    this.#votes.clear();
+  }
+}

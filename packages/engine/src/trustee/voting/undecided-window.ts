@@ -1,0 +1,69 @@
+import { LIMITS, type TxId } from "@quorate/core";
+import { RecentCount } from "../../shared/util/recent-count.ts";
+
+/**
+ * The first window of `Intake`: ids that lack votes under a running deadline.
+ *
+ * An id leaves when it is decided, or `graceMs` after a later id. Trustees vote roughly in order, so an
+ * id that was overtaken lacks a voter, and not time. The grace is for a trustee that has restarted: it
+ * hears of the newest ids first. An id also leaves after `staysMs`, whatever its deadline is.
+ */
+export class UndecidedWindow {
+  /** Since when each undecided id has its deadline. One that has left the window must not enter again. */
+  readonly #sinceMs = new Map<TxId, number>();
+  /** Those in the window, oldest first. */
+  readonly #inside = new Map<TxId, number>();
+  /** At `dueMs` the ids whose deadline began before `beforeMs` leave. Oldest first. */
+  readonly #overtaken: { readonly dueMs: number; readonly beforeMs: number }[] = [];
+  readonly #decided = new RecentCount(LIMITS.undecidedWindow.spanMs);
+
+  /** How many ids the window may hold: the decisions of the last seconds. */
+  size(least: number, nowMs: number): number {
+    return Math.min(LIMITS.undecidedWindow.max, Math.max(least, this.#decided.at(nowMs)));
+  }
+
+  decisionsPerSecond(nowMs: number): number {
+    return (1_000 * this.#decided.at(nowMs)) / LIMITS.undecidedWindow.spanMs;
+  }
+
+  count(nowMs: number): number {
+    this.#advance(nowMs);
+    return this.#inside.size;
+  }
+
+  noteDeadline(txId: TxId, nowMs: number): void {
+    if (this.#sinceMs.has(txId)) return;
+    this.#sinceMs.set(txId, nowMs);
+    this.#inside.set(txId, nowMs);
+  }
+
+  /** @param txIds have just reached their threshold. One whose deadline never ran counts as the latest */
+  noteDecided(txIds: readonly TxId[], nowMs: number): void {
+    if (txIds.length === 0) return;
+    let latestMs = Number.NEGATIVE_INFINITY;
+    for (const txId of txIds) {
+      latestMs = Math.max(latestMs, this.#sinceMs.get(txId) ?? nowMs);
+      this.forget(txId);
+    }
+    this.#overtaken.push({ dueMs: nowMs + LIMITS.undecidedWindow.graceMs, beforeMs: latestMs });
+    this.#advance(nowMs);
+    this.#decided.add(txIds.length, nowMs);
+  }
+
+  forget(txId: TxId): void {
+    this.#sinceMs.delete(txId);
+    this.#inside.delete(txId);
+  }
+
+  #advance(nowMs: number): void {
+    let atMs = nowMs - LIMITS.undecidedWindow.staysMs;
+    while (this.#overtaken[0] !== undefined && this.#overtaken[0].dueMs <= nowMs) {
+      atMs = Math.max(atMs, this.#overtaken[0].beforeMs);
+      this.#overtaken.shift();
+    }
+    for (const [txId, sinceMs] of this.#inside) {
+      if (sinceMs >= atMs) return;
+      this.#inside.delete(txId);
+    }
+  }
+}
