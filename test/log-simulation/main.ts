@@ -7,6 +7,8 @@ const takeCoverage = process.argv.includes("--coverage") ? await startCoverage()
 const { playBlocks } = await import("./lib/any-blocks.ts");
 const { INCIDENTS, runBadDay } = await import("./lib/bad-day.ts");
 const { MISTAKES } = await import("./lib/mistakes.ts");
+const { isOverloadSeed } = await import("../lib/overload.ts");
+const { runOverload } = await import("./lib/overload.ts");
 const { runStorm } = await import("./lib/storm.ts");
 
 /** The first seed, and each so many after it, runs twice. */
@@ -14,13 +16,15 @@ const REPEAT_EVERY = 100;
 
 /** A bad day costs as much as three storms. */
 const BAD_DAY_EVERY = 4;
-const KINDS = { storms: runStorm, "bad-days": runBadDay };
+const KINDS = { storms: runStorm, "bad-days": runBadDay, overloads: runOverload };
 
 function playerOf({ blocks, only, incident }) {
   if (blocks) return playBlocks;
   if (incident !== undefined) return (seed, options) => runBadDay(seed, { ...options, incident });
-  const mixed = (seed, options) =>
-    (seed % BAD_DAY_EVERY === 0 ? runBadDay : runStorm)(seed, options);
+  const mixed = (seed, options) => {
+    if (isOverloadSeed(seed)) return runOverload(seed, options);
+    return (seed % BAD_DAY_EVERY === 0 ? runBadDay : runStorm)(seed, options);
+  };
   return KINDS[only] ?? mixed;
 }
 

@@ -77,7 +77,8 @@ schedule("a proposer that missed a vote does not end the deadline", {}, async (w
   expect(await missVote(world, 7, [1, 2])).toEqual({ kind: "SUBMIT", value: 7n });
 });
 
-for (const [name, { law, plant }] of Object.entries(MISTAKES))
+// Only an overload notices the others.
+for (const [name, { law, plant }] of Object.entries(MISTAKES).filter(([, one]) => !one.overload))
   test(`the laws notice the mistake ${name}`, async () => {
     const { laws } = await inWorld({ mistake: plant }, (world) => missVote(world, 7, [1, 2]));
     expect(laws.broken[0]?.split(":")[0]).toBe(law);

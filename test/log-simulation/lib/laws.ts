@@ -1,3 +1,4 @@
+import { OVERLOAD_LAWS } from "../../lib/overload.ts";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { auditLedger, exportAll } from "./proofs.ts";
@@ -16,6 +17,7 @@ export const LAWS = {
   evidence: "evidence exports",
   truth: "a node reports the truth",
   bug: "nothing throws",
+  ...OVERLOAD_LAWS,
 };
 
 const sorted = (items) => Array.from(items, String).sort();

@@ -1,3 +1,5 @@
+import { LIMITS } from "@quorate/core";
+import { OVERLOAD_MISTAKES } from "../../lib/overload.ts";
 import { LAWS } from "./laws.ts";
 
 /** Mistakes to plant in each process, with the law that must notice. The product has no switch for them. */
@@ -38,4 +40,10 @@ export const MISTAKES = {
     law: LAWS.ends,
     plant: ({ onWire }) => onWire.push((mempool) => (mempool.attest = () => {})),
   },
+  ...Object.fromEntries(
+    Object.entries(OVERLOAD_MISTAKES).map(([name, { law, overload, limits }]) => [
+      name,
+      { law, overload, plant: () => Object.assign(LIMITS, limits) },
+    ]),
+  ),
 };

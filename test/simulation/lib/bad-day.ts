@@ -42,7 +42,7 @@ async function vote(
 }
 
 /** @param awaited names what has yet to happen */
-async function until({ clock, witness }: World, awaited: () => readonly string[]) {
+export async function until({ clock, witness }: World, awaited: () => readonly string[]) {
   for (let seconds = 0; witness.findings.length === 0; seconds++) {
     await clock.advance(1_000);
     witness.lookAtTrustees();

@@ -2,6 +2,7 @@ import type { Charter } from "@quorate/core";
 import { News, overriding, type TrustedCharters } from "@quorate/engine";
 import type { ClusterConfig, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import { type TallyGuard, valueOf } from "@quorate/testkit";
+import { OVERLOAD_MISTAKES } from "../../lib/overload.ts";
 import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { MUTANTS as CHAOS_MUTANTS } from "../../scenarios/lib/submitter/mutants.ts";
 import type { NodePorts } from "./node-seat.ts";
@@ -16,6 +17,8 @@ export interface Mutant {
   readonly forgottenGuards?: readonly TallyGuard[];
   /** The leader epoch is not looked at in the database. */
   readonly isUnfenced?: boolean;
+  /** Changes of the product's limits. */
+  readonly limits?: object;
 }
 
 type Methods<Port> = (real: Port, world: World) => Partial<Port>;
@@ -196,6 +199,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     append: async (_expected, batch, options) =>
       await audit.append(await audit.position(options), batch, options),
   })),
+  ...OVERLOAD_MISTAKES,
 };
 
 /** @throws Error naming those there are. */

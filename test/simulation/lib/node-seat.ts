@@ -39,6 +39,8 @@ export class NodeSeat extends Seat<TrusteeNode> {
   readonly disk = new SimDisk();
   ledger = createMemoryLedgerStore();
   skewMs: number;
+  /** What each own vote costs, in ms. */
+  voteMs = 0;
   /** Other seats that have had its key. */
   readonly doubles: NodeSeat[] = [];
   readonly #outcomes = memoryOutcomeJournal();
@@ -71,7 +73,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
       spent: { index: this.#spent, mark: store },
       chain: this.chain(process),
       gossip: this.#watchedGossip(gossip, process),
-      journal: this.#watchedJournal(simVoteJournal(this.disk, process)),
+      journal: this.#watchedJournal(simVoteJournal(this.disk, process), process),
       outcomes: this.#outcomes.restarted(),
       accusations: simAccusationJournal(this.disk, process, "accusations"),
       bans: simAccusationJournal(this.disk, process, "bans"),
@@ -152,8 +154,12 @@ export class NodeSeat extends Seat<TrusteeNode> {
     });
   }
 
-  #watchedJournal(journal: NodePorts["journal"]): NodePorts["journal"] {
+  #watchedJournal(journal: NodePorts["journal"], { clock }: SimProcess): NodePorts["journal"] {
     return overriding(journal, {
+      append: (entries) =>
+        this.voteMs === 0
+          ? journal.append(entries)
+          : clock.sleep(this.voteMs * entries.length).then(() => journal.append(entries)),
       noteGaps: () => {
         this.world.witness.notedGaps(this);
         journal.noteGaps();

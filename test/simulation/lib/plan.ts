@@ -1,5 +1,6 @@
 import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
+import type { Overload } from "../../lib/overload.ts";
 import { pick } from "../../lib/pick.ts";
 import type { Incident } from "./bad-day.ts";
 import { drawFaults, type Fault } from "./faults/faults.ts";
@@ -55,6 +56,7 @@ export interface Plan {
   readonly threshold: number;
   readonly policy: DissentPolicy;
   readonly deadlineMs: number;
+  readonly settleMs?: number;
   readonly submitters: number;
   /** When they are started: until then what has its threshold stays open to dissent. */
   readonly submittersFromMs: number;
@@ -79,6 +81,8 @@ export interface Plan {
   readonly mishaps?: readonly Mishap[];
   /** If present, the run is a bad day of these. */
   readonly incidents?: readonly Incident[];
+  /** If present, the run is this overload. */
+  readonly overload?: Overload;
 }
 
 /** Trustees and thresholds that keep 2t > N. */

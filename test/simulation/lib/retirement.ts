@@ -1,5 +1,7 @@
 import { unwrap } from "@quorate/core";
 import { prng, txIdOf } from "@quorate/testkit";
+import { isOverloadSeed } from "../../lib/overload.ts";
+import { overloadPlan } from "./overload.ts";
 import { badDayPlan } from "./bad-day.ts";
 import { startClient } from "./client.ts";
 import { enact, successorOf } from "./faults/epoch-change.ts";
@@ -45,9 +47,10 @@ export function retirementPlan(seed: number, mishaps: readonly Mishap[] = MISHAP
   });
 }
 
-/** Every tenth seed of `npm run sim` plays retirement, and one in twenty a bad day. */
+/** Every tenth seed of `npm run sim` plays retirement, and one in twenty each a bad day and an overload. */
 export function planOf(seed: number): Plan {
   if (seed % 10 === 0) return retirementPlan(seed);
+  if (isOverloadSeed(seed)) return overloadPlan(seed);
   return seed % 20 === 15 ? badDayPlan(seed) : drawPlan(seed);
 }
 

@@ -1,9 +1,11 @@
+import { SMALL_WINDOWS } from "../../lib/overload.ts";
 import { playBadDay } from "./bad-day.ts";
 import { act } from "./faults/act.ts";
 import { startByzantine } from "./faults/byzantine-peer.ts";
 import { startClient } from "./client.ts";
 import { checkProofs } from "./laws/proofs-law.ts";
 import { NodeSeat } from "./node-seat.ts";
+import { playOverloaded, withLimits } from "./overload.ts";
 import { usePlainSignals } from "./plain-signals.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
 import { playRetirement } from "./retirement.ts";
@@ -72,13 +74,15 @@ export async function stormAndCalm(world: World): Promise<void> {
   }
 }
 
-function playOf({ mishaps, incidents }: Plan): (world: World) => Promise<void> {
+function playOf({ mishaps, incidents, overload }: Plan): (world: World) => Promise<void> {
   if (mishaps) return playRetirement;
+  if (overload) return playOverloaded;
   return incidents ? playBadDay : stormAndCalm;
 }
 
 /** Runs one plan from beginning to end. */
 export async function runPlan(plan: Plan, options: WorldOptions = {}) {
+  using _limits = withLimits({ ...(plan.overload && SMALL_WINDOWS), ...options.mutant?.limits });
   // An etcd that lies may stop the ledger, as it may stop everything.
   const hasLedger = !plan.storeLies && !options.mutant;
   const world = await inWorld(plan, { hasLedger, ...options }, async (seated) => {

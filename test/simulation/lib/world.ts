@@ -92,7 +92,11 @@ export class World {
       threshold: plan.threshold,
       clusterId: "sim",
       signerOf: simVoteSigner,
-      rules: { policy: plan.policy, deadlineMs: plan.deadlineMs },
+      rules: {
+        policy: plan.policy,
+        deadlineMs: plan.deadlineMs,
+        ...(plan.settleMs && { settleMs: plan.settleMs }),
+      },
     });
     this.witness = new Witness(this);
     const { witness } = this;

@@ -1,4 +1,5 @@
 import { simVerify } from "@quorate/testkit";
+import { OVERLOAD_LAWS } from "../../../lib/overload.ts";
 import type { RawVote } from "../../../lib/signed-bytes.ts";
 import { Verifier } from "../../../lib/verifier.ts";
 
@@ -37,6 +38,7 @@ export const LAWS = {
   evidence: "evidence exports",
   bug: "no assertion fails",
   ...TRUST_LAWS,
+  ...OVERLOAD_LAWS,
 } as const;
 
 export type LawName = (typeof LAWS)[keyof typeof LAWS];
