@@ -17,6 +17,7 @@ import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
 import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 import type { Scenario } from "./lib/scenario.ts";
+import { overload } from "./lib/whole/overload.ts";
 import { whole } from "./lib/whole/whole.ts";
 
 interface Options extends BenchOptions {
@@ -26,6 +27,7 @@ interface Options extends BenchOptions {
 
 const PARTS: readonly Part[] = [
   whole,
+  overload,
   commit,
   saturation,
   rates,
@@ -48,6 +50,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
   say(yardstick);
   const figures: Figures = {
     whole: null,
+    overload: null,
     commitPath: null,
     saturation: null,
     rates: null,
@@ -102,7 +105,7 @@ const program = new Command("bench")
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; growth: 50; order: 20; whole: as many as it takes)",
+    "transactions a second (default for rates: 20, 50, 100; growth: 50; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that)",
     wholeNumberFrom(1),
   )
   .option(
@@ -135,7 +138,10 @@ const program = new Command("bench")
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
   .option("--before-upgrade", "age: with the data version of release 0.1.0")
   .addOption(
-    new Option("--order <order>", "whole, backlog: only this order").choices(["etcd", "trustees"]),
+    new Option("--order <order>", "whole, overload, backlog: only this order").choices([
+      "etcd",
+      "trustees",
+    ]),
   )
   .option(
     "--rounds <n>",
@@ -144,6 +150,7 @@ const program = new Command("bench")
   )
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
   .option("--alone", "whole: only this checkout, without delay, baseline and bare sender")
+  .option("--plain", "overload: clients do not ask for parking")
   .option("--no-delay", "whole: without the cluster whose links are delayed")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
@@ -154,7 +161,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, age and backlog run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, age and backlog run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

@@ -12,7 +12,7 @@ const WARM_MS = 10_000;
 const SAMPLES = { count: 3, ms: 7_000 };
 /** Latency is measured for so long, before and after. */
 const CALM_MS = 10_000;
-/** Of what it can carry, the cluster must decide this share under overload. Refusals and the generator cost CPU too. */
+/** Of what it can carry, this share must reach the chain under overload. Refusals and the generator cost CPU too. */
 const SHARE_MIN = 0.3;
 /** What is still open when the overload ends may be this share of what was decided during it. */
 const BACKLOG_SHARE_MAX = 0.25;
@@ -45,7 +45,7 @@ async function overload(scene: Scene): Promise<void> {
   const { times, seconds } = { ...SETTINGS, ...scene.context.settings };
   const surge = new Surge(scene.honest, scene.context.signal);
   const capacity = await measureCapacity(scene, surge);
-  scene.say(`the cluster decides ${Math.round(capacity)} transactions a second`);
+  scene.say(`the cluster puts ${Math.round(capacity)} results a second on the chain`);
   await allConfirmed(scene, surge, "the measurement on the chain");
   const before = await latencyOfCalm(scene);
 
@@ -59,10 +59,11 @@ async function overload(scene: Scene): Promise<void> {
   const perSecond = (count: number): number => Math.round((1_000 * count) / (endMs - startMs));
   const offered = perSecond(surge.offered - offeredBefore);
   const decided = perSecond(scene.countBetween("decided", startMs, endMs));
-  scene.figures["transactions a second"] = { capacity: Math.round(capacity), offered, decided };
+  const results = perSecond(scene.countBetween("confirmed", startMs, endMs));
+  scene.figures["ids a second"] = { capacity: Math.round(capacity), offered, decided, results };
   scene.figures["latency under overload, ms"] = latencyBetween(scene, startMs, endMs);
   scene.expect(offered > 0.9 * times * capacity, `the generator offered only ${offered} a second`);
-  scene.expect(decided > SHARE_MIN * capacity, `only ${decided} were decided a second`);
+  scene.expect(results > SHARE_MIN * capacity, `only ${results} reached the chain a second`);
   scene.expect(says > 0, "no node said in /ready that it is overloaded");
 
   await surge.answered();
@@ -90,14 +91,14 @@ async function overload(scene: Scene): Promise<void> {
   await conclude(scene, surge);
 }
 
-/** Transactions decided a second in a closed loop. */
+/** Results on the chain a second, in a closed loop. */
 async function measureCapacity(scene: Scene, surge: Surge): Promise<number> {
   await surge.saturate(WARM_MS);
   const rates: number[] = [];
   while (rates.length < SAMPLES.count) {
     const startMs = performance.now();
     await surge.saturate(SAMPLES.ms);
-    rates.push((1_000 * scene.countBetween("decided", startMs)) / (performance.now() - startMs));
+    rates.push((1_000 * scene.countBetween("confirmed", startMs)) / (performance.now() - startMs));
   }
   return quantile(rates, 0.5);
 }
@@ -145,6 +146,9 @@ async function conclude(scene: Scene, surge: Surge): Promise<void> {
   for (const [place, value] of surge.accepted) load.accepted.set(place, value);
   scene.problems.push(...surge.faults);
   scene.expect(surge.pending === 0, `${surge.pending} votes were answered PENDING`);
+  const timedOut = [...surge.taken].filter((txId) => progress.courses.get(txId)?.aborted).length;
+  scene.figures["accepted ids that timed out"] = timedOut;
+  scene.expect(timedOut === 0, `${timedOut} accepted ids timed out`);
   const isRefused = (txId: string): boolean => txId.startsWith("surge-") && !surge.taken.has(txId);
   const cast = [...progress.courses.keys()].filter(isRefused).length;
   scene.expect(cast === 0, `${cast} ids are open although every vote on them was refused`);

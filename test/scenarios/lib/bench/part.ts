@@ -16,6 +16,7 @@ export interface BenchOptions {
   readonly rounds?: number;
   readonly alone?: boolean;
   readonly delay?: boolean;
+  readonly plain?: boolean;
   readonly startsOnly?: boolean;
 }
 
@@ -32,7 +33,8 @@ export type Figures = Record<
   | "newcomer"
   | "age"
   | "backlog"
-  | "whole",
+  | "whole"
+  | "overload",
   object | null
 >;
 

@@ -1,6 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { LIMITS } from "@quorate/core";
 import { type Cluster, preloading, trusteesUpTo } from "../cluster/cluster.ts";
 import { samplesOf } from "../cluster/metrics.ts";
 import { quantile } from "../load/quantile.ts";
@@ -74,7 +75,13 @@ export class Rig {
         ...(options.profile !== undefined && name === "trustee-1" ? { env } : {}),
       }),
     });
-    return new Rig(context, cluster, options, layout !== undefined);
+    const rig = new Rig(context, cluster, options, layout !== undefined);
+    if (etcdMembers === 0) {
+      // No node delivers. A node stops waiting for signatures only after a result has had none for long.
+      await rig.run(1, (driver) => driver.fill(1, 1, 1));
+      await sleep(LIMITS.unsignedWindow.liftsAfterMs, null, { signal: context.signal });
+    }
+    return rig;
   }
 
   /** Offers a load for some seconds, and measures until all of it is answered and decided, or late. */

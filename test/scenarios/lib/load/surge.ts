@@ -9,10 +9,13 @@ const CLOSED_LOOP_BATCHES = 4;
 /** A steady client sends what it has gathered this often. */
 const PACE_MS = 100;
 const POLL_MS = 50;
+/** Under `press`, the size of a request, and how many ids may lack an answer before the source holds back. */
+const PRESS = { batch: 10, unansweredMax: 6_000 };
 const REQUEST_TIMEOUT_MS = 60_000;
 
 interface Result {
   readonly outcome?: "RECORDED" | "PENDING";
+  readonly parked?: boolean;
   readonly error?: { readonly code: string };
 }
 
@@ -33,12 +36,15 @@ export class Surge {
   readonly dueMs = new Map<string, number>();
   offered = 0;
   #hasEnded = false;
+  readonly #parks: boolean;
   readonly #ballots: readonly Ballot[];
   readonly #signal: AbortSignal;
   readonly #agent = keepAliveAgent();
   readonly #batches: Promise<unknown>[] = [];
 
-  constructor(ballots: readonly Ballot[], signal: AbortSignal) {
+  /** @param options.parks asks for parking. A parked vote counts as taken */
+  constructor(ballots: readonly Ballot[], signal: AbortSignal, { parks = false } = {}) {
+    this.#parks = parks;
     this.#ballots = ballots;
     this.#signal = signal;
   }
@@ -80,6 +86,21 @@ export class Surge {
     await this.answered();
   }
 
+  /** An open loop of small requests, at any rate. Nothing is withdrawn. */
+  async press(perSecond: number, ms: number): Promise<void> {
+    const startedMs = performance.now();
+    let unanswered = 0;
+    for (let dueMs = 0; dueMs < ms; dueMs += (1_000 * PRESS.batch) / perSecond) {
+      const leftMs = startedMs + dueMs - performance.now();
+      if (leftMs > 0) await sleep(leftMs, undefined, { signal: this.#signal });
+      if (unanswered >= PRESS.unansweredMax) continue;
+      unanswered += PRESS.batch;
+      const offer = this.#offer(true, PRESS.batch, startedMs + dueMs);
+      this.#batches.push(offer.then(() => (unanswered -= PRESS.batch)));
+    }
+    await this.answered();
+  }
+
   async answered(): Promise<void> {
     await Promise.all(this.#batches);
   }
@@ -115,19 +136,20 @@ export class Surge {
         ...requestTo(ballot, "/v1/votes/batch", this.#agent),
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
       };
+      if (this.#parks) Object.assign(options.headers!, { prefer: "respond-async" });
       const votes = txIds.map((txId) => ({ txId, value: SURGE_VALUE }));
       const answer = await post(options, JSON.stringify({ votes }));
       if (answer.status === 0) throw new Error(answer.body);
       const body = JSON.parse(answer.body) as Result & { readonly results?: readonly Result[] };
       const pauseMs = 1_000 * (answer.retryAfterSeconds || 0);
       const again = txIds.filter((txId, i) => {
-        const { outcome: told, error } = body.results?.[i] ?? body;
+        const { outcome: told, parked, error } = body.results?.[i] ?? body;
         // A vote on an aborted transaction is recorded too.
         const outcome = error?.code === "TX_ABORTED" ? "RECORDED" : told;
         if (error?.code !== "OVERLOADED") this.taken.add(txId);
         else if (pauseMs === 0) throw new Error("OVERLOADED has no Retry-After");
         if (outcome === "RECORDED") this.accepted.set(`${txId}/${name}`, SURGE_VALUE);
-        else if (outcome === "PENDING") this.pending++;
+        else if (outcome === "PENDING") this.pending += parked ? 0 : 1;
         else if (error?.code !== "OVERLOADED")
           this.faults.add(`${name} answered ${outcome ?? error?.code}`);
         return outcome !== "RECORDED";

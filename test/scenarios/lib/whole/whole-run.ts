@@ -1,5 +1,7 @@
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { createNodeClient } from "@quorate/api";
+import { DEFAULT_RULES } from "@quorate/core";
 import { type LocalServers, startLocalServers } from "@quorate/localcluster";
 import type { Release } from "../../../release/lib/releases.ts";
 import { thresholdOf } from "../bench/part.ts";
@@ -54,26 +56,20 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   const records = new Records(rpcUrl, cluster.recorder.address);
 
   const latencies = await measureIdleLatency(cluster.nodes, servers.anvil, signal);
-  const surge = new Surge(cluster.nodes, signal);
+  const surge = new Surge(cluster.nodes, signal, { parks: true });
   const missing = () => surge.offered + IDLE_IDS - records.count;
   const instruments = { cluster, meters, records, signal };
   const loadMs = (plan.warm + plan.seconds) * 1_000;
-  let isOffering = true;
   const isSwamped = () => missing() > BACKLOG_MAX;
   const load =
     plan.rate === undefined
       ? surge.saturate(loadMs, isSwamped)
       : surge.pace(plan.rate, loadMs, isSwamped);
-  const isDrained = () => records.refresh().then(() => !isOffering && missing() === 0);
-  const measureAndDrain = async () => {
-    const loaded = await measureLoaded(instruments, plan);
-    await within(DRAIN_MS, isDrained, { pollMs: POLL_MS, signal });
-    return loaded;
-  };
-  const [{ fromMs, costs }] = await Promise.all([
-    measureAndDrain(),
-    load.then(() => (isOffering = false)),
-  ]);
+  const measureAndDrain = async () => ({
+    ...(await measureLoaded(instruments, plan)),
+    ...(await drain(instruments, surge, load)),
+  });
+  const [{ fromMs, costs, timedOut }] = await Promise.all([measureAndDrain(), load]);
 
   const waits = waitsOf(instruments, surge, fromMs);
   const figures: WholeFigures = {
@@ -87,6 +83,7 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   }
   for (const [step, ms] of Object.entries(latencies)) figures[`idle, ms to ${step}`] = ms;
   figures["results sent twice"] = records.duplicates;
+  figures["accepted ids that timed out"] = timedOut;
 
   const problems = missing() === 0 ? [] : [`${missing()} results are not on the chain`];
   for (const app of cluster.deaths) problems.push(`${app.name} died: ${await app.logTail()}`);
@@ -95,7 +92,7 @@ export async function runWhole(context: ScenarioContext, plan: WholePlan, name: 
   return { figures, problems };
 }
 
-async function startCluster(
+export async function startCluster(
   context: ScenarioContext,
   { release, nodes, delayMs, profile }: WholePlan,
   servers: LocalServers,
@@ -115,8 +112,7 @@ async function startCluster(
     trustees: nodes,
     threshold: thresholdOf(nodes),
     ledger: true,
-    // A slow decision must show as slow, and not as an abort.
-    protocol: { deadlineMs: 600_000 },
+    protocol: { deadlineMs: DEFAULT_RULES.deadlineMs },
     stepsDirectory: null,
     placeOf: (name) => ({ ...places[trusteesUpTo(nodes).indexOf(name)], env: envOf(name) }),
     startCluster: (parameters) =>
@@ -136,8 +132,39 @@ interface Instruments {
   readonly signal: AbortSignal;
 }
 
+type Witnesses = Omit<Instruments, "meters">;
+
+/** Reads the chain until the load is answered, and each of its ids is recorded or aborted. */
+export async function drain(witnesses: Witnesses, surge: Surge, load: Promise<void>) {
+  const { cluster, records, signal } = witnesses;
+  const node = createNodeClient(cluster.nodes[0]);
+  const aborted = new Set<string>();
+  let isOffering = true;
+  void load.catch(() => {}).then(() => (isOffering = false));
+  let open: string[] | undefined;
+  const isRecorded = (txId: string) =>
+    records.seenMs.has(recordKey(cluster.places.clusterId, txId));
+  const hasEnded = async () => {
+    await records.refresh();
+    if (isOffering) return false;
+    open = (open ?? [...surge.dueMs.keys()]).filter(
+      (txId) => !isRecorded(txId) && !aborted.has(txId),
+    );
+    // An aborted id is soon among the oldest.
+    for (const txId of open) {
+      const tx = await node.transaction(txId).catch(() => null);
+      if (tx?.status !== "ABORTED_BYZANTINE") break;
+      aborted.add(txId);
+    }
+    return open.length === 0;
+  };
+  await within(DRAIN_MS, hasEnded, { pollMs: POLL_MS, signal });
+  const missing = [...surge.dueMs.keys()].filter((id) => !isRecorded(id) && !aborted.has(id));
+  return { timedOut: aborted.size, missing: missing.length };
+}
+
 /** Reads the chain for so long. */
-async function follow({ records, signal }: Instruments, seconds: number): Promise<void> {
+export async function follow({ records, signal }: Witnesses, seconds: number): Promise<void> {
   for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs; ) {
     await sleep(POLL_MS, undefined, { signal });
     await records.refresh();
@@ -162,7 +189,7 @@ async function measureLoaded(instruments: Instruments, { warm, seconds }: WholeP
 }
 
 /** For each id that was due after the warm-up, the time until its record was read. */
-function waitsOf({ cluster, records }: Instruments, surge: Surge, fromMs: number): number[] {
+export function waitsOf({ cluster, records }: Witnesses, surge: Surge, fromMs: number): number[] {
   return [...surge.dueMs]
     .filter(([, dueMs]) => dueMs >= fromMs)
     .map(([txId, dueMs]) => {

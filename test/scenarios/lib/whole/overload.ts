@@ -1,0 +1,98 @@
+import { join } from "node:path";
+import { startLocalServers } from "@quorate/localcluster";
+import { CURRENT } from "../../../release/lib/releases.ts";
+import { type BenchOptions, type Part, rounded, table } from "../bench/part.ts";
+import { watchPeakMemory } from "../cluster/peak-memory.ts";
+import { quantile } from "../load/quantile.ts";
+import { Surge } from "../load/surge.ts";
+import type { ScenarioContext } from "../scenario.ts";
+import { Meters } from "./meters.ts";
+import { Records } from "./records.ts";
+import { drain, follow, startCluster, waitsOf } from "./whole-run.ts";
+
+/** The offered loads, as multiples of the capacity. */
+const TIMES = [0.5, 1, 2, 3, 5];
+const BAR_CHARS = 40;
+const RESULTS = "results a second";
+
+export const overload: Part = {
+  name: "overload",
+  question: "How many results a second reach the contract when more ids are offered than that?",
+  rowsMax: 12,
+  minutesMax: 60,
+  measure: async (context, options) => {
+    const orders = options.order === undefined ? (["etcd", "trustees"] as const) : [options.order];
+    const runs = [];
+    for (const order of orders) runs.push({ order, ...(await run(context, order, options)) });
+    return {
+      figures: { overload: runs },
+      lines: [
+        ...runs.flatMap(({ order, rows, peakMiB }) => [
+          ...table(rows.map(({ load, ...row }) => ({ [`order: ${order}`]: load, ...row }))),
+          "",
+          ...plotOf(rows),
+          `The largest process took ${rounded(peakMiB)} MiB.`,
+          "",
+        ]),
+        `Clients ${options.plain ? "are refused" : "ask for parking"}, and obey Retry-After. The deadline is the default.`,
+      ],
+      problems: runs.flatMap(({ problems }) => problems),
+    };
+  },
+};
+
+function plotOf(rows): string[] {
+  const most = Math.max(1, ...rows.map((row) => row[RESULTS]));
+  const barOf = (rate: number) => "█".repeat(Math.round((BAR_CHARS * rate) / most));
+  return rows.map(
+    (row) => `${row.load.padStart(11)} ${barOf(row[RESULTS])} ${rounded(row[RESULTS])}`,
+  );
+}
+
+/** Measures one cluster's capacity, and then each load. Each starts when the last has ended. */
+async function run(context: ScenarioContext, order: "etcd" | "trustees", options: BenchOptions) {
+  const { nodes = 5, warm = 15, seconds = 30, rate, plain = false } = options;
+  const { signal } = context;
+  const directory = join(context.directory, order);
+  const etcdMembers = order === "etcd" ? 1 : 0;
+  const servers = await startLocalServers({ directory, etcdMembers, signal });
+  context.atEnd(() => servers.stop());
+  const plan = { order, release: CURRENT, delayMs: 0, nodes, warm, seconds };
+  const cluster = await startCluster(context, plan, servers, new Meters(directory), order);
+  const endWatch = watchPeakMemory(cluster);
+  const records = new Records(servers.anvil.rpcUrl, cluster.recorder.address);
+  const surge = new Surge(cluster.nodes, signal, { parks: !plain });
+  const instruments = { cluster, records, signal };
+  const loadMs = (warm + seconds) * 1_000;
+  const problems: string[] = [];
+
+  async function measure(load: string, offering: Promise<void>) {
+    await follow(instruments, warm);
+    const from = { atMs: performance.now(), results: records.count, offered: surge.offered };
+    await follow(instruments, seconds);
+    const perSecond = (count: number) => (1_000 * count) / (performance.now() - from.atMs);
+    const rates = {
+      "ids sent a second": perSecond(surge.offered - from.offered),
+      [RESULTS]: perSecond(records.count - from.results),
+    };
+    const { timedOut, missing } = await drain(instruments, surge, offering);
+    const waits = waitsOf(instruments, surge, from.atMs);
+    surge.dueMs.clear();
+    context.say(`${order}, ${load}: ${rounded(rates[RESULTS])} ${RESULTS}`);
+    if (timedOut > 0 && !plain) problems.push(`${order}, ${load}: ${timedOut} ids timed out`);
+    if (missing > 0) problems.push(`${order}, ${load}: ${missing} ids have not ended`);
+    return { load, ...rates, "timed out": timedOut, "ms to a block: p99": quantile(waits, 0.99) };
+  }
+
+  const rows = [];
+  if (rate === undefined) {
+    rows.push(await measure("closed loop", surge.saturate(loadMs)));
+    for (const times of TIMES)
+      rows.push(await measure(`${times} times`, surge.press(times * rows[0][RESULTS], loadMs)));
+  } else rows.push(await measure(`${rate} a second`, surge.press(rate, loadMs)));
+  const peakMiB = Math.max(...endWatch().map((app) => app.peakMiB));
+  for (const app of cluster.deaths) problems.push(`${app.name} died: ${await app.logTail()}`);
+  await cluster.stop();
+  await servers.stop();
+  return { rows, peakMiB, problems };
+}
