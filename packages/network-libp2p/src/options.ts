@@ -31,6 +31,16 @@ export const GOSSIP_LIMITS = {
   handshakesMax: 2_000,
   /** The pause before a lost trustee is dialled again. It doubles each time. */
   redial: { firstMs: 250, maxMs: 10_000 },
+  /** What all nodes together may do to find each other. Two cores bear that. @see peers/dial-limits.ts */
+  storm: {
+    dialsInCluster: 100,
+    /** One peer that does not answer must not hold up all dials. */
+    dialsMin: 2,
+    /** Questions to the DHT, and attempts through relays. */
+    searchesPerSecond: { dht: 100, circuits: 20 },
+    /** A node may save up the searches of so many ms. */
+    searchBurstMs: 5_000,
+  },
   /** Failed dials before the DHT is asked too. At a cluster's start addresses come from etcd sooner. */
   failuresBeforeDht: 3,
   /** Failed redials before relays are tried too. By then a peer that can dial this node has mostly done so. */

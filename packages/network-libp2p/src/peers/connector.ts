@@ -6,6 +6,7 @@ import type { Node } from "../libp2p-node.ts";
 import { directOnes } from "../nat/circuits.ts";
 import { GOSSIP_LIMITS } from "../options.ts";
 import { dialPeer, findAddresses } from "./dial.ts";
+import { dialsAtOnce, SearchPace } from "./dial-limits.ts";
 import type { FrontDoor } from "./front-door.ts";
 import { Redialer } from "./redialer.ts";
 
@@ -26,6 +27,7 @@ export class Connector {
   readonly #direct: Redialer;
   readonly #relayed: Redialer;
   readonly #unreached = new Set<PeerId>();
+  readonly #searches = { dht: new SearchPace("dht"), circuits: new SearchPace("circuits") };
   #wanted: ReadonlySet<PeerId> = new Set();
   #node: Node | null = null;
 
@@ -36,11 +38,15 @@ export class Connector {
       ...shared,
       isConnected: (peer) => this.#hasDirect(peer),
       dial: (peer, failures) => this.#dialDirectly(peer, failures),
+      dialsMax: dialsAtOnce,
     });
     this.#relayed = new Redialer({
       ...shared,
       isConnected: (peer) => this.#openTo(peer).length > 0,
-      dial: async (peer) => await this.#node?.services.circuits.dial(peer),
+      dial: async (peer) => {
+        if (!this.#maySearch("circuits")) throw new Error("other peers are being searched for");
+        await this.#node?.services.circuits.dial(peer);
+      },
     });
   }
 
@@ -84,8 +90,13 @@ export class Connector {
       if (isMissing && failures >= GOSSIP_LIMITS.failuresBeforeRelay)
         this.#setUnreached(peer, true);
       if (failures < GOSSIP_LIMITS.failuresBeforeDht || node.getPeers().length === 0) throw error;
+      if (!this.#maySearch("dht")) throw error;
       await dialPeer(node, peer, await findAddresses(node, peer));
     }
+  }
+
+  #maySearch(kind: "dht" | "circuits"): boolean {
+    return this.#searches[kind].take(this.#wanted.size, this.#deps.clock.monotonicMs());
   }
 
   #onOpen(connection: Connection): void {

@@ -47,6 +47,32 @@ describe("re-dialling", () => {
     expect(dialled).toHaveLength(8);
   });
 
+  it("runs few dials at once, fresh peers first, and none that has connected meanwhile", async () => {
+    const clock = new ManualClock();
+    const peers = [1, 2, 3, 4, 5].map((seed) => peerIdFromSeed(seedOf(seed)));
+    const [dialled, ends, connected] = [[], [], new Set()];
+    const redialer = new Redialer({
+      firstMs: 100,
+      maxMs: 1_000,
+      clock,
+      random: () => 0,
+      logger: memoryLogger(),
+      dial: (one) => (dialled.push(peers.indexOf(one)), new Promise((_, fail) => ends.push(fail))),
+      isConnected: (one) => connected.has(one),
+      dialsMax: () => 2,
+    });
+    redialer.setTargets(new Set(peers));
+    redialer.start();
+    await clock.advance(1_000);
+    expect(dialled).toEqual([0, 1]);
+    connected.add(peers[2]);
+    for (let i = 0; i < 3; i++) {
+      ends.shift()(new Error("down"));
+      await clock.advance(1_000);
+    }
+    expect(dialled).toEqual([0, 1, 3, 4, 0]);
+  });
+
   it("begins with a short pause again after a connection that lasted", async () => {
     const { clock, redialer, state } = setUp();
     for (let i = 0; i < 5; i++) await clock.next();

@@ -11,6 +11,8 @@ interface RedialerDeps {
   /** @param failures how often in a row it has failed */
   readonly dial: (peer: PeerId, failures: number) => Promise<unknown>;
   readonly isConnected: (peer: PeerId) => boolean;
+  /** How many dials may run at once, for so many peers. Default: all. */
+  readonly dialsMax?: (peers: number) => number;
 }
 
 interface Target {
@@ -31,6 +33,9 @@ const SETTLED_MS = 10_000;
 export class Redialer {
   readonly #deps: RedialerDeps;
   readonly #targets = new Map<PeerId, Target>();
+  /** Due, and waiting for another dial to end. */
+  readonly #queued = new Set<Target>();
+  #dials = 0;
   #running = false;
 
   constructor(deps: RedialerDeps) {
@@ -95,10 +100,29 @@ export class Redialer {
 
   #schedule(target: Target, delayMs: number): void {
     target.cancel?.();
+    this.#queued.delete(target);
     target.cancel = this.#deps.clock.schedule(delayMs, () => {
       target.cancel = null;
-      void this.#attempt(target);
+      this.#queued.add(target);
+      this.#dialQueued();
     });
+  }
+
+  /** Peers that have failed least go first. Among them the order is random, or all nodes would dial the same one. */
+  #dialQueued(): void {
+    const { dialsMax, random } = this.#deps;
+    while (this.#dials < (dialsMax?.(this.#targets.size) ?? Number.POSITIVE_INFINITY)) {
+      const least = Math.min(...this.#queued.values().map(({ failures }) => failures));
+      const first = [...this.#queued].filter(({ failures }) => failures === least);
+      const target = first[Math.floor(random() * first.length) % first.length];
+      if (target === undefined) return;
+      this.#queued.delete(target);
+      this.#dials++;
+      void this.#attempt(target).finally(() => {
+        this.#dials--;
+        this.#dialQueued();
+      });
+    }
   }
 
   async #attempt(target: Target): Promise<void> {
