@@ -29,7 +29,7 @@ export const watchReport = z.object({
   refuted: sample(
     z.object({
       kind: z.enum(["paid", "held"]),
-      key: hash,
+      logHash: hash,
       transactionHash: hash,
       ordinal: count,
       why: plainText(80),
@@ -57,7 +57,7 @@ export const fundsReport = z.object({
       z.object({
         asset: address.describe("Zero for the chain's own coin."),
         balance: amount.nullable().describe("Null if it is unknown, or the guard mints."),
-        available: amount,
+        available: amount.describe("Rounded down to six digits."),
         capacity: amount,
         held: amount,
         isLow: flag.describe("The balance is below `held` and `capacity` together."),
@@ -69,7 +69,7 @@ export const fundsReport = z.object({
     first: z
       .array(
         z.object({
-          key: hash,
+          logHash: hash,
           transactionHash: hash,
           to: address,
           amount,
@@ -80,7 +80,7 @@ export const fundsReport = z.object({
   }),
   isComplete: flag.describe("False if holds may be missing."),
   payments: z
-    .array(z.object({ key: hash, asset: address, amount, at: unixSeconds }))
+    .array(z.object({ logHash: hash, asset: address, amount, at: unixSeconds }))
     .max(50)
     .describe("The newest ones."),
 });

@@ -37,7 +37,7 @@ export function Funds({ funds, nowMs }: { funds: Report | undefined; nowMs: numb
         <Table
           kind="cards"
           rows={holds.first}
-          attributesOf={({ key, amount }) => ({ key: `${key} ${amount.units}`, "data-hold": key })}
+          attributesOf={({ logHash }) => ({ key: logHash, "data-hold": logHash })}
           columns={{
             "Source transaction": ({ transactionHash }) => <Hex text={transactionHash} />,
             Amount: ({ amount }) => <span class="long">{amount.text}</span>,
@@ -76,8 +76,8 @@ function Payments({ payments }: { payments: Report["payments"] }) {
   const top = Math.max(1, Number(largest.units));
   return (
     <Plot title="Amount of each payment" summary={`the largest is ${largest.text}`} top={largest.text} fromMs={fromMs} toMs={toMs}>
-      {payments.map(({ key, at, amount }) => (
-        <circle key={key} class="busy" r={3} cx={percent((1_000 * at - fromMs) / (toMs - fromMs))} cy={percent(1 - Number(amount.units) / top)}>
+      {payments.map(({ logHash, at, amount }) => (
+        <circle key={logHash} class="busy" r={3} cx={percent((1_000 * at - fromMs) / (toMs - fromMs))} cy={percent(1 - Number(amount.units) / top)}>
           <title>{`${clockTime(1_000 * at)}: ${amount.text}`}</title>
         </circle>
       ))}

@@ -40,10 +40,16 @@ it("shows an amount in decimal, and a hash with its leading zeros", () => {
 
 it("calls a deposit's record neither confirmed nor good, and says who refutes it", () => {
   const key = `0x${"5e".repeat(32)}`;
-  const record = { txId: `${key}:1`, status: "CONFIRMED" } as const;
-  const watches = [{ nodeId: "b", report: { refuted: { first: [{ key }] } } }, { report: null }];
+  const logHash = `0x00${"ab".repeat(31)}`;
+  const record = { txId: `${key}:1`, status: "CONFIRMED", value: `${BigInt(logHash)}` } as const;
+  const watches = [
+    { nodeId: "b", report: { refuted: { first: [{ logHash }] } } },
+    { report: null },
+  ];
   expect(outcomeOf({ ...record, txId: "tx-1" })).toMatchObject({ label: "confirmed" });
   expect(outcomeOf(record)).toMatchObject({ label: "recorded", tone: "busy" });
+  const displaced = outcomeOf({ ...record, value: `${2n ** 200n}` }, [{ watches }] as never);
+  expect(displaced.label).toBe("recorded");
   expect(outcomeOf(record, [{ watches }] as never)).toEqual({
     label: "refuted",
     tone: "bad",

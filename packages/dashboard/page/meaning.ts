@@ -22,33 +22,34 @@ interface Outcome {
 export type Guard = NonNullable<NodeStatus["guards"]>[number];
 
 /** The id of an observed log is its KEY and an attempt. */
-const DEPOSIT_ID = /^(0x[0-9a-f]{64}):\d+$/;
+const DEPOSIT_ID = /^0x[0-9a-f]{64}:\d+$/;
 
 /** The cluster only records a deposit. A forged one is recorded like a true one, and paying is the consumer's job. */
-function outcomeOfDeposit(key: string, guards: readonly Guard[]): Outcome {
+function outcomeOfDeposit(logHash: string, guards: readonly Guard[]): Outcome {
   const refuting = guards
     .flatMap(({ watches }) => watches)
-    .filter(({ report }) => report?.refuted.first.some((claim) => claim.key === key));
+    .filter(({ report }) => report?.refuted.first.some((claim) => claim.logHash === logHash));
   if (refuting.length > 0) {
     const reason = `by the word of ${refuting.map(({ nodeId }) => nodeId).join(", ")}`;
     return { label: "refuted", tone: "bad", reason };
   }
   const funds = guards.flatMap((guard) => guard.funds ?? []);
-  const paid = funds.flatMap(({ payments }) => payments).find((one) => one.key === key);
+  const paid = funds.flatMap(({ payments }) => payments).find((one) => one.logHash === logHash);
   // Not "good": a forgery is paid too, before a watch can refute it.
   if (paid !== undefined) return { label: "paid", tone: "quiet", reason: paid.amount.text };
-  const held = funds.flatMap(({ holds }) => holds.first).find((one) => one.key === key);
+  const held = funds.flatMap(({ holds }) => holds.first).find((one) => one.logHash === logHash);
   if (held !== undefined) return { label: "held", tone: "warn", reason: held.amount.text };
   return { label: "recorded", tone: "busy", reason: "a record is no payment" };
 }
 
 /** The API calls every abort Byzantine, but a missed deadline is no attack. */
 export function outcomeOf(
-  { txId, status, reason }: TransactionUpdate,
+  { txId, status, reason, value }: TransactionUpdate,
   guards: readonly Guard[] = [],
 ): Outcome {
-  const key = DEPOSIT_ID.exec(txId)?.[1];
-  if (key !== undefined && status === "CONFIRMED") return outcomeOfDeposit(key, guards);
+  // By its hash, because a forged log may have been paid under the same KEY.
+  if (DEPOSIT_ID.test(txId) && status === "CONFIRMED")
+    return outcomeOfDeposit(valueInFull(value ?? ""), guards);
   if (status !== "ABORTED_BYZANTINE")
     return { label: words(status), tone: toneOf(status), reason: null };
   const why = reason ? reasonInWords(reason) : "this node has no record of the reason";

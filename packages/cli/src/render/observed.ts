@@ -9,7 +9,9 @@ type Guard = NonNullable<NodeStatus["guards"]>[number];
 type Line = [name: string, value: string];
 
 /** A route, and each trustee's cursor on it. Once a trustee has an end or a filter, each line says its own. */
-export function renderRoute(route: Route, { trustees }: NodeStatus, style: Style): string {
+export function renderRoute(route: Route, { trustees, guards }: NodeStatus, style: Style): string {
+  // A node of 0.3.0 lacks `guards`, and drops the ends that it hears.
+  const knowsEnds = guards !== undefined;
   const hasEnd = route.trustees.some(({ endBlock }) => endBlock !== undefined);
   const hasFilter = route.trustees.some(({ where }) => where !== undefined);
   const cursors = trustees.map(({ nodeId }): Line => {
@@ -27,7 +29,7 @@ export function renderRoute(route: Route, { trustees }: NodeStatus, style: Style
     ["route from", `${route.source} on chain ${route.sourceChainId}, finality ${route.finality}`],
     ["event", route.topic],
     ["to", `${route.consumer} on chain ${route.destinationChainId}`],
-    ...(hasEnd ? [] : [["end", "none"] satisfies Line]),
+    ["end", knowsEnds && !hasEnd ? "none" : null],
     ...cursors,
   ]);
 }

@@ -33,7 +33,13 @@ const CALM = {
   overdue: 0,
   announcements: NONE,
 };
-const CLAIM = { kind: "paid", key: hex(1, 32), transactionHash: hex(2, 32), ordinal: 0, why: "no" };
+const CLAIM = {
+  kind: "paid",
+  logHash: hex(1, 32),
+  transactionHash: hex(2, 32),
+  ordinal: 0,
+  why: "no",
+};
 const THEFT = {
   ...CALM,
   guardian: hex(4, 20),

@@ -28,6 +28,11 @@ const LISTED = { assets: 16, holds: 20 } as const;
 const PAUSE = { polls: 15, ms: 30_000, whileBehindMs: 5_000 } as const;
 const NO_UNIT: AssetUnit = { decimals: null, symbol: null };
 
+/** To six digits. An allowance refills each second, so its further digits say nothing. */
+function roundedDown(units: bigint): bigint {
+  return units - (units % 10n ** BigInt(Math.max(0, String(units).length - 6)));
+}
+
 interface AssetFunds extends AssetBalance {
   readonly asset: Hex;
   /** Null for an asset that only holds or payments name. */
@@ -148,7 +153,7 @@ export class GuardFunds {
       assets: assets.map(({ asset, balance, allowance, held }) => ({
         asset,
         balance: balance === null ? null : amountOf(asset, balance),
-        available: amountOf(asset, allowance?.available ?? 0n),
+        available: amountOf(asset, roundedDown(allowance?.available ?? 0n)),
         capacity: amountOf(asset, allowance?.capacity ?? 0n),
         held: amountOf(asset, held),
         isLow: balance !== null && balance < held + (allowance?.capacity ?? 0n),
@@ -156,15 +161,15 @@ export class GuardFunds {
       holds: {
         count: holds.length,
         first: holds.slice(0, LISTED.holds).map((hold) => ({
-          key: hold.key,
+          logHash: hold.logHash,
           transactionHash: hold.transactionHash,
           to: hold.to,
           amount: amountOf(hold.asset, hold.amount),
           until: isPaused ? null : hold.until,
         })),
       },
-      payments: payments.map(({ key, asset, amount, time }) => ({
-        key,
+      payments: payments.map(({ logHash, asset, amount, time }) => ({
+        logHash,
         asset,
         amount: amountOf(asset, amount),
         at: time,

@@ -34,7 +34,13 @@ test("any state of a watch makes a report that a node takes, and that names no e
   const hash = `0x${"11".repeat(32)}`;
   const address = `0x${"Ab".repeat(20)}`;
   const odd = 'move("\\\u001b[2J\u202e💸'.repeat(50);
-  const claim = { kind: "paid", key: hash, transactionHash: hash, ordinal: 2 ** 32 - 1, why: odd };
+  const claim = {
+    kind: "paid",
+    logHash: hash,
+    transactionHash: hash,
+    ordinal: 2 ** 32 - 1,
+    why: odd,
+  };
   const report = watchReportOf(
     { chainId: 2, consumer: address },
     {

@@ -26,9 +26,9 @@ export function watchReportOf(
       count: refuted.count,
       first: refuted.first
         .slice(0, LIMITS.listed)
-        .map(({ kind, key, transactionHash, ordinal, why }) => ({
+        .map(({ kind, logHash, transactionHash, ordinal, why }) => ({
           kind,
-          key,
+          logHash,
           transactionHash,
           ordinal,
           why: plainText(why, LIMITS.whyChars),
