@@ -88,11 +88,47 @@ describe("the chart", () => {
     ["observer.secret", "wrong", { observer: { enabled: true, secret: "wrong-node" } }],
     ["node.gossip.port", "wrong", { node: { port: 4001 } }],
     ["the release's name", "1st", {}],
+    [
+      "node.gossip.loadBalancerSourceRanges",
+      "wrong",
+      { node: { gossip: { serviceType: "NodePort", loadBalancerSourceRanges: ["192.0.2.0/24"] } } },
+    ],
   ])("refuses %s where no schema can", async (key, release, values) => {
     expect(await helm("install", release, values)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(key),
     });
+  });
+
+  test.each([
+    [{}, "Local"],
+    [{ externalTrafficPolicy: "Cluster" }, "Cluster"],
+    [{ serviceType: "NodePort" }, "Cluster"],
+    [{ serviceType: "NodePort", externalTrafficPolicy: "Local" }, "Local"],
+    [{ serviceType: "ClusterIP" }, undefined],
+  ])("gives gossip with %j the traffic policy %s", async (gossip, policy) => {
+    const objects = await render({ node: { gossip } });
+    const { spec } = objects.find(({ metadata }) => metadata.name === "frida-gossip");
+    expect(spec.externalTrafficPolicy).toBe(policy);
+  });
+
+  test("warns of the faults of Kubernetes 1.31 and 1.35, and refuses neither", async () => {
+    // Only `template` takes a version, and it prints no notes. So a copy puts them into an object.
+    const copy = join(directory, "chart");
+    cpSync(CHART, copy, { recursive: true, filter: (path) => !path.endsWith("/rules") });
+    const notes = 'notes: {{ include (print .Template.BasePath "/NOTES.txt") . | quote }}';
+    writeFileSync(join(copy, "templates/notes.yaml"), notes);
+    const warningsOn = async (version: string, values = {}) => {
+      const args = ["template", "frida", copy, "--is-upgrade", `--kube-version=${version}`];
+      const told = await kubernetes.helm([...args, "--values=-"], { ...NEEDED, ...values });
+      expect(told.code, told.stderr).toBe(0);
+      return told.stdout.match(/(?<=WARNING: .*?Kubernetes )1\.\d+/g) ?? [];
+    };
+    expect(await warningsOn("v1.31.9-eks-1")).toEqual(["1.31"]);
+    const shared = { node: { volume: { accessMode: "ReadWriteOnce" } } };
+    expect(await warningsOn("v1.31.9", shared)).toEqual([]);
+    expect(await warningsOn("v1.32.0")).toEqual([]);
+    expect(await warningsOn("v1.35.1")).toEqual(["1.35"]);
   });
 
   test("lets `env` replace none of the variables that it sets", async () => {
@@ -302,7 +338,10 @@ describe("four trustees from the chart", () => {
         image: { ...NEEDED.image, digest: `sha256:${"0".repeat(64)}`, pullSecrets: ["registry"] },
         node: {
           port: Number(new URL(pods[0].url).port),
-          gossip: { annotations: { "lb.example/internal": "true" } },
+          gossip: {
+            annotations: { "lb.example/internal": "true" },
+            loadBalancerSourceRanges: ["192.0.2.0/24", "2001:db8::/32"],
+          },
           volume: { storageClass: "fast" },
           podAnnotations: { "a.example/b": "1" },
           nodeSelector: { zone: "a" },
@@ -321,6 +360,10 @@ describe("four trustees from the chart", () => {
       expect(alerts).toMatchObject(
         readAlerts(ROOT).map(({ alert, expr, annotations }) => ({ alert, expr, annotations })),
       );
+      expect(services.find(({ metadata }) => metadata.name === "all-gossip").spec).toMatchObject({
+        externalTrafficPolicy: "Local",
+        loadBalancerSourceRanges: ["192.0.2.0/24", "2001:db8::/32"],
+      });
       const { selector, endpoints, jobLabel } = monitor.spec;
       const jobs = services
         .filter(({ metadata: { labels } }) =>
@@ -344,6 +387,7 @@ describe("four trustees from the chart", () => {
         startBlock: 0,
       };
       const destination = { chainId, consumer: address };
+      const routes = [{ name: "deposits", stateFile: "observer.db" }];
       const nowhere = `127.0.0.1:${await freePort()}`;
       const servers = {
         etcd: { hosts: [`http://${nowhere}`] },
@@ -351,13 +395,14 @@ describe("four trustees from the chart", () => {
       };
       const secrets = {
         observer: {
-          "observer.json": JSON.stringify({ source, destination }),
+          "observer.json": JSON.stringify({ source, destination, routes }),
           "vote.token": read("trustee-1", "vote.token"),
         },
         relay: {
           "relay.json": JSON.stringify({
             source,
-            destination: { ...destination, rpcUrls: [rpcUrl], function: "pay" },
+            // A relay that reaches this consumer, which is none, ends at once.
+            destination: { ...destination, rpcUrls: [`http://${nowhere}`], function: "pay" },
             payerKeyFile: "pay.key",
           }),
           "pay.key": read("trustee-4", "evm.key"),

@@ -26,6 +26,12 @@ node:
     port: 4001
     # The other trustees dial this Service. Point the name on your card at it.
     serviceType: LoadBalancer
+    # Local keeps the callers' addresses. With Cluster all callers look alike, so outsiders can use
+    # up the trustees' share of handshakes. Default: Local for a LoadBalancer. For a NodePort it is
+    # Cluster, because with Local only the pod's own machine answers.
+    externalTrafficPolicy: ""
+    # If set, only these networks can dial, such as [192.0.2.0/24]. List all other trustees.
+    loadBalancerSourceRanges: []
     annotations: {}
   # With 0, draining the node's machine waits until you delete the pod: an id that needs your vote
   # aborts while you are away. With 1, it evicts the node at any time.

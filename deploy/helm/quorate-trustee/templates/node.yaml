@@ -3,6 +3,10 @@
 {{- if eq (int $node.port) (int $node.gossip.port) }}
 {{- fail "node.gossip.port: must differ from node.port" }}
 {{- end }}
+{{- $isBalanced := eq $node.gossip.serviceType "LoadBalancer" }}
+{{- if and $node.gossip.loadBalancerSourceRanges (not $isBalanced) }}
+{{- fail "node.gossip.loadBalancerSourceRanges: needs the serviceType LoadBalancer" }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -21,6 +25,13 @@ metadata:
   {{- end }}
 spec:
   type: {{ $node.gossip.serviceType }}
+  {{- if ne $node.gossip.serviceType "ClusterIP" }}
+  # A node shares its handshakes among the callers' addresses, and only Local keeps those.
+  externalTrafficPolicy: {{ $node.gossip.externalTrafficPolicy | default (ternary "Local" "Cluster" $isBalanced) }}
+  {{- end }}
+  {{- with $node.gossip.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
   selector: {{- include "quorate.selector" $it | nindent 4 }}
   # A node needs its peers to become ready.
   publishNotReadyAddresses: true
