@@ -107,7 +107,7 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
   if (!rolesHold)
     out.warn(
-      "this release of etcd does not hold trustees to their roles (CVE-2026-33343): take 3.5.36, 3.6.14, 3.7.1 or later",
+      "this release of etcd does not hold trustees to their roles (CVE-2026-33343): take 3.5.36, 3.6.14, 3.7.5 or later",
     );
   if (etcd.certFile === undefined) out.warn("etcd asks for no certificate: see --certificates");
   else if (!isIssuer && also.length > 0)
