@@ -15,7 +15,7 @@ test("only a first answer, a further peer and readiness are progress, and it is 
   const answers = ["still starting", peers(2), peers(1), peers(2), "not answered for 9 s", ""];
   expect(answers.map(stillAfter)).toEqual([0, 0, 3_000, 6_000, 9_000, 0]);
   expect(told).toEqual([
-    "of 50 processes 1 answer and 0 are ready; nodes have up to 2 peers",
-    "of 50 processes 1 answer and 1 are ready; nodes have up to 2 peers",
+    "of 50 processes 1 answer and 0 are ready; waiting nodes had up to 2 peers",
+    "of 50 processes 1 answer and 1 are ready; waiting nodes had up to 2 peers",
   ]);
 });

@@ -47,7 +47,7 @@ export class StartProgress {
     this.#toldAtMs = this.#movedAtMs;
     const mostPeers = Math.max(...this.#peers.values());
     this.#tell(
-      `of ${this.#apps} processes ${this.#peers.size} answer and ${this.#ready.size} are ready; nodes have up to ${mostPeers} peers`,
+      `of ${this.#apps} processes ${this.#peers.size} answer and ${this.#ready.size} are ready; waiting nodes had up to ${mostPeers} peers`,
     );
   }
 }
