@@ -180,6 +180,8 @@ describe("deploy", () => {
     const { file, address } = await interrupted(payer, true);
     expect(await payer.sent()).toBe(1);
     expect(await (await newPayer()).deploy(file)).toMatchObject(failure(2, "deployment.payer"));
+    // A copy from before the deployment.
+    expect(await payer.deploy(save("older.json", written))).toMatchObject(failure(1, "not mined"));
     const proxy = await serve(async (request, response) => {
       const body = await text(request);
       const answer = await forward(body);

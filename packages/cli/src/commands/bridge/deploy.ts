@@ -123,7 +123,7 @@ async function create(
   const { data, costWei } = await prepareCreation(access, artifact, creator);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
-  if (resumed === null && !given.isAnother) await refuseSecond(access, creation);
+  if (resumed === null && !given.isAnother) await refuseSecond(access, creator, creation);
   const address = withChecksum(addressOfCreation(creation));
   out.note(describePlan(access, artifact.name, address));
 
@@ -195,8 +195,14 @@ async function unfinishedCreation(
 /** An older copy of the file knows of no deployment. Two funded consumers would pay each deposit twice. */
 async function refuseSecond(
   { file, chains }: BridgeAccess,
+  creator: ContractCreator,
   { payer, nonce }: Creation,
 ): Promise<void> {
+  // The search below sees only what is mined.
+  if (nonce > 0 && (await creator.stateOf({ payer, nonce: nonce - 1 })) === "open")
+    throw new CliError(
+      `a transaction of ${withChecksum(payer)} is not mined yet, and may be an earlier deployment. Nothing was sent: repeat the command once it is`,
+    );
   const { source, destination } = file.bridge;
   const isForRoute = async (consumer: EvmAddress): Promise<boolean> => {
     if (!(await hasCode(chains.destination, consumer))) return false;
