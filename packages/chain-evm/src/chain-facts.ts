@@ -1,7 +1,7 @@
 // What the set-up of a bridge asks of a chain. Each function may reject with a ChainError.
 
 import type { Hex } from "@quorate/ports";
-import { getAddress, size, toFunctionSelector } from "viem";
+import { getAddress, toFunctionSelector } from "viem";
 import type { AgreedChain } from "./calls/agreed-chain.ts";
 import { CallSender } from "./calls/call-sender.ts";
 import { readAgreed } from "./client/agreement.ts";
@@ -30,10 +30,16 @@ export async function newestBlockNumber({ pool }: AgreedChain): Promise<number> 
   return Number(read);
 }
 
-/** What a view without parameters returns. Null if there is none, or it returns other than one word. */
-export async function readWord(contract: ContractAt, view: string): Promise<bigint | null> {
+/** What a view without parameters returns. Empty if there is none. */
+export async function readWords(contract: ContractAt, view: string): Promise<readonly bigint[]> {
   const data: Hex = await callAt(contract, toFunctionSelector(`function ${view}()`));
-  return size(data) === 32 ? BigInt(data) : null;
+  return (data.slice(2).match(/.{64}/g) ?? []).map((word) => BigInt(`0x${word}`));
+}
+
+/** Null unless the view returns exactly one word. */
+export async function readWord(contract: ContractAt, view: string): Promise<bigint | null> {
+  const [word = null, another] = await readWords(contract, view);
+  return another === undefined ? word : null;
 }
 
 /** What an account must hold to send a call now, as the sender of single calls prices it. */

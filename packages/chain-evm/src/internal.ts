@@ -38,6 +38,7 @@ export {
   hasCode,
   newestBlockNumber,
   readWord,
+  readWords,
   withChecksum,
 } from "./chain-facts.ts";
 export { bareName, creationDataOf, integerOf } from "./deployment/constructor-arguments.ts";

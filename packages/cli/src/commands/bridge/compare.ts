@@ -18,6 +18,7 @@ import { COMMAND } from "../../command-name.ts";
 import { check, type DoctorCheck, notChecked, probe, verdicts } from "../../doctor/check.ts";
 import type { Output } from "../../terminal.ts";
 import { durationOf } from "../payments/words.ts";
+import { addressOfWord, checkMailboxFilter, readPath } from "./adapter-path.ts";
 import type { BridgeChains, PlannedAllowance } from "./bridge-chains.ts";
 import { type BridgeFile, placeOf, refusal, type Tree } from "./bridge-file.ts";
 
@@ -150,12 +151,15 @@ export async function checkDeployment(access: BridgeAccess): Promise<readonly Do
   ]);
   if (!recorder)
     return [check("deployment.address", "fail", "the chain has no consumer there", undeployed)];
+  const path = await readPath(consumer);
   const checks = [
     same("cluster.id", clusterId, cluster.id),
     same("cluster.recorder", recorder, cluster.recorder),
     same("source.chainId", chainId, String(source.chainId)),
     same("source.address", address, source.address),
-    ...(await checkArguments(access, deployment.address)),
+    ...(topic ? [same("source.event", topic, file.topic)] : []),
+    ...checkMailboxFilter(file, path),
+    ...(await checkArguments(access, deployment.address, path)),
     ...("confirmationsMax" in file.bridge.arguments
       ? []
       : checkFinality(source, await readWord(consumer, "confirmationsMax"))),
@@ -173,7 +177,6 @@ export async function checkDeployment(access: BridgeAccess): Promise<readonly Do
   if (guard === undefined) return checks;
   return [
     ...checks,
-    same("source.event", topic, file.topic),
     checkStart(source.startBlock, Number(firstBlock)),
     ...(await checkGuard(access, guard, deployment.address)),
     ...(await checkBlock(access, deployment)),
@@ -202,10 +205,11 @@ function checkStart(startBlock: number, firstBlock: number): DoctorCheck {
   return check("source.startBlock", "warn", `the guard pays from block ${firstBlock} on`, advice);
 }
 
-/** Compares each address and number, also in a struct, with the view of its name. The others are named. */
+/** Compares each address and number with the view or the path's member of its name. The others are named. */
 async function checkArguments(
   { file, chains }: BridgeAccess,
   consumer: string,
+  path: ReadonlyMap<string, bigint>,
 ): Promise<readonly DoctorCheck[]> {
   const checks: DoctorCheck[] = [];
   const unseen: string[] = [];
@@ -218,9 +222,11 @@ async function checkArguments(
       const view = bareName(name);
       const expected = isAddress(value) ? BigInt(value) : integerOf(value);
       const isComparable = expected !== null && expected >= 0n && /^[A-Za-z]\w*$/.test(view);
-      const found = isComparable ? await readWord(chains.at(consumer), view) : null;
+      const found = isComparable
+        ? (path.get(view) ?? (await readWord(chains.at(consumer), view)))
+        : null;
       const textOf = (word: bigint): string =>
-        isAddress(value) ? `0x${word.toString(16).padStart(40, "0")}` : String(word);
+        isAddress(value) ? addressOfWord(word) : String(word);
       if (found === null || expected === null) unseen.push(within + name);
       else checks.push(same(`arguments.${within}${name}`, textOf(found), textOf(expected)));
     }

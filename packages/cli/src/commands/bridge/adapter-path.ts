@@ -1,0 +1,44 @@
+// The one application that an adapter serves, and the filter that must fit it.
+
+import { argumentFilterOf, type ContractAt, readWords } from "@quorate/chain-evm/internal";
+import { eventTopicOf } from "@quorate/chain-evm/source";
+import { check, type DoctorCheck } from "../../doctor/check.ts";
+import type { BridgeFile } from "./bridge-file.ts";
+
+/** `MessagePath.Path`, in its order. */
+const MEMBERS = ["origin", "sender", "destination", "recipient"];
+const DISPATCH =
+  "Dispatch(address indexed sender, uint32 indexed destination, bytes32 indexed recipient, bytes message)";
+
+export const addressOfWord = (word: bigint): string => `0x${word.toString(16).padStart(40, "0")}`;
+
+/** By the members' names. Empty for a consumer that is no such adapter. */
+export async function readPath(consumer: ContractAt): Promise<ReadonlyMap<string, bigint>> {
+  const words = await readWords(consumer, "path");
+  if (words.length !== MEMBERS.length) return new Map();
+  return new Map(words.map((word, place) => [MEMBERS[place] ?? "", word]));
+}
+
+/**
+ * Hyperlane's Mailbox logs the messages of all applications. Without a filter the trustees pay for
+ * each, and with a wrong one they silently pass over the adapter's own.
+ */
+export function checkMailboxFilter(
+  { bridge: { source }, topic }: BridgeFile,
+  path: ReadonlyMap<string, bigint>,
+): readonly DoctorCheck[] {
+  const dispatch = eventTopicOf(DISPATCH);
+  if (path.size === 0 || !dispatch.ok || topic !== dispatch.value) return [];
+  const filter = argumentFilterOf(source.event, source.where ?? {});
+  const [senders, destinations, recipients] = filter.ok ? filter.value.topics : [];
+  const names = (kept: readonly string[] | null | undefined, member: string): boolean =>
+    kept?.some((one) => BigInt(one) === path.get(member)) ?? false;
+  const keepsRecipient = !recipients || names(recipients, "recipient");
+  if (names(senders, "sender") && names(destinations, "destination") && keepsRecipient) return [];
+  const sender = addressOfWord(path.get("sender") ?? 0n);
+  const where = JSON.stringify({ sender, destination: Number(path.get("destination")) });
+  const advice = `write ${where}, with the event ${DISPATCH}`;
+  return [
+    check("source.where", "fail", "must keep the adapter's messages, and no stranger's", advice),
+  ];
+}
