@@ -39,8 +39,10 @@ export function readSecretFile(
   what: string,
   bytesMax: number,
 ): { readonly text: string; readonly bytes: Buffer } {
+  // Other tools take the key itself where these take its file.
+  const name = path.replace(/(0x)?[0-9a-f]{64}$/i, "(not shown: its name looks like a key)");
   const refusal = ({ kind, why }: FileProblem): KeyError =>
-    new KeyError(CODES[kind], `${what} ${path} ${why}`);
+    new KeyError(CODES[kind], `${what} ${name} ${why}`);
   const bytes = readBytes(path, { bytesMax, isSecret: true });
   if (!bytes.ok) throw refusal(bytes.error);
   const text = decodeText(bytes.value);

@@ -138,4 +138,10 @@ describe("a key file", () => {
     );
     await failure(loadKeyFile(tmpdir()), { code: "KEY_FILE_UNREADABLE" });
   });
+
+  test.each(["", "0x", "/etc/quorate/0x"])("a key after %j is not repeated", async (before) => {
+    await expect(loadKeyFile(before + "ab".repeat(32))).rejects.toThrow(
+      /^(?!.*abab).*looks like a key/,
+    );
+  });
 });
