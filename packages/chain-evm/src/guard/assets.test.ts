@@ -20,12 +20,19 @@ test.each([
   expect(await readAssetUnit(tokenWith(decimals, symbol))).toEqual(unit);
 });
 
-test.each(["000 USD", "=1+1", "USD\n", "\u001b[31mUSD", "UЅD", "<b>", "Native", "A".repeat(17)])(
-  "the symbol %j is not shown",
-  async (symbol) => {
-    expect((await readAssetUnit(tokenWith(word(6), text(symbol)))).symbol).toBeNull();
-  },
-);
+test.each([
+  "000 USD",
+  "=1+1",
+  "USD\n",
+  "\u001b[31mUSD",
+  "UЅD",
+  "<b>",
+  "Native",
+  "Units",
+  "A".repeat(17),
+])("the symbol %j is not shown", async (symbol) => {
+  expect((await readAssetUnit(tokenWith(word(6), text(symbol)))).symbol).toBeNull();
+});
 
 test("an address without code has no balance, which differs from an empty one", async () => {
   expect(await readTokenBalance(tokenWith("0x", "0x"), address)).toBeNull();

@@ -19,6 +19,8 @@ export const NATIVE_UNIT: AssetUnit = { decimals: 18, symbol: "native" };
 const DECIMALS_MAX = 77n;
 /** It begins with a letter, so that it reads neither as a part of the amount nor as a formula. */
 const SYMBOL = /^[A-Za-z][A-Za-z0-9._-]{0,15}$/;
+/** Amounts of the chain's coin, and amounts in the smallest unit, end in these words. */
+const RESERVED = new Set([NATIVE_UNIT.symbol, "units"]);
 
 /** @param asset with a token's address, or `NATIVE_ASSET` */
 export async function readAssetUnit(asset: ContractAt): Promise<AssetUnit> {
@@ -30,7 +32,7 @@ export async function readAssetUnit(asset: ContractAt): Promise<AssetUnit> {
   const symbol = textOf(symbolData);
   return {
     decimals: decimals !== null && decimals <= DECIMALS_MAX ? Number(decimals) : null,
-    symbol: SYMBOL.test(symbol) && symbol.toLowerCase() !== NATIVE_UNIT.symbol ? symbol : null,
+    symbol: SYMBOL.test(symbol) && !RESERVED.has(symbol.toLowerCase()) ? symbol : null,
   };
 }
 

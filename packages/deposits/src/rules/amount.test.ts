@@ -18,6 +18,8 @@ test.each([
 test("only a unit makes a number whole tokens", () => {
   expect(parseAmount("50000", OUSD).value).toBe(50_000n);
   expect(parseAmount("50000", UNKNOWN).value).toBe(50_000n);
+  expect(parseAmount("50000 Units", { decimals: 6, symbol: "UNITS" }).value).toBe(50_000n);
+  expect(parseAmount("1.1250 OUSD", OUSD).value).toBe(1_125_000n);
   expect(parseAmount("50000tokens", OUSD).value).toBe(50_000_000_000n);
   expect(parseAmount("0.0500000 ousd", OUSD).value).toBe(50_000n);
 });
@@ -37,6 +39,8 @@ test.each([
   ["1e6", OUSD, "has the unit e6"],
   ["0x10", OUSD, "has the unit x10"],
   ["1.000", OUSD, "needs a unit"],
+  ["50.000 OUSD", OUSD, "dot between thousands"],
+  ["1.5 units", OUSD, "fraction of the smallest"],
   ["5 USDC", OUSD, "takes tokens or OUSD"],
   ["0.0000001 OUSD", OUSD, "6 decimals"],
   ["5 tokens", UNKNOWN, "names no decimals"],

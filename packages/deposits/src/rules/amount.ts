@@ -5,6 +5,7 @@ import { err, ok, type Result } from "@quorate/core";
 
 /** Stands for any asset's symbol. */
 const ANY_SYMBOL = "tokens";
+const SMALLEST = "units";
 const AMOUNT = /^(\d{1,78})(?:\.(\d{1,78}))?(?: ?([A-Za-z][\w.-]*))?$/;
 
 /** In whole tokens, for programs: "30000.5". */
@@ -21,12 +22,12 @@ export function formatAmount(amount: bigint, { decimals, symbol }: AssetUnit): s
   const grouped = decimalOf(amount, decimals ?? 0).replace(/^\d+/, (whole) =>
     BigInt(whole).toLocaleString("en-US"),
   );
-  return `${grouped} ${decimals === null ? "units" : (symbol ?? ANY_SYMBOL)}`;
+  return `${grouped} ${decimals === null ? SMALLEST : (symbol ?? ANY_SYMBOL)}`;
 }
 
 /**
- * A bare number is in the smallest unit. With the asset's symbol or "tokens" after it, it is in whole
- * tokens. The error continues a sentence about the text.
+ * A number is in the smallest unit if it is bare or ends in "units". With the asset's symbol or
+ * "tokens" after it, it is in whole tokens. The error continues a sentence about the text.
  * @returns the amount in the smallest unit
  */
 export function parseAmount(text: string, { decimals, symbol }: AssetUnit): Result<bigint, string> {
@@ -37,6 +38,12 @@ export function parseAmount(text: string, { decimals, symbol }: AssetUnit): Resu
     return err(`must be a number in the smallest unit, or whole tokens ${example}, without commas`);
   if (suffix === undefined)
     return fraction === "" ? ok(BigInt(whole)) : err(`has a fraction, so needs a unit, ${example}`);
+  if (suffix.toLowerCase() === SMALLEST)
+    return fraction === "" ? ok(BigInt(whole)) : err("has a fraction of the smallest unit");
+  if (/^[1-9]\d{0,2}$/.test(whole) && fraction.length === 3)
+    return err(
+      "could have a dot between thousands: write it without the dot, or with a fourth decimal",
+    );
   const suffixes = symbol === null ? [ANY_SYMBOL] : [ANY_SYMBOL, symbol];
   if (!suffixes.some((one) => one.toLowerCase() === suffix.toLowerCase()))
     return err(`has the unit ${suffix}, but this asset takes ${suffixes.join(" or ")}`);

@@ -100,7 +100,7 @@ export async function allowancesOf(
   ).entries()) {
     const key = `guard.allowances.${index}`;
     const unit = await readAssetUnit(at(asset));
-    const amount = parseAmount(capacity.replace(/^(\d+) ?units$/, "$1"), unit);
+    const amount = parseAmount(capacity, unit);
     if (amount.ok && amount.value <= CAPACITY_MAX)
       planned.push({
         key,
