@@ -38,6 +38,8 @@ export const GOSSIP_LIMITS = {
     dialsMin: 2,
     /** Questions to the DHT, and attempts through relays. */
     searchesPerSecond: { dht: 100, circuits: 20 },
+    /** With so few peers no search waits. Stopped peers would take the turns of a running one, and cost little. */
+    unpacedPeersMax: 15,
     /** A node may save up the searches of so many ms. */
     searchBurstMs: 5_000,
   },

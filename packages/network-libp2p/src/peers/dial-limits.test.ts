@@ -6,9 +6,9 @@ test("ten nodes dial all their peers at once, and a hundred two each", () => {
 });
 
 test.each([
-  ["dht", 4, 120, 120],
+  ["dht", 15, 120, 120],
   ["dht", 49, 2, 4],
-  ["circuits", 4, 120, 120],
+  ["circuits", 15, 120, 120],
   ["circuits", 49, 20, 30],
 ])(
   "%s, asked twice a second among %i peers: %i to %i searches a minute",

@@ -1,9 +1,10 @@
 import { GOSSIP_LIMITS } from "../options.ts";
 
 // Each of N nodes wants N − 1 connections, and may share its cores with the others. So a node's share
-// of this work shrinks as the cluster grows. Up to ten nodes hardly notice.
+// of this work shrinks as the cluster grows.
 
-const { dialsInCluster, dialsMin, searchesPerSecond, searchBurstMs } = GOSSIP_LIMITS.storm;
+const { dialsInCluster, dialsMin, searchesPerSecond, searchBurstMs, unpacedPeersMax } =
+  GOSSIP_LIMITS.storm;
 
 /** Direct dials of one node at once. Too many handshakes would all time out together, and none would count. */
 export const dialsAtOnce = (peers: number): number =>
@@ -20,6 +21,7 @@ export class SearchPace {
 
   /** @returns false if the search must wait for a later dial */
   take(peers: number, nowMs: number): boolean {
+    if (peers <= unpacedPeersMax) return true;
     if (nowMs < this.#nextMs) return false;
     // A search of the DHT for a stopped peer asks every other one.
     const cost = this.#kind === "dht" ? peers : 1;
