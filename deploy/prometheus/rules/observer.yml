@@ -73,9 +73,12 @@ groups:
           summary: "The watch of {{ $labels.instance }} could not pause the guard"
           description: "Its guardian is not armed, lacks money or can't sign. Read the checks watch guardian and watch pause at the observer's /ready."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchCannotPause"
-      # The watch itself waits two minutes before it calls itself blind.
+      # The watch itself waits two minutes before it calls itself blind. An observer that is down
+      # has no gauges, so its last ones say that it had a watch.
       - alert: WatchBlind
-        expr: observer_watch_blind == 1
+        expr: |
+          observer_watch_blind == 1
+            or last_over_time(observer_watch_blind[7d]) and on (job, instance) max_over_time(up[2m]) == 0
         labels:
           severity: critical
         annotations:

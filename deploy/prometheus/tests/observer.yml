@@ -90,6 +90,18 @@ tests:
         eval_time: 12m
         exp_samples: [{ labels: '{}', value: 1 }]
       - { expr: 'ALERTS{alertname="GuardChangeAnnounced", alertstate="firing", instance!="unarmed"}', eval_time: 12m, exp_samples: [] }
+  - name: 'a watch is blind while its observer is down, but not for a restart'
+    interval: 30s
+    input_series:
+      - { series: 'up{job="quorate-observer", instance="down"}', values: '1x9 0x60' }
+      - { series: 'observer_watch_blind{job="quorate-observer", instance="down"}', values: '0x9 stale' }
+      - { series: 'up{job="quorate-observer", instance="no watch"}', values: '1x9 0x60' }
+      - { series: 'up{job="quorate-observer", instance="restarting"}', values: '1x58 0 0 1' }
+      - { series: 'observer_watch_blind{job="quorate-observer", instance="restarting"}', values: '0x58 stale _ 0' }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="WatchBlind", alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{instance="down"}', value: 1 }]
   - name: 'a guard is named before it runs dry, and not while it is rich or mints'
     interval: 1m
     input_series:

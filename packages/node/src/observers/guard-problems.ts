@@ -60,9 +60,12 @@ function lackOfWatches(guard: ObservedGuard, self: string): Problem[] {
   // One other trustee's guard is its own mistake or claim.
   const isKnown = speaking.length > 1 || speaking[0]?.nodeId === self;
   if (!isKnown || watches.some(({ state }) => state === "counts")) return [];
+  // A watch that has paused is unarmed, so this follows each pause by the only watch.
+  const so = isSaid(guard, "paused") ? ", so its owner must not resume yet" : "";
+  const none = `no watch of ${nameOf(guard)}`;
   return speaking.length === watches.length
-    ? [problemOf("critical", "WatchBlind", `no watch of ${nameOf(guard)} counts`)]
-    : [problemOf("warning", "WatchDoesNotCount", `no watch of ${nameOf(guard)} is known to count`)];
+    ? [problemOf("critical", "WatchBlind", `${none} counts${so}`)]
+    : [problemOf("warning", "WatchDoesNotCount", `${none} is known to count${so}`)];
 }
 
 /** One problem for all of a trustee's watches. */
@@ -81,12 +84,16 @@ function worstLapseOf(nodeId: string, guards: readonly ObservedGuard[]): Problem
   return [problemOf("warning", "WatchDoesNotCount", `${name} does not count: ${detail}`, since)];
 }
 
+/** A forged hold can exceed any balance, and must not make an operator fund the thief. */
 function lackOfFunds(guard: ObservedGuard): Problem[] {
   const low = guard.funds?.assets.find(({ isLow }) => isLow);
-  if (low === undefined) return [];
+  if (low === undefined || isSaid(guard, "refuted")) return [];
   const figures = `it has ${low.balance?.text}, for holds of ${low.held.text} and an allowance of ${low.capacity.text}`;
   return [problemOf("warning", "GuardLowBalance", `${nameOf(guard)} runs dry: ${figures}`)];
 }
+
+const isSaid = ({ statements }: ObservedGuard, kind: Statement["kind"]): boolean =>
+  statements.some((statement) => statement.kind === kind);
 
 const nameOf = ({ address, chainId }: ObservedGuard): string =>
   `guard ${address} of chain ${chainId}`;

@@ -142,6 +142,22 @@ test("a stale report counts no more, and its theft stays shown for an hour", asy
   expect([states()[0], alerts()]).toEqual(["no report", []]);
 });
 
+test("after the only watch has paused, the owner is told to wait", async () => {
+  const { pass, problems } = setUp();
+  await pass(10, [OFF, OFF, OFF, THEFT]);
+  expect(problems()[2].cause).toMatch(/^no watch of .* counts, so its owner must not resume yet$/);
+});
+
+test("the only watch stays a critical problem for as long as its observer is down", async () => {
+  const { hear, clock, pass, alerts, states } = setUp();
+  await pass(10, [CALM, OFF, OFF, OFF]);
+  for (let minutes = 0; minutes < 90; minutes += 10) {
+    await clock.advance(600_000);
+    for (const at of [1, 2, 3]) hear(at, "routes", [{ ...ROUTE, hasWatch: false }]);
+    expect([states()[0], alerts()[0]]).toEqual(["stale", "critical WatchBlind"]);
+  }
+});
+
 test("a watch is shown while its route is stopped, with the owner's announcement", () => {
   const { hear, problems } = setUp();
   const announcements = { count: 1, first: [{ call: "setDelay(1)", readyAt: 86_400 }] };
@@ -219,4 +235,6 @@ test("a changed report is passed on within a second, and a guard's funds never",
   }
   expect(told).toEqual([{ watches: [THEFT] }, { watches: [CALM] }]);
   expect(alerts()).toEqual(["warning GuardLowBalance"]);
+  await post("/v1/watches", THEFT);
+  expect(alerts(), "no call for funds during a theft").not.toContain("warning GuardLowBalance");
 });

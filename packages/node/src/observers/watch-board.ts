@@ -13,6 +13,7 @@ export type ObservedWatch = ObservedGuard["watches"][number];
 export const WATCHES_OF_A_TRUSTEE_MAX = 32;
 /** An older report is not passed on, because the other nodes would take it for a new one. */
 const PASSED_ON_MS = 15_000;
+const STALE = { state: "stale", detail: "it reports no more" } as const;
 
 interface Entry {
   readonly report: WatchReport;
@@ -102,24 +103,31 @@ export class WatchBoard {
       const observers = (routesTo.get(key) ?? []).flatMap((route) => route.trustees);
       const watches = trustees.map(({ nodeId, peerId }): ObservedWatch => {
         const own = observers.filter((observer) => observer.nodeId === nodeId);
-        const hasNone = own.length > 0 && own.every(({ hasWatch }) => hasWatch === false);
-        return { nodeId, ...this.#watchOf(this.#entries.get(peerId)?.get(key), hasNone) };
+        return { nodeId, ...this.#watchOf(this.#entries.get(peerId)?.get(key), own) };
       });
       const funds = this.#funds.get(key)?.report;
       return { ...place, watches, statements: statementsOf(watches), funds };
     });
   }
 
-  /** @param hasNone the trustee's observer says that it runs no watch */
-  #watchOf(entry: Entry | undefined, hasNone: boolean): Omit<ObservedWatch, "nodeId"> {
+  /** @param observers the trustee's reports of the routes to that guard */
+  #watchOf(
+    entry: Entry | undefined,
+    observers: ObservedRoute["trustees"],
+  ): Omit<ObservedWatch, "nodeId"> {
     const unheard = { heardAt: null, report: null };
+    const hasNone = observers.length > 0 && observers.every(({ hasWatch }) => hasWatch === false);
     const isFresh = entry !== undefined && this.#ageMs(entry) <= SILENT_MS;
     if (hasNone && !isFresh) return { state: "no watch", detail: "", ...unheard };
-    if (entry === undefined)
+    if (entry === undefined) {
+      // An old report is forgotten, but not that the watch is down.
+      const down = observers.find(({ hasWatch, state }) => hasWatch === true && state === "silent");
+      if (down !== undefined) return { ...STALE, heardAt: down.since, report: null };
       return { state: "no report", detail: "it is down, or of release 0.3.0", ...unheard };
+    }
     const { report } = entry;
     const heardAt = isoTime(Math.round(this.#clock.nowMs() - this.#ageMs(entry)));
-    if (!isFresh) return { state: "stale", detail: "it reports no more", heardAt, report };
+    if (!isFresh) return { ...STALE, heardAt, report };
     const lapsed = report.lapses.length > 0 ? "does not count" : "counts";
     const state = report.isBlind ? "blind" : lapsed;
     return { state, detail: lapsesInWords(report.lapses), heardAt, report };
