@@ -1,3 +1,4 @@
+import type { Check } from "@quorate/api";
 import { localOrigin, proxyAdvice } from "@quorate/ports";
 import { command, flag, toggle } from "../command.ts";
 import { exitCodeIf, usageError } from "../failure.ts";
@@ -37,33 +38,43 @@ interface Health {
   readonly detail: string;
   /** It is ready, but an advisory check fails. */
   readonly hasWarnings?: boolean;
+  /** Those of `/ready`, if the process has answered. */
+  readonly checks?: readonly Check[];
 }
 
 /** Never rejects. */
 export async function askHealth(base: string, path: "/health" | "/ready"): Promise<Health> {
   try {
     const response = await fetch(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const { status, ready, reasons, checks }: Record<string, unknown> = Object(
-      await response.json(),
-    );
+    const answer: Record<string, unknown> = Object(await response.json());
+    const { status, ready, reasons } = answer;
     // Something else that has the port may well answer 200 to anything.
     const isOurs = path === "/health" ? status === "ok" : ready !== undefined;
     if (!isOurs) return { ok: false, detail: `what answers at ${base} is not Quorate` };
-    const failing = [checks].flat().filter((check) => Object(check).ok === false);
-    const but = failing.map((check) => `, but its check "${Object(check).name}" fails`).join("");
+    const checks = [answer["checks"] ?? []].flat().map(checkOf);
+    const failing = checks.filter(({ ok }) => !ok).map(({ name }) => `"${name}"`);
+    const fail =
+      failing.length === 1 ? `check ${failing[0]} fails` : `checks ${failing.join(", ")} fail`;
+    const but = failing.length === 0 ? "" : `, but its ${fail}`;
     if (response.ok)
       return {
         ok: true,
         detail: path === "/health" ? "it serves" : `it is ready${but}`,
         hasWarnings: failing.length > 0,
+        checks,
       };
     const why = Array.isArray(reasons) ? reasons.map(String).join("; ") : `HTTP ${response.status}`;
-    return { ok: false, detail: why };
+    return { ok: false, detail: why, checks };
   } catch (error) {
     const late = error instanceof Error && error.name === "TimeoutError";
     const detail = late ? `${base} does not answer in time` : `nothing answers at ${base}`;
     return { ok: false, detail: detail + proxyAdvice(base, process) };
   }
+}
+
+function checkOf(listed: unknown): Check {
+  const { name, ok, detail = "" }: Record<string, unknown> = Object(listed);
+  return { name: String(name), ok: ok !== false, detail: String(detail) };
 }
 
 /** Where the process of this container listens: its environment wins over its file, as for the process itself. */

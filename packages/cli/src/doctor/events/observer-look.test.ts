@@ -111,6 +111,23 @@ it("doctor warns of a single endpoint, and of a ready observer's failing check",
   expect(lines.join("\n")).toMatch(/^warn source .*banned[^]*^warn process: .*aborts/m);
 });
 
+it("doctor says whether each running watch counts, and what it has refuted", async () => {
+  const checks = [
+    { name: "a watch counts", ok: true, detail: "works" },
+    { name: "a watch refuted", ok: true, detail: "works" },
+    { name: "b watch counts", ok: false, detail: "endpoint 2 is stalled" },
+    { name: "b watch refuted", ok: false, detail: "a hold" },
+  ];
+  const observer = await answering(200, { ready: true, checks });
+  const lines = await doctor(await saveConfig([await chain("0x1")], observer));
+  expect(lines.slice(-4)).toEqual([
+    expect.stringMatching("^ok a watch counts: yes"),
+    expect.stringMatching("^warn b watch counts: no.*endpoint 2 is stalled"),
+    expect.stringMatching("^fail b watch refuted: a hold"),
+    expect.stringMatching('^warn process: .*checks "b watch counts", "b watch refuted" fail'),
+  ]);
+});
+
 it.each([
   [(method) => (method === "eth_getLogs" ? "off" : undefined), /^fail .*final block.*eth_getLogs/],
   [(method) => (method.includes("Receipt") ? null : undefined), /^fail .*no receipt/],

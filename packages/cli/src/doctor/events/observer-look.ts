@@ -17,7 +17,7 @@ import { askHealth } from "../../commands/healthcheck.ts";
 import { peekConfig } from "../../find-tokens.ts";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
 import { checkHeads } from "./heads.ts";
-import { lookAtWatch } from "./watch-look.ts";
+import { checkRunningWatches, lookAtWatch } from "./watch-look.ts";
 
 /** By the keys that only an observer has, so that a faulty file is recognised too. */
 export function isObserverConfig(file: string | null): boolean {
@@ -39,7 +39,7 @@ export async function lookAtObserver(
     for (const one of await lookAtRoute(route, clock))
       checks.push({ ...one, name: prefix + one.name });
   }
-  return [...checks, await checkProcess(routes[0].settings.api)];
+  return [...checks, ...(await checkProcess(routes[0].settings.api))];
 }
 
 async function lookAtRoute(route: RouteSettings, clock: Clock): Promise<readonly DoctorCheck[]> {
@@ -138,11 +138,14 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
 export async function checkProcess(
   { host, port }: ObserverSettings["api"],
   command = "observe",
-): Promise<DoctorCheck> {
+): Promise<readonly DoctorCheck[]> {
   const { ok, warn, fail, skip } = verdicts("process");
-  if (port === 0) return skip("api.port is not fixed");
+  if (port === 0) return [skip("api.port is not fixed")];
   const url = localOrigin(host, port);
   const health = await askHealth(url, "/ready");
-  if (!health.ok) return fail(health.detail, `start \`quorate ${command}\`, or read its log`);
-  return health.hasWarnings ? warn(health.detail, `see ${url}/ready`) : ok(health.detail);
+  const watches = checkRunningWatches(health.checks ?? []);
+  if (!health.ok)
+    return [...watches, fail(health.detail, `start \`quorate ${command}\`, or read its log`)];
+  const running = health.hasWarnings ? warn(health.detail, `see ${url}/ready`) : ok(health.detail);
+  return [...watches, running];
 }

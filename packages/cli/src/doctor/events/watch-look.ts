@@ -1,3 +1,4 @@
+import type { Check } from "@quorate/api";
 import { AgreedChain, LogProbe, outlastingLag } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import type { Environment } from "@quorate/deposits/internal";
@@ -53,6 +54,17 @@ export async function lookAtWatch(
     ...(await checkDelay(look.delayMs, watch, connections)),
     ...(watch.mints === true ? [] : await checkGuardBalance(chain, destination.consumer)),
   ];
+}
+
+/** Only a running watch knows whether it counts, and what it has refuted. @param checks of its `/ready` */
+export function checkRunningWatches(checks: readonly Check[]): readonly DoctorCheck[] {
+  return checks.flatMap(({ name, ok: isOk, detail }) => {
+    const { ok, warn, fail } = verdicts(name);
+    if (name.endsWith("watch refuted") && !isOk)
+      return fail(detail, "treat it as a theft, and see `quorate guard check`");
+    if (!name.endsWith("watch counts")) return [];
+    return isOk ? ok("yes") : warn(`no, so it may not stop a theft: ${detail}`);
+  });
 }
 
 async function checkEndpoint(
