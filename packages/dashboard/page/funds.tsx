@@ -1,5 +1,5 @@
 import { clockTime, duration } from "./format.ts";
-import type { Guard } from "./meaning.ts";
+import { type Guard, refutersOf } from "./meaning.ts";
 import { Badge, Hex, Table } from "./parts.tsx";
 import { percent, Plot } from "./plots.tsx";
 
@@ -10,7 +10,8 @@ type Asset = Report["assets"][number];
 const OLD_MS = 120_000;
 
 /** A guard's money, as this trustee's own observer reads it. */
-export function Funds({ funds, nowMs }: { funds: Report | undefined; nowMs: number }) {
+export function Funds({ guard, nowMs }: { guard: Guard; nowMs: number }) {
+  const { funds } = guard;
   if (funds === undefined) return <p class="empty">Balance, holds and payments are shown once this trustee's own watch has read them.</p>;
   const { assets, holds, payments, isComplete } = funds;
   const ageMs = nowMs - 1_000 * funds.readAt;
@@ -39,7 +40,9 @@ export function Funds({ funds, nowMs }: { funds: Report | undefined; nowMs: numb
           rows={holds.first}
           attributesOf={({ logHash }) => ({ key: logHash, "data-hold": logHash })}
           columns={{
-            "Source transaction": ({ transactionHash }) => <Hex text={transactionHash} />,
+            "Source transaction": ({ transactionHash, logHash }) => (
+              <><Hex text={transactionHash} /> {refutersOf(logHash, [guard]).length > 0 && <Badge tone="bad">refuted</Badge>}</>
+            ),
             Amount: ({ amount }) => <span class="long">{amount.text}</span>,
             To: ({ to }) => <Hex text={to} />,
             "Held until": ({ until }) => untilInWords(until, nowMs),

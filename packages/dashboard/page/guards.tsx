@@ -54,7 +54,7 @@ function GuardSection({ guard, nowMs }: { guard: Guard; nowMs: number }) {
           </li>
         ))}
       </ul>
-      <Funds funds={guard.funds} nowMs={nowMs} />
+      <Funds guard={guard} nowMs={nowMs} />
     </Section>
   );
 }

@@ -24,15 +24,19 @@ export type Guard = NonNullable<NodeStatus["guards"]>[number];
 /** The id of an observed log is its KEY and an attempt. */
 const DEPOSIT_ID = /^0x[0-9a-f]{64}:\d+$/;
 
+/** The trustees whose watches name this log among the first that they refute. */
+export function refutersOf(logHash: string, guards: readonly Guard[]): string[] {
+  return guards
+    .flatMap(({ watches }) => watches)
+    .filter(({ report }) => report?.refuted.first.some((claim) => claim.logHash === logHash))
+    .map(({ nodeId }) => nodeId);
+}
+
 /** The cluster only records a deposit. A forged one is recorded like a true one, and paying is the consumer's job. */
 function outcomeOfDeposit(logHash: string, guards: readonly Guard[]): Outcome {
-  const refuting = guards
-    .flatMap(({ watches }) => watches)
-    .filter(({ report }) => report?.refuted.first.some((claim) => claim.logHash === logHash));
-  if (refuting.length > 0) {
-    const reason = `by the word of ${refuting.map(({ nodeId }) => nodeId).join(", ")}`;
-    return { label: "refuted", tone: "bad", reason };
-  }
+  const refuters = refutersOf(logHash, guards);
+  if (refuters.length > 0)
+    return { label: "refuted", tone: "bad", reason: `by the word of ${refuters.join(", ")}` };
   const funds = guards.flatMap((guard) => guard.funds ?? []);
   const paid = funds.flatMap(({ payments }) => payments).find((one) => one.logHash === logHash);
   // Not "good": a forgery is paid too, before a watch can refute it.

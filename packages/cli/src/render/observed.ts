@@ -1,11 +1,13 @@
 // What the trustees' observers and watches report, for `status`.
 
 import type { NodeStatus } from "@quorate/api";
+import { isoTime } from "@quorate/core";
 import type { Style } from "../terminal.ts";
 import { fields } from "./table.ts";
 
 type Route = NonNullable<NodeStatus["routes"]>[number];
 type Guard = NonNullable<NodeStatus["guards"]>[number];
+type Funds = NonNullable<Guard["funds"]>;
 type Line = [name: string, value: string];
 
 /** A route, and each trustee's cursor on it. Once a trustee has an end or a filter, each line says its own. */
@@ -55,18 +57,23 @@ export function renderGuard(guard: Guard, style: Style): string {
     const word = state === "counts" ? style.good(state) : lapsed(state + since);
     return [`  ${nodeId}`, detail === "" ? word : `${word}: ${detail}`];
   });
-  const funds = (guard.funds?.assets ?? []).map(({ balance, available, held, isLow }): Line => {
-    const has = balance === null ? "" : `balance ${balance.text}, `;
-    const text = `${has}allowance left ${available.text}, held ${held.text}`;
-    return ["funds", `${isLow ? style.warn(text) : text}, at block ${guard.funds?.block}`];
-  });
   const counting = guard.watches.filter(({ state }) => state === "counts").length;
   return fields([
     ["guard", `${guard.address} on chain ${guard.chainId}`],
     ["state", isStateKnown ? null : style.warn("unknown: no watch reports it")],
     ...statements,
-    ...funds,
+    ...(guard.funds === undefined ? [] : linesOfFunds(guard.funds, style)),
     ["watches", `${counting} of ${watches.length} count, each by its trustee's own word`],
     ...watches,
   ]);
+}
+
+/** An observer that can't read the guard repeats its last report, so each line says when that was read. */
+function linesOfFunds({ assets, block, readAt }: Funds, style: Style): Line[] {
+  const when = `at block ${block}, read at ${isoTime(1_000 * readAt)}`;
+  return assets.map(({ balance, available, held, isLow }) => {
+    const has = balance === null ? "" : `balance ${balance.text}, `;
+    const text = `${has}allowance left ${available.text}, held ${held.text}`;
+    return ["funds", `${isLow ? style.warn(text) : text}, ${when}`];
+  });
 }

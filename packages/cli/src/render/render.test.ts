@@ -176,5 +176,11 @@ describe("a node's status", () => {
       /^state +unknown.*\nrefuted +trustee-2 says: the hold\nwatches +1 of 2 /m,
     );
     expect(bridged).toContain(`trustee-2  stale since ${since}: it reports no more`);
+
+    const assets = [{ balance: null, available: { text: "5 OUSD" }, held: { text: "0 OUSD" } }];
+    const guards = [{ watches, statements, funds: { assets, block: 7, readAt: 86_400 } }];
+    expect(renderStatus({ ...quiet, guards }, healthOf([]), PLAIN)).toMatch(
+      /^funds +allowance left 5 OUSD, held 0 OUSD, at block 7, read at 1970-01-02T/m,
+    );
   });
 });

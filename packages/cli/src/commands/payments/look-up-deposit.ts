@@ -231,7 +231,7 @@ export class DepositLookUp {
         `that transaction is of chain ${destination.chainId}, the destination. Give the deposit's transaction on chain ${source.chainId}`,
       );
     return new UnknownTransaction(
-      `the source chain ${source.chainId} has no such transaction. It is of another chain, or not mined yet, or the endpoints have pruned it`,
+      `the source chain ${source.chainId} has no such transaction. It is of another chain, or not mined yet, or the endpoints have pruned it. If the guard has paid or holds it, see \`quorate guard check\``,
     );
   }
 }
