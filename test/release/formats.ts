@@ -215,7 +215,7 @@ export const STORED: readonly StoredFormat[] = [
     file: "made/bridge.json",
     mark: after("quorate-bridge/"),
     reader: "bridge.json",
-    declaredAs: ["bridge"],
+    declaredAs: ["quorate-bridge/1"],
     write: writeBridgeFile,
   },
   {

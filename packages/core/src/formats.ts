@@ -9,7 +9,6 @@ export const FORMATS = {
   accusationJournal: 1,
   backup: 1,
   bans: 1,
-  bridge: 1,
   card: 1,
   certificate: 1,
   charter: 1,

@@ -1,5 +1,5 @@
 // What only Quorate's own packages use. It may change in any release.
-export { type Bridge, type BridgeProblem, parseBridge } from "./bridge/schema.ts";
+export { BRIDGE_FORMAT, type Bridge, type BridgeProblem, parseBridge } from "./bridge/schema.ts";
 export { NO_FEE_CAP_WEI, nodeFeeCapWei } from "./fee-cap.ts";
 export { loadRoutes, type RouteSettings, type Routes } from "./observer/load-routes.ts";
 export { type RelaySettings, relaySchema } from "./relay/schema.ts";

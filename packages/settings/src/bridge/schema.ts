@@ -1,4 +1,4 @@
-import { err, formatMark, ok, parseClusterId, parseEvmAddress, type Result } from "@quorate/core";
+import { err, ok, parseClusterId, parseEvmAddress, type Result } from "@quorate/core";
 import { z } from "zod";
 import { parseDuration } from "../duration.ts";
 import { didYouMean } from "../environment.ts";
@@ -10,6 +10,9 @@ import { relaySchema } from "../relay/schema.ts";
 import { FIELDS } from "../schemas.ts";
 
 const { leastTipGwei, parsed, whole } = FIELDS;
+
+/** It is not in core's `FORMATS`, whose names are a released type. */
+export const BRIDGE_FORMAT = "quorate-bridge/1";
 
 const ZERO_ADDRESS = `0x${"0".repeat(40)}`;
 const address = parsed(parseEvmAddress);
@@ -63,7 +66,7 @@ const guard = z.strictObject({
 
 /** All that the parties of one route must agree on. It has no endpoint and no key, so it is public. */
 const bridgeSchema = z.strictObject({
-  format: z.literal(formatMark("bridge")).optional(),
+  format: z.literal(BRIDGE_FORMAT).optional(),
   name: z
     .string()
     .regex(ROUTE_NAME, { message: "must be 1 to 32 lower-case letters, digits or hyphens" }),

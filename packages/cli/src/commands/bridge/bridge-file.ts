@@ -2,12 +2,17 @@
 
 import { argumentFilterOf, passesChecksum } from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
-import { formatMark, isRecord, whyNewer } from "@quorate/core";
+import { isRecord, newerFormatMessage } from "@quorate/core";
 import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";
 import { lineOfKey } from "@quorate/files/internal";
 import type { Hex } from "@quorate/ports";
 import { replaceFile } from "@quorate/settings";
-import { type Bridge, type BridgeProblem, parseBridge } from "@quorate/settings/internal";
+import {
+  BRIDGE_FORMAT,
+  type Bridge,
+  type BridgeProblem,
+  parseBridge,
+} from "@quorate/settings/internal";
 import { argument } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
 
@@ -38,8 +43,9 @@ function parseBridgeFile(path: string, text: string): BridgeFile {
   if (!json.ok) throw usageError(`${path} ${json.error}`);
   const tree = json.value;
   if (!isRecord(tree)) throw usageError(`${path} must hold one JSON object`);
-  const newer = whyNewer(tree, "bridge", path);
-  if (newer !== null) throw usageError(newer);
+  const version = versionOf(tree["format"]);
+  const supported = versionOf(BRIDGE_FORMAT);
+  if (version > supported) throw usageError(newerFormatMessage(path, version, supported));
   const parsed = parseBridge(tree);
   const problems = [...(parsed.ok ? [] : parsed.error), ...mistypedAddresses(tree, [])];
   if (!parsed.ok) throw refusal({ path, text }, problems);
@@ -50,6 +56,10 @@ function parseBridgeFile(path: string, text: string): BridgeFile {
   if (!topic.ok || problems.length > 0) throw refusal({ path, text }, problems);
   return { path, text, tree, bridge, topic: topic.value };
 }
+
+/** NaN for what is no mark of a bridge file. */
+const versionOf = (mark: unknown): number =>
+  Number(/^quorate-bridge\/(\d{1,9})$/.exec(typeof mark === "string" ? mark : "")?.[1]);
 
 function mistypedAddresses(json: unknown, keys: readonly string[]): readonly BridgeProblem[] {
   if (typeof json === "object" && json !== null)
@@ -98,7 +108,7 @@ export function refusal(
 
 /** The same file with other groups, in memory. Its lines stay those of the saved file. */
 export function withGroups(file: BridgeFile, groups: Tree): BridgeFile {
-  const tree = { format: formatMark("bridge"), ...file.tree, ...groups };
+  const tree = { format: BRIDGE_FORMAT, ...file.tree, ...groups };
   return { ...parseBridgeFile(file.path, JSON.stringify(tree)), text: file.text };
 }
 
