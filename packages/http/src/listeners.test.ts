@@ -1,11 +1,14 @@
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { setImmediate as turn } from "node:timers/promises";
 import { createMetrics } from "@quorate/telemetry";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { head, testServer } from "./testing/test-server.ts";
 
-const serverOn = (port: number) => testServer({ metrics: createMetrics(), tokens: () => [], port });
+const serverOn = (port: number, host = "127.0.0.1") =>
+  testServer({ metrics: createMetrics(), tokens: () => [], host, port });
 
 /** A port that was free just now. */
 async function freePort() {
@@ -37,6 +40,14 @@ describe.runIf(process.platform === "linux")("on a given port", () => {
     const first = serverOn(await freePort());
     await first.start();
     await expect(serverOn(first.port()).start()).rejects.toMatchObject({ code: "ADDRESS_IN_USE" });
+  });
+
+  test("a server on a name, which may have several addresses, shares none of them", async () => {
+    const server = serverOn(await freePort(), "localhost");
+    await server.start();
+    const other = createServer().listen({ ...server.address(), reusePort: true });
+    onTestFinished(() => void other.close());
+    await expect(once(other, "listening")).rejects.toMatchObject({ code: "EADDRINUSE" });
   });
 
   test("a stop waits for the requests of every listener, and frees the port", async () => {

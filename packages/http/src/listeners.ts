@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
+import { createServer, isIP, type ListenOptions, type Server, type Socket } from "node:net";
 import type { FastifyInstance } from "fastify";
 import { HTTP_LIMITS } from "./limits.ts";
 
@@ -19,8 +19,9 @@ export async function listenWidely(
   const options = { ...address, backlog: HTTP_LIMITS.httpBacklog };
   const further: Server[] = [];
   const close = async (): Promise<void> => void (await Promise.all(further.map(closed)));
+  // For "localhost" Fastify binds further addresses, which no trial has checked.
+  const mayShare = process.platform === "linux" && address.port !== 0 && isIP(address.host) !== 0;
   // An abstract socket has the port's scope, and ends with its process.
-  const mayShare = process.platform === "linux" && address.port !== 0;
   const lock = mayShare ? await tryListen({ path: `\0quorate/listen/${address.port}` }) : null;
   try {
     const shared = { ...options, reusePort: true };
