@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { text } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createNodeClient } from "./node-client.ts";
@@ -130,6 +132,16 @@ test("a parked vote waits for Retry-After, and each timeout says that it may sti
     code: "UNREACHABLE",
     ...mayBeCast,
   });
+});
+
+test("an abort ends the wait for Retry-After", async () => {
+  const { client } = await batching((vote) => ({ ...vote, ...PARKED }), { "retry-after": 30 });
+  const stop = new AbortController();
+  const onRetry = () => void setTimeout(() => stop.abort(new Error("enough")));
+  const voting = client.vote("tx", "7", { park: true, signal: stop.signal, onRetry });
+  const outcome = voting.catch((error) => error.message);
+  await once(stop.signal, "abort");
+  expect(await Promise.race([outcome, setImmediate("still waits")])).toBe("enough");
 });
 
 test("a transaction nobody voted on is null, not an error", async () => {

@@ -158,7 +158,18 @@ export function createNodeClient(access: ApiAccess) {
   };
 }
 
-const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+/** Ends early when the signal aborts. The next call then rejects with its reason. */
+function sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", end);
+  });
+}
 
 /** The data of server-sent events, until the stream ends or breaks. */
 async function* dataOf({ body }: Response): AsyncGenerator<string> {
@@ -212,7 +223,7 @@ async function voteParking(batcher: VoteBatcher, ballot: Ballot, options: RetryO
 const jitteredPauseMs = (): number => 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
 
 async function retry<T>(
-  { retryMs = RETRY_MS, onRetry }: RetryOptions,
+  { retryMs = RETRY_MS, onRetry, signal }: RetryOptions,
   call: () => Promise<T>,
   nextPauseMs = jitteredPauseMs,
 ) {
@@ -225,7 +236,7 @@ async function retry<T>(
       const pauseMs = nextPauseMs();
       if (performance.now() + pauseMs > untilMs) throw error;
       onRetry?.(error);
-      await sleep(pauseMs);
+      await sleep(pauseMs, signal);
     }
   }
 }

@@ -130,7 +130,8 @@ export class FileCaster {
       const cause = this.#describeWait();
       if (performance.now() - movedAtMs >= timeoutMs)
         throw new CliError(`no progress for ${formatDuration(timeoutMs)} (--timeout): ${cause}`);
-      await sleep(this.#parkedForMs ?? RETRY_AFTER_SECONDS * 1_000);
+      const pauseMs = this.#parkedForMs ?? RETRY_AFTER_SECONDS * 1_000;
+      await sleep(pauseMs, undefined, { signal }).catch(() => {});
       signal.throwIfAborted();
       onProgress(`${before}; ${cause}`);
     }
