@@ -127,6 +127,18 @@ describe("votes", () => {
     expect(node.votes.map(({ txId }) => txId)).toEqual(firstIds);
   });
 
+  test("a parked vote counts once as voted, when the node has cast it", async () => {
+    const { work, node, metric } = await setStage([log]);
+    const voted = () => metric("events_total", { step: "voted" });
+    node.parksVote = () => true;
+    await work();
+    expect(voted()).toBe(0);
+    node.votes.push(first);
+    await work(1_000);
+    await work(5_000);
+    expect(voted()).toBe(1);
+  });
+
   test("256 ids are opened at a time, any open one is joined, and lone ones give way", async () => {
     const logs = Array.from({ length: 260 }, (_, i) => rawLog(5, i));
     const { work, node } = await setStage(logs);

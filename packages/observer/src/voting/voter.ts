@@ -127,6 +127,9 @@ export class Voter {
 
   /** Acts on an attempt's standing. @returns whether it is open and awaits this trustee's vote */
   #apply(entry: Entry, standing: IdStanding, deadlineMs: number): boolean {
+    // The node casts a parked vote as soon as its id is open.
+    if (entry.isParked && standing.kind !== "unopened" && !awaitsOwnVote(standing))
+      this.#deps.counters.events.inc({ step: "voted" });
     this.#deps.agenda.setPhase(entry, standing.kind);
     entry.isClear = isClearBy(standing, entry);
     entry.hold = null;
@@ -300,6 +303,9 @@ export class Voter {
     );
   }
 }
+
+const awaitsOwnVote = (standing: Exclude<IdStanding, { kind: "unopened" }>): boolean =>
+  "hasOwnVote" in standing ? !standing.hasOwnVote : standing.awaitsOwnVote;
 
 /** An abort says nothing new: an attempt after it may have been decided already. */
 function isClearBy(standing: IdStanding, { hash, isClear }: Entry): boolean {
