@@ -209,6 +209,7 @@ describe("parked votes", () => {
     objection = null;
     park(["stopped"]);
     intake.stop();
+    expect(park(["stopped"])).toEqual([null]);
     await clock.advance(1_000);
     expect(cast).toEqual([]);
   });

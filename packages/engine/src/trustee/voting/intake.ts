@@ -56,6 +56,7 @@ export class Intake {
   /** Parked votes that were cast in vain. Their repeat is cast at once, so that the client learns why. */
   readonly #failed = growingLru<TxId, true>(LIMITS.parkedVotes.max);
   #cancelDrain: (() => void) | null = null;
+  #isStopped = false;
   /** When each of these last happened, by the monotonic clock. */
   readonly #lastMs = {
     refusal: Number.NEGATIVE_INFINITY,
@@ -90,7 +91,7 @@ export class Intake {
   }
 
   get canPark(): boolean {
-    return !this.#parked.isFull;
+    return !this.#isStopped && !this.#parked.isFull;
   }
 
   /**
@@ -195,8 +196,9 @@ export class Intake {
     this.#unsigned.noteSigned(txIds, this.#deps.clock.monotonicMs());
   }
 
-  /** Forgets the parked votes. Their clients repeat them. */
+  /** Forgets the parked votes, and parks no more. Their clients repeat them. */
   stop(): void {
+    this.#isStopped = true;
     this.#cancelDrain?.();
     this.#cancelDrain = null;
     this.#parked.clear();
