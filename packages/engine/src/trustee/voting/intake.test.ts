@@ -169,6 +169,18 @@ describe("parked votes", () => {
     expect(cast).toEqual(["tx-8", "tx-7"]);
   });
 
+  test("get no least rate of their own while another trustee opens the oldest at that rate", async () => {
+    const { clock, intake, cast, park } = full();
+    park(names(9));
+    for (const txId of names(4)) {
+      await clock.advance(450);
+      intake.onOpened(txId);
+    }
+    expect(cast).toEqual(names(4));
+    await clock.advance(450);
+    expect(cast).toEqual(names(4));
+  });
+
   test("leave a request that can't wait its own two ids a second", async () => {
     const { clock, intake, park } = full();
     park(names(99));
