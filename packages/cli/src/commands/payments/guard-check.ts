@@ -145,15 +145,29 @@ export function renderCheck({ fromBlock, compared, findings }: Check, out: Outpu
   const tableOf = (some: readonly Finding[]): string =>
     table(headings, some.map(rowOf), out.dataStyle.dim);
   const summary = `Of ${compared} payments and open holds since block ${fromBlock}, ${compared - findings.length} are true.`;
-  if (old.length === 0) return recent.length === 0 ? summary : `${tableOf(recent)}\n\n${summary}`;
+  const verdicts = new Set(recent.map(({ verdict }) => verdict));
+  const legend = [...verdicts].map((verdict) => `${verdict}: ${MEANINGS[verdict]}`).join("\n");
+  const explained = `${tableOf(recent)}\n\n${legend}`;
+  if (old.length === 0) return recent.length === 0 ? summary : `${explained}\n\n${summary}`;
   const isDisplacing = old.some(({ verdict }) => verdict === "displacing");
   return [
     `Old, from before the owner moved or resumed the guard:\n${tableOf(old)}`,
     ...(isDisplacing ? ["A deposit is still displaced: move again to the same cluster."] : []),
-    ...(recent.length === 0 ? [] : [`${out.dataStyle.bad("New:")}\n${tableOf(recent)}`]),
+    ...(recent.length === 0 ? [] : [`${out.dataStyle.bad("New:")}\n${explained}`]),
     `${summary} Of the others, ${old.length} are old and ${recent.length} are new.`,
   ].join("\n\n");
 }
+
+const MEANINGS: Readonly<Record<CheckVerdict, string>> = {
+  true: "the source has this log",
+  invented: "a forgery. The transaction has no such log",
+  displacing: "a forgery. The true log has other content",
+  replayed: "a true log from before the guard's first source block, which it must not pay",
+  late: "a true log after source.endBlock, which the guard must not pay",
+  missing:
+    "no endpoint has the transaction. It is a forgery, unless they have pruned it: ask an archive node with --source-rpc",
+  unverified: "its block is not final, or the endpoints differ. Repeat the check",
+};
 
 const rowOf = (finding: Finding): readonly string[] => [
   finding.verdict,

@@ -89,6 +89,12 @@ const resume = printing(
   async ({ fromBlock, skipsCheck }, access, out) => {
     if (!access.status.isPaused) throw new CliError("the guard is not paused");
     if (!skipsCheck) await requireNoForgery(access, fromBlock, out);
+    const guardians = await access.history.guard.guardians(access.block);
+    const unarmed = guardians.filter(({ isArmed }) => !isArmed).length;
+    if (unarmed > 0)
+      out.warn(
+        `${unarmed} of ${guardians.length} guardians can't pause again: first make the calls of \`quorate guard rearm\``,
+      );
     return [atOnce(access, guardCalls.resume(), "paused → paying")];
   },
 );

@@ -233,6 +233,7 @@ describe("quorate guard", () => {
     const password = ["--password-file", save("password", TEST_KEYSTORE.password)];
     const place = ["--rpc", destination.rpcUrl, "--guard", bridge.route.consumer];
     await done("guard", "pause", ...place, ...keystore, ...password);
+    expect((await bridge.ask("guard", "resume")).stderr).toContain("3 of 3 guardians can't pause");
     expect(await bridge.carryOut("rearm")).toEqual(["rearm", "rearm", "rearm"]);
   });
 
@@ -404,7 +405,7 @@ describe("quorate guard", () => {
     await bridge.recordAndPresent({ ...paid, ordinal: 2, data: wordOf(1) }, next);
     expect(await check()).toEqual([1, "old invented", "new invented"]);
     expect((await bridge.ask("guard", "check")).stdout).toMatch(
-      /^Old[^]*^New:\n.*\ninvented +paid +20/m,
+      /^Old[^]*^New:\n.*\ninvented +paid +20.*\n\ninvented: a forgery/m,
     );
   });
 
