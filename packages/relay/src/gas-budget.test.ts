@@ -55,3 +55,9 @@ test.each([
   const pay = setUp({ dailyGasMax: 950_000, ...sender });
   expect([pay(450_000), pay(450_000)]).toEqual([450_000, second]);
 });
+
+test("a retry above half of a small day's gas passes on a day without other payments", () => {
+  const pay = setUp({ dailyGasMax: 950_000 });
+  const retry = () => pay(450_000, false, { isRetry: true });
+  expect([retry(), retry()]).toEqual([450_000, "deferred"]);
+});

@@ -52,13 +52,14 @@ export class GasBudget {
   grant(payment: Payment, { isRetry }: { readonly isRetry: boolean }): Grant {
     const atMs = this.#clock.nowMs();
     const half = this.#daily / 2n;
-    if (isRetry && !this.hasRoomFor(payment.gasLimit + half))
+    // A first one passes both rules, or a payment above half of a small day's gas would wait for ever.
+    const isFirstOfDay = this.#state.gasOfDay(atMs) === 0n;
+    if (isRetry && !isFirstOfDay && !this.hasRoomFor(payment.gasLimit + half))
       return {
         kind: "deferred",
         why: "it has failed before, and half of sender.dailyGasMax is used",
       };
     const costly = this.#state.gasOfDay(atMs, "costly_gas");
-    // Otherwise a payment above half of a small day's gas would wait for ever.
     const hasShare = costly === 0n || costly + payment.gasLimit <= half;
     if (!hasShare && payment.gasNeeded > this.#usual) {
       const why = `it needs ${payment.gasNeeded} gas, and payments above sender.usualGasMax, ${this.#usual}, have used their half of sender.dailyGasMax`;
