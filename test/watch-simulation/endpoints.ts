@@ -89,6 +89,15 @@ export class Endpoints {
     return lacksQuorum((one) => kinds(one).length > 0 || one.isThieves) ? "lies" : null;
   }
 
+  /** Whether a sound endpoint of the guard's chain has a block that the stalled ones lack. */
+  showsStall(): boolean {
+    const { final } = this.#setting.chains.guard.chain;
+    const all = this.#of("destination");
+    const isSound = (one: Endpoint): boolean => !one.isThieves && this.#outagesOf(one).length === 0;
+    const lacksNewest = (one: Endpoint): boolean => (one.stalledAt ?? final) < final;
+    return all.some(isSound) && 2 * all.filter(lacksNewest).length >= all.length;
+  }
+
   /** Each lies as it suits the theft, but only where two honest endpoints are configured beside it. */
   handToThieves(): void {
     const { guard } = this.#setting.chains;

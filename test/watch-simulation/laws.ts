@@ -51,6 +51,8 @@ export class Referee {
   /** For how long it has run without a break, and for how long so without each chain. */
   #upMs = 0;
   #calmMs = 0;
+  /** For how long one endpoint has shown that the quorum of the guard's chain is stalled. */
+  #stallShownMs = 0;
   readonly #lostMs = { source: 0, destination: 0 };
   readonly #losses: Record<ChainName, string | null> = { source: null, destination: null };
 
@@ -80,6 +82,8 @@ export class Referee {
     }
     // A watch asks the source only once it has read its guard. Until then it does not count.
     if (state?.isPaused === null) this.#lostMs.source = 0;
+    const isStallShown = this.#losses.destination === "stalled" && endpoints.showsStall();
+    this.#stallShownMs = isStallShown ? this.#stallShownMs + TICK_MS : 0;
     const isWhole = state !== null && CHAINS.every((chain) => this.#losses[chain] === null);
     this.#calmMs = isWhole ? this.#calmMs + TICK_MS : 0;
     if (state !== null) {
@@ -98,6 +102,7 @@ export class Referee {
     if (kind === "reorg") return;
     this.#upMs = 0;
     this.#calmMs = 0;
+    this.#stallShownMs = 0;
     for (const chain of CHAINS) this.#lostMs[chain] = 0;
   }
 
@@ -140,6 +145,9 @@ export class Referee {
           `the ${chain} is ${this.#losses[chain]} for ${this.#lostMs[chain]} ms, and the watch is not blind`,
         );
     }
+    // This holds on a quiet chain too, where the stall of all endpoints does not show.
+    if (lapses.length === 0 && this.#stallShownMs > 2 * MINUTE + RETRY_MS + POLL_MS)
+      throw new BrokenLaw(`a watch counts ${this.#stallShownMs} ms behind one of its endpoints`);
     const canPause = !/poor|unarmed/.test(own.guardian);
     if (!canPause && lapses.length === 0)
       throw new BrokenLaw(`a watch counts that is ${own.guardian}`);

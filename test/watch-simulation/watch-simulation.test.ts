@@ -85,9 +85,13 @@ describe("a watch that counts stops a theft", () => {
   });
 });
 
-test.each([1, 2])(
-  "a watch says that it is blind behind a stalled endpoint: one of %i",
-  async (destination) => {
+test.each([
+  [1, "sound"],
+  [2, "sound"],
+  [2, "quiet"],
+] as const)(
+  "a watch says that it is blind behind a stalled endpoint: one of %i, of a %s chain",
+  async (destination, chain) => {
     const stall = {
       chain: "destination",
       kind: "stall",
@@ -96,7 +100,10 @@ test.each([1, 2])(
       forMs: Infinity,
     } as const;
     expect(
-      await eventsOf({}, { endpoints: { source: 1, destination }, outages: [stall] }),
+      await eventsOf(
+        { destination: chain },
+        { endpoints: { source: 1, destination }, outages: [stall] },
+      ),
     ).toContain("blind");
   },
 );

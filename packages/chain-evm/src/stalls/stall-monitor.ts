@@ -70,6 +70,11 @@ export class StallMonitor {
     return this.#isQuorumStalled;
   }
 
+  /** Some endpoint has had this block for a minute, so a reader with an earlier one is behind. */
+  get overdueBlock(): number {
+    return this.#history.overdueBlock;
+  }
+
   /** False in a standstill. On a quiet chain that takes an endpoint with a later block. */
   get isCurrent(): boolean {
     return this.#isCurrent;

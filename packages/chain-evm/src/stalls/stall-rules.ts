@@ -43,10 +43,16 @@ export class StallHistory {
   #reached: number[] = [];
   #movedMs: number;
   #gapsMs: number[] = [];
+  #overdueBlock = -1;
 
   constructor(quorum: number, startMs: number) {
     this.#quorum = quorum;
     this.#movedMs = startMs;
+  }
+
+  /** The highest block that some endpoint has had for `STALL_MS`, or -1. */
+  get overdueBlock(): number {
+    return this.#overdueBlock;
   }
 
   note(answers: Heights, nowMs: number): Stalls {
@@ -57,14 +63,14 @@ export class StallHistory {
       nowMs - atMs < STALL_MS ? (answers[place] ?? this.#heights[place] ?? null) : null,
     );
     this.#noteProgress(nowMs);
-    const overdue = this.#noteTop(nowMs);
+    this.#overdueBlock = this.#noteTop(nowMs);
     const stoodMs = nowMs - this.#movedMs;
     const gapsMs =
       this.#gapsMs.length < GAPS_KEPT.min ? [] : this.#gapsMs.toSorted((a, b) => a - b);
     const usualGapMs = gapsMs[Math.floor((gapsMs.length - 1) / 2)] ?? 0;
     return {
       stalled: answers.flatMap((height, place) =>
-        height !== null && height < overdue ? place : [],
+        height !== null && height < this.#overdueBlock ? place : [],
       ),
       standstillMs: isStandstill(stoodMs, usualGapMs) ? stoodMs : 0,
     };

@@ -8,7 +8,7 @@ import {
 import { WATCH_LIMITS } from "../limits.ts";
 import type { ClaimBook, OpenClaim } from "./claim-book.ts";
 import type { WatchConnections, WatchedSettings } from "./compose-watch.ts";
-import { problemOf } from "./duties.ts";
+import { type LookAge, problemOf } from "./duties.ts";
 import type { GuardLook } from "./guard-witness.ts";
 import type { SourceWitness } from "./source-witness.ts";
 import type { Duty } from "./watch-state.ts";
@@ -18,6 +18,8 @@ export interface JudgeDependencies extends WatchConnections {
   readonly witness: SourceWitness;
   /** Whether the guard's events have once been read to the end. */
   readonly hasAllClaims: () => boolean;
+  /** A block of the destination that some endpoint has had for a minute. */
+  readonly overdueBlock: () => number;
 }
 
 interface Cause {
@@ -52,7 +54,7 @@ export class ClaimJudge {
   readonly #claims: ClaimBook;
   #look: GuardLook | null = null;
   #lookedMs: number;
-  #lookAgeMs = 0;
+  #lookAge: LookAge = { ms: 0, isPassed: false };
   /** Claims of each queue in the next round. */
   #share: number = WATCH_LIMITS.claimsAtOnce;
   /** It has once left no claim unexamined, after all of the guard's events were read. */
@@ -72,9 +74,8 @@ export class ClaimJudge {
     return this.#look;
   }
 
-  /** How old the block of `look` was then. */
-  get lookAgeMs(): number {
-    return this.#lookAgeMs;
+  get lookAge(): LookAge {
+    return this.#lookAge;
   }
 
   /** By how much the next reading of the guard is late. */
@@ -177,6 +178,7 @@ export class ClaimJudge {
   /** @throws Doubt */
   async #lookAtGuard(signal: AbortSignal): Promise<GuardLook> {
     const { guard, clock, health } = this.#deps;
+    const overdueBlock = this.#deps.overdueBlock();
     const look = await guard.look(signal);
     const before = this.#look;
     const hasChanged =
@@ -186,7 +188,7 @@ export class ClaimJudge {
     if (hasChanged) this.#claims.wakeAll();
     this.#look = look;
     this.#lookedMs = clock.monotonicMs();
-    this.#lookAgeMs = clock.nowMs() - look.timeMs;
+    this.#lookAge = { ms: clock.nowMs() - look.timeMs, isPassed: look.block < overdueBlock };
     health.report(
       "guard",
       look.isPaused ? "the guard is paused: see `quorate guard status`" : null,

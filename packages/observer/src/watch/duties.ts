@@ -10,6 +10,13 @@ export interface ChainReaders extends WatchedChain {
   readonly stalls: StallMonitor;
 }
 
+/** The quorum's newest block, when the guard was read at it. */
+export interface LookAge {
+  readonly ms: number;
+  /** Some endpoint had shown a later block for a minute. */
+  readonly isPassed: boolean;
+}
+
 const { lapseMs, behindMsMax } = WATCH_LIMITS;
 
 export const problemOf = (health: Health, name: string): string | undefined =>
@@ -64,14 +71,22 @@ export function dutiesOnEvents({ health, follower, clock }: ChainReaders): reado
 
 /**
  * Endpoints that crawl after their chain have no standstill. The time of their newest block shows them.
- * @param ageMs of the quorum's newest block, when it was read
+ * The block that was read counts, because one URL may lead the monitor to another node.
  */
-export function dutyToBeCurrent(ageMs: number, isQuiet: boolean, stalls: StallMonitor): Duty {
+export function dutyToBeCurrent(
+  { ms: ageMs, isPassed }: LookAge,
+  isQuiet: boolean,
+  stalls: StallMonitor,
+): Duty {
   const usualMsMax = isQuiet ? Infinity : WATCH_LIMITS.newestAgeMsMax;
-  const isOld = ageMs >= (stalls.isQuorumStalled ? lapseMs : usualMsMax);
+  const isBehind = isPassed || stalls.isQuorumStalled;
+  const isOld = ageMs >= (isBehind ? lapseMs : usualMsMax);
+  const advice = isBehind
+    ? "An endpoint has shown later ones"
+    : "If the chain makes no empty blocks, set watch.quiet";
   return {
     reason: "destination",
-    detail: `the newest block of a quorum of watch.rpcUrls is ${Math.round(ageMs / 1_000)} s old. If the chain makes no empty blocks, set watch.quiet`,
+    detail: `the newest block of a quorum of watch.rpcUrls is ${Math.round(ageMs / 1_000)} s old. ${advice}`,
     lateMs: isOld ? ageMs : 0,
     blindAfterMs: lapseMs,
   };

@@ -453,6 +453,29 @@ test("endpoints that crawl after the guard's chain make the watch blind", async 
   });
 });
 
+test("endpoints that show new blocks only to the monitor of a quiet chain make the watch blind", async () => {
+  const stage = setUp();
+  stage.settings.watch.quiet = true;
+  await stage.step();
+  const { watch } = stage.running;
+  const { "comparing the guard's heads": monitor, ...others } = watch.steps();
+  const stalledAt = stage.guard.chain.final;
+  stage.guard.mine({ kind: "paid", claim: SWAPPED });
+  const runAt = (block, steps) => {
+    for (const one of stage.guardProviders) one.finalAhead = block - stage.guard.chain.final;
+    return inSimulatedTime(stage.clock, async () => {
+      for (const step of steps) await step(signal);
+    });
+  };
+  for (let steps = 0; steps < 8; steps++) {
+    await stage.clock.advance(STEP_MS);
+    stage.source.final++;
+    await runAt(stalledAt + 1, [monitor]);
+    await runAt(stalledAt, Object.values(others));
+  }
+  expect(watch.state()).toMatchObject({ lapses: [{ reason: "destination" }], isBlind: true });
+});
+
 test("endpoints that hide the guard's events behind a bloom stop the watch from counting", async () => {
   const stage = setUp([TRUE, rawLog(2, 2)]);
   for (const provider of stage.guardProviders) provider.prunedBefore = 2;
@@ -463,6 +486,18 @@ test("endpoints that hide the guard's events behind a bloom stop the watch from 
   stage.guard.mine({ kind: "paid", claim: claimOn(rawLog(2, 2)) });
   await stage.step();
   expect(stage.running.watch.state().lapses).toEqual([]);
+});
+
+test("an event of the guard without a receipt stops the watch from counting", async () => {
+  const stage = setUp();
+  stage.guard.mine({ kind: "held", claim: INVENTED });
+  const [{ transactionHash }] = stage.guard.chain.logs;
+  for (const one of stage.guardProviders)
+    one.serveReceipt = (own, hash) => (hash === transactionHash ? null : own);
+  stage.guard.mine({ kind: "paid", claim: claimOn(TRUE) });
+  await stage.step(8);
+  const lapse = { reason: "behind", detail: expect.stringContaining("await their receipts") };
+  expect(stage.running.watch.state().lapses).toEqual([lapse]);
 });
 
 test("a watch tells who has paused and what is announced, for as long as that holds", async () => {
@@ -553,8 +588,16 @@ describe("the destination", () => {
   test("may undo a resumption, and the pause before it", async () => {
     const stage = setUp();
     stage.guard.mine({ kind: "paid", claim: SWAPPED });
+    // The payment is read first, so that the reorg does not bring its event again.
+    stage.pauseProblem = "no money";
+    await stage.step();
+    stage.pauseProblem = null;
     const block = stage.guard.mine({ kind: "paused" }, { kind: "resumed" }, { kind: "rearmed" });
     await stage.step(2);
+    // By then the void payment's next look is far away.
+    await stage.clock.advance(WATCH_LIMITS.voidKeptMs / 4);
+    await stage.step();
+    expect(stage.pauses).toBe(0);
     stage.guard.reorg(block);
     await stage.step(2);
     expect(stage.pauses).toBe(1);
@@ -569,6 +612,8 @@ test("a pause that fails is named, and is made after a restart with the source d
   await stage.step();
   expect(stage.check("pause")).toBe("the guard must be paused, and is not: no money");
   expect(stage.running.watch.figures().canPause).toBe(0);
+  const lapse = { reason: "funds", detail: "its pause has failed: no money" };
+  expect(stage.running.watch.state().lapses).toContainEqual(lapse);
   stage.stop();
   takeDown(stage.sourceProviders);
   stage.pauseProblem = null;

@@ -82,6 +82,7 @@ export class Watch {
       claims: this.#claims,
       witness,
       hasAllClaims,
+      overdueBlock: () => this.#stalls.destination.overdueBlock,
     });
     const gauges = stallGauges(dependencies.metrics);
     const monitoring = (chain: "source" | "destination") => ({
@@ -166,7 +167,7 @@ export class Watch {
 
   #fitness(): Fitness {
     const { source, destination } = this.#deps;
-    const { look, lookAgeMs, pauseProblem } = this.#judge;
+    const { look, lookAge, pauseProblem } = this.#judge;
     const ofSource = { ...source, follower: this.#source, stalls: this.#stalls.source };
     const ofGuard = {
       ...destination,
@@ -176,7 +177,7 @@ export class Watch {
     const duties = [
       ...dutiesOnChain("source", ofSource),
       ...dutiesOnChain("destination", ofGuard),
-      dutyToBeCurrent(lookAgeMs, this.#settings.quiet === true, ofGuard.stalls),
+      dutyToBeCurrent(lookAge, this.#settings.quiet === true, ofGuard.stalls),
       ...dutiesOnEvents(ofGuard),
       ...this.#judge.duties(),
     ];
