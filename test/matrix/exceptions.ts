@@ -30,7 +30,7 @@ export const EXEMPTIONS: readonly Exception[] = [
   {
     users: ["deposit", "guard check"],
     profiles: ["settled-blooms-no-index"],
-    reason: "A command reads no block's receipts, so it misses a log that no endpoint lists.",
+    reason: "A command reads no block's receipts, so it can only say that a log is not listed.",
   },
   {
     users: ["deposit", "guard check"],

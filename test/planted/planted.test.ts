@@ -27,6 +27,7 @@ test("at least 40 faults have a name of their own, and no part is left out", () 
       "journals",
       "sender",
       "observer",
+      "guard",
       "relay",
       "watch",
     ]),

@@ -16,7 +16,8 @@ export { isPauseShown, type PauseView } from "./rules/pause.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
 export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";
 export { safeStartBlocks } from "./rules/start-block.ts";
-export { type CheckVerdict, oldClaimsAmong } from "./rules/theft.ts";
+export { LANDMARK_KINDS, omissionIn } from "./rules/omission.ts";
+export { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "./rules/theft.ts";
 export {
   type Claim,
   claimsAmong,

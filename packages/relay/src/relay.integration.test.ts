@@ -210,6 +210,7 @@ describe("a relay", () => {
     relay.kill();
     await mineAt(50n);
     const again = openRelay(relay);
+    expect(again.inStage("sent")).toBe(0);
     await again.until(() => mineAt(50n).then(() => again.state.isEmpty));
     expect([await one.balance(), await again.count("pending")]).toEqual([1n, 1]);
   });
@@ -452,6 +453,9 @@ describe("with a guard, a relay", () => {
     expect(await bridge.present(dust, 1)).toMatchObject({ kind: "done" });
     const relay = await startRelay();
     await relay.until(() => relay.inStage("displaced") === 1);
+    // By then its next look is far away.
+    relay.skip(HOUR_MS);
+    await relay.step();
 
     const recorder = await deployRecorder();
     await record(robbed.log, { to: recorder });
@@ -460,6 +464,8 @@ describe("with a guard, a relay", () => {
     await bridge.send(guardCalls.announce(move));
     await passDelay();
     expect(await bridge.send(move)).toMatchObject({ kind: "done" });
+    await relay.step();
+    expect(relay.inStage("displaced")).toBe(0);
     await relay.until(() => relay.state.isEmpty);
     expect(await robbed.balance()).toBe(9n);
   });

@@ -29,6 +29,8 @@ export type GuardEvent =
       | { readonly kind: "paused" | "resumed"; readonly by: Hex }
       | { readonly kind: "moved"; readonly recorder: Hex; readonly clusterId: string }
       | { readonly kind: "announced"; readonly callHash: Hex; readonly call: Hex }
+      /** The constructor emits the first. Only a search that names this kind finds it. */
+      | { readonly kind: "owned" }
     ));
 
 const EVENT_NAMES = {
@@ -40,9 +42,12 @@ const EVENT_NAMES = {
   resumed: "Unpaused",
   moved: "Moved",
   announced: "Announced",
+  owned: "OwnerSet",
 } as const;
 
-const GUARD_EVENT_KINDS = Object.keys(EVENT_NAMES) as GuardEvent["kind"][];
+const GUARD_EVENT_KINDS = (Object.keys(EVENT_NAMES) as GuardEvent["kind"][]).filter(
+  (kind) => kind !== "owned",
+);
 
 /** The first topic of a kind of event. */
 export function topicOf(kind: GuardEvent["kind"]): Hex {
@@ -133,5 +138,6 @@ export function guardEventOf(log: ChainLog): GuardEvent {
   if (eventName === "Moved") return { kind: "moved", at, ...args, recorder: lower(args.recorder) };
   if (eventName === "Announced")
     return { kind: "announced", at, callHash: args.callHash, call: args.call };
+  if (eventName === "OwnerSet") return { kind: "owned", at };
   throw malformed("has an event that was not asked for");
 }

@@ -85,6 +85,15 @@ export class HeadReader {
     return this.describe(heights, { stalled, standstillMs });
   }
 
+  /** Whether one endpoint has had a block for a minute that a quorum lacks, by that block's time. */
+  async isQuorumBehind(options: AbortOptions): Promise<boolean> {
+    const heights = await this.heights(options);
+    const top = highestOf(heights);
+    const reached = reachedBy(this.quorum, heights);
+    if (reached === null || reached === top) return false;
+    return (await this.#ageMs(heights.indexOf(top), reached + 1, options)) >= STALL_MS;
+  }
+
   /** Null if all is well. */
   describe(heights: Heights, { stalled, standstillMs }: Stalls): string | null {
     const section = this.#section;

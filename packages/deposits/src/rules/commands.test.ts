@@ -1,8 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { slipOfAllowance, slipOfDelay } from "./owner.ts";
+import { omissionIn } from "./omission.ts";
 import { isPauseShown } from "./pause.ts";
 import { safeStartBlocks } from "./start-block.ts";
-import { oldClaimsAmong } from "./theft.ts";
+import { oldClaimsAmong, repeatableClaimsAmong } from "./theft.ts";
 
 describe("a pause", () => {
   const view = (state, block, more = {}) => ({
@@ -41,6 +42,7 @@ describe("an old claim", () => {
     ["invented", "before a resumption alone", [paid, resumed], false],
     ["invented", "before a move to the same recorder", [paid, movedTo("A"), resumed], false],
     ["invented", "between two moves to one recorder", [movedTo("B"), paid, movedTo("B")], false],
+    ["invented", "before a move there and back", [paid, movedTo("B"), movedTo("A")], false],
     ["missing", "before a resumption", [paid, resumed], true],
     ["missing", "after a resumption", [resumed, paid], false],
   ])("%s %s", (verdict, _, events, isOld) =>
@@ -51,6 +53,33 @@ describe("an old claim", () => {
     const held = { kind: "held" };
     expect(oldClaimsAmong([held, resumed], "A")(held, "missing")).toBe(false);
   });
+
+  test("can be repeated until the guard has another recorder", () => {
+    const [held, payment] = ["held", "paid"].map((kind) => ({ kind, logHash: 1 }));
+    const other = { kind: "held", logHash: 2 };
+    const events = [held, other, payment, { kind: "unspent" }];
+    expect(repeatableClaimsAmong([...events, movedTo("A")], "A")).toEqual([payment, other]);
+    expect(repeatableClaimsAmong([...events, movedTo("B"), { ...other }], "A")).toEqual([other]);
+  });
+});
+
+test.each([
+  ["owned paid", {}, null],
+  ["", {}, "deployment"],
+  ["paid owned", {}, "deployment"],
+  ["owned paused", {}, "resumption"],
+  ["owned paused resumed", {}, null],
+  ["owned paid", { isPaused: true }, "pause"],
+  ["owned paused resumed", { isPaused: true }, "pause"],
+  ["owned paused", { isPaused: true, pausedAt: 8, resumedAt: 9 }, "pause"],
+  ["owned paused resumed paused", { isPaused: true, pausedAt: 9, resumedAt: 9 }, null],
+  ["paid", { isFromDeployment: false }, null],
+  ["", { isFromDeployment: false, listsDeployment: true }, null],
+  ["", { isFromDeployment: false }, "any event"],
+])("the events [%s], with %j, lack: %s", (kinds, given, lacking) => {
+  const events = (kinds.match(/\w+/g) ?? []).map((kind) => ({ kind }));
+  const all = { events, isFromDeployment: true, pausedAt: null, resumedAt: 0, ...given };
+  expect(omissionIn(all, all)).toEqual(lacking && expect.stringContaining(lacking));
 });
 
 test("the start block passes only deposits that are paid with their own hash", async () => {
@@ -58,12 +87,13 @@ test("the start block passes only deposits that are paid with their own hash", a
   const pages = async function* () {
     yield { through: 99, logs: [] };
     yield { through: 150, logs };
+    yield { through: 160, logs: [] };
   };
   const blocksIf = (paid) =>
     Array.fromAsync(safeStartBlocks(pages(), async (key) => (key in paid ? paid[key] : "own")));
-  expect(await blocksIf({})).toEqual([100, 151]);
-  expect(await blocksIf({ 10: null, 11: null, 19: null })).toEqual([100, 110]);
-  expect(await blocksIf({ 3: "forged", 10: null })).toEqual([100, 103]);
+  expect(await blocksIf({})).toEqual([151, 161]);
+  expect(await blocksIf({ 10: null, 11: null, 19: null })).toEqual([110]);
+  expect(await blocksIf({ 3: "forged", 10: null })).toEqual([103]);
 });
 
 test("a change by a factor of a thousand looks like a slip", () => {

@@ -21,20 +21,43 @@ export function oldClaimsAmong(
   events: readonly GuardEvent[],
   firstRecorder: Hex | null,
 ): (claim: PaymentEvent, verdict: CheckVerdict) => boolean {
-  const positions = new Map<GuardEvent, number>();
-  let recorder = firstRecorder;
-  let leftAt = -1;
-  let resumedAt = -1;
-  for (const [position, event] of events.entries()) {
-    if (event.kind === "paid") positions.set(event, position);
-    if (event.kind === "resumed") resumedAt = position;
-    if (event.kind !== "moved" || event.recorder === recorder) continue;
-    recorder = event.recorder;
-    leftAt = position;
-  }
+  const left = claimsOfLeftRecorders(events, firstRecorder);
+  const resumedAt = events.findLastIndex(({ kind }) => kind === "resumed");
+  const excused = new Set(events.slice(0, resumedAt + 1).filter(({ kind }) => kind === "paid"));
   return (claim, verdict) => {
     const isUnjudged = verdict === "missing" || verdict === "unverified";
-    const position = positions.get(claim) ?? Number.POSITIVE_INFINITY;
-    return position < leftAt || (isUnjudged && position < resumedAt);
+    return left.has(claim) || (isUnjudged && excused.has(claim));
   };
+}
+
+/**
+ * The newest event of each log that was paid or held with a record of the present recorder. A
+ * cancellation or a move to the same recorder undoes the claim, and leaves its record to the thief.
+ * @param events in the chain's order, with the kinds `paid`, `held` and `moved`
+ */
+export function repeatableClaimsAmong(
+  events: readonly GuardEvent[],
+  firstRecorder: Hex | null,
+): PaymentEvent[] {
+  const left = claimsOfLeftRecorders(events, firstRecorder);
+  const claims = events.filter(isClaim).filter((claim) => !left.has(claim));
+  return [...new Map(claims.map((claim) => [claim.logHash, claim])).values()];
+}
+
+const isClaim = (event: GuardEvent): event is PaymentEvent =>
+  event.kind === "paid" || event.kind === "held";
+
+/** The claims that were made with another recorder than the present one. An unknown one counts as such. */
+function claimsOfLeftRecorders(
+  events: readonly GuardEvent[],
+  firstRecorder: Hex | null,
+): ReadonlySet<PaymentEvent> {
+  const present = events.findLast((event) => event.kind === "moved")?.recorder ?? firstRecorder;
+  const claims = new Set<PaymentEvent>();
+  let recorder = firstRecorder;
+  for (const event of events) {
+    if (event.kind === "moved") recorder = event.recorder;
+    if (isClaim(event) && recorder !== present) claims.add(event);
+  }
+  return claims;
 }

@@ -8,6 +8,7 @@ import {
   formatAmount,
   type FoundTransaction,
   oldClaimsAmong,
+  repeatableClaimsAmong,
   routeOf,
   verdictOn,
 } from "@quorate/deposits/internal";
@@ -41,6 +42,8 @@ export interface Check {
   readonly compared: number;
   /** Those that are not true. */
   readonly findings: readonly Finding[];
+  /** Why the endpoints have not shown all payments and holds. Null if nothing says so. */
+  readonly incomplete: string | null;
 }
 
 export const check = command({
@@ -52,11 +55,13 @@ export const check = command({
   ],
   notes: `It reads one receipt for each payment, so give --from-block on an old guard.
 docs/operate/theft.md explains the verdicts. Those of a theft that is over are listed apart: in JSON "isOld".
-Exit code 0: all are true or old, 1: one is not, can't be verified, or still displaces a deposit.`,
+Exit code 0: all are true or old, 1: one is not, can't be verified, still displaces a deposit,
+or may be hidden by the endpoints.`,
   run: ({ fromBlock, ...given }, out) =>
     forEachRoute(given, out, async (one, own) => {
       const found = await compareWithSource(await openGuard(one), { fromBlock }, own);
       own.answer(found, renderCheck(found, own));
+      if (found.incomplete !== null) return false;
       return found.findings.every(({ isOld, verdict }) => isOld && verdict !== "displacing");
     }),
 });
@@ -74,17 +79,14 @@ export async function compareWithSource(
   out: Output,
 ): Promise<Check> {
   const judge = judgeOf(access);
-  await warnOfStalls(access, out);
+  const stall = await warnOfStalls(access, out);
   const kinds = ["paid", "unspent", "held", "moved", "resumed"] as const;
-  const { events, ...searched } = await searchEvents(access, { kinds, fromBlock }, out);
-  const isOld = oldClaimsAmong(events, await firstRecorderOf(events, access));
-  const { paid, held } = claimsAmong(events);
-  const paidHashes = new Set(paid.map(({ logHash }) => logHash));
+  const { events, omission, ...searched } = await searchEvents(access, { kinds, fromBlock }, out);
+  const firstRecorder = await firstRecorderOf(events, access, out);
+  const isOld = oldClaimsAmong(events, firstRecorder);
+  const { paid } = claimsAmong(events);
   const claims = isOfPresentCluster
-    ? [
-        ...paid.filter((claim) => !isOld(claim, "invented")),
-        ...held.filter(({ logHash }) => !paidHashes.has(logHash)),
-      ]
+    ? repeatableClaimsAmong(events, firstRecorder)
     : [...paid, ...(await openHoldsAmong(events, access))];
   const note = pacedNotes(out);
   let compared = 0;
@@ -97,16 +99,21 @@ export async function compareWithSource(
     const unit = await access.units.of(claim.asset);
     return [{ ...claim, ...unit, verdict, isOld: isOld(claim, verdict), time }];
   });
-  return { ...searched, compared, findings: judged.flat() };
+  return { ...searched, compared, findings: judged.flat(), incomplete: stall ?? omission };
 }
 
 /** No event names the recorder that a first move has left. Null without that block's state. */
 async function firstRecorderOf(
   events: readonly GuardEvent[],
-  { history }: GuardAccess,
+  { history, status }: GuardAccess,
+  out: Output,
 ): Promise<Hex | null> {
   const move = events.find(({ kind }) => kind === "moved");
   const before = move && (await history.guard.status(move.at.block - 1).catch(() => null));
+  if (move !== undefined && !before)
+    out.note(
+      `The endpoints lack the state before the move of block ${move.at.block}. What came before it counts as old, which is wrong if the recorder was ${status.recorder} then too.`,
+    );
   return before?.recorder ?? null;
 }
 
@@ -130,7 +137,13 @@ function judgeOf(access: GuardAccess): (claim: PaymentEvent) => Promise<CheckVer
   };
 }
 
-export function renderCheck({ fromBlock, compared, findings }: Check, out: Output): string {
+export function renderCheck(checked: Check, out: Output): string {
+  const text = renderFindings(checked, out);
+  if (checked.incomplete === null) return text;
+  return `${text}\n${out.dataStyle.bad("This rules out no theft:")} ${checked.incomplete}`;
+}
+
+function renderFindings({ fromBlock, compared, findings }: Check, out: Output): string {
   const old = findings.filter(({ isOld }) => isOld);
   const recent = findings.filter(({ isOld }) => !isOld);
   const headings = [

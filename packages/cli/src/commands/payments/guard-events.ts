@@ -1,5 +1,5 @@
 import type { GuardEvent, HoldTimes, PaymentEvent } from "@quorate/chain-evm/internal";
-import { claimsAmong } from "@quorate/deposits/internal";
+import { claimsAmong, LANDMARK_KINDS, omissionIn } from "@quorate/deposits/internal";
 import { flag } from "../../command.ts";
 import { wholeNumber } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
@@ -32,18 +32,28 @@ export function pacedNotes(out: Output): (text: string) => void {
   };
 }
 
-/** The events in the chain's order. It warns if a brief search has not reached the first block. */
+export interface Searched {
+  readonly fromBlock: number;
+  /** In the chain's order, with those of `LANDMARK_KINDS`. */
+  readonly events: readonly GuardEvent[];
+  /** Why they can't be all. Null if nothing says so. */
+  readonly omission: string | null;
+}
+
+/** It warns of an omission, and if a brief search has not reached the first block. */
 export async function searchEvents(
-  { history, origin }: GuardAccess,
+  access: GuardAccess,
   { kinds, fromBlock: given, isBrief = false }: Search,
   out: Output,
-): Promise<{ readonly fromBlock: number; readonly events: readonly GuardEvent[] }> {
+): Promise<Searched> {
+  const { history, origin } = access;
   const first = given ?? (await history.firstBlockOf(origin));
   const pages: (readonly GuardEvent[])[] = [];
   let fromBlock = first;
   const startMs = performance.now();
   const note = pacedNotes(out);
-  for await (const page of history.events({ kinds }, first)) {
+  const wanted = [...new Set([...kinds, ...LANDMARK_KINDS])];
+  for await (const page of history.events({ kinds: wanted }, first)) {
     pages.push(page.found);
     fromBlock = page.from;
     if (isBrief && pages.length >= BRIEF.pages && performance.now() - startMs >= BRIEF.ms) break;
@@ -53,7 +63,33 @@ export async function searchEvents(
     out.warn(
       `events before block ${fromBlock} are not searched. --from-block ${first} searches all`,
     );
-  return { fromBlock, events: pages.reverse().flat() };
+  const events = pages.reverse().flat();
+  const omission = fromBlock > first ? null : await findOmission(access, events, given);
+  if (omission !== null) out.warn(omission);
+  return { fromBlock, events, omission };
+}
+
+async function findOmission(
+  { history, origin, status, block }: GuardAccess,
+  events: readonly GuardEvent[],
+  fromBlock: number | undefined,
+): Promise<string | null> {
+  const { isPaused } = status;
+  const pause = isPaused ? events.findLast(({ kind }) => kind === "paused") : undefined;
+  const resumedAt = pause === undefined ? 0 : await history.guard.resumedAt(block);
+  const listing = {
+    events,
+    isFromDeployment: fromBlock === undefined || fromBlock === 0,
+    listsDeployment: events.length === 0 && (await history.firstBlockOf(origin)) > 0,
+    pausedAt: pause !== undefined && resumedAt > 0 ? await history.timeOf(pause.at.block) : null,
+  };
+  const lacking = omissionIn(listing, { isPaused, resumedAt });
+  if (lacking === null) return null;
+  const [where, or] =
+    fromBlock === undefined
+      ? ["", ". If they have pruned old logs, give a --from-block that they still have"]
+      : [` from block ${fromBlock} on`, ", or an earlier --from-block"];
+  return `the endpoints' logs${where} lack ${lacking}, so they may lack payments and holds too. Give other endpoints with --rpc${or}`;
 }
 
 /** @param events must have the kinds `held` and `moved` */

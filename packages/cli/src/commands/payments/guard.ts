@@ -115,7 +115,11 @@ async function requireNoForgery(
   const checked = await compareWithSource(access, { fromBlock, isOfPresentCluster: true }, out);
   out.note(`${renderCheck(checked, out)}\n`);
   const standing = checked.findings.filter(({ isOld }) => !isOld);
-  if (standing.length === 0) return;
+  if (standing.length === 0 && checked.incomplete === null) return;
+  if (standing.length === 0)
+    throw new CliError(
+      `a theft is not ruled out: ${checked.incomplete}. --skip-check prints the call all the same`,
+    );
   const why = standing.every(({ verdict }) => verdict === "unverified")
     ? "a payment or hold can't be verified, so a theft is not ruled out. Repeat this once the source is final and its endpoints agree"
     : "a forged payment or hold stands, and resuming would let the theft go on. Move the guard first: see docs/operate/theft.md";

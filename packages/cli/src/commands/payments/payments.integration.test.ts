@@ -420,6 +420,63 @@ describe("quorate guard", () => {
     );
   });
 
+  test("a payment fails the check while it is not final, is late, or displaces a deposit", async () => {
+    const bridge = await stage();
+    const next = await deployCluster("third");
+    const move = ["move", "--recorder", next.recorder, "--cluster-id", "third", "--skip-check"];
+    const { firstSourceBlock } = await bridge.read("guard", "status");
+    expect((await bridge.read("guard", ...move)).startBlock).toBe(firstSourceBlock);
+    const log = await bridge.deposit(RECIPIENT, 5n);
+    await bridge.recordAndPresent(log);
+    await bridge.send(guardCalls.pause(), owner.privateKey);
+    expect(await bridge.ask("guard", "resume")).toEqual(failure(1, "can't be verified"));
+    await bridge.send(guardCalls.resume(), owner.privateKey);
+
+    await bridge.recordAndPresent({ ...(await bridge.finalDeposit(6n)), data: wordOf(1) });
+    const ended = { ...bridge.config.source, endBlock: firstSourceBlock };
+    const file = save("ended.json", { ...bridge.config, source: ended });
+    const late = await bridge.askWith(file, "guard", "check", "--rpc", destination.rpcUrl);
+    expect(late.stdout).toMatch(/^late +paid/m);
+    await bridge.carryOut(...move);
+    expect(await bridge.read("guard", "check")).toMatchObject({
+      code: 1,
+      findings: [{ verdict: "displacing", isOld: true }],
+    });
+  });
+
+  test("endpoints that omit logs, or are stalled, rule out no theft", async () => {
+    const bridge = await stage();
+    const ask = (method, ...params) => askRpc(destination.rpcUrl, method, params);
+    const before = (await ask("eth_blockNumber")).result;
+    await bridge.recordAndPresent({ ...(await bridge.finalDeposit(1n)), data: wordOf(2) });
+    const serveLogs = (keeps) =>
+      serveChanged(async (method, params) => {
+        if (method !== "eth_getLogs") return null;
+        return { result: (await ask(method, ...params)).result.filter(keeps) };
+      });
+    const stalled = await serveChanged((method, [at]) =>
+      method === "eth_getBlockByNumber" && at === "latest" ? ask(method, before, false) : null,
+    );
+    const longAhead = await serveChanged(async (method, [at]) => {
+      if (method !== "eth_getBlockByNumber" || Number(at) !== Number(before) + 1) return null;
+      return { result: { ...(await ask(method, at, false)).result, timestamp: "0x1" } };
+    });
+    for (const [rpc, why] of [
+      [await serveLogs(() => false), "lack the guard's deployment"],
+      [`${stalled},${longAhead}`, "stalled endpoints hide"],
+    ])
+      expect(await bridge.read("guard", "check", "--rpc", rpc)).toMatchObject({
+        code: 1,
+        findings: [],
+        incomplete: expect.stringContaining(why),
+      });
+    await bridge.send(guardCalls.pause(), owner.privateKey);
+    const lagging = await serveLogs(({ blockNumber }) => Number(blockNumber) <= Number(before));
+    expect(await bridge.ask("guard", "resume", "--rpc", lagging)).toEqual(
+      failure(1, "a theft is not ruled out: the endpoints' logs lack the guard's present pause"),
+    );
+  });
+
   test("exports each deposit with its payment, and says of payments without one", async () => {
     const bridge = await stage();
     const logs = [];

@@ -268,15 +268,24 @@ function routeOfViews(
   return { source: source.data, destination, watch: null, topic };
 }
 
-/** Stalled endpoints show a guard as it was, without a later theft or pause. */
+/**
+ * Stalled endpoints show a guard as it was, without a later theft or pause.
+ * @returns why what is read is out of date, if one endpoint shows later blocks. A chain that stands
+ * still for all of them may be quiet
+ */
 export async function warnOfStalls(
   { destination, route }: GuardAccess,
   out: Output,
-): Promise<void> {
+): Promise<string | null> {
   const section = route?.watch ? "watch" : "destination";
   const { clock } = toolDependencies();
-  const problem = await new HeadReader(section, destination, { clock }).lookOnce({});
-  if (problem !== null) out.warn(problem);
+  const heads = new HeadReader(section, destination, { clock });
+  const problem = await heads.lookOnce({});
+  if (problem === null) return null;
+  out.warn(problem);
+  return (await heads.isQuorumBehind({}))
+    ? "stalled endpoints hide the newest blocks. Give current ones with --rpc"
+    : null;
 }
 
 /** It reads no view of the guard. @throws CliError */
