@@ -1,5 +1,4 @@
-import { writeFileSync } from "node:fs";
-import { Socket } from "node:net";
+import { fstatSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
 import { isatty } from "node:tty";
 import { styleText } from "node:util";
@@ -76,8 +75,7 @@ export function processTerminal(): Terminal {
 /** Node's stream to a file reports a failure only later, and a short write never. @throws OutputError */
 function writeData(text: string): void {
   const stream: NodeJS.WritableStream = process.stdout;
-  const isFile = "fd" in stream && !(stream instanceof Socket);
-  if (!isFile) return void stream.write(text);
+  if (!("fd" in stream) || !isFile(process.stdout.fd)) return void stream.write(text);
   try {
     writeFileSync(process.stdout.fd, text);
   } catch (cause) {
@@ -86,6 +84,11 @@ function writeData(text: string): void {
       cause,
     });
   }
+}
+
+function isFile(fd: number): boolean {
+  const stats = fstatSync(fd);
+  return !isatty(fd) && !stats.isFIFO() && !stats.isSocket();
 }
 
 /** All that is invisible or moves the cursor, but the ends of lines and tabs. */
