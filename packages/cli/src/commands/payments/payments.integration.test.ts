@@ -531,6 +531,9 @@ describe("quorate guard", () => {
     expect([inFile("raise.announce.json"), inFile("raise.json")]).toEqual(
       Array.from(raise.stdout.matchAll(/^data +(\w+)/gm), ([, data]) => [data]),
     );
+    expect(await allow("native", "20 tokens", "--safe", scratch("raise.json"))).toEqual(
+      failure(1, "raise.announce.json is of an earlier call"),
+    );
     expect(await allow("native", "1,500 tokens")).toEqual(failure(2, "without commas"));
     expect((await allow(RECIPIENT, "5")).stderr).toContain("has no code");
 
