@@ -266,8 +266,12 @@ describe("with a deployed guard", () => {
       },
     ]);
     Object.assign(config.routes[0].source, { startBlock: 2, timeoutMs: 500 });
-    save("prod/trustee-1/observer.json", config);
-    expect((await configure(file)).stderr).toMatch(/startBlock stays 2[^]*endBlock stays 90/);
+    const stricter = structuredClone(config);
+    stricter.routes[0].source.finality = 64;
+    save("prod/trustee-1/observer.json", stricter);
+    expect((await configure(file)).stderr).toMatch(
+      /startBlock stays 2[^]*endBlock stays 90[^]*finality was 64, and is now/,
+    );
     delete config.routes[0].source.where;
     expect(readJson(home("observer.json"))).toEqual(config);
   });

@@ -105,13 +105,18 @@ export function relayConfig(
  * hand, and those after an end belong to a successor.
  */
 function sourceOf(file: BridgeFile, { sourceRpc, warn }: Own, before: Tree): Tree {
-  const { where: _replaced, finality: _agreed, ...old } = groupOf(before["source"]);
+  const { where: _replaced, finality, ...old } = groupOf(before["source"]);
   const written = groupOf(file.tree["source"]);
   const startBlock = Math.max(file.bridge.source.startBlock, Number(old["startBlock"] ?? 0));
   const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, startBlock };
   for (const key of ["startBlock", "endBlock"].filter((one) => source[one] !== written[one]))
     warn(
       `your source.${key} stays ${String(source[key])}, although ${file.path} takes more blocks`,
+    );
+  const agreed = written["finality"] ?? "finalized";
+  if (finality !== undefined && String(finality) !== String(agreed))
+    warn(
+      `your source.finality was ${String(finality)}, and is now ${String(agreed)}, as in ${file.path}. All trustees need the same: ask the coordinator if that is too weak`,
     );
   return source;
 }
