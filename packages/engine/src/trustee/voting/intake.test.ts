@@ -226,3 +226,11 @@ describe("parked votes", () => {
     expect(cast).toEqual([]);
   });
 });
+
+test.for([true, false])("a stopped node leaves its journal alone; room: %s", async (hasRoom) => {
+  const world = stage({ journal: { get: () => expect.fail("the journal is closed") } });
+  world.outcome = "STOPPED";
+  world.intake.stop();
+  expect(world.intake.refuses(["late"])).toBe(false);
+  expect(await world.intake.cast("late", 7n, hasRoom)).toEqual({ kind: "STOPPED" });
+});

@@ -244,6 +244,8 @@ export class Intake {
   /** A vote in the journal is binding, and the node may cast it again. So it must not be called refused. */
   #isBegun(txId: TxId): boolean {
     const { lone, journal } = this.#deps;
+    // The journal may be closed by now, and the publisher says that the node has stopped.
+    if (this.#isStopped) return true;
     if (this.#unrecorded.has(txId) || this.#failed.has(txId)) return true;
     return lone.isOpen(txId) || journal.get(txId) !== undefined;
   }
