@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "./free-port.ts";
 import { squat } from "./testing/scratch.ts";
 
@@ -17,3 +18,18 @@ test("a port given out can be listened on and lies below the ephemeral range", a
 test("an aborted search does not answer", async () => {
   await expect(freePort({ signal: AbortSignal.abort(new Error("no")) })).rejects.toThrow("no");
 });
+
+test.runIf(process.platform === "linux")(
+  "ports that another process has leased are passed over",
+  async () => {
+    const blockOf = (port: number) => Math.floor(port / 16);
+    const next = blockOf(await freePort()) + 1;
+    // If this fails, a real process has the lease.
+    const other = createServer()
+      .on("error", () => {})
+      .listen(`\0quorate/ports/${next}`);
+    onTestFinished(() => void other.close());
+    const ports = await Promise.all(Array.from({ length: 40 }, () => freePort()));
+    expect(ports.map(blockOf)).not.toContain(next);
+  },
+);

@@ -10,25 +10,43 @@ import type { Cancellable } from "./wait-until.ts";
 // server could then not come back on its own address.
 const PORT_MIN = 20_000;
 const PORT_MAX_EXCLUSIVE = 32_000;
-const ATTEMPTS_MAX = 200;
+const ATTEMPTS_MAX = 2_000;
 const STARTS_MAX = 5;
 
 // Two servers started side by side must not be given the same port before either has bound it.
-// So a process counts up from a random port, and two processes meet only where their runs overlap.
+// So a process counts up from a random port.
 let last = randomInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
+
+// Nor may another process be given the port of a server that is down for a while. So a process
+// leases each block of ports that it enters, by an abstract socket, which ends with the process.
+const BLOCK_PORTS = 16;
+const leases = new Map<number, Promise<boolean>>();
+
+/** False only if another process has the lease. */
+function leaseBlockOf(port: number): Promise<boolean> {
+  const block = Math.floor(port / BLOCK_PORTS);
+  const lease =
+    leases.get(block) ??
+    once(createServer().listen(`\0quorate/ports/${block}`).unref(), "listening").then(
+      () => true,
+      (error: NodeJS.ErrnoException) => error.code !== "EADDRINUSE",
+    );
+  leases.set(block, lease);
+  return lease;
+}
 
 /**
  * Finds a TCP port on 127.0.0.1 that no process listens on and that this process was not given before.
  *
- * The port is free when this returns, not reserved: whoever binds it must be
- * ready to lose the race and ask again.
+ * No other process gets it from here while this one lives. Any other program may take it, so whoever
+ * binds it must be ready to lose the race and ask again.
  */
 export async function freePort({ signal }: Cancellable = {}): Promise<number> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     signal?.throwIfAborted();
     const port = last + 1 < PORT_MAX_EXCLUSIVE ? last + 1 : PORT_MIN;
     last = port;
-    if ((await listenProblem(port)) === null) return port;
+    if ((await leaseBlockOf(port)) && (await listenProblem(port)) === null) return port;
   }
   throw new DevkitError("PORT_TAKEN", `no free TCP port found in ${ATTEMPTS_MAX} attempts`);
 }
