@@ -113,10 +113,10 @@ function sourceOf(file: BridgeFile, { sourceRpc, warn }: Own, before: Tree): Tre
     warn(
       `your source.${key} stays ${String(source[key])}, although ${file.path} takes more blocks`,
     );
-  const agreed = written["finality"] ?? "finalized";
-  if (finality !== undefined && String(finality) !== String(agreed))
+  const [was, agreed] = [finality, written["finality"] ?? "finalized"].map(String);
+  if (finality !== undefined && was !== agreed)
     warn(
-      `your source.finality was ${String(finality)}, and is now ${String(agreed)}, as in ${file.path}. All trustees need the same: ask the coordinator if that is too weak`,
+      `your source.finality was ${was}, and is now ${agreed}, as in ${file.path}. All trustees need the same: ask the coordinator if that is too weak`,
     );
   return source;
 }
