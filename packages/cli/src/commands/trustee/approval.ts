@@ -40,6 +40,8 @@ import { checkRulesSwitch } from "./rules-switch.ts";
 
 /** Nodes tell each other their approvals every two seconds. This waits for three. */
 const GOSSIP = { looks: 7, pauseMs: 500 } as const;
+/** Another trustee's transaction may wait in a pool. This waits for two blocks of Ethereum. */
+const POOL = { looks: 50, pauseMs: 500 } as const;
 
 export interface ApproveOptions {
   /** File with the key that pays for the call that puts the charter in force. */
@@ -238,8 +240,12 @@ async function putInForce(
     if (!(cause instanceof ChainError) || cause.code !== "REVERTED") throw cause;
     // A trustee that approved at the same moment may have sent this very charter.
     const { epoch, fingerprint } = next.charter;
-    if ((await chain.charterAt(epoch, "latest")) === fingerprint)
-      return (await chain.head()).number;
+    let taken = await chain.charterAt(epoch, "latest");
+    for (let look = 1; look < POOL.looks && taken === null; look++) {
+      await sleep(POOL.pauseMs);
+      taken = await chain.charterAt(epoch, "latest");
+    }
+    if (taken === fingerprint) return (await chain.head()).number;
     throw new CliError(
       `the contract refuses charter ${next.charter.epoch} (${next.charter.fingerprint}): another one was first, its time is over, or another trustee is sending it. See ${COMMAND} proposals`,
       { cause },

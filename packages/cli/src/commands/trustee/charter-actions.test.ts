@@ -221,7 +221,12 @@ describe("a change of the charter", () => {
     for (const name of ["ben", "cleo"]) await approve(name, hash);
     const send = () =>
       Promise.reject(new ChainError("REVERTED", "WrongPrevious", { retryable: false }));
-    await expect(approve("dora", hash, {}, { send })).rejects.toThrow("another one was first");
+    const chain = Object.assign((await as("dora")).chain, {
+      charterAt: async () => first.fingerprint,
+    });
+    await expect(approve("dora", hash, {}, { send, chain })).rejects.toThrow(
+      "another one was first",
+    );
     await proposalsAction(terminal, await as("dora"));
     expect(terminal.stderr()).toMatch(new RegExp(`is not in force yet.* approve ${hash}`));
   });
@@ -232,8 +237,10 @@ describe("a change of the charter", () => {
     const both = await Promise.all(["cleo", "dora"].map((name) => as(name)));
     await Promise.all(
       both.map((cluster) => {
+        // The other's transaction waits in the pool at first.
+        let looks = 0;
         const chain = Object.assign(cluster.chain, {
-          charterAt: async () => hash,
+          charterAt: async () => (looks++ < 2 ? null : hash),
           head: async () => ({ number: 9n }),
         });
         const send = (data, key) =>
