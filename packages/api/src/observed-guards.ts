@@ -60,7 +60,7 @@ export const fundsReport = z.object({
         available: amount.describe("Rounded down to six digits."),
         capacity: amount,
         held: amount,
-        isLow: flag.describe("The balance is below `held` and `capacity` together."),
+        isLow: flag.describe("The balance is below `capacity` and the verified holds together."),
       }),
     )
     .max(16),

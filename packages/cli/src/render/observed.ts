@@ -69,11 +69,14 @@ export function renderGuard(guard: Guard, style: Style): string {
 }
 
 /** An observer that can't read the guard repeats its last report, so each line says when that was read. */
-function linesOfFunds({ assets, block, readAt }: Funds, style: Style): Line[] {
+function linesOfFunds({ assets, holds, isComplete, block, readAt }: Funds, style: Style): Line[] {
   const when = `at block ${block}, read at ${isoTime(1_000 * readAt)}`;
-  return assets.map(({ balance, available, held, isLow }) => {
+  const lines = assets.map(({ balance, available, held, isLow }): Line => {
     const has = balance === null ? "" : `balance ${balance.text}, `;
     const text = `${has}allowance left ${available.text}, held ${held.text}`;
     return ["funds", `${isLow ? style.warn(text) : text}, ${when}`];
   });
+  if (isComplete) return lines;
+  const advice = "`quorate guard status` searches further";
+  return [...lines, ["holds", style.warn(`${holds.count}, and some may be missing: ${advice}`)]];
 }

@@ -178,8 +178,14 @@ describe("a node's status", () => {
     expect(bridged).toContain(`trustee-2  stale since ${since}: it reports no more`);
 
     const assets = [{ balance: null, available: { text: "5 OUSD" }, held: { text: "0 OUSD" } }];
-    const guards = [{ watches, statements, funds: { assets, block: 7, readAt: 86_400 } }];
-    expect(renderStatus({ ...quiet, guards }, healthOf([]), PLAIN)).toMatch(
+    const withFunds = (isComplete) => {
+      const funds = { assets, holds: { count: 3 }, isComplete, block: 7, readAt: 86_400 };
+      const guards = [{ watches, statements, funds }];
+      return renderStatus({ ...quiet, guards }, healthOf([]), PLAIN);
+    };
+    expect(withFunds(false)).toMatch(/^holds +3, and some may be missing/m);
+    expect(withFunds(true)).not.toContain("may be missing");
+    expect(withFunds(true)).toMatch(
       /^funds +allowance left 5 OUSD, held 0 OUSD, at block 7, read at 1970-01-02T/m,
     );
   });

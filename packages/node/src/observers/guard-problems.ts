@@ -84,7 +84,7 @@ function worstLapseOf(nodeId: string, guards: readonly ObservedGuard[]): Problem
   return [problemOf("warning", "WatchDoesNotCount", `${name} does not count: ${detail}`, since)];
 }
 
-/** A forged hold can exceed any balance, and must not make an operator fund the thief. */
+/** During a theft, funds would go to the thief. */
 function lackOfFunds(guard: ObservedGuard): Problem[] {
   const low = guard.funds?.assets.find(({ isLow }) => isLow);
   if (low === undefined || isSaid(guard, "refuted")) return [];

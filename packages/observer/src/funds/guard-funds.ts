@@ -8,17 +8,19 @@ import {
   readAssetBalance,
 } from "@quorate/chain-evm/internal";
 import {
+  type Claim,
   decimalOf,
   type Environment,
   formatAmount,
   Health,
+  isLowBalance,
   messageOf,
 } from "@quorate/deposits/internal";
 import type { AbortOptions, Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { type FundsMetrics, fundsMetrics } from "./metrics.ts";
-import { type GuardPast, PaymentList } from "./payment-list.ts";
+import { type GuardPast, type OpenHold, PaymentList } from "./payment-list.ts";
 
 export type FundsReport = Parameters<ReturnType<typeof createNodeClient>["reportFunds"]>[0];
 
@@ -33,11 +35,15 @@ function roundedDown(units: bigint): bigint {
   return units - (units % 10n ** BigInt(Math.max(0, String(units).length - 6)));
 }
 
+const sumOf = (holds: readonly OpenHold[]): bigint =>
+  holds.reduce((sum, { amount }) => sum + amount, 0n);
+
 interface AssetFunds extends AssetBalance {
   readonly asset: Hex;
   /** Null for an asset that only holds or payments name. */
   readonly allowance: { readonly capacity: bigint; readonly available: bigint } | null;
   readonly held: bigint;
+  readonly isLow: boolean;
 }
 
 /**
@@ -48,6 +54,7 @@ export class GuardFunds {
   readonly #destination: ObserverSettings["destination"];
   readonly #watch: WatchSettings;
   readonly #environment: Environment;
+  readonly #isVerified: (hold: Claim) => boolean;
   readonly #health: Health;
   readonly #metrics: FundsMetrics;
   readonly #list: PaymentList;
@@ -61,11 +68,13 @@ export class GuardFunds {
     destination: ObserverSettings["destination"],
     watch: WatchSettings,
     environment: Environment,
+    isVerified: (hold: Claim) => boolean,
   ) {
     const { clock, metrics } = environment;
     this.#destination = destination;
     this.#watch = watch;
     this.#environment = environment;
+    this.#isVerified = isVerified;
     this.#health = new Health(environment);
     this.#readMs = clock.monotonicMs();
     this.#metrics = fundsMetrics(metrics, () => (clock.monotonicMs() - this.#readMs) / 1_000);
@@ -108,7 +117,8 @@ export class GuardFunds {
     const allowances = await history.guard.allowances(block);
     const past: GuardPast = {
       block,
-      events: (from, to) => history.events({ kinds: ["paid", "held"] }, from, to),
+      events: (from, to) =>
+        history.events({ kinds: ["paid", "held", "cancelled", "moved"] }, from, to),
       heldUntil: async (logHash) => (await history.guard.holdOf(logHash, block))?.until ?? null,
       timeOf: (number) => chain.timeAt(BigInt(number), options),
     };
@@ -124,16 +134,16 @@ export class GuardFunds {
     for (const asset of [...named].slice(0, LISTED.assets)) {
       const found = await readAssetBalance(chain, { asset, holder: consumer, block }, options);
       const allowance = allowances.find((one) => one.asset === asset) ?? null;
-      const held = holds.reduce(
-        (sum, hold) => (hold.asset === asset ? sum + hold.amount : sum),
-        0n,
-      );
+      const own = holds.filter((hold) => hold.asset === asset);
       const balance = this.#watch.mints === true ? null : found.balance;
-      assets.push({ asset, unit: found.unit, balance, allowance, held });
+      const verifiedHeld = sumOf(own.filter(this.#isVerified));
+      const isLow = isLowBalance(balance, allowance?.capacity ?? 0n, verifiedHeld);
+      assets.push({ asset, unit: found.unit, balance, allowance, held: sumOf(own), isLow });
     }
     this.#readMs = clock.monotonicMs();
     this.#report = { ...this.#listsOf(assets, isPaused), block, isComplete };
     this.#measure(assets, isPaused);
+    this.#metrics.holdsComplete.set({}, Number(isComplete));
     return hasMore;
   }
 
@@ -150,13 +160,13 @@ export class GuardFunds {
       chainId: this.#destination.chainId,
       guard: this.#destination.consumer.toLowerCase(),
       readAt: Math.floor(this.#environment.clock.nowMs() / 1_000),
-      assets: assets.map(({ asset, balance, allowance, held }) => ({
+      assets: assets.map(({ asset, balance, allowance, held, isLow }) => ({
         asset,
         balance: balance === null ? null : amountOf(asset, balance),
         available: amountOf(asset, roundedDown(allowance?.available ?? 0n)),
         capacity: amountOf(asset, allowance?.capacity ?? 0n),
         held: amountOf(asset, held),
-        isLow: balance !== null && balance < held + (allowance?.capacity ?? 0n),
+        isLow,
       })),
       holds: {
         count: holds.length,
@@ -179,8 +189,9 @@ export class GuardFunds {
 
   #measure(assets: readonly AssetFunds[], isPaused: boolean): void {
     const metrics = this.#metrics;
-    for (const { asset, unit, balance, allowance, held } of assets) {
+    for (const { asset, unit, balance, allowance, held, isLow } of assets) {
       if (allowance === null) continue;
+      metrics.low.set({ asset }, Number(isLow));
       // A token that does not answer this time must not look 10^18 times as large.
       const whole = (units: bigint | null): number =>
         units === null || unit.decimals === null

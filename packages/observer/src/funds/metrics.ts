@@ -6,7 +6,9 @@ export interface FundsMetrics {
   readonly capacity: Gauge<"asset">;
   readonly held: Gauge<"asset">;
   readonly paid: Counter<"asset">;
+  readonly low: Gauge<"asset">;
   readonly holds: Gauge;
+  readonly holdsComplete: Gauge;
   readonly nextHoldSeconds: Gauge;
 }
 
@@ -28,7 +30,12 @@ export function fundsMetrics(factory: MetricsFactory, ageSeconds?: () => number)
     capacity: amount("observer_guard_allowance_capacity", "The full allowance."),
     held: amount("observer_guard_held", "The sum of the open holds."),
     paid: factory.counter({ name: "observer_guard_paid_total", help: "The sum paid.", labels }),
+    low: amount("observer_guard_low", "1 if the balance is below allowance and verified holds."),
     holds: factory.gauge({ name: "observer_guard_holds", help: "Open holds." }),
+    holdsComplete: factory.gauge({
+      name: "observer_guard_holds_complete",
+      help: "0 if these figures may lack holds.",
+    }),
     nextHoldSeconds: factory.gauge({
       name: "observer_guard_next_hold_seconds",
       help: "Time until the first hold ends. NaN without one, and during a pause.",

@@ -81,3 +81,19 @@ test("a long chain and a flood of holds cost bounded rounds, and the list says t
   expect([await settle(), list.holds.length, list.payments.length]).toEqual([false, 100, 50]);
   expect(chain.requests).toBeLessThan(3_000);
 });
+
+test("a void hold counts no more, however many others await their look-up", async () => {
+  const { chain, list, update, settle, add } = setUp(100);
+  for (let id = 0; id < 100; id++) add("held", `h${id}`, 1);
+  await settle();
+  const last = list.holds.at(-1).logHash;
+  add("cancelled", last);
+  await update();
+  expect(list.holds).toHaveLength(99);
+  add("moved", "");
+  for (const { logHash } of list.holds) chain.cancelled.add(logHash);
+  add("held", "later");
+  await update();
+  expect(list.holds.filter(({ logHash }) => logHash !== "later")).toEqual([]);
+  expect([await settle(), list.holds.length]).toEqual([true, 1]);
+});

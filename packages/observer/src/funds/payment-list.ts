@@ -27,7 +27,7 @@ interface Page {
 /** A guard's chain, as it stands at one block. Times are in seconds since the Unix epoch. */
 export interface GuardPast {
   readonly block: number;
-  /** Payments and holds, the newest page first. */
+  /** Payments, holds, cancellations and moves, the newest page first. */
   events(from: number, to: number): AsyncGenerator<Page>;
   /** When a hold ends. Null if it is paid or void. */
   heldUntil(logHash: Hex): Promise<number | null>;
@@ -98,11 +98,12 @@ export class PaymentList {
     const to = Math.min(past.block, read.to + LIMITS.newBlocks);
     const pages: (readonly GuardEvent[])[] = [];
     for await (const { found } of past.events(from, to)) pages.push(found);
-    const events = pages.reverse().flat().filter(isPayment);
+    const events = pages.reverse().flat();
     for (const event of events)
       if (event.kind === "paid") this.#holds.delete(event.logHash);
-      else this.#addHold(event);
-    const paid = events.filter(({ kind }) => kind === "paid");
+      else if (event.kind === "held") this.#addHold(event);
+      else this.#doubtHolds(event);
+    const paid = events.filter(isPayment).filter(({ kind }) => kind === "paid");
     for (const payment of paid)
       if (payment.at.block > read.startedAt && !this.#counted.has(payment.logHash))
         this.#onPayment(payment);
@@ -144,6 +145,15 @@ export class PaymentList {
     if (this.#holds.has(event.logHash)) return;
     if (this.#holds.size < LIMITS.holds) this.#holds.set(event.logHash, { event, until: null });
     else this.#hasDropped = true;
+  }
+
+  /** Holds that a cancellation or a move has made void count no more. A look-up decides, because a reorg may undo either. */
+  #doubtHolds(cause: GuardEvent): void {
+    for (const logHash of cause.kind === "cancelled" ? [cause.logHash] : this.#holds.keys()) {
+      const event = this.#holds.get(logHash)?.event;
+      if (event !== undefined && event.at.block <= cause.at.block)
+        this.#holds.set(logHash, { event, until: null });
+    }
   }
 
   #keepNewest(payments: readonly PaymentEvent[]): void {

@@ -12,7 +12,7 @@ export function guardTasks(
   runner: WatchRunner,
   environment: Environment,
 ): Record<string, Task> {
-  const funds = new GuardFunds(destination, watch, environment);
+  const funds = new GuardFunds(destination, watch, environment, (hold) => runner.hasVerified(hold));
   return {
     [`${runner.name}, reporting`]: reporter(node, environment, {
       subject: "the watch",

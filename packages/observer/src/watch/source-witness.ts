@@ -45,6 +45,14 @@ export class SourceWitness {
     this.#deps = dependencies;
   }
 
+  /** Whether the blocks that the follower has read verify the claim. It sends no request. */
+  hasVerified(claim: Claim): boolean {
+    const { follower, firstSourceBlock, endBlock } = this.#deps;
+    const found = follower.found(claim.transactionHash);
+    if (found === null) return false;
+    return evidenceOn(claim, found, firstSourceBlock, endBlock).kind === "verified";
+  }
+
   /** Each claim with its evidence. An outage is evidence of the kind `unknown`. */
   async examine<C extends Claim>(
     claims: readonly C[],

@@ -3,6 +3,7 @@ import type { Check } from "@quorate/api";
 import type { GuardOrigin } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import {
+  type Claim,
   Doubt,
   type Environment,
   type Health,
@@ -62,6 +63,11 @@ export class WatchRunner implements Runner {
     const reason = problem === undefined ? "behind" : "destination";
     const detail = problem ?? "it has not read the guard yet";
     return idleState({ reason, detail }, idleMs, guardian.address as Hex);
+  }
+
+  /** False while it does not watch. It sends no request. */
+  hasVerified(claim: Claim): boolean {
+    return this.#watch?.witness.hasVerified(claim) ?? false;
   }
 
   /** Only a stopped watch makes the observer unready. */

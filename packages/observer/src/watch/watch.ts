@@ -42,6 +42,7 @@ export interface WatchDependencies extends WatchConnections {
  *                                              └─ GuardWitness → ClaimJudge → Guardian
  */
 export class Watch {
+  readonly witness: SourceWitness;
   readonly #settings: WatchedSettings["watch"];
   readonly #deps: WatchDependencies;
   readonly #claims: ClaimBook;
@@ -69,7 +70,7 @@ export class Watch {
       { ...source, startBlock: firstSourceBlock },
       { ...dependencies.source, database: files.source, take },
     );
-    const witness = new SourceWitness({
+    this.witness = new SourceWitness({
       route,
       firstSourceBlock,
       endBlock: source.endBlock,
@@ -80,7 +81,7 @@ export class Watch {
     this.#judge = new ClaimJudge(watch, {
       ...dependencies,
       claims: this.#claims,
-      witness,
+      witness: this.witness,
       hasAllClaims,
       overdueBlock: () => this.#stalls.destination.overdueBlock,
     });

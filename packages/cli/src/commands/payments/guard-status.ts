@@ -1,5 +1,5 @@
 import { describeGuardCall, type GuardEvent } from "@quorate/chain-evm/internal";
-import { formatAmount } from "@quorate/deposits/internal";
+import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
 import { ChainError } from "@quorate/ports";
 import { command } from "../../command.ts";
 import { fields, table } from "../../render/table.ts";
@@ -41,6 +41,8 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
   );
   const pause = searched.events.findLast(({ kind }) => kind === "paused");
   const holds = await openHoldsAmong(searched.events, access);
+  const isFromDeployment =
+    searched.fromBlock === 0 || searched.fromBlock === origin.deployedAtBlock;
   return {
     guard: destination.consumer,
     chainId: destination.chainId,
@@ -56,6 +58,7 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
     allowances: await readAllowances(access),
     guardians: await history.guard.guardians(block),
     searchedFromBlock: searched.fromBlock,
+    isComplete: isFromDeployment && searched.omission === null,
     holds: await inTurns(holds, async (hold) => {
       const { key, logHash, transactionHash, ordinal, asset, to, amount } = hold;
       const heldUntil = isPaused ? null : timeOf(hold.until);
@@ -97,13 +100,15 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
   const unshown =
     holds.length > HOLDS_SHOWN_MAX ? `; --json has all, and these are the newest` : "";
   const balanceOf = (allowance: (typeof found.allowances)[number]): string => {
-    const { asset, balance, available } = allowance;
+    const { asset, balance, capacity } = allowance;
     if (balance === null) return "unknown";
     const text = formatAmount(balance, allowance);
-    if (balance === 0n) return style.bad(`${text}: empty, so fund it unless it mints`);
+    if (isLowBalance(balance, capacity))
+      return balance === 0n
+        ? style.bad(`${text}: empty, so fund it unless it mints`)
+        : style.warn(`${text}: less than its allowance`);
     const held = holds.reduce((sum, one) => sum + (one.asset === asset ? one.amount : 0n), 0n);
-    if (balance < held) return style.warn(`${text}: less than its holds`);
-    return balance < available ? style.warn(`${text}: less than is available`) : text;
+    return balance < held ? style.warn(`${text}: less than its holds, which may be forged`) : text;
   };
   return [
     fields([
@@ -116,7 +121,7 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
       ["cluster", `${found.clusterId}, with the recorder ${found.recorder}`],
       ["owner", found.owner],
       ["delay", durationOf(found.delaySeconds)],
-      ["holds", `${holds.length}${unshown}`],
+      ["holds", `${holds.length}${found.isComplete ? "" : ", and some may be missing"}${unshown}`],
     ]),
     ...tableOf(
       ["ASSET", "AVAILABLE", "CAPACITY", "REFILLS IN", "BALANCE"],

@@ -1,5 +1,5 @@
 import { type AgreedChain, ConsumerHistory, readAssetBalance } from "@quorate/chain-evm/internal";
-import { formatAmount } from "@quorate/deposits/internal";
+import { formatAmount, isLowBalance } from "@quorate/deposits/internal";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
 
 /** What a guard has of each asset with an allowance. Nothing for a consumer that is no guard. */
@@ -24,6 +24,8 @@ export async function checkGuardBalance(
     if (balance === null)
       return warn(`${asset} tells no balance`, "check that this asset is a token on this chain");
     const detail = `it has ${formatAmount(balance, unit)}, and its allowance is ${formatAmount(capacity, unit)}`;
-    return balance >= capacity ? ok(detail) : warn(detail, `fund ${guard}, unless it mints`);
+    return isLowBalance(balance, capacity)
+      ? warn(detail, `fund ${guard}, unless it mints`)
+      : ok(detail);
   });
 }
