@@ -15,6 +15,14 @@ const STATIC_CHECKS = [FORMAT, TYPES, LINT];
 const BROWSER = { name: "browser", file: "test/browser/main.ts" };
 /** A program's exit code when this machine lacks what it needs; it says what. */
 const NOT_RUN = 3;
+/** The entry modules of the programs that most tests start. */
+const PROGRAMS = [
+  "packages/cli/src/main.ts",
+  "packages/node/src/main.ts",
+  "packages/submitter/src/main.ts",
+  "test/hooks/node-process.ts",
+  "test/hooks/submitter-process.ts",
+];
 const NOT_SLOW = "--tags-filter=!slow";
 const TIMES_FILE = join(CACHE, "test-times.json");
 const SLOWEST_SHOWN = 10;
@@ -57,6 +65,11 @@ async function runPlan(plan, { node, env }) {
     step(label, () => runVitest({ node, label, extra, env, run }));
   await plan({
     vitest,
+    bundle: () =>
+      step("bundling", async () => {
+        env = { ...env, TEST_BUNDLES: await bundlePrograms(node, env) };
+        return { passed: 0, failed: 0 };
+      }),
     check: (check, run) => step(check.name, () => runCheck(check, env, run)),
     projects: (names, run) => {
       const projects = names.flatMap((name) => ["--project", name]);
@@ -94,9 +107,10 @@ async function runQuick({ check, projects }) {
 }
 
 /** `npm run test:all`. Tests of real processes wait much, so what only computes runs in their pauses. */
-async function runAll({ check, vitest, projects, program, gate }) {
+async function runAll({ check, bundle, vitest, projects, program, gate }) {
   await check(FORMAT);
   await check(TYPES);
+  await bundle();
   // Unit tests wait on timers too, so two cores carry three workers.
   await vitest("unit", ["--project", "unit", "--maxWorkers=3", NOT_SLOW]);
   const compute = async () => {
@@ -113,6 +127,18 @@ async function runAll({ check, vitest, projects, program, gate }) {
     say(`The inputs of ${name} have changed. Run npm run test:gated, and commit ${PASSED_FILE}.`);
     await gate(name);
   }
+}
+
+/** Each program's bundle by its entry module, as JSON. One that fails is left to the tests that need it. */
+async function bundlePrograms(node, env) {
+  const script = join(ROOT, "scripts", "bundle.mjs");
+  const bundles = {};
+  const bundle = async (entry) => {
+    const { code, output } = await capture(node, [script, entry], { env });
+    if (code === 0) bundles[entry] = output.trim().split("\n").at(-1);
+  };
+  await Promise.all(PROGRAMS.map((file) => bundle(join(ROOT, file))));
+  return JSON.stringify(bundles);
 }
 
 /** A way to run a program that prints the output when it has ended, and resolves to the exit code. */

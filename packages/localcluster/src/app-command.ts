@@ -25,10 +25,15 @@ export function appCommand(app: AppName | "@quorate/cli"): readonly string[] {
 export function bundleOf(entry: string): string {
   const args = [join(CHECKOUT, "scripts", "bundle.mjs"), entry];
   const options = { encoding: "utf8", env: cleanEnvironment() } as const;
-  const known = bundles.get(entry) ?? "";
+  const known = bundles.get(entry) ?? bundledForTests()[entry] ?? "";
   const file = existsSync(known) ? known : execFileSync(process.execPath, args, options).trim();
   bundles.set(entry, file);
   return file;
+}
+
+/** By entry module. `npm run test:all` bundles once, so that no process has to hash all sources again. */
+function bundledForTests(): Readonly<Record<string, string>> {
+  return JSON.parse(process.env["TEST_BUNDLES"] ?? "{}");
 }
 
 /**
