@@ -26,6 +26,8 @@ type StartEtcdParameters = {
   readonly tls?: (Certificate & { readonly clientCaFile?: string }) | undefined;
   /** How tokens of users are made, as etcd's `--auth-token` has it. */
   readonly authToken?: string | undefined;
+  /** Of users' passwords, as etcd's `--bcrypt-cost` has it. Each login pays it. */
+  readonly bcryptCost?: number;
   /** Cancels the start-up only. */
   readonly signal?: AbortSignal | undefined;
 };
@@ -125,6 +127,7 @@ async function startMember(
     // Compaction is the system's own task; etcd must not drop history behind its back.
     ["--auto-compaction-retention", "0"],
     authToken === undefined ? [] : ["--auth-token", authToken],
+    parameters.bcryptCost === undefined ? [] : ["--bcrypt-cost", String(parameters.bcryptCost)],
     tls === undefined ? [] : ["--cert-file", tls.certFile, "--key-file", tls.keyFile],
     tls?.clientCaFile ? ["--client-cert-auth", "--trusted-ca-file", tls.clientCaFile] : [],
   ].flat();

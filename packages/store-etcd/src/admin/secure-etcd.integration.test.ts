@@ -18,7 +18,8 @@ const SUBMITTER: EtcdUser = { name: "submitter", role: "submitter", password: "t
 const OPERATOR: EtcdUser = { name: "ann", role: "operator", password: "three" };
 const PARTS = { clock: contract.realClock, logger: contract.memoryLogger() };
 
-const cluster = await useEtcd();
+// The contract logs in hundreds of times.
+const cluster = await useEtcd(1, { bcryptCost: 4 });
 
 const place = { hosts: cluster.endpoints, clusterId: CLUSTER, rootPassword: ROOT.password };
 const secure = (users = [NODE, SUBMITTER, OPERATOR]) => secureEtcd({ ...place, users }, PARTS);
