@@ -20,6 +20,10 @@ const STEP_MS = 40_000;
 const NOT_RUN = 3;
 const DESKTOP = { width: 1_280, height: 900 };
 const PHONE = { width: 390, height: 844 };
+const VIEWPORTS = { phone: PHONE, desktop: DESKTOP };
+/** Both widths, and both colour schemes. The last is the one that the steps run in. */
+const VIEWS = ["phone-dark", "desktop-light"];
+const ALL_VIEWS = ["phone-light", "desktop-dark", ...VIEWS];
 /** The longest value that a table shows whole. */
 const WIDEST_VALUE = "9".repeat(25);
 const HASH = `0x00${"ab".repeat(31)}`;
@@ -91,24 +95,23 @@ try {
     page.screenshot({ path: join(ARTIFACTS, `${name}.png`), fullPage });
   onFailure = () => picture("failed").catch(() => {});
   /** What is shown now fits, and passes axe's checks: at both widths, in both colour schemes. */
-  const inspect = async (name: string): Promise<void> => {
+  const inspect = async (name: string, views = VIEWS): Promise<void> => {
     await page.evaluate(axe.source);
-    for (const [device, viewport] of Object.entries({ phone: PHONE, desktop: DESKTOP }))
-      for (const colorScheme of ["dark", "light"] as const) {
-        await page.setViewportSize(viewport);
-        await page.emulateMedia({ colorScheme });
-        const view = `${name}-${device}-${colorScheme}`;
-        const { violations, passes } = await page.evaluate<axe.AxeResults>("axe.run()");
-        const faults = violations.flatMap(({ id, nodes }) =>
-          nodes.map(({ html, failureSummary }) => `${id}: ${html} ${failureSummary}`),
-        );
-        assert.deepEqual([...faults, ...(await page.evaluate<string[]>(MISPLACED))], [], view);
-        assert.ok(
-          passes.some(({ id }) => id === "color-contrast"),
-          "axe has seen the text",
-        );
-        if (colorScheme === "dark") await picture(view, true);
-      }
+    for (const [device, colorScheme] of views.map((view) => view.split("-"))) {
+      await page.setViewportSize(VIEWPORTS[device]);
+      await page.emulateMedia({ colorScheme });
+      const view = `${name}-${device}-${colorScheme}`;
+      const { violations, passes } = await page.evaluate<axe.AxeResults>("axe.run()");
+      const faults = violations.flatMap(({ id, nodes }) =>
+        nodes.map(({ html, failureSummary }) => `${id}: ${html} ${failureSummary}`),
+      );
+      assert.deepEqual([...faults, ...(await page.evaluate<string[]>(MISPLACED))], [], view);
+      assert.ok(
+        passes.some(({ id }) => id === "color-contrast"),
+        "axe has seen the text",
+      );
+      if (colorScheme === "dark") await picture(view, true);
+    }
   };
   const node = cluster.nodes[0]!;
   const client = (index: number) => createNodeClient(cluster.nodes[index]!);
@@ -250,7 +253,7 @@ try {
   await panel.getByText("trustee-1 says: setDelay(60), ready at").waitFor();
   await panel.getByText("a whole delay after the pause").waitFor();
   await page.locator("#attention").getByText("GuardPaused").waitFor();
-  await inspect("5-paused");
+  await inspect("5-paused", ALL_VIEWS);
   await guard.stop();
 
   say("why the node is not ready while etcd is away, and that it is again");

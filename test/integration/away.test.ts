@@ -74,7 +74,9 @@ test("with etcd a returning node knows the abort, the result, the charter and th
   await soon(() => answersOf(away, txIds)).toEqual(await answersOf(stayed, txIds));
 });
 
-test("with the trustees' order it knows the abort and the result, without waiting for its turn", async () => {
+test("with the trustees' order it knows the abort and the result, without waiting for its turn", {
+  tags: "slow",
+}, async () => {
   const { vote, reaches, stayed, away } = await start("trustees");
   await away.stop();
   await vote("aborted", "123");

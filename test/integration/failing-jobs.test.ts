@@ -64,16 +64,19 @@ async function findEach(app, prefix, expected) {
   await expect.poll(() => ask(app, "/ready")).not.toContain("planted");
 }
 
-test.each(["etcd", "trustees"])("each job that keeps failing is named: %s", async (order) => {
-  const { cluster, directory } = await start(order);
-  // One trustee does not vote, so the id has a deadline to judge.
-  const clients = cluster.nodes.slice(0, -1).map((node) => createNodeClient(node));
-  await Promise.all(clients.map((client) => client.vote("tx-1", "7")));
-  const end = await clients[0].transaction("tx-1", { until: ["CONFIRMED"], timeoutMs: 60_000 });
-  expect(end.status).toBe("CONFIRMED");
-  const apps = [cluster.nodes[0], ...cluster.submitters];
-  await Promise.all(
-    apps.map((app) => findEach(app, join(directory, app.name), EXPECTED[order][app.name])),
-  );
-  expect(apps.map(({ running }) => running)).not.toContain(false);
-});
+for (const order of ["etcd", "trustees"])
+  test(`each job that keeps failing is named: ${order}`, {
+    tags: order === "etcd" ? [] : ["slow"],
+  }, async () => {
+    const { cluster, directory } = await start(order);
+    // One trustee does not vote, so the id has a deadline to judge.
+    const clients = cluster.nodes.slice(0, -1).map((node) => createNodeClient(node));
+    await Promise.all(clients.map((client) => client.vote("tx-1", "7")));
+    const end = await clients[0].transaction("tx-1", { until: ["CONFIRMED"], timeoutMs: 60_000 });
+    expect(end.status).toBe("CONFIRMED");
+    const apps = [cluster.nodes[0], ...cluster.submitters];
+    await Promise.all(
+      apps.map((app) => findEach(app, join(directory, app.name), EXPECTED[order][app.name])),
+    );
+    expect(apps.map(({ running }) => running)).not.toContain(false);
+  });

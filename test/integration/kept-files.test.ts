@@ -12,7 +12,7 @@ import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
 import { startCluster } from "@quorate/localcluster";
 import { testClusterId } from "@quorate/testkit";
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
 import { quorate, soon, started, startServers, startWorld } from "./world.ts";
 
@@ -80,53 +80,58 @@ async function expectOldVoteKept(of) {
   await expect(again).rejects.toMatchObject({ code: "ALREADY_VOTED" });
 }
 
-test("both nodes have voted and signed", async () => {
+async function voteAndSign() {
   const client = createNodeClient(orderer);
   await Promise.all([world.settle("first", "7"), client.vote("first", "7")]);
   await soon(async () => (await client.transaction("first")).status).toBe("CONFIRMED");
   await certify("second");
-});
+}
 
-describe.each(DAMAGES)("%s", (how, damage) => {
-  test.each([
-    ["outcomes.journal", node, /outcomes\.journal .*new keys/],
-    ["charters.json", node, /charters\.json is damaged.*Remove it/],
-    // SQLite takes an empty file for a new one.
-    ["votes.journal", node, how === "emptied" ? null : /votes\.journal .*aside/],
-    ["votes.journal.spent", node, how === "emptied" ? null : /journal\.spent .*aside/],
-    ["votes.journal.records", node, how === "emptied" ? null : /journal\.records .*aside/],
-    ["blocks/state.db", orderer, how === "emptied" ? null : /state\.db .*aside/],
-    ["blocks/log.db", orderer, /log\.db .*rejoins/],
-  ])("%s is named with its remedy, or rebuilt", async (name, of, said) => {
-    await using _folder = await savedFolder(of);
-    damage(pathOf(of, name));
-    if (said !== null) return await expectRefusal(of, said);
-    await of.start();
-    await expectOldVoteKept(of);
+// Once, before whichever test is first. `soon` can't run in `beforeAll`.
+let signed;
+beforeEach(() => (signed ??= voteAndSign()));
+
+for (const [how, damage] of DAMAGES)
+  describe(how, { tags: how === "zeroed" ? ["slow"] : [] }, () => {
+    test.each([
+      ["outcomes.journal", node, /outcomes\.journal .*new keys/],
+      ["charters.json", node, /charters\.json is damaged.*Remove it/],
+      // SQLite takes an empty file for a new one.
+      ["votes.journal", node, how === "emptied" ? null : /votes\.journal .*aside/],
+      ["votes.journal.spent", node, how === "emptied" ? null : /journal\.spent .*aside/],
+      ["votes.journal.records", node, how === "emptied" ? null : /journal\.records .*aside/],
+      ["blocks/state.db", orderer, how === "emptied" ? null : /state\.db .*aside/],
+      ["blocks/log.db", orderer, /log\.db .*rejoins/],
+    ])("%s is named with its remedy, or rebuilt", async (name, of, said) => {
+      await using _folder = await savedFolder(of);
+      damage(pathOf(of, name));
+      if (said !== null) return await expectRefusal(of, said);
+      await of.start();
+      await expectOldVoteKept(of);
+    });
+
+    test.skipIf(how === "emptied")(
+      "doctor names blocks/sender.db, without which a node still votes",
+      async () => {
+        await using _folder = await savedFolder(orderer);
+        damage(pathOf(orderer, "blocks/sender.db"));
+        expect(await failuresOfDoctor(orderer)).toMatch(/sender\.db .*aside/);
+      },
+    );
+
+    test("all files that need no operator are rebuilt", async () => {
+      await node.stop();
+      // Either of these is rebuilt from the other. find-damage.test.ts has each under each damage.
+      const state = how === "cut" ? "pledge.json" : "head.json";
+      const names = ["outcomes.journal.index", "accusations.journal", "accusations.journal.bans"];
+      const inLedger = [state, "checkpoint", "policy"].map((name) => `ledger/${name}`);
+      for (const name of [...names, ...inLedger]) damage(pathOf(node, name));
+      await node.start();
+      await expectOldVoteKept(node);
+      await certify(`after-${how}`);
+      expect(await quorate(["audit", node.url])).toMatch(/^PASS/);
+    });
   });
-
-  test.skipIf(how === "emptied")(
-    "doctor names blocks/sender.db, without which a node still votes",
-    async () => {
-      await using _folder = await savedFolder(orderer);
-      damage(pathOf(orderer, "blocks/sender.db"));
-      expect(await failuresOfDoctor(orderer)).toMatch(/sender\.db .*aside/);
-    },
-  );
-
-  test("all files that need no operator are rebuilt", async () => {
-    await node.stop();
-    // Either of these is rebuilt from the other. find-damage.test.ts has each under each damage.
-    const state = how === "cut" ? "pledge.json" : "head.json";
-    const names = ["outcomes.journal.index", "accusations.journal", "accusations.journal.bans"];
-    const inLedger = [state, "checkpoint", "policy"].map((name) => `ledger/${name}`);
-    for (const name of [...names, ...inLedger]) damage(pathOf(node, name));
-    await node.start();
-    await expectOldVoteKept(node);
-    await certify(`after-${how}`);
-    expect(await quorate(["audit", node.url])).toMatch(/^PASS/);
-  });
-});
 
 test("a damaged tile is named, and the ledger is fetched again under the old pledge", async () => {
   await node.stop();

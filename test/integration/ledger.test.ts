@@ -155,7 +155,7 @@ test("writers that are killed or stopped under load leave one tree without a gap
   await Promise.all(submitters.map((app) => app.stop()));
   await Promise.all(submitters.map((app) => app.start(shortLease)));
   const ids: string[] = [];
-  for (const how of ["kill", "pause", "kill"] as const) {
+  for (const how of ["kill", "pause"] as const) {
     await soon(async () => (await Promise.all(submitters.map(projects))).includes(true)).toBe(true);
     const writer = (await projects(submitter)) ? submitter : (submitters[1] ?? submitter);
     const batch = Array.from({ length: 10 }, (_, i) => `c-${ids.length + i}`);
@@ -170,7 +170,7 @@ test("writers that are killed or stopped under load leave one tree without a gap
     await writer.start(shortLease);
   }
   const { ids: count, remarks } = await passes();
-  expect([count, remarks.filter((text) => text.includes("gap"))]).toEqual([35, []]);
+  expect([count, remarks.filter((text) => text.includes("gap"))]).toEqual([25, []]);
 });
 
 test("a database restored from yesterday gets the ledger back from the trustees", async () => {

@@ -58,72 +58,77 @@ async function restoredValues({ path, servers, cluster }) {
   return new Set(rows.map(({ value }) => value));
 }
 
-test.for(["etcd", "trustees"])("256-bit values go the whole way, ordered by %s", async (order) => {
-  const world = await startWide(order);
-  const { path, servers, cluster } = world;
-  const { rpcUrl } = servers.anvil;
-  const [first, , , last] = cluster.nodes;
-  const api = createNodeClient(first);
-  const at = ["--node", first.url, "--token-file", path("cluster", first.name, "read.token")];
-  const pinned = ["--charter", path("cluster", "charter.json")];
-  expect(await api.status()).toMatchObject({ valueBits: 256 });
-  await expect(api.vote("hash", `${2n ** 256n}`)).rejects.toMatchObject({ code: "VALUE_INVALID" });
+for (const order of ["etcd", "trustees"])
+  test(`256-bit values go the whole way, ordered by ${order}`, {
+    tags: order === "etcd" ? [] : ["slow"],
+  }, async () => {
+    const world = await startWide(order);
+    const { path, servers, cluster } = world;
+    const { rpcUrl } = servers.anvil;
+    const [first, , , last] = cluster.nodes;
+    const api = createNodeClient(first);
+    const at = ["--node", first.url, "--token-file", path("cluster", first.name, "read.token")];
+    const pinned = ["--charter", path("cluster", "charter.json")];
+    expect(await api.status()).toMatchObject({ valueBits: 256 });
+    await expect(api.vote("hash", `${2n ** 256n}`)).rejects.toMatchObject({
+      code: "VALUE_INVALID",
+    });
 
-  // Both spellings are one value.
-  await Promise.all(
-    Object.entries(VALUES).map(async ([txId, given]) => {
-      const value = `${BigInt(given)}`;
-      await Promise.all(
-        cluster.nodes.map((node, i) => createNodeClient(node).vote(txId, i < 2 ? given : value)),
+    // Both spellings are one value.
+    await Promise.all(
+      Object.entries(VALUES).map(async ([txId, given]) => {
+        const value = `${BigInt(given)}`;
+        await Promise.all(
+          cluster.nodes.map((node, i) => createNodeClient(node).vote(txId, i < 2 ? given : value)),
+        );
+        await soon(() => api.transaction(txId)).toMatchObject({ status: "CONFIRMED", value });
+      }),
+    );
+    const logs = await readLogs({ rpcUrl, contract: cluster.recorder });
+    for (const [txId, value] of Object.entries(VALUES))
+      expect(logs).toContainEqual(
+        expect.objectContaining({ key: recordKeyOf("wide", txId), value: BigInt(value) }),
       );
-      await soon(() => api.transaction(txId)).toMatchObject({ status: "CONFIRMED", value });
-    }),
-  );
-  const logs = await readLogs({ rpcUrl, contract: cluster.recorder });
-  for (const [txId, value] of Object.entries(VALUES))
-    expect(logs).toContainEqual(
-      expect.objectContaining({ key: recordKeyOf("wide", txId), value: BigInt(value) }),
+
+    const keeper =
+      order === "etcd"
+        ? [
+            "--submitter",
+            cluster.submitter.url,
+            "--token-file",
+            path("cluster", "submitter", "read.token"),
+          ]
+        : at;
+    await quorate(["certificate", "hash", ...keeper, "--out", path("hash.json")]);
+    expect(await quorate(["deliver", path("hash.json"), "--config", first.configFile])).toMatch(
+      /^0 recorded .* there already/,
+    );
+    await soon(() => quorate(["audit", first.url, ...pinned, "--rpc", rpcUrl])).toMatch(
+      /^PASS.* final.*decided ids +3/s,
     );
 
-  const keeper =
-    order === "etcd"
-      ? [
-          "--submitter",
-          cluster.submitter.url,
-          "--token-file",
-          path("cluster", "submitter", "read.token"),
-        ]
-      : at;
-  await quorate(["certificate", "hash", ...keeper, "--out", path("hash.json")]);
-  expect(await quorate(["deliver", path("hash.json"), "--config", first.configFile])).toMatch(
-    /^0 recorded .* there already/,
-  );
-  await soon(() => quorate(["audit", first.url, ...pinned, "--rpc", rpcUrl])).toMatch(
-    /^PASS.* final.*decided ids +3/s,
-  );
+    // The journals hold the whole value. This one has the same low 64 bits.
+    const other = BigInt(HASH) ^ (1n << 255n);
+    await last.kill();
+    await last.start();
+    await expect(createNodeClient(last).vote("hash", `${other}`)).rejects.toMatchObject({
+      code: "ALREADY_VOTED",
+    });
 
-  // The journals hold the whole value. This one has the same low 64 bits.
-  const other = BigInt(HASH) ^ (1n << 255n);
-  await last.kill();
-  await last.start();
-  await expect(createNodeClient(last).vote("hash", `${other}`)).rejects.toMatchObject({
-    code: "ALREADY_VOTED",
+    await last.stop();
+    const peer = await startMisbehavingPeer(cluster, last.nodeId);
+    onTestFinished(() => peer.stop());
+    for (const value of [BigInt(HASH), other]) await peer.publish("twice", value);
+    const listed = async () =>
+      JSON.parse(await quorate(["evidence", "list", ...at, "--json"])).evidence;
+    await soon(listed).toMatchObject([{ type: "DOUBLE_VOTING" }]);
+    const [{ id }] = await listed();
+    await quorate(["evidence", "export", id, ...at, "--out", path("twice.json")]);
+
+    if (order === "etcd")
+      expect(await restoredValues(world)).toEqual(new Set(Object.values(VALUES).map(BigInt)));
+
+    await cluster.stop();
+    const verdict = await quorate(["evidence", "verify", path("twice.json"), ...pinned]);
+    for (const part of ["GOOD, PROOF", BigInt(HASH), other]) expect(verdict).toContain(`${part}`);
   });
-
-  await last.stop();
-  const peer = await startMisbehavingPeer(cluster, last.nodeId);
-  onTestFinished(() => peer.stop());
-  for (const value of [BigInt(HASH), other]) await peer.publish("twice", value);
-  const listed = async () =>
-    JSON.parse(await quorate(["evidence", "list", ...at, "--json"])).evidence;
-  await soon(listed).toMatchObject([{ type: "DOUBLE_VOTING" }]);
-  const [{ id }] = await listed();
-  await quorate(["evidence", "export", id, ...at, "--out", path("twice.json")]);
-
-  if (order === "etcd")
-    expect(await restoredValues(world)).toEqual(new Set(Object.values(VALUES).map(BigInt)));
-
-  await cluster.stop();
-  const verdict = await quorate(["evidence", "verify", path("twice.json"), ...pinned]);
-  for (const part of ["GOOD, PROOF", BigInt(HASH), other]) expect(verdict).toContain(`${part}`);
-});

@@ -18,14 +18,18 @@ test("four storms break no law, and a seed repeats its run", async () => {
 });
 
 // Each of these has found a fault.
-test.for([
+for (const [incident, seed, seen] of [
   ["late newcomers", 1, "installed snapshots"],
   ["restart", 6, "restarts with loss"],
   ["new charter", 10, "exported violations"],
   ["return", 3, "exported violations"],
-])("a bad day breaks no law: %s", async ([incident, seed, seen]) => {
-  expectClean([await runBadDay(seed, { incident })], [seen]);
-});
+])
+  test(`a bad day breaks no law: ${incident}`, {
+    // test/ordering/restart.test.ts is quicker, and the storms lose writes too.
+    tags: incident === "restart" ? ["slow"] : [],
+  }, async () => {
+    expectClean([await runBadDay(seed, { incident })], [seen]);
+  });
 
 test("former keys forge no snapshot for trustees that have lost their blocks", async () => {
   expectClean([await runBadDay(1, { incident: "former keys" })], ["offers of former keys"]);

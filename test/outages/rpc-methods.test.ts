@@ -1,7 +1,6 @@
 import { expect, test } from "vitest";
 import { type Lie, SECOND, startSubmitter, UNDER_WAY } from "./submitter-over-rpc.ts";
 
-const OUTAGE_MS = 600 * SECOND;
 const BACK_MS = 60 * SECOND;
 
 /** How far results get while a method fails: all the way, onto the chain, or nowhere. All that is ever asked for is here. */
@@ -34,19 +33,21 @@ const HOW: Readonly<Record<string, Lie>> = {
   silence: (_method, _params, signal) =>
     new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
 };
-/** CI has the time for one way of each method, and takes the ways in turn. */
+/**
+ * CI has the time for one way of each method, and takes the ways in turn. Its outage is shorter where
+ * results still reach the chain, because each of them costs time.
+ */
 const CASES = Object.entries(METHODS).flatMap(([method, reaches], row) =>
-  Object.entries(HOW).map(([how, fail], column, ways) => ({
-    method,
-    how,
-    fail,
-    reaches,
-    isInCi: column === row % ways.length,
-  })),
+  Object.entries(HOW).flatMap(([how, fail], column, ways) => {
+    const full = { method, how, fail, reaches, minutes: 10, isInCi: false };
+    if (column !== row % ways.length) return [full];
+    if (reaches === "queued") return [{ ...full, isInCi: true }];
+    return [full, { ...full, minutes: 3, isInCi: true }];
+  }),
 );
 
-for (const { method, how, fail, reaches, isInCi } of CASES)
-  test(`while ${method} fails (${how}) for ten minutes what does not need it goes on, and a minute later all is confirmed`, {
+for (const { method, how, fail, reaches, minutes, isInCi } of CASES)
+  test(`while ${method} fails (${how}) for ${minutes} minutes what does not need it goes on, and a minute later all is confirmed`, {
     tags: isInCi ? [] : ["slow"],
   }, async () => {
     const methods = new Set([method, INSTEAD_OF[method] ?? method]);
@@ -60,7 +61,7 @@ for (const { method, how, fail, reaches, isInCi } of CASES)
     }
 
     world.lies.fill(failing);
-    await world.passDeciding(OUTAGE_MS);
+    await world.passDeciding(minutes * 60 * SECOND);
     expect(missed).toEqual(methods);
     const isThrough = (count: number): boolean => count >= world.decided - UNDER_WAY;
     expect(isThrough(await world.recorded())).toBe(reaches !== "queued");

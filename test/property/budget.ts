@@ -34,6 +34,12 @@ export function budget<T>(name: string, numRuns: number): Parameters<T> {
   return { numRuns: runs, seed, interruptAfterTimeLimit, markInterruptAsFailure: true };
 }
 
+/** The two sizes of a property on a real server. CI plays the first third of the runs. */
+export const sizesOf = (runs: number) => [
+  { runs: Math.ceil(runs / 3), tags: [] },
+  { runs, tags: ["slow"] },
+];
+
 /** Ample for a machine that is busy with other things; more when more runs are asked for. In ms. */
 export function patience(): number {
   return 150_000 * Math.max(1, times());

@@ -5,19 +5,21 @@ import {
   startTestServer,
   submissionDatabase,
 } from "../../packages/store-postgres/src/testing/database.ts";
-import { budget, patience } from "./budget.ts";
+import { budget, patience, sizesOf } from "./budget.ts";
 import { submissionCommands } from "./submission-commands.ts";
 import { runSubmissions } from "./submission-run.ts";
 
-test("PostgreSQL answers and holds what the store in memory does, after each random command", {
-  timeout: patience(),
-}, async () => {
-  const server = await startTestServer();
-  onTestFinished(() => server.stop());
-  const { pool } = await server.world();
-  const property = fc.asyncProperty(submissionCommands, async (commands) => {
-    await emptyTables(pool);
-    await runSubmissions(commands, submissionDatabase(pool));
+for (const { runs, tags } of sizesOf(20))
+  test(`PostgreSQL answers and holds what the store in memory does, in ${runs} runs of random commands`, {
+    tags,
+    timeout: patience(),
+  }, async () => {
+    const server = await startTestServer();
+    onTestFinished(() => server.stop());
+    const { pool } = await server.world();
+    const property = fc.asyncProperty(submissionCommands, async (commands) => {
+      await emptyTables(pool);
+      await runSubmissions(commands, submissionDatabase(pool));
+    });
+    await fc.assert(property, budget("submission model, PostgreSQL", runs));
   });
-  await fc.assert(property, budget("submission model, PostgreSQL", 20));
-});

@@ -7,7 +7,7 @@ import { createEtcdTallyStore } from "@quorate/store-etcd";
 import * as kit from "@quorate/testkit";
 import fc from "fast-check";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { budget, patience } from "./budget.ts";
+import { budget, patience, sizesOf } from "./budget.ts";
 import { unordered } from "./canonical.ts";
 import { lateSteps, TALLY_TRUSTEES, type TallyCommand, tallyCommands } from "./tally-commands.ts";
 import { TallyDriver } from "./tally-driver.ts";
@@ -110,9 +110,13 @@ async function compare(commands: readonly TallyCommand[], late: readonly number[
   }
 }
 
-test(
-  "over random commands etcd answers, holds and shows watchers what the tally in memory does",
-  () =>
-    fc.assert(fc.asyncProperty(tallyCommands, lateSteps, compare), budget("tally model, etcd", 40)),
-  patience(),
-);
+for (const { runs, tags } of sizesOf(40))
+  test(
+    `in ${runs} runs of random commands etcd answers, holds and shows watchers what the tally in memory does`,
+    { tags, timeout: patience() },
+    () =>
+      fc.assert(
+        fc.asyncProperty(tallyCommands, lateSteps, compare),
+        budget("tally model, etcd", runs),
+      ),
+  );

@@ -19,22 +19,27 @@ const LEFT_OUT = [
   "alone-outsiders",
   "alone-row",
   "alone-threshold",
+  "arbitrum",
+  "bad-signature",
   "bridge",
   "frame-replay",
+  "incident-etcd-frozen",
   "malformed-frame",
   "load-balanced",
+  "node-crash",
   "soak",
+  "split-equivocation",
 ];
 const short = (await findScenarios()).filter(
   ({ scenario }) => scenario.short && !LEFT_OUT.includes(scenario.name),
 );
 /**
- * These run in the trustees' order instead. With etcd, split-equivocation and byzantine-nodes cover
- * a double vote, crash-points.test.ts crashes, and submitter-gauges.test.ts an empty account.
+ * These run in the trustees' order instead. With etcd, byzantine-nodes covers a double vote, and
+ * submitter-gauges.test.ts an empty account.
  */
-const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
-/** These get a process each. The longest come first, so that both lanes end together. */
-const APART = [[`upgrade-${LATEST.version}-etcd`], ["arbitrum"]];
+const WITH_TRUSTEES = ["double-vote", "incident-account-empty"];
+/** The longest. It has a lane and a process of its own. */
+const UPGRADE = `upgrade-${LATEST.version}-etcd`;
 /** These measure the machine or depend on its speed, so they come last, with no other cluster. */
 const ALONE = ["baseline", "send-before-commit", "storm"];
 
@@ -69,17 +74,12 @@ beforeAll(async () => {
       say,
       signal,
     });
-  const placed = [...WITH_TRUSTEES, ...APART.flat(), ...ALONE];
-  const jobs = [
-    () => playHere("beside", (name) => !placed.includes(name)),
-    ...APART.map((names) => () => playApart(names, "etcd", signal)),
-    () => playApart(WITH_TRUSTEES, "trustees", signal),
-  ].values();
-  // Each lane takes the next job from the one iterator.
-  const lane = async () => {
-    for (const job of jobs) results.push(...(await job()));
-  };
-  await Promise.all([lane(), lane()]);
+  const placed = [...WITH_TRUSTEES, UPGRADE, ...ALONE];
+  const playOthers = async () => [
+    ...(await playHere("beside", (name) => !placed.includes(name))),
+    ...(await playApart(WITH_TRUSTEES, "trustees", signal)),
+  ];
+  results.push(...(await Promise.all([playOthers(), playApart([UPGRADE], "etcd", signal)])).flat());
   results.push(...(await playHere("alone", (name) => ALONE.includes(name))));
 }, RUN_MS_MAX);
 

@@ -6,7 +6,7 @@ import { runPlan } from "./lib/run-seed.ts";
 
 for (const seed of [1, 2, 3, 4, 5, 6])
   test(`seed ${seed} gives no retired id a second outcome, and bans no trustee`, {
-    tags: seed > 2 ? ["slow"] : [],
+    tags: seed === 2 ? [] : ["slow"],
   }, async () => {
     expect((await runPlan(retirementPlan(seed))).findings).toEqual([]);
   });

@@ -24,12 +24,14 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   sim: { args: "--seeds 1 --threads 1" },
   "sim:consensus": { args: "--seeds 3" },
   "sim:log": { args: "--seeds 1" },
-  "check:observability": { args: "--short" },
+  "check:observability": { args: "--short --order etcd" },
   "check:planted": { args: "lowest-lock-wins vote-journal-not-synced nonce-not-advanced" },
   "check:tla": { args: "--only Submission-crash.cfg" },
   "check:trace": { args: "test/trace/fixtures/consensus" },
   "test:release": { args: "--list" },
   freeze: { args: "--help" },
+  // test/matrix plays each profile in one process.
+  profiles: { args: "--list" },
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },
   attacks: { group: "attacks" },
@@ -37,7 +39,6 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   chaos: { group: "chaos" },
   "chaos:submitter": { group: "submitter" },
   load: { group: "load" },
-  profiles: { group: "profiles" },
 
   demo: { file: "test/integration/package.test.ts", text: '"npx quorate demo"' },
   build: inInstallation,

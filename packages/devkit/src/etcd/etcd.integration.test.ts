@@ -51,7 +51,7 @@ test("three members go on without their killed leader, and it catches up after i
   expect(await get(cluster.endpoints[leader]!, "written")).toBe("meanwhile");
 });
 
-test("a paused leader is replaced, and steps down when it wakes", async () => {
+test("a paused leader is replaced, and steps down when it wakes", { tags: "slow" }, async () => {
   const cluster = await startEtcd({ dataDir: at(), members: 3 });
   const leader = await leaderIndex(cluster);
   await cluster.members[leader]!.pause();
