@@ -2,7 +2,7 @@ import { LIMITS, type TxId } from "@quorate/core";
 import { RecentCount } from "../../shared/util/recent-count.ts";
 
 /**
- * The first window of `Intake`: ids that lack votes under a running deadline.
+ * Window 1 of `IntakeWindows`: ids that lack votes under a running deadline.
  *
  * An id leaves when it is decided, or `graceMs` after a later id. Trustees vote roughly in order, so an
  * id that was overtaken lacks a voter, and not time. The grace is for a trustee that has restarted: it
@@ -18,7 +18,7 @@ export class UndecidedWindow {
   readonly #decided = new RecentCount(LIMITS.undecidedWindow.spanMs);
 
   /** How many ids the window may hold: the decisions of the last seconds. */
-  size(least: number, nowMs: number): number {
+  capacity(least: number, nowMs: number): number {
     return Math.min(LIMITS.undecidedWindow.max, Math.max(least, this.#decided.at(nowMs)));
   }
 

@@ -2,7 +2,7 @@ import { LIMITS, type TxId } from "@quorate/core";
 import { RecentCount } from "../../shared/util/recent-count.ts";
 
 /**
- * The second window of `Intake`: results that have settled and wait for this node's signature.
+ * Window 2 of `IntakeWindows`: results that have settled and wait for this node's signature.
  *
  * A result leaves when it or a later one is signed, because some never come to this node.
  *
@@ -22,7 +22,7 @@ export class UnsignedWindow {
   #lacksSubmitter = false;
 
   /** How many results the window may hold: the signatures of the last seconds. */
-  size(least: number, nowMs: number): number {
+  capacity(least: number, nowMs: number): number {
     return Math.min(LIMITS.unsignedWindow.max, Math.max(least, this.#signed.at(nowMs)));
   }
 
