@@ -15,6 +15,7 @@ const POWER_CUT = "test/lib/power-cut.test.ts";
 const WATCH = "packages/observer/src/watch/watch.test.ts";
 const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
+const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
 const RELAY = "packages/relay/src/relay.integration.test.ts";
 const COMMANDS = "packages/deposits/src/rules/commands.test.ts";
 const PAYMENTS = "packages/cli/src/commands/payments/payments.integration.test.ts";
@@ -287,6 +288,30 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
         "packages/engine/src/trustee/voting/vote-publisher.test.ts",
         "the same value again gives the same outcome",
       ],
+    },
+    {
+      name: "parked-vote-misses-gossip",
+      rule: "a parked vote is cast as soon as another trustee opens its id",
+      module: "engine/src/wire-node.ts",
+      text: "intake.onOpened(vote.vote.txId);",
+      instead: "",
+      test: [TRUSTEE_NODE, "another trustee's vote comes by gossip"],
+    },
+    {
+      name: "submitter-always-runs",
+      rule: "an outage of the submitter lets votes in",
+      module: "engine/src/wire-node.ts",
+      text: "publisher, hasSubmitter }",
+      instead: "publisher, hasSubmitter: async () => true }",
+      test: [TRUSTEE_NODE, "leave room only without a submitter"],
+    },
+    {
+      name: "submitter-never-runs",
+      rule: "a slow submitter holds new ids back",
+      module: "engine/src/wire-node.ts",
+      text: "publisher, hasSubmitter }",
+      instead: "publisher, hasSubmitter: async () => false }",
+      test: [TRUSTEE_NODE, "leave room only without a submitter"],
     },
   ],
   etcd: [

@@ -1,4 +1,4 @@
-import { batchIdOf, LIMITS, makeCharter, unwrap } from "@quorate/core";
+import { batchIdOf, encodeFrame, LIMITS, makeCharter, unwrap } from "@quorate/core";
 import { noTracer, type Tracer } from "@quorate/ports";
 import {
   memoryAccusationJournal,
@@ -13,6 +13,7 @@ import {
   nodeAt,
   nodeVerify,
   signedCharter,
+  signedFrame,
 } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import {
@@ -37,7 +38,8 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, wrap = (port) =
   const etcd = { isAway: false };
   const store = tally.client(() => ({ failBefore: etcd.isAway }));
   const chain = new MemoryChain({ cluster, finalizedDepth: 1 }, tally);
-  const gossip = new MemoryGossip(nodeAt(CLUSTER, 0), new MemoryNetwork({ clock }));
+  const network = new MemoryNetwork({ clock });
+  const gossip = new MemoryGossip(nodeAt(CLUSTER, 0), network);
   const { calls: banned } = vi.spyOn(gossip, "ban").mock;
   const { calls: authors } = vi.spyOn(gossip, "setAuthors").mock;
   /** Whom the gossip had been told of when its port opened. */
@@ -86,7 +88,7 @@ function stage(tracer?: Tracer, { cluster = CLUSTER, openOldIds, wrap = (port) =
   onTestFinished(async () => {
     await Promise.all([node.stop({ signal: AbortSignal.abort() }), tally.pass(20_000)]);
   });
-  return { tally, node, store, chain, etcd, told, banned, journal, metrics };
+  return { tally, node, store, chain, network, etcd, told, banned, journal, metrics };
 }
 
 test("who is banned is disconnected, and who may speak is known, before the port opens", async () => {
@@ -281,6 +283,40 @@ describe("overload", () => {
     etcd.isAway = false;
     await tally.pass(5_000);
     expect([signed(), await tally.status("parked-99")]).toEqual([ids, "COLLECTING"]);
+  });
+
+  test("a parked vote is cast at once when another trustee's vote comes by gossip", async () => {
+    const { tally, node, network, etcd, journal, taken } = await begin();
+    const peer = new MemoryGossip(nodeAt(CLUSTER, 1), network);
+    await peer.start();
+    // The tally shows nothing of that vote.
+    etcd.isAway = true;
+    await taken(names(LEAST));
+    const ids = ["older", "opened"].map(tx);
+    for (const txId of ids) node.parking.park(txId, SEVEN, true);
+    const vote = { txId: "opened", value: 7, issuedAtMs: tally.clock.nowMs() };
+    await peer.publish(encodeFrame(signedFrame(CLUSTER, 1, [vote])));
+    await tally.pass(100);
+    expect(ids.map((txId) => journal.get(txId)?.value)).toEqual([undefined, SEVEN]);
+  });
+
+  test.each([
+    ["etcd lists none", async () => [], true],
+    ["etcd lists one", async () => [{}], false],
+    ["the store has no such list", undefined, false],
+  ])("unsigned results leave room only without a submitter: %s", async (_, list, hasRoom) => {
+    const { unsignedWindow } = LIMITS;
+    onTestFinished(() => void Object.assign(LIMITS, { unsignedWindow }));
+    Object.assign(LIMITS, { unsignedWindow: { ...unsignedWindow, min: 2, max: 2 } });
+    const { tally, node, store } = await begin();
+    store.readSubmitters = list;
+    for (const id of names(2)) await tally.vote(id, ".7777");
+    await tally.pass(CLUSTER.set.rules.settleMs + 2_000);
+    expect(node.intake.hasRoom(1, true)).toBe(false);
+    node.parking.park(tx("waits"), SEVEN, true);
+    await tally.pass(300);
+    // The least rate would cast it only after 500 ms.
+    expect(await tally.status("waits")).toBe(hasRoom ? "COLLECTING" : null);
   });
 
   test("votes on open ids take the place of new ones", async () => {
