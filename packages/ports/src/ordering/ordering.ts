@@ -172,7 +172,7 @@ export type CastOutcome =
   | { readonly kind: "REJOINING" }
   /** The id may be retired, and neither the index of spent keys nor the contract can tell. Nothing is signed. */
   | { readonly kind: "UNCHECKED" }
-  /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
+  /** This trustee has signed or parked another value for this transaction; signing this one would be a double vote. */
   | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 
 /** One condition of readiness. */
