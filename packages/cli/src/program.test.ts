@@ -57,6 +57,11 @@ describe("the command line", () => {
     expect(tried).toBeGreaterThan(30);
   });
 
+  it("refuses a malformed capacity before it needs a chain", async () => {
+    const words = ["guard", "set-allowance", "native", "--refill", "24h", "--capacity"];
+    expect(await quorate(...words, "1,500 tokens")).toEqual(failure(2, "without commas"));
+  });
+
   it("says its version on stdout", async () => {
     expect(await quorate("--version")).toEqual({ code: 0, stdout: VERSION, stderr: "" });
   });

@@ -3,7 +3,7 @@ export { Doubt, isDoubt, messageOf } from "./errors.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
 export { type FinalLog, readDeposits } from "./read-deposits.ts";
-export { decimalOf, formatAmount, parseAmount } from "./rules/amount.ts";
+export { decimalOf, formatAmount, isAmount, parseAmount } from "./rules/amount.ts";
 export { isLowBalance } from "./rules/balance.ts";
 export {
   type Evidence,

@@ -25,6 +25,9 @@ export function formatAmount(amount: bigint, { decimals, symbol }: AssetUnit): s
   return `${grouped} ${decimals === null ? SMALLEST : (symbol ?? ANY_SYMBOL)}`;
 }
 
+/** Whether a text has the form of an amount. Only `parseAmount` can tell whether it fits an asset. */
+export const isAmount = (text: string): boolean => AMOUNT.test(text.trim());
+
 /**
  * A number is in the smallest unit if it is bare or ends in "units". With the asset's symbol or
  * "tokens" after it, it is in whole tokens. The error continues a sentence about the text.

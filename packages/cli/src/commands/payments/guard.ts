@@ -1,6 +1,7 @@
 import { type AssetUnit, guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal";
 import {
   formatAmount,
+  isAmount,
   isRaise,
   parseAmount,
   slipOfAllowance,
@@ -42,6 +43,14 @@ const secondsUpTo = (max: number) => (text: string) => {
     `It must be a duration such as 24h, from 1s to ${durationOf(max)}.`,
   );
 };
+
+/** A malformed amount is refused before any endpoint is asked for the asset's unit. */
+function amountText(text: string): string {
+  if (isAmount(text)) return text;
+  throw new InvalidArgumentError(
+    'It must be a number in the smallest unit, or whole tokens such as "0.5 tokens", without commas.',
+  );
+}
 
 function capacityFrom(text: string, unit: AssetUnit): bigint {
   const amount = parseAmount(text, unit);
@@ -175,6 +184,7 @@ const setAllowance = printing(
     capacity: required(
       "--capacity <amount>",
       'most at once: in the smallest unit, or whole such as "0.5 tokens" or "50000 USDC"',
+      amountText,
     ),
     refillSeconds: required("--refill <duration>", "from empty to full", secondsUpTo(UINT32_MAX)),
   },
