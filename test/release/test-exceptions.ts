@@ -18,5 +18,19 @@ export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly st
         "packages/observer/src/source/faulty-providers.test.ts > two endpoints go on while the third serves blocks but no logs if one of them serves narrow ranges",
         "packages/observer/src/source/source.test.ts > reading the source a rate limit does not narrow the range",
       ],
+    "`doctor` reads logs as every reader does, and fails an endpoint that ignores the range. These tests' endpoint lists a log of block 0 for every block.":
+      [
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor names each part of an observer that fails",
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor warns of a single endpoint, and of a ready observer's failing check",
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor reads old and new logs from an observer's endpoint: 0",
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor reads old and new logs from an observer's endpoint: 1",
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor reads old and new logs from an observer's endpoint: 2",
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor reads old and new logs from an observer's endpoint: 3",
+        "packages/cli/src/doctor/events/observer-look.test.ts > doctor reads old and new logs from an observer's endpoint: 4",
+      ],
+    "Observers report their watches and funds on two new routes. This test compares today's list of routes with the release's own handlers.":
+      [
+        "packages/node/src/http/api-description.test.ts > the node serves the routes of its contract and no others, and tells that contract",
+      ],
   },
 };
