@@ -102,10 +102,12 @@ groups:
           summary: "The owner has announced a change of the guard that {{ $labels.instance }} watches"
           description: "Ask the guard's owner whether it meant this call. If not, its keys are stolen, and it must revoke the call."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardChangeAnnounced"
+      # During a theft, funds would go to the thief.
       - alert: GuardLowBalance
         expr: |
-          label_replace(observer_guard_balance < observer_guard_held + observer_guard_allowance_capacity, "cause", "low", "", "")
-            or label_replace(predict_linear(observer_guard_balance[6h], 86400) < 0 and observer_guard_balance offset 1h, "cause", "falling", "", "")
+          (label_replace(observer_guard_low == 1, "cause", "low", "", "")
+            or label_replace(predict_linear(observer_guard_balance[6h], 86400) < 0 and observer_guard_balance offset 1h, "cause", "falling", "", ""))
+            unless ignoring (asset, cause) observer_watch_refuted > 0
             or label_replace(observer_guard_funds_age_seconds > 900, "cause", "unread", "", "")
         for: 5m
         labels:

@@ -102,21 +102,21 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="WatchBlind", alertstate="firing"})
         eval_time: 30m
         exp_samples: [{ labels: '{instance="down"}', value: 1 }]
-  - name: 'a guard is named before it runs dry, and not while it is rich or mints'
+  - name: 'a guard is named before it runs dry, and not while it is rich, mints or is robbed'
     interval: 1m
     input_series:
-      - { series: 'observer_guard_balance{instance="low"}', values: '14x90' }
-      - { series: 'observer_guard_held{instance="low"}', values: '5x90' }
-      - { series: 'observer_guard_allowance_capacity{instance="low"}', values: '10x90' }
+      - { series: 'observer_guard_low{instance="low", route="a", asset="0x0"}', values: '1x90' }
+      - { series: 'observer_watch_refuted{instance="low", route="a"}', values: '0x90' }
+      - { series: 'observer_watch_refuted{instance="low", route="b"}', values: '1x90' }
+      - { series: 'observer_guard_low{instance="robbed", asset="0x0"}', values: '1x90' }
+      - { series: 'observer_guard_balance{instance="robbed", asset="0x0"}', values: '1000-1x90' }
+      - { series: 'observer_watch_refuted{instance="robbed"}', values: '1x90' }
+      - { series: 'observer_guard_low{instance="rich"}', values: '0x90' }
       - { series: 'observer_guard_balance{instance="falling"}', values: '1000-1x90' }
       - { series: 'observer_guard_funds_age_seconds{instance="unread"}', values: '0+60x90' }
       - { series: 'observer_guard_balance{instance="rich"}', values: '5000-1x90' }
-      - { series: 'observer_guard_held{instance="rich"}', values: '5x90' }
-      - { series: 'observer_guard_allowance_capacity{instance="rich"}', values: '10x90' }
       - { series: 'observer_guard_funds_age_seconds{instance="rich"}', values: '20x90' }
       - { series: 'observer_guard_balance{instance="mints"}', values: '_x72 NaN NaN NaN NaN NaN NaN NaN NaN NaN' }
-      - { series: 'observer_guard_held{instance="mints"}', values: '5x90' }
-      - { series: 'observer_guard_allowance_capacity{instance="mints"}', values: '10x90' }
     promql_expr_test:
       - expr: count by (cause) (ALERTS{alertname="GuardLowBalance", alertstate="firing"})
         eval_time: 80m
@@ -124,4 +124,4 @@ tests:
           - { labels: '{cause="low"}', value: 1 }
           - { labels: '{cause="falling"}', value: 1 }
           - { labels: '{cause="unread"}', value: 1 }
-      - { expr: 'ALERTS{alertname="GuardLowBalance", instance=~"rich|mints"}', eval_time: 80m, exp_samples: [] }
+      - { expr: 'ALERTS{alertname="GuardLowBalance", instance=~"rich|mints|robbed"}', eval_time: 80m, exp_samples: [] }
