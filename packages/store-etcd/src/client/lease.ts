@@ -59,11 +59,12 @@ export async function keepLease(
     const leftMs = aliveUntilMs - askedMs;
     if (leftMs <= 0) return;
     try {
-      const timeoutMs = Math.min(leftMs, intervalMs);
+      // Only another member is a reason to give a renewal up. A slow process would lose each late answer.
+      const timeoutMs = hosts.urls.length > 1 ? Math.min(leftMs, intervalMs) : leftMs;
       const ttlSeconds = await renewLease(hosts, lease, { signal, timeoutMs });
       if (ttlSeconds <= 0) return;
       aliveUntilMs = askedMs + ttlSeconds * 1_000;
-      waitMs = intervalMs;
+      waitMs = Math.max(0, askedMs + intervalMs - clock.monotonicMs());
     } catch {
       signal.throwIfAborted();
       waitMs = RETRY_MS;
