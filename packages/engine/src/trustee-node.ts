@@ -121,6 +121,8 @@ export class TrusteeNode {
   #deletedProofs: DeletedProofs | null = null;
   /** Null until `start` has loaded what they need. */
   #parts: NodeParts | null = null;
+  /** Its files are closed. Its API may still be asked. */
+  #isClosed = false;
   readonly #announcer: Announcer;
   readonly #authors: Authors;
   readonly #finished = new FinishedIds();
@@ -362,6 +364,7 @@ export class TrusteeNode {
     await ended;
     await this.#parts?.accusations.stop();
     await this.receipts.stop(options);
+    this.#isClosed = true;
     await this.#deps.journal.close();
     this.retired?.close();
     this.#review?.close();
@@ -375,6 +378,7 @@ export class TrusteeNode {
   checks(): readonly Check[] {
     const { gossip, certifier, charters } = this.#deps;
     if (this.#config === null) return [{ name: "started", ok: false, detail: "still starting" }];
+    if (this.#isClosed) return [{ name: "started", ok: false, detail: "stopping" }];
     const peerId = gossip.localPeerId;
     const checks = readinessOf({
       nodeId: this.#options.nodeId,
