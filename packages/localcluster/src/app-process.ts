@@ -7,6 +7,17 @@ import { StartProgress } from "./start-progress.ts";
 // Without any progress. Two cores are shared with other clusters' starts.
 const READY_TIMEOUT_MS = 60_000;
 const PROBE_TIMEOUT_MS = 2_000;
+/**
+ * Runs a program at a low priority. Linux shares the CPU among sessions first, and each app is a session.
+ * Unless root asks, it lowers only ten sessions a second.
+ */
+const YIELDING = `
+for _ in $(seq 200); do
+  [ -e /proc/self/autogroup ] || break
+  echo 15 2>/dev/null >/proc/self/autogroup && break
+  sleep 0.1
+done
+exec nice -n 15 "$@"`;
 
 export interface ReadyOptions extends AbortOptions {
   /** Shared by apps that start together. */
@@ -22,11 +33,14 @@ export function startApp(parameters: {
   readonly logFile: string;
   /** Put in front of it. */
   readonly command?: readonly string[] | undefined;
+  /** Whether it gets only the CPU time that other processes leave over. */
+  readonly yields?: boolean;
   /** Added to its environment. */
   readonly env?: Readonly<Record<string, string>> | undefined;
 }): Promise<LoggedProcess> {
   const program = [process.execPath, ...parameters.program];
-  const [command = "", ...args] = [...(parameters.command ?? []), ...program];
+  const priority = parameters.yields === true ? ["sh", "-c", YIELDING, "sh"] : [];
+  const [command = "", ...args] = [...priority, ...(parameters.command ?? []), ...program];
   return spawnLogged({
     name: parameters.name,
     command,

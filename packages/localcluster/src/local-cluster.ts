@@ -229,7 +229,8 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   };
   try {
     const expected = byNumber.filter((node) => parameters.absent?.includes(node.name) !== true);
-    const wanted = parameters.withSubmitter === false ? expected : [...expected, ...submitters];
+    // Submitters first: in a checkout their start may bundle them, which is slow beside many nodes.
+    const wanted = parameters.withSubmitter === false ? expected : [...submitters, ...expected];
     const progress = new StartProgress(wanted.length, onProgress);
     // Side by side: nodes become ready only once they see each other.
     const starts = wanted.map(
@@ -342,11 +343,17 @@ function withSettings(file: PlannedFile, layers: AppPlace["settings"] = []): Pla
   return configFileOf(file.path, config);
 }
 
-type AppHome = Pick<StartClusterParameters, "directory" | "onDeath" | "programOf" | "placeOf">;
+/** More nodes than this would starve the servers and the submitter, if all had equal shares of the cores. */
+const CROWDED = 20;
+
+type AppHome = Pick<StartClusterParameters, "directory" | "onDeath" | "programOf" | "placeOf"> & {
+  /** How many nodes share this machine. */
+  readonly trustees?: number;
+};
 
 /** An app whose files are in the cluster's directory. It does not run until its `start`. */
 export function managedApp(
-  { directory, onDeath, programOf = appCommand, placeOf }: AppHome,
+  { directory, onDeath, programOf = appCommand, placeOf, trustees = 0 }: AppHome,
   app: AppName,
   name: string,
   api: NodeAddresses["api"],
@@ -362,7 +369,8 @@ export function managedApp(
   const launch = async (own: StartOptions["env"]): Promise<LoggedProcess> => {
     const { command, env } = placeOf?.(name) ?? {};
     const run = { program: programOf(app), command, env: { ...env, ...own } };
-    const started = await startApp({ ...run, name, configFile, logFile });
+    const yields = app === "@quorate/node" && trustees > CROWDED;
+    const started = await startApp({ ...run, yields, name, configFile, logFile });
     current = started;
     wanted = true;
     void started.exited.then((exit) => {

@@ -30,7 +30,7 @@ export async function resumeCluster(
   last: DevSummary,
   { onDeath, stopLater, signal }: ResumeOptions,
 ): Promise<RunningCluster> {
-  const home = { directory: join(last.directory, "cluster"), onDeath };
+  const home = { directory: join(last.directory, "cluster"), onDeath, trustees: last.nodes.length };
   const open = (app: AppName, name: string, url: string): LocalApp =>
     managedApp(home, app, name, { host: new URL(url).hostname, port: portOf(url) });
   const trustees = last.nodes.map(({ nodeId, url }) => ({
@@ -46,7 +46,7 @@ export async function resumeCluster(
       await Promise.all(nodes.map((node) => node.stop(options)));
     },
   });
-  const warnings = await startAll([...nodes, ...submitters], signal);
+  const warnings = await startAll([...submitters, ...nodes], signal);
   const describe = ({ url, pid, logFile }: LocalApp) => ({ url, pid, logFile });
   const summary: DevSummary = {
     ...last,
