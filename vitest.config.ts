@@ -14,9 +14,12 @@ const MOCKING = { ...NATIVE, experimental: { viteModuleRunner: false, nodeLoader
 
 /** What comes about soon does so later on a busy machine. */
 const POLL = { expect: { poll: { timeout: 20_000 } } };
+const CLEANING = { setupFiles: ["test/lib/after-each-file.ts"] };
 /** Real servers, real processes: they wait much, so two cores carry three files at a time. */
 const REAL = {
   ...POLL,
+  ...CLEANING,
+  isolate: false,
   maxWorkers: 3,
   sequence: { groupOrder: 1 },
   testTimeout: 240_000,
@@ -24,11 +27,11 @@ const REAL = {
 };
 const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
-const WORLDS = ["test/{fuzz,integration,outages}/**/*.test.ts"];
+const WORLDS = ["test/{integration,outages}/**/*.test.ts"];
 /** Simulators, quick enough for `npm test`. */
 const SEEDED = ["test/{consensus,log-simulation}/**/*.test.ts"];
-/** Simulator and model checks that run for minutes. */
-const MODELS = ["test/{simulation,tla,trace}/**/*.test.ts"];
+/** Simulator and model checks that run for minutes. The fuzzer counts coverage, so it needs a new process. */
+const MODELS = ["test/{fuzz,simulation,tla,trace}/**/*.test.ts"];
 /**
  * Those two only compute, and `test:all` runs them at a low priority beside other tests. So none of
  * their tests may wait on the real clock, or set a timeout of its own.
@@ -87,7 +90,7 @@ export default defineConfig({
         exclude: [...SERVERS, ...DEV, ...GATED, ...ALONE, ...NEVER],
         ...REAL,
       },
-      { name: "dev", include: DEV, maxWorkers: 2, sequence: { groupOrder: 2 } },
+      { name: "dev", include: DEV, ...CLEANING, maxWorkers: 2, sequence: { groupOrder: 2 } },
       { name: "gated", include: GATED, ...REAL, ...COMPUTING, sequence: { groupOrder: 3 } },
       { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 4 } },
     ].map((test) => ({ test: { ...NATIVE, ...test } })),

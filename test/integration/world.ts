@@ -12,17 +12,13 @@ import {
 } from "@quorate/localcluster";
 import { createPool, schemaOf } from "@quorate/store-postgres";
 import { memoryLogger, testClusterId, txIdOf } from "@quorate/testkit";
-import { afterAll, expect } from "vitest";
+import { expect } from "vitest";
+import { undo, undoAll } from "../lib/undo.ts";
 import { readPrefix } from "../scenarios/lib/check/etcd-gateway.ts";
 import { RECORDED, readLogs } from "../scenarios/lib/check/find.ts";
 import { readQuantity } from "../scenarios/lib/json-rpc.ts";
 
 // A test file starts what it needs at its top level. All of it ends after the file's last test.
-const undo: (() => Promise<unknown>)[] = [];
-async function end(): Promise<void> {
-  for (const step of undo.splice(0).toReversed()) await step();
-}
-afterAll(end);
 
 /** A file that fails at its top level runs no hook. */
 export async function started<T extends { stop(): Promise<void> }>(starting: Promise<T>) {
@@ -31,7 +27,7 @@ export async function started<T extends { stop(): Promise<void> }>(starting: Pro
     undo.push(() => running.stop());
     return running;
   } catch (error) {
-    await end();
+    await undoAll();
     throw error;
   }
 }

@@ -12,6 +12,7 @@ export default defineConfig({
     include: ["{packages/*/src,test}/**/*.test.ts"],
     experimental: { viteModuleRunner: false, nodeLoader: false },
     execArgv: ["--conditions=@quorate/source", "--import", PRELOAD],
+    setupFiles: ["test/lib/after-each-file.ts"],
     maxWorkers: 1,
     isolate: false,
     testTimeout: 240_000,
