@@ -106,19 +106,19 @@ async function runQuick({ check, projects }) {
   await projects(["servers"]);
 }
 
-/** `npm run test:all`. Tests of real processes wait much, so what only computes runs in their pauses. */
+/** `npm run test:all`. The last steps leave a core idle at times, so what only computes runs beside them. */
 async function runAll({ check, bundle, vitest, projects, program, gate }) {
   await check(FORMAT);
   await check(TYPES);
   await bundle();
   // Unit tests wait on timers too, so two cores carry three workers.
   await vitest("unit", ["--project", "unit", "--maxWorkers=3", NOT_SLOW]);
+  await projects(["servers", "long"]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
     await projects(["seeded", "models"], printAtEnd(captureAtLowPriority));
   };
   const runOthers = async () => {
-    await projects(["servers", "long"]);
     await Promise.all([projects(["dev"]), program(BROWSER)]);
     await projects(["alone"]);
   };
