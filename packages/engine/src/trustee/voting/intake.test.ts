@@ -161,6 +161,19 @@ describe("parked votes", () => {
     expect(cast).toEqual(names(99));
   });
 
+  test("wait for the room of half a batch, so that they share their frames", async () => {
+    const { clock, cast, park, open, abort } = stage();
+    const stuck = names(2 * LIMITS.intakeVotesMin.overloaded, "stuck");
+    open(stuck);
+    park(names(999));
+    abort(stuck.slice(0, 128));
+    await clock.advance(200);
+    expect(cast).toEqual([]);
+    abort(stuck.slice(0, 129));
+    await clock.advance(100);
+    expect(cast).toEqual(names(129));
+  });
+
   test("are cast at once when another trustee opens their id", () => {
     const { intake, cast, park, open } = full();
     park(names(9));

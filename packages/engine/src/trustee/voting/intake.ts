@@ -219,7 +219,10 @@ export class Intake {
     }
     this.#windows.checkSubmitter();
     const owed = Math.min(LIMITS.idsPerSecondMin, this.#owedSince(this.#lastMs.queueMove));
-    const count = this.#isBacklogFull() ? 0 : Math.max(owed, Math.floor(this.#windows.room()));
+    // The queue waits for room like a batch. Each small portion would cost a frame and a commit.
+    const fits = this.#windows.fits(Math.min(this.#parked.size, LIMITS.votesPerFrameMax));
+    const room = fits ? Math.floor(this.#windows.room()) : 0;
+    const count = this.#isBacklogFull() ? 0 : Math.max(owed, room);
     for (const txId of this.#parked.first(count)) this.#castParked(txId);
     if (count > 0) this.#lastMs.queueMove = nowMs;
   }
