@@ -74,8 +74,7 @@ const VOTES = {
   ALREADY_VOTED: {
     status: 409,
     reason: "already_voted",
-    message:
-      "this trustee has voted {value} for {txId}, or has parked that vote; a second value would be a double vote",
+    message: "this trustee has voted {value} for {txId}; a second value would be a double vote",
   },
   WRONG_EPOCH: { status: 409, reason: "wrong_epoch", message: "{txId} belongs to another epoch" },
   ARCHIVED: {

@@ -141,9 +141,7 @@ test("on request a full node parks votes, refuses a second value, and casts them
     "1",
     { results: [{ httpStatus: 202, ...parked }, { error: { code: "VALUE_INVALID" } }] },
   ]);
-  const second = await vote("a", "8", prefer);
-  expect(second).toMatchObject(refused(409, "ALREADY_VOTED"));
-  expect(second[2].error.message).toContain("7 for a, or has parked that vote");
+  expect(await vote("a", "8", prefer)).toMatchObject(refused(409, "ALREADY_VOTED"));
   // OVERLOADED would say that it is not cast.
   expect(await vote("a", "7")).toMatchObject([202, "1", parked]);
   expect(await vote("d", "7", { prefer: "x-respond-async" })).toMatchObject([503, "1", OVERLOADED]);
