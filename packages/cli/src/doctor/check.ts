@@ -1,4 +1,5 @@
 import { reasonOf } from "@quorate/api";
+import { untilAborted } from "@quorate/ports";
 
 /** What one part said, or why it could not be asked. */
 export type Probe<T> =
@@ -45,11 +46,9 @@ export async function probe<T>(
   timeoutMs: number = PART_TIMEOUT_MS,
 ): Promise<Probe<T>> {
   const signal = AbortSignal.timeout(timeoutMs);
-  const late = Promise.withResolvers<never>();
-  signal.addEventListener("abort", () => late.reject(new Error("it does not answer in time")));
   try {
     // Not every part hears the signal in time, and a doctor must not wait for ever.
-    return { ok: true, value: await Promise.race([ask(signal), late.promise]) };
+    return { ok: true, value: await untilAborted(ask(signal), signal) };
   } catch (error) {
     return { ok: false, problem: problemOf(error) };
   }
