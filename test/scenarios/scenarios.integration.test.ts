@@ -19,14 +19,12 @@ const LEFT_OUT = [
   "alone-outsiders",
   "alone-row",
   "alone-threshold",
-  "arbitrum",
   "bad-signature",
   "bridge",
   "frame-replay",
   "incident-etcd-frozen",
   "malformed-frame",
   "load-balanced",
-  "node-crash",
   "soak",
   "split-equivocation",
 ];
@@ -34,10 +32,10 @@ const short = (await findScenarios()).filter(
   ({ scenario }) => scenario.short && !LEFT_OUT.includes(scenario.name),
 );
 /**
- * These run in the trustees' order instead. With etcd, byzantine-nodes covers a double vote, and
- * submitter-gauges.test.ts an empty account.
+ * These run in the trustees' order instead. With etcd, byzantine-nodes covers a double vote,
+ * crash-points.test.ts crashes, and submitter-gauges.test.ts an empty account.
  */
-const WITH_TRUSTEES = ["double-vote", "incident-account-empty"];
+const WITH_TRUSTEES = ["double-vote", "node-crash", "incident-account-empty"];
 /** The longest. It has a lane and a process of its own. */
 const UPGRADE = `upgrade-${LATEST.version}-etcd`;
 /** These measure the machine or depend on its speed, so they come last, with no other cluster. */

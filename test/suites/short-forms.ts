@@ -30,8 +30,6 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "check:trace": { args: "test/trace/fixtures/consensus" },
   "test:release": { args: "--list" },
   freeze: { args: "--help" },
-  // test/matrix plays each profile in one process.
-  profiles: { args: "--list" },
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },
   attacks: { group: "attacks" },
@@ -39,6 +37,7 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   chaos: { group: "chaos" },
   "chaos:submitter": { group: "submitter" },
   load: { group: "load" },
+  profiles: { group: "profiles" },
 
   demo: { file: "test/integration/package.test.ts", text: '"npx quorate demo"' },
   build: inInstallation,
