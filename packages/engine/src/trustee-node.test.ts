@@ -403,7 +403,10 @@ describe("ids from before the start", () => {
     expect(cast.value()).toMatchObject({ kind: "RECORDED" });
   });
 
-  test("an open id behind a backlog is known at once, though the sweep rests", async () => {
+  test.for([
+    ["waits for an open id behind a backlog", 100, "COLLECTING"],
+    ["waits no longer than 10 s for it", 4_000, null],
+  ])("a start %s", async ([, pageMs, known]) => {
     const { tally, node, store } = stage();
     await tally.vote("open", ".7");
     const {
@@ -411,12 +414,14 @@ describe("ids from before the start", () => {
     } = await store.listOpen({ after: null, limit: 1 });
     const backlog = (limit) => names(limit).map((txId) => ({ ...open, txId, status: "SUBMITTED" }));
     vi.spyOn(store, "listOpen").mockImplementation(async ({ after, limit }) => {
-      await tally.clock.sleep(100);
+      await tally.clock.sleep(pageMs);
       const isLast = after === "xxx";
       const transactions = isLast ? [open] : backlog(limit);
       return { transactions, orphans: [], next: isLast ? null : `${after ?? ""}x` };
     });
-    await Promise.all([node.start(), tally.pass(700)]);
+    const atStart = node.start().then(() => node.view.status(tx("open")));
+    await tally.pass(7 * pageMs);
+    expect(await atStart).toBe(known);
     expect(node.view.status(tx("open"))).toBe("COLLECTING");
   });
 

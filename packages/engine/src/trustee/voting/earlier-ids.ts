@@ -33,6 +33,8 @@ interface Dependencies
 const PRUNE_EVERY_MS = 600_000;
 /** A small store is swept within this time. */
 const SWEEP_WAIT_MS = 100;
+/** A start waits at most so long for the open ids among a backlog: a third of the default deadline. */
+const SEARCH_WAIT_MS = 10_000;
 /** The index of an overloaded cluster has fewer entries. A longer one is the backlog of an outage. */
 const SEARCHED_ENTRIES_MAX = 10_000;
 
@@ -47,6 +49,7 @@ export class EarlierIds {
   #isJournalComplete = false;
   /** False if `load` may have left a part of the index unread. */
   #hasLoadedAll = true;
+  readonly #searched = Promise.withResolvers<void>();
   readonly #swept = Promise.withResolvers<void>();
 
   constructor(nodeId: NodeId, dependencies: Dependencies) {
@@ -87,6 +90,7 @@ export class EarlierIds {
     };
     // The sweep reads the index again, and reports a store that fails.
     if (!this.#hasLoadedAll) await this.#searchBacklog(takeUp, options).catch(() => {});
+    this.#searched.resolve();
     const plan: SweepPlan = {
       onPage: async (page) => {
         this.#deps.onListed(page);
@@ -122,10 +126,18 @@ export class EarlierIds {
     }
   }
 
-  /** Waits briefly for the sweep, so that in a small cluster even the first vote needs no read. */
-  async awaitQuickSweep(): Promise<void> {
-    const cancel = this.#deps.clock.schedule(SWEEP_WAIT_MS, this.#swept.resolve);
-    await this.#swept.promise;
+  /**
+   * Waits until the open ids are known: once the node takes votes, an overload leaves the search no time.
+   * Then waits briefly for the sweep, so that in a small cluster even the first vote needs no read.
+   */
+  async awaitOpenIds(): Promise<void> {
+    await this.#waitFor(this.#searched, SEARCH_WAIT_MS);
+    await this.#waitFor(this.#swept, SWEEP_WAIT_MS);
+  }
+
+  async #waitFor({ promise, resolve }: PromiseWithResolvers<void>, ms: number): Promise<void> {
+    const cancel = this.#deps.clock.schedule(ms, resolve);
+    await promise;
     cancel();
   }
 
