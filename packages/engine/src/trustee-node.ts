@@ -322,7 +322,7 @@ export class TrusteeNode {
         part.onView(txIds);
     };
     tasks.start("sweep", (until) => this.#earlier.sweep(revision, onFound, until));
-    await this.#earlier.awaitOpenIds();
+    await this.#earlier.awaitOpenIds(options);
     const { epoch, threshold, trustees } = this.#config.set;
     const peerId = gossip.localPeerId;
     logger.info("node started", { peerId, epoch, threshold, trustees: trustees.length });

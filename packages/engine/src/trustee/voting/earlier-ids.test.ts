@@ -32,3 +32,10 @@ test.each([
   await clock.advance(990);
   expect(read).toBe(pages);
 });
+
+test("a signal ends the wait for the open ids", async () => {
+  const stopping = new AbortController();
+  const waiting = new EarlierIds("node-001", { clock: new SimClock() }).awaitOpenIds(stopping);
+  stopping.abort(new Error("SIGTERM"));
+  await expect(waiting).rejects.toThrow("SIGTERM");
+});

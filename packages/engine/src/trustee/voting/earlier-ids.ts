@@ -1,5 +1,5 @@
 import { isSettled, type NodeId, type TxId } from "@quorate/core";
-import type { AbortOptions, ListedTransaction } from "@quorate/ports";
+import { type AbortOptions, type ListedTransaction, untilAborted } from "@quorate/ports";
 import type { OrderedTally } from "@quorate/ports/internal";
 import { eachAlone } from "@quorate/runtime";
 import type { Absences } from "../byzantine/absences.ts";
@@ -130,8 +130,8 @@ export class EarlierIds {
    * Waits until the open ids are known: once the node takes votes, an overload leaves the search no time.
    * Then waits briefly for the sweep, so that in a small cluster even the first vote needs no read.
    */
-  async awaitOpenIds(): Promise<void> {
-    await this.#waitFor(this.#searched, SEARCH_WAIT_MS);
+  async awaitOpenIds({ signal }: AbortOptions): Promise<void> {
+    await untilAborted(this.#waitFor(this.#searched, SEARCH_WAIT_MS), signal);
     await this.#waitFor(this.#swept, SWEEP_WAIT_MS);
   }
 

@@ -210,7 +210,7 @@ export class Intake {
     });
   }
 
-  /** Casts the oldest parked votes: as many as there is room for, or as the least rate owes them. */
+  /** Casts the oldest parked votes: as many as fit once half a batch does, or as the least rate owes them. */
   #drain(): void {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#lastMs.expiryCheck >= EXPIRY_CHECK_MS) {
