@@ -20,6 +20,9 @@ export function runOverload(seed: number, { overload = overloadOf(seed), ...opti
       renewCharter: async () => world.putInForce(await world.approve({})),
       accuse: (law, text) => laws.accuse(law, text),
     });
+    // Parked votes are cast for a minute after their clients have left. Only then do their deadlines begin.
+    const hasParked = ({ now }) => now?.isUp && now.node.intake.parkedVotes > 0;
+    await world.until(() => (seats.some(hasParked) ? "votes are still parked" : null));
   });
 }
 
