@@ -17,6 +17,8 @@ export const order: Part = {
   question: "How does the trustees' log compare with etcd, also with delay and when a leader dies?",
   // Eight clusters, each with two measurements and a warm-up.
   rowsMax: 16,
+  // Four of them first wait half a minute for their window of unsigned results to lift.
+  minutesMax: 20,
   measure: async (context, options) => {
     const rows: Awaited<ReturnType<typeof measureRow>>["row"][] = [];
     const problems: string[] = [];
