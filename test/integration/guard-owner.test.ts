@@ -63,6 +63,7 @@ test("after a move, observers start at the printed block, and an earlier held de
       payerKeyFile: save("payer.key", heir.privateKey),
     });
   const said = await bridge.askWith(relayFrom(raised), "guard", ...move);
+  expect(said.stdout).toContain("settled by hand as unpaid");
   const printed = Number(/source.startBlock must be at most (\d+)/.exec(said.stdout)[1]);
   expect(printed).toBe(await blockOf(held));
   expect(said.stderr).toContain(

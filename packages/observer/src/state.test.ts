@@ -350,6 +350,6 @@ test("the refusal of another consumer's file says how not to pay its deposits ag
   state().bind({ "destination.consumer": "old" });
   await work();
   expect(() => state().bind({ "destination.consumer": "new" })).toThrow(
-    "raise source.startBlock past",
+    "the old route a source.endBlock, and raise source.startBlock past that block",
   );
 });

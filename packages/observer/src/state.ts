@@ -51,7 +51,7 @@ const FORMAT: SqliteFormat = {
     locked:
       "another process uses it. For a further event, add a route to that observer. Else stop it first",
     damaged:
-      "move it and its -wal file aside. The observer then reads again from source.startBlock",
+      "move it and its -wal file aside. The observer then reads again from source.startBlock. It forgets a reorg and a passed end, so first check that setting and source.endBlock",
   },
 };
 
@@ -129,7 +129,7 @@ export class ObserverState {
       if (stored !== undefined && isUsed)
         throw new ObserverError(
           `${this.#path} was made for ${name} ${String(stored)}, not ${value}. Correct the configuration, or name a new stateFile. ` +
-            "For a new consumer, first raise source.startBlock past the deposits that the old one has paid",
+            "For a new consumer, all trustees first give the old route a source.endBlock, and raise source.startBlock past that block. Else both consumers pay the same deposits",
         );
       insert.run(name, String(value));
     }

@@ -72,7 +72,7 @@ in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
     printCalls(access, calls, out, safe, { forged, startBlock });
     if (!out.json)
       out.data(
-        `\nAfter the move, source.startBlock must be at most ${startBlock}, for every observer and relay.`,
+        `\nAfter the move, source.startBlock must be at most ${startBlock}, for every observer and relay.\nThat block counts a deposit that was settled by hand as unpaid, and the guard would pay it again.`,
       );
     const present = access.route?.source.startBlock ?? 0;
     if (startBlock < present)
