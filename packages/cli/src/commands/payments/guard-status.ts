@@ -105,7 +105,7 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
     const text = formatAmount(balance, allowance);
     if (isLowBalance(balance, capacity))
       return balance === 0n
-        ? style.bad(`${text}: empty, so fund it unless it mints`)
+        ? style.bad(`${text}: empty. Rule out a theft with \`guard check\` before you fund it`)
         : style.warn(`${text}: less than its allowance`);
     const held = holds.reduce((sum, one) => sum + (one.asset === asset ? one.amount : 0n), 0n);
     return balance < held ? style.warn(`${text}: less than its holds, which may be forged`) : text;

@@ -517,7 +517,7 @@ describe("quorate guard", () => {
       fundsWei: 0n,
     });
     const ask = (...words) => bridge.ask("guard", ...words);
-    expect((await ask("status")).stdout).toMatch(/30 native .* 0 native: empty/);
+    expect((await ask("status")).stdout).toMatch(/30 native .* 0 native: empty. Rule out a theft/);
     const allow = (asset, capacity, ...flags) =>
       ask("set-allowance", asset, "--capacity", capacity, "--refill", "24h", ...flags);
     expect((await allow("native", "50")).stderr).toMatch(

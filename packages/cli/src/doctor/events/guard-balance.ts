@@ -25,7 +25,10 @@ export async function checkGuardBalance(
       return warn(`${asset} tells no balance`, "check that this asset is a token on this chain");
     const detail = `it has ${formatAmount(balance, unit)}, and its allowance is ${formatAmount(capacity, unit)}`;
     return isLowBalance(balance, capacity)
-      ? warn(detail, `fund ${guard}, unless it mints`)
+      ? warn(
+          detail,
+          `unless it mints, rule out a theft with \`quorate guard check\`, and fund ${guard}`,
+        )
       : ok(detail);
   });
 }
