@@ -83,7 +83,7 @@ export function dutyToBeCurrent(
   const isOld = ageMs >= (isBehind ? lapseMs : usualMsMax);
   const advice = isBehind
     ? "An endpoint has shown later ones"
-    : "If the chain makes no empty blocks, set watch.quiet";
+    : "If the chain makes no empty blocks, send it a transaction every minute. watch.quiet ends this check instead, and hides a stall of all endpoints";
   return {
     reason: "destination",
     detail: `the newest block of a quorum of watch.rpcUrls is ${Math.round(ageMs / 1_000)} s old. ${advice}`,
