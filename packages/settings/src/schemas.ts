@@ -330,9 +330,7 @@ const node = z.strictObject({
   nodeId: parsed(parseNodeId).meta({ flag: "node-id", help: "this trustee's name" }),
   chain: z.strictObject({
     ...chain,
-    leastTipGwei: leastTipGwei.meta({
-      help: "with order trustees: no lower tip is offered, in gwei per gas; without it the chain says what is enough",
-    }),
+    leastTipGwei,
   }),
   keyFile: path.meta({ flag: "key-file", help: "file with the trustee's Ed25519 seed in hex" }),
   evmKeyFile: path.default("evm.key").meta({
