@@ -42,7 +42,6 @@ node:
     storageClass: ""
     # ReadWriteOnce, if the storage driver lacks this mode.
     accessMode: ReadWriteOncePod
-  # A newcomer that replays a long log needs 1Gi until it is ready.
   resources:
     requests: { cpu: 500m, memory: 512Mi }
     limits: { memory: 512Mi }
