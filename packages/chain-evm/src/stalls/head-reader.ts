@@ -39,6 +39,14 @@ const QUORUM_OF_SECTION = {
 
 export type Section = keyof typeof QUORUM_OF_SECTION;
 
+/** `quiet` hides a stall of all endpoints, which would blind a watch. */
+const IF_QUIET: Readonly<Record<Section, string>> = {
+  source: "set source.quiet. If a watch reads it, rather send it a transaction every minute",
+  watch: "send it a transaction every minute",
+  destination: "set destination.quiet",
+  chain: "set chain.quiet",
+};
+
 export interface HeadDependencies {
   readonly clock: Clock;
   readonly post?: HttpPost | undefined;
@@ -107,7 +115,7 @@ export class HeadReader {
       problems.push(`${nameOf(heights.indexOf(top))} has block ${top}`);
     if (standstillMs > 0) {
       const advice =
-        stalled.length > 0 ? "" : `. If the chain makes no empty blocks, set ${section}.quiet`;
+        stalled.length > 0 ? "" : `. If the chain makes no empty blocks, ${IF_QUIET[section]}`;
       problems.push(
         `no quorum of ${section}.rpcUrls has had a new block for ${Math.round(standstillMs / 1_000)} s, so what is read may not be current${advice}`,
       );

@@ -99,6 +99,17 @@ test("a slow chain stands still only after 20 of its gaps", async () => {
   expect(await after(60)).toMatchObject({ isStill: true, once: expect.stringContaining("quiet") });
 });
 
+test("a watch is not advised to hide a standstill", () => {
+  const options = { rpcUrls: ["http://127.0.0.1:1"], chainId: 1, timeoutMs: 1_000 };
+  const adviceFor = (section) =>
+    new HeadReader(section, options, { clock: new SimClock() })
+      .describe([1_000], { stalled: [], standstillMs: 120_000 })
+      .split("no empty blocks, ")[1];
+  expect(adviceFor("watch")).toBe("send it a transaction every minute");
+  expect(adviceFor("source")).toMatch(/source.quiet. If a watch reads it, rather send/);
+  expect(adviceFor("chain")).toBe("set chain.quiet");
+});
+
 test("a quiet chain may stand still, and its stalled endpoint is still named", async () => {
   const { after } = setUp([stuck, (newest) => Math.min(newest, 1_001)], { quiet: true });
   const named = expect.stringMatching(/stalled at block 1000; endpoint 2 \S+ has block 1001$/);
