@@ -313,4 +313,14 @@ describe("with a deployed guard", () => {
       { level: "ok" },
     ]);
   });
+
+  test("doctor has a theft ruled out before an empty guard is funded", async () => {
+    const config = scratch("relay/relay.json");
+    const { consumer } = readJson(config).destination;
+    await rpc("anvil_setBalance", consumer, "0x0");
+    const { checks } = JSON.parse((await quorate("doctor", "--config", config, "--json")).stdout);
+    const balance = checks.find(({ name }) => name === "guard balance");
+    expect(balance.level).toBe("warn");
+    expect(JSON.stringify(balance)).toMatch(/rule out a theft .*, and fund/);
+  });
 });
