@@ -19,6 +19,7 @@ import { askRpc, freePort, startAnvil } from "@quorate/devkit";
 import { createWalletClient, http, publicActions } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
 import { expect, onTestFinished, test } from "vitest";
+import { parse } from "yaml";
 import { bundleRelease } from "../../scripts/lib/bundler.mjs";
 import { deploySafe } from "../lib/safe.ts";
 import { newDirectory, started } from "./world.ts";
@@ -211,8 +212,16 @@ test("four organisations that share only public files get a deposit paid", {
   );
   expect(await token.read("balanceOf", RECIPIENT)).toBe(12_500_000n);
 
-  // Any trustee's watch can pause, with the configuration as it was written.
-  expect(await type("dora", "quorate guard pause --config dora/observer.json")).toContain("paused");
+  // Any trustee's watch can pause, with the configuration as it was written and a container's variables.
+  const { environment } = parse(readFileSync(join(ROOT, "deploy/trustee/compose.yml"), "utf8"))
+    .services.observer;
+  const variables = Object.entries({ ...environment, QUORATE_CONFIG: "dora/observer.json" })
+    .map(([name, value]) => `${name}=${value}`)
+    .join(" ");
+  expect(await type("dora", `${variables} quorate guard pause`)).toContain("paused in transaction");
+  expect(await type("ben", "quorate guard pause --config ben/observer.json")).toContain(
+    "paused already",
+  );
   const secrets = globSync(at("*", "**", "*.{key,token}")).filter(
     (file) => !file.includes("/installed/"),
   );
