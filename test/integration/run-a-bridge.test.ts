@@ -216,7 +216,7 @@ test("four organisations that share only public files get a deposit paid", {
   const { environment } = parse(readFileSync(join(ROOT, "deploy/trustee/compose.yml"), "utf8"))
     .services.observer;
   const variables = Object.entries({ ...environment, QUORATE_CONFIG: "dora/observer.json" })
-    .map(([name, value]) => `${name}=${value}`)
+    .map((entry) => entry.join("="))
     .join(" ");
   expect(await type("dora", `${variables} quorate guard pause`)).toContain("paused in transaction");
   expect(await type("ben", "quorate guard pause --config ben/observer.json")).toContain(
