@@ -11,6 +11,8 @@ import {Quorate} from "./Quorate.sol";
 /// @notice A payment within its asset's allowance is made at once. Another is held for the delay, in
 /// which any one guardian can pause. The owner then moves the contract to a new cluster.
 /// Guardians and owner do not follow the charter, because t stolen keys can replace that.
+/// A hold that no guardian pauses is paid. New contracts should extend QuorateApprovalGuard, which
+/// pays it only with the guardians' approval.
 /// @dev Implement `_paymentOf` and `_pay`. Compile with the optimizer.
 abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     struct Settings {
@@ -115,28 +117,50 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     mapping(uint32 moves => mapping(bytes32 logHash => Hold)) private _holds;
     mapping(uint32 ownerChanges => mapping(bytes32 callHash => uint256)) private _readyAt;
 
+    /// @notice A log was paid, either at once or at the end of its hold.
     event Paid(bytes32 indexed key, bytes32 indexed transactionHash, uint32 ordinal, bytes32 logHash, Payment payment);
+    /// @notice A payment exceeded the available allowance. Present its log again after the delay.
     event Held(bytes32 indexed key, bytes32 indexed transactionHash, uint32 ordinal, bytes32 logHash, Payment payment);
+    /// @notice The owner deleted a hold without paying it.
     event HoldCancelled(bytes32 indexed logHash);
+    /// @notice The owner allowed a guardian to pause again.
     event Rearmed(address indexed guardian);
+    /// @notice The owner announced a call, which can be made from `readyAt` on.
     event Announced(bytes32 indexed callHash, bytes call, uint256 readyAt);
+    /// @notice The owner withdrew an announcement.
     event Revoked(bytes32 indexed callHash);
+    /// @notice The guard now follows this cluster. All earlier holds are void.
     event Moved(address recorder, string clusterId);
+    /// @notice A move cleared the KEY of a forged payment, so that the true log with this KEY can be paid.
     event Unspent(bytes32 indexed key, bytes32 logHash);
+    /// @notice The rate limit of an asset was set.
     event AllowanceSet(address indexed asset, uint128 capacity, uint32 refillSeconds);
+    /// @notice The delay of holds and announcements was set.
     event DelaySet(uint32 delaySeconds);
+    /// @notice These accounts replaced all guardians. Each of them can pause once.
     event GuardiansSet(address[] guardians);
+    /// @notice This account became the owner. The previous owner's announcements are void.
     event OwnerSet(address indexed owner);
 
+    /// @notice The address is not the recorder of a cluster with 256-bit values, so it cannot store log hashes.
     error NotA256BitRecorder(address recorder);
+    /// @notice The log's first topic is not that of the event that this guard pays for.
     error WrongEvent(bytes32 expected);
+    /// @notice The hold's delay has not passed. Present the log again at `until`, in seconds since the Unix epoch.
     error StillHeld(uint256 until);
+    /// @notice The log has no hold. It was never held, or its hold was paid, cancelled or voided by a move.
     error NotHeld(bytes32 logHash);
+    /// @notice Only the owner can make this call. For `takeOwnership`, only the announced new owner can.
     error NotOwner(address caller);
+    /// @notice The account is not one of the current guardians.
     error NotAGuardian(address account);
+    /// @notice The guardian has used its pause. The owner can restore it with `rearm`.
     error NotArmed(address guardian);
+    /// @notice This exact call has no valid announcement: there was none, or it was used, revoked or has lapsed.
     error NotAnnounced(bytes32 callHash);
+    /// @notice The call is announced, but cannot be made before `readyAt`, in seconds since the Unix epoch.
     error NotReady(uint256 readyAt);
+    /// @notice The named setting is empty, out of range, repeated, or in conflict with another setting.
     error InvalidSetting(string name);
 
     modifier onlyOwner() {
@@ -164,6 +188,12 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     /// @notice Makes the payment, and gives away no more than its amount. If it reverts, the log stays payable.
     function _pay(Payment memory payment, Quorate.Log calldata log) internal virtual;
 
+    /// @dev Runs before a matured hold is paid. An extension can revert to keep the hold.
+    function _beforeHoldPaid(bytes32 logHash, Payment memory payment) internal virtual {}
+
+    /// @dev Runs once for each `Paid` or `Held` event, before any funds move.
+    function _onPaidOrHeld() internal virtual {}
+
     // Anyone
 
     /// @notice Pays a recorded log, or holds it if it exceeds the allowance. Present it again after the delay.
@@ -177,19 +207,22 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
         (, uint256 until) = holdOf(logHash);
         if (until != 0) {
             if (block.timestamp < until) revert StillHeld(until);
-            delete _holds[moves][logHash];
+            _beforeHoldPaid(logHash, payment);
+            _deleteHoldOf(logHash);
         } else if (!_takeAllowance(payment)) {
             _holds[moves][logHash] = Hold(uint64(block.timestamp), delaySeconds);
+            _onPaidOrHeld();
             emit Held(key, log.transactionHash, log.ordinal, logHash, payment);
             return;
         }
         paidHashOf[key] = logHash;
+        _onPaidOrHeld();
         emit Paid(key, log.transactionHash, log.ordinal, logHash, payment);
         _pay(payment, log);
     }
 
     /// @notice Whether a log with this KEY has been paid.
-    function isSpent(bytes32 key) public view returns (bool) {
+    function isSpent(bytes32 key) public view virtual returns (bool) {
         return paidHashOf[key] != 0;
     }
 
@@ -197,7 +230,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     function stateOf(Quorate.Log calldata log) external view returns (State state, uint256 heldUntil, bool isPaused) {
         (bytes32 key, bytes32 logHash) = _identify(log);
         isPaused = paused();
-        if (isSpent(key)) return (paidHashOf[key] == logHash ? State.Paid : State.Displaced, 0, isPaused);
+        if (isSpent(key)) return (_isLogPaid(key, logHash) ? State.Paid : State.Displaced, 0, isPaused);
         (, heldUntil) = holdOf(logHash);
         if (heldUntil != 0) state = block.timestamp < heldUntil ? State.Held : State.Matured;
     }
@@ -267,7 +300,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
     /// @notice Forgets a hold. The log can be presented anew, so a mistake loses no true deposit.
     function cancelHold(bytes32 logHash) external onlyOwner {
         if (_holds[moves][logHash].since == 0) revert NotHeld(logHash);
-        delete _holds[moves][logHash];
+        _deleteHoldOf(logHash);
         emit HoldCancelled(logHash);
     }
 
@@ -297,7 +330,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
         _setCluster(recorder_, clusterId_);
         for (uint256 i = 0; i < forged.length; ++i) {
             bytes32 key = forged[i].key;
-            if (!isSpent(key) || paidHashOf[key] != forged[i].logHash) continue;
+            if (paidHashOf[key] == 0 || paidHashOf[key] != forged[i].logHash) continue;
             delete paidHashOf[key];
             emit Unspent(key, forged[i].logHash);
         }
@@ -342,14 +375,23 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
         delete _readyAt[_ownerChanges][callHash];
     }
 
-    function _identify(Quorate.Log memory log) private view returns (bytes32 key, bytes32 logHash) {
+    /// @dev Whether the KEY was spent on this log, rather than on one with other content.
+    function _isLogPaid(bytes32 key, bytes32 logHash) internal view virtual returns (bool) {
+        return paidHashOf[key] == logHash;
+    }
+
+    function _deleteHoldOf(bytes32 logHash) internal virtual {
+        delete _holds[moves][logHash];
+    }
+
+    function _identify(Quorate.Log memory log) internal view returns (bytes32 key, bytes32 logHash) {
         if (log.topics.length == 0 || log.topics[0] != sourceEvent) revert WrongEvent(sourceEvent);
         Quorate.Route memory route = Quorate.Route(sourceChainId, source, block.chainid, address(this));
         return (Quorate.logKeyOf(route, log), Quorate.logHashOf(route, log));
     }
 
     /// @dev Takes all of the amount or nothing.
-    function _takeAllowance(Payment memory payment) private returns (bool) {
+    function _takeAllowance(Payment memory payment) internal returns (bool) {
         Bucket storage bucket = _buckets[payment.asset];
         if (bucket.refillSeconds == 0) return false;
         uint256 level = _levelOf(bucket);
@@ -388,7 +430,11 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
         emit DelaySet(delaySeconds_);
     }
 
-    function _setGuardians(address[] memory guardians_) private {
+    function _currentGuardians() internal view returns (address[] memory) {
+        return _guardians;
+    }
+
+    function _setGuardians(address[] memory guardians_) internal virtual {
         if (guardians_.length == 0) revert InvalidSetting("guardians");
         for (uint256 i = 0; i < _guardians.length; ++i) delete _guardianOf[_guardians[i]];
         for (uint256 i = 0; i < guardians_.length; ++i) {
@@ -399,7 +445,7 @@ abstract contract QuorateGuard is Pausable, ReentrancyGuard {
         emit GuardiansSet(guardians_);
     }
 
-    function _setOwner(address owner_) private {
+    function _setOwner(address owner_) internal virtual {
         if (owner_ == address(0)) revert InvalidSetting("owner");
         owner = owner_;
         emit OwnerSet(owner_);

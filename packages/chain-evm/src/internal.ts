@@ -52,6 +52,9 @@ export { ConsumerHistory, type Inclusion } from "./guard/consumer-history.ts";
 export { deployGuardedBridge, type GuardedBridge } from "./guard/deploy-guarded-bridge.ts";
 export { type AssetBalance, readAssetBalance } from "./guard/guard-assets.ts";
 export {
+  approvalGuardAbi,
+  approvalPayoutAbi,
+  approvalPayoutBytecode,
   guardAbi,
   guardedPayoutAbi,
   guardedPayoutBytecode,

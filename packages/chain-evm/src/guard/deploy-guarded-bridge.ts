@@ -8,7 +8,12 @@ import { requestLogs } from "../logs/list-logs.ts";
 import { guardCalls, guardErrorOf, NATIVE_ASSET } from "./guard-calls.ts";
 import { type GuardEvent, guardFilter, readGuardEvents } from "./guard-events.ts";
 import { GuardReader, type GuardRequest } from "./guard-reader.ts";
-import { guardedPayoutAbi, guardedPayoutBytecode } from "./guard.generated.ts";
+import {
+  approvalPayoutAbi,
+  approvalPayoutBytecode,
+  guardedPayoutAbi,
+  guardedPayoutBytecode,
+} from "./guard.generated.ts";
 
 export interface GuardedBridgeOptions extends BridgeOptions {
   readonly owner: string;
@@ -18,6 +23,8 @@ export interface GuardedBridgeOptions extends BridgeOptions {
   readonly refillSeconds: number;
   /** By default 0. */
   readonly firstSourceBlock?: number;
+  /** Deploys ApprovalPayout, whose holds need this many approvals. Without it, GuardedPayout. */
+  readonly approvalsRequired?: number;
 }
 
 export type CallOutcome =
@@ -25,7 +32,7 @@ export type CallOutcome =
   /** `error` is the name of the contract's error, such as StillHeld. Nothing was sent. */
   | { readonly kind: "refused"; readonly error: string };
 
-/** Vault and GuardedPayout of contracts/examples, deployed on two local chains. */
+/** Vault and a guarded payout of contracts/examples, deployed on two local chains. */
 export interface GuardedBridge extends BridgeBase {
   readonly guard: GuardReader;
   /** In the cluster that the guard follows at present. */
@@ -78,6 +85,10 @@ function creationCodeOf(options: GuardedBridgeOptions, sourceChainId: number, so
     delaySeconds,
     allowances: [{ asset: NATIVE_ASSET, capacity: allowanceWei, refillSeconds }],
   };
+  if (options.approvalsRequired !== undefined) {
+    const args = [settings, options.approvalsRequired] as const;
+    return encodeDeployData({ abi: approvalPayoutAbi, bytecode: approvalPayoutBytecode, args });
+  }
   const bytecode = guardedPayoutBytecode;
   return encodeDeployData({ abi: guardedPayoutAbi, bytecode, args: [settings] });
 }

@@ -4,6 +4,7 @@ import { compileWithKit } from "./compile-kit.ts";
 export const compileAdapters = () =>
   compileWithKit(
     `
+    import "contracts/adapters/QuorateApprovalGateway.sol";
     import "contracts/adapters/QuorateDvn.sol";
     import "contracts/adapters/QuorateDvnSource.sol";
     import "contracts/adapters/QuorateGateway.sol";

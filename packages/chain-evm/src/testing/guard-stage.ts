@@ -25,6 +25,10 @@ export const DEPOSIT = keccak256(stringToHex("Deposit(address,uint256)"));
 export const RECIPIENT = pad("0xabc123", { size: 20 });
 
 const GUARDED_PAYOUT = { abi: built.guardedPayoutAbi, bytecode: built.guardedPayoutBytecode };
+export const APPROVAL_PAYOUT = {
+  abi: built.approvalPayoutAbi,
+  bytecode: built.approvalPayoutBytecode,
+};
 const MOCK_RECORDER = { abi: built.mockRecorderAbi, bytecode: built.mockRecorderBytecode };
 
 /** A log of the vault. `id` stands for its transaction. */
@@ -53,7 +57,7 @@ export async function useGuardStage(abi = []) {
     address.toLowerCase(),
   );
   const guardians = rest.slice(0, 3);
-  const errors = [...built.guardAbi, ...built.guardedPayoutAbi, ...abi];
+  const errors = [...built.guardAbi, ...built.approvalGuardAbi, ...built.guardedPayoutAbi, ...abi];
   let now = Number((await rpc("eth_getBlockByNumber", "latest", false)).timestamp);
 
   /** `error` is the name of the revert, or null. */
@@ -113,7 +117,7 @@ export async function useGuardStage(abi = []) {
       const { error, receipt } = await send(from, address, data, limits);
       const events = readGuardEvents(receipt.logs, address);
       const outcome = error ?? (events.map(({ kind }) => kind).join(" ") || "done");
-      return { outcome, events, gasUsed: Number(receipt.gasUsed) };
+      return { outcome, events, logs: receipt.logs, gasUsed: Number(receipt.gasUsed) };
     };
     const pairOf = (log) => ({ key: logKeyOf(route, log), logHash: logHashOf(route, log) });
     /** Does what a cluster does, or a thief with t of its keys. */
