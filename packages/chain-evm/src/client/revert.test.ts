@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { encodeErrorResult, parseAbiItem } from "viem";
 import { expect, test } from "vitest";
-import { guardAbi, guardedPayoutAbi } from "../guard/guard.generated.ts";
+import { approvalGuardAbi, guardAbi, guardedPayoutAbi } from "../guard/guard.generated.ts";
 import { describeRevert } from "./revert.ts";
 
 const ADDRESS = `0x${"11".repeat(20)}`;
@@ -17,7 +17,9 @@ test("each error of the guard and of ERC-6093 is told by its name and in words",
   );
   const declared = readFileSync(standard, "utf8").match(/(?<=^ {4})error .*\)/gm);
   const errors = [
-    ...[...guardAbi, ...guardedPayoutAbi].filter(({ type }) => type === "error"),
+    ...[...guardAbi, ...approvalGuardAbi, ...guardedPayoutAbi].filter(
+      ({ type }) => type === "error",
+    ),
     ...declared.map((one) => parseAbiItem(one)),
   ];
   expect(errors.length).toBeGreaterThan(35);

@@ -10,7 +10,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   // The guard, the consumer kit and its examples.
   "NotRecorded(string)": "the recorder has no result of that id",
   "WrongValue(string,uint256,uint256)": "the recorded result is not the presented one",
-  "AlreadySpent(bytes32)": "that KEY is paid already",
+  "AlreadySpent(bytes32)": "that KEY is paid already, or the owner has settled it",
   "NotA256BitRecorder(address)": "that contract is no recorder of 256-bit values",
   "WrongEvent(bytes32)": "the log is of another event than the consumer's",
   "StillHeld(uint256)": "the payment is held until that Unix time",
@@ -21,6 +21,8 @@ const MEANINGS: Readonly<Record<string, string>> = {
   "NotAnnounced(bytes32)": "the call must be announced first",
   "NotReady(uint256)": "the announced call must wait until that Unix time",
   "InvalidSetting(string)": "the guard refuses that setting's value",
+  "MissingApprovals(uint256,uint256)": "the hold has $1 of $2 approvals, and exceeds the allowance",
+  "OwnerIsGuardian(address)": "that account cannot be both the owner and a guardian",
   "TransferFailed(address,uint256)": "the recipient refuses the coin, or the payer has too little",
   // OpenZeppelin Contracts 5.
   "EnforcedPause()": "the contract, or one that it calls, is paused",

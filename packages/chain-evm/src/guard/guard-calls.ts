@@ -2,7 +2,9 @@
 
 import { decodeErrorResult, decodeFunctionData, encodeFunctionData, keccak256 } from "viem";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
-import { guardAbi as abi, guardedPayoutAbi } from "./guard.generated.ts";
+import { approvalGuardAbi, guardAbi, guardedPayoutAbi } from "./guard.generated.ts";
+
+const abi = [...guardAbi, ...approvalGuardAbi] as const;
 
 /** At most `capacity` at once. From empty it refills evenly in `refillSeconds`. */
 export interface Allowance {
@@ -24,8 +26,8 @@ export const NATIVE_ASSET: Hex = "0x0000000000000000000000000000000000000000";
 const address = (text: string): Hex => checkedHex("an address", text, 20);
 
 /**
- * `move`, `setGuardians`, `takeOwnership`, a higher allowance and a shorter delay need
- * `announce(data)` first, and then the guard's delay.
+ * `move`, `setGuardians`, `takeOwnership`, `withdraw`, `settle`, a higher allowance, a shorter delay
+ * and fewer approvals need `announce(data)` first, and then the guard's delay.
  */
 export const guardCalls = {
   present: (log: ObservedLog, attempt: number): Hex =>
@@ -49,21 +51,29 @@ export const guardCalls = {
     encodeFunctionData({ abi, functionName: "setGuardians", args: [guardians.map(address)] }),
   takeOwnership: (owner: string): Hex =>
     encodeFunctionData({ abi, functionName: "takeOwnership", args: [address(owner)] }),
+  // Only an approval guard has the following functions.
+  approveHolds: (logHashes: readonly Hex[]): Hex =>
+    encodeFunctionData({ abi, functionName: "approveHolds", args: [logHashes] }),
+  setApprovalsRequired: (count: number): Hex =>
+    encodeFunctionData({ abi, functionName: "setApprovalsRequired", args: [count] }),
+  withdraw: (asset: Hex, to: string, amount: bigint): Hex =>
+    encodeFunctionData({ abi, functionName: "withdraw", args: [asset, address(to), amount] }),
+  settle: (log: ObservedLog): Hex =>
+    encodeFunctionData({ abi, functionName: "settle", args: [log] }),
 };
 
 /** What names an announced call. */
 export const callHashOf = (data: Hex): Hex => keccak256(data);
 
-/** A call in words, such as `setDelay(3600)`. Of a move's pairs it gives only the number. */
+/** A call in words, such as `setDelay(3600)`. It abbreviates a move's pairs and a settled log. */
 export function describeGuardCall(data: Hex): string {
   const plain = (_key: string, value: unknown): unknown =>
     typeof value === "bigint" ? String(value) : value;
   try {
-    const call: { functionName: string; args?: readonly unknown[] } = decodeFunctionData({
-      abi,
-      data,
-    });
-    const { functionName, args = [] } = call;
+    const call = decodeFunctionData({ abi, data });
+    if (call.functionName === "settle")
+      return `settle(log ${call.args[0].ordinal} of ${call.args[0].transactionHash})`;
+    const { functionName, args = [] }: { functionName: string; args?: readonly unknown[] } = call;
     const words = args.map((arg) =>
       functionName === "move" && Array.isArray(arg)
         ? `${arg.length} forged`
