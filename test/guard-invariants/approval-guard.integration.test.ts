@@ -1,0 +1,32 @@
+// QUORATE_PROPERTY_RUNS=10 makes ten times the runs, and QUORATE_PROPERTY_SEED chooses other ones.
+
+import { approvalPayoutBytecode } from "@quorate/chain-evm/internal";
+import { expect, test } from "vitest";
+import { compileWithKit } from "../../packages/chain-evm/src/testing/compile-kit.ts";
+import { CALLS_PER_RUN, runInvariants } from "./forge.ts";
+
+const seed = Number(process.env.QUORATE_PROPERTY_SEED || 1);
+const runs = Math.ceil(40 * Number(process.env.QUORATE_PROPERTY_RUNS || 1));
+
+test("forgeries stay within the guarantee, and each deposit is paid exactly once", async () => {
+  expect(await runInvariants(approvalPayoutBytecode, { seed, runs })).toContain(
+    `[PASS] invariant_moneyIsSafe() (runs: ${runs}, calls: ${runs * CALLS_PER_RUN}, reverts: 0)`,
+  );
+});
+
+const THEFT = /forgeries took more/;
+const PAID_TWICE = /paid twice|exactly once/;
+
+test.for([
+  ["one approval too few suffices", "count >= approvalsRequired", "count + 1 >= approvalsRequired", THEFT],
+  ["a guardian can approve twice", " || approvals.bitmap & bit != 0", "", THEFT],
+  ["new guardians inherit approvals", "++_guardianChanges;", "", THEFT],
+  ["a replaced guardian can approve", "delete _bitOf[previous[i]];", "{}", THEFT],
+  ["a settled KEY is not spent", "super.isSpent(key) || settledHashOf[key] != 0", "super.isSpent(key)", PAID_TWICE],
+  ["a paid log can be settled", "paidHashOf[key] == logHash || ", "", PAID_TWICE],
+])("the invariants find a planted fault: %s", { tags: ["slow"] }, async ([, text, instead, failure]) => {
+  const { ApprovalPayout } = compileWithKit('import "contracts/examples/ApprovalPayout.sol";', {
+    edit: (source) => source.replace(text, instead),
+  });
+  expect(await runInvariants(ApprovalPayout.bytecode, { seed, runs })).toMatch(failure);
+});
