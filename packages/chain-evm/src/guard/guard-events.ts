@@ -2,7 +2,9 @@ import { decodeEventLog, encodeEventTopics } from "viem";
 import { checkedHex, type Hex } from "../consumer/ids.ts";
 import { type ChainLog, entriesOf, type LogFilter, readLogs } from "../logs/log-shapes.ts";
 import { malformed } from "../rpc/json-rpc.ts";
-import { guardAbi } from "./guard.generated.ts";
+import { approvalGuardAbi, guardAbi } from "./guard.generated.ts";
+
+const ABI = [...guardAbi, ...approvalGuardAbi] as const;
 
 /** Where on the destination chain an event was emitted. */
 export type EventPlace = Pick<ChainLog, "block" | "blockHash" | "transactionHash" | "logIndex">;
@@ -29,8 +31,22 @@ export type GuardEvent =
       | { readonly kind: "paused" | "resumed"; readonly by: Hex }
       | { readonly kind: "moved"; readonly recorder: Hex; readonly clusterId: string }
       | { readonly kind: "announced"; readonly callHash: Hex; readonly call: Hex }
-      /** The constructor emits the first. Only a search that names this kind finds it. */
+      /** The constructor emits the first. */
       | { readonly kind: "owned" }
+      | { readonly kind: "approved"; readonly logHash: Hex; readonly by: Hex }
+      | {
+          readonly kind: "settled";
+          readonly key: Hex;
+          readonly transactionHash: Hex;
+          readonly ordinal: number;
+          readonly logHash: Hex;
+        }
+      | {
+          readonly kind: "withdrawn";
+          readonly asset: Hex;
+          readonly to: Hex;
+          readonly amount: bigint;
+        }
     ));
 
 const EVENT_NAMES = {
@@ -43,15 +59,26 @@ const EVENT_NAMES = {
   moved: "Moved",
   announced: "Announced",
   owned: "OwnerSet",
+  approved: "Approved",
+  settled: "Settled",
+  withdrawn: "Withdrawn",
 } as const;
 
-const GUARD_EVENT_KINDS = (Object.keys(EVENT_NAMES) as GuardEvent["kind"][]).filter(
-  (kind) => kind !== "owned",
-);
+/** A search finds the other kinds only if it names them. */
+const DEFAULT_KINDS: readonly GuardEvent["kind"][] = [
+  "paid",
+  "held",
+  "cancelled",
+  "unspent",
+  "paused",
+  "resumed",
+  "moved",
+  "announced",
+];
 
 /** The first topic of a kind of event. */
 export function topicOf(kind: GuardEvent["kind"]): Hex {
-  return encodeEventTopics({ abi: guardAbi, eventName: EVENT_NAMES[kind] })[0];
+  return encodeEventTopics({ abi: ABI, eventName: EVENT_NAMES[kind] })[0];
 }
 
 /** The first topics of the two events that name a source log. */
@@ -61,12 +88,18 @@ export const PAYMENT_TOPICS: readonly Hex[] = [topicOf("paid"), topicOf("held")]
 export function readPayment(log: {
   readonly topics: readonly Hex[];
   readonly data: Hex;
-}): Pick<PaymentEvent, "kind" | "key" | "transactionHash" | "ordinal" | "logHash"> | null {
+}): Omit<PaymentEvent, "at" | "to"> | null {
   try {
     const { eventName, args } = decode(log);
     if (eventName !== "Paid" && eventName !== "Held") return null;
-    const { key, transactionHash, ordinal, logHash } = args;
-    return { kind: eventName === "Paid" ? "paid" : "held", key, transactionHash, ordinal, logHash };
+    const { payment, ...source } = args;
+    const kind = eventName === "Paid" ? "paid" : "held";
+    return {
+      kind,
+      ...source,
+      asset: checkedHex("an asset", payment.asset),
+      amount: payment.amount,
+    };
   } catch {
     return null;
   }
@@ -94,15 +127,15 @@ export function readNotice(log: Pick<ChainLog, "topics" | "data">): GuardNotice 
   }
 }
 
-/** Which of a guard's events to read. By default all. */
+/** Which of a guard's events to read. By default those of `DEFAULT_KINDS`. */
 export interface EventChoice {
   readonly kinds?: readonly GuardEvent["kind"][];
-  /** Only the payments, holds and unspendings of one KEY. */
+  /** Only the payments, holds, settlements and unspendings of one KEY. */
   readonly key?: Hex;
 }
 
 export function guardFilter(address: string, choice: EventChoice = {}): LogFilter {
-  const { kinds = GUARD_EVENT_KINDS, key } = choice;
+  const { kinds = DEFAULT_KINDS, key } = choice;
   return { address, topics: [kinds.map(topicOf), ...(key === undefined ? [] : [key])] };
 }
 
@@ -113,7 +146,7 @@ export function readGuardEvents(logs: unknown, guard: string): GuardEvent[] {
 
 function decode({ topics, data }: Pick<ChainLog, "topics" | "data">) {
   try {
-    return decodeEventLog({ abi: guardAbi, topics: topics as [Hex, ...Hex[]], data });
+    return decodeEventLog({ abi: ABI, topics: topics as [Hex, ...Hex[]], data });
   } catch (error) {
     throw malformed("has a guard's event with bad topics or data", error);
   }
@@ -139,5 +172,10 @@ export function guardEventOf(log: ChainLog): GuardEvent {
   if (eventName === "Announced")
     return { kind: "announced", at, callHash: args.callHash, call: args.call };
   if (eventName === "OwnerSet") return { kind: "owned", at };
+  if (eventName === "Approved")
+    return { kind: "approved", at, logHash: args.logHash, by: lower(args.guardian) };
+  if (eventName === "Settled") return { kind: "settled", at, ...args };
+  if (eventName === "Withdrawn")
+    return { kind: "withdrawn", at, ...args, asset: lower(args.asset), to: lower(args.to) };
   throw malformed("has an event that was not asked for");
 }

@@ -16,7 +16,7 @@ import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { contractReaderOf } from "../consumer/read-consumer.ts";
 import { malformed } from "../rpc/json-rpc.ts";
 import type { Allowance } from "./guard-calls.ts";
-import { guardAbi } from "./guard.generated.ts";
+import { approvalGuardAbi, guardAbi } from "./guard.generated.ts";
 
 /** One JSON-RPC request. The reader believes its answer, so a caller with several endpoints compares. */
 export type GuardRequest = (method: string, params: readonly unknown[]) => Promise<unknown>;
@@ -52,8 +52,12 @@ export interface HoldTimes {
   readonly until: number;
 }
 
-type Abi = typeof guardAbi;
+const ABI = [...guardAbi, ...approvalGuardAbi] as const;
+type Abi = typeof ABI;
 type ViewName = ContractFunctionName<Abi, "view">;
+
+/** The contract stores this number in one byte. */
+const APPROVALS_REQUIRED_MAX = 255;
 
 const lower = (address: Hex): Hex => checkedHex("an address", address);
 
@@ -145,8 +149,12 @@ export class GuardReader {
     return this.#view("isArmed", [checkedHex("account", account, 20)], block);
   }
 
+  async guardianAddresses(block: GuardBlock = "latest"): Promise<Hex[]> {
+    return (await this.#view("guardians", [], block)).map(lower);
+  }
+
   async guardians(block: GuardBlock = "latest"): Promise<{ address: Hex; isArmed: boolean }[]> {
-    const addresses = (await this.#view("guardians", [], block)).map(lower);
+    const addresses = await this.guardianAddresses(block);
     return await Promise.all(
       addresses.map(async (address) => ({ address, isArmed: await this.isArmed(address, block) })),
     );
@@ -172,15 +180,59 @@ export class GuardReader {
     return readyAt === 0n ? null : Number(readyAt);
   }
 
+  /**
+   * How many guardians must approve a hold. Null for a basic guard, which lacks this view.
+   *
+   * An endpoint that has lost its state also gives empty answers. So a guard is called basic only if
+   * it then answers a view that all guards have, and lacks a second view of the extension too.
+   */
+  async approvalsRequired(block: GuardBlock = "latest"): Promise<number | null> {
+    const required = await this.#optionalView("approvalsRequired", [], block);
+    if (required !== null) {
+      if (required >= 1 && required <= APPROVALS_REQUIRED_MAX) return required;
+      throw malformed(`has the impossible result ${required} of approvalsRequired`);
+    }
+    await this.delaySeconds(block);
+    if ((await this.#optionalView("paidAndHeldCount", [], block)) === null) return null;
+    throw malformed("has no result of approvalsRequired for an approval guard");
+  }
+
+  /** The guardians that have approved a hold of an approval guard. Empty if the log is not held. */
+  async approversOf(logHash: Hex, block: GuardBlock = "latest"): Promise<Hex[]> {
+    return (await this.#view("approversOf", [logHash], block)).map(lower);
+  }
+
+  /** The number of `Paid` and `Held` events that an approval guard has emitted. */
+  async paidAndHeldCount(block: GuardBlock = "latest"): Promise<number> {
+    return Number(await this.#view("paidAndHeldCount", [], block));
+  }
+
+  /** The hash of the log for which the owner of an approval guard has settled a KEY, or null. */
+  async settledHashOf(key: Hex, block: GuardBlock = "latest"): Promise<Hex | null> {
+    const hash = await this.#view("settledHashOf", [key], block);
+    return BigInt(hash) === 0n ? null : hash;
+  }
+
   async #view<Name extends ViewName>(
     functionName: Name,
     args: ContractFunctionArgs<Abi, "view", Name>,
     block: GuardBlock,
   ): Promise<ContractFunctionReturnType<Abi, "view", Name>> {
+    const result = await this.#optionalView(functionName, args, block);
+    if (result === null) throw this.#noGuard();
+    return result;
+  }
+
+  /** Null if the call reverts or returns nothing. */
+  async #optionalView<Name extends ViewName>(
+    functionName: Name,
+    args: ContractFunctionArgs<Abi, "view", Name>,
+    block: GuardBlock,
+  ): Promise<ContractFunctionReturnType<Abi, "view", Name> | null> {
     // viem's types can't follow a function's name through a type parameter.
-    const call = { abi: guardAbi, functionName, args };
+    const call = { abi: ABI, functionName, args };
     const data = await callAt(this.#at(block), encodeFunctionData(call as never));
-    if (data === "0x") throw this.#noGuard();
+    if (data === "0x") return null;
     try {
       return decodeFunctionResult({ ...call, data } as never) as never;
     } catch (error) {

@@ -12,7 +12,19 @@ import type { Hex } from "@quorate/ports";
 import { ROUTE } from "./stage.ts";
 
 export type GuardAction =
-  | { readonly kind: "paid" | "held" | "cancelled"; readonly claim: Claim }
+  | {
+      readonly kind: "paid" | "held" | "cancelled" | "settled";
+      readonly claim: Claim;
+      readonly amount?: number;
+    }
+  | {
+      readonly kind: "approved";
+      readonly by: string;
+      readonly logHashes: readonly Hex[];
+      readonly sent?: Hex;
+    }
+  /** It voids all approvals. */
+  | { readonly kind: "guardiansSet" }
   /** With an account it has an event. Without one it concerns each guardian. `sent` is a transaction's hash. */
   | {
       readonly kind: "paused" | "resumed" | "rearmed" | "reverted";
@@ -33,12 +45,18 @@ function selectorOf(signature: string): string {
 
 const [PAUSED = "0x", RESUMED = "0x", ANNOUNCED = "0x"] = NOTICE_TOPICS;
 const padded = (hex: string): string => hex.slice(2).padStart(64, "0");
+const addressList = (addresses: readonly string[]): string =>
+  word(32) + [word(addresses.length), ...addresses].map(padded).join("");
 
 /** A guard's events and views on a scripted chain whose `final` is its newest block. */
 export class ScriptedGuard {
   readonly chain: ScriptedChain;
   firstSourceBlock = 0;
   delaySeconds = 86_400;
+  /** Null makes it a basic guard. */
+  approvalsRequired: number | null = null;
+  /** In lower case. Only these accounts can approve. */
+  guardians: readonly string[] = [];
   /** Accounts that are no guardians. */
   readonly strangers = new Set<string>();
   #actions: (GuardAction & { readonly block: number })[] = [];
@@ -79,6 +97,23 @@ export class ScriptedGuard {
     return last?.kind !== "paused" && !this.strangers.has(account);
   }
 
+  /** Empty if the log is not held. */
+  approversOf(logHash: string, block = this.chain.final): readonly string[] {
+    const approvers = new Set<string>();
+    let isHeld = false;
+    for (const action of this.#actions) {
+      if (action.block > block) break;
+      if (action.kind === "guardiansSet") approvers.clear();
+      if ("claim" in action && action.claim.logHash === logHash) {
+        isHeld = action.kind === "held";
+        approvers.clear();
+      }
+      if (isHeld && action.kind === "approved" && action.logHashes.includes(logHash as Hex))
+        approvers.add(action.by.toLowerCase());
+    }
+    return this.guardians.filter((guardian) => approvers.has(guardian));
+  }
+
   /** Makes one block with these actions. @returns its number */
   mine(...actions: readonly GuardAction[]): number {
     const block = ++this.chain.final;
@@ -87,7 +122,7 @@ export class ScriptedGuard {
     for (const action of actions) {
       this.#actions.push({ ...action, block });
       if (action.kind === "paid" || action.kind === "held")
-        this.chain.logs.push(this.eventOf(action.kind, action.claim, block));
+        this.chain.logs.push(this.eventOf(action.kind, action.claim, block, action.amount));
       else this.chain.logs.push(...this.#noticeOf(action, block));
     }
     return block;
@@ -106,8 +141,8 @@ export class ScriptedGuard {
     return undone;
   }
 
-  eventOf(kind: "paid" | "held", claim: Claim, blockNumber: number): RawLog {
-    const words = [word(claim.ordinal), claim.logHash, word(0), word(7), word(25)];
+  eventOf(kind: "paid" | "held", claim: Claim, blockNumber: number, amount = 25): RawLog {
+    const words = [word(claim.ordinal), claim.logHash, word(0), word(7), word(amount)];
     return {
       address: ROUTE.consumer,
       topics: [PAYMENT_TOPICS[kind === "paid" ? 0 : 1] ?? "0x", claim.key, claim.transactionHash],
@@ -128,6 +163,8 @@ export class ScriptedGuard {
         (one) => one.block <= block && "claim" in one && matches(one.kind, one.claim),
       );
     const views: Record<string, () => string> = {
+      ...this.#approvalViews(argument, block),
+      "guardians()": () => addressList(this.guardians),
       "firstSourceBlock()": () => word(this.firstSourceBlock),
       "deployedAtBlock()": () => word(0),
       "sourceChainId()": () => word(ROUTE.sourceChainId),
@@ -157,6 +194,22 @@ export class ScriptedGuard {
     return views[name ?? ""]?.() ?? "0x";
   };
 
+  #approvalViews(argument: string, block: number): Record<string, () => string> {
+    const required = this.approvalsRequired;
+    if (required === null) return {};
+    const claimsOf = (...kinds: readonly GuardAction["kind"][]): Claim[] =>
+      this.#actions.flatMap((one) =>
+        one.block <= block && "claim" in one && kinds.includes(one.kind) ? [one.claim] : [],
+      );
+    return {
+      "approvalsRequired()": () => word(required),
+      "approversOf(bytes32)": () => addressList(this.approversOf(argument, block)),
+      "paidAndHeldCount()": () => word(claimsOf("paid", "held").length),
+      "settledHashOf(bytes32)": () =>
+        claimsOf("settled").find(({ key }) => key === argument)?.logHash ?? word(0),
+    };
+  }
+
   #noticeOf(action: GuardAction, blockNumber: number): RawLog[] {
     const logOf = (topics: Hex[], data: string, sent?: Hex): RawLog[] => {
       const transactionHash = sent ?? word(++this.#transactions);
@@ -181,7 +234,9 @@ export class ScriptedGuard {
     }
     if (!("by" in action) || action.by === undefined || action.kind === "rearmed") return [];
     // The provider model knows a transaction by its logs. Nothing reads this one's topic.
-    const topic = { paused: PAUSED, resumed: RESUMED, reverted: word(0) }[action.kind];
+    const topic = { paused: PAUSED, resumed: RESUMED, reverted: word(0), approved: word(0) }[
+      action.kind
+    ];
     return logOf([topic], padded(action.by), action.sent);
   }
 
