@@ -467,7 +467,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "one-endpoint-is-a-quorum",
       rule: "a quorum of endpoints must agree",
-      module: "deposits/src/source/panel.ts",
+      module: "chain-evm/src/rpc/panel.ts",
       text: "agreeing(answers, this.quorum, partOf)",
       instead: "agreeing(answers, 1, partOf)",
       test: [

@@ -4,7 +4,7 @@ import { decodeFunctionResult, encodeFunctionData } from "viem";
 import { readCurrent } from "./calls/payer-reads.ts";
 import { readAgreed } from "./client/agreement.ts";
 import { callContract } from "./client/chain-reads.ts";
-import { createEndpointPool, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
+import { EndpointPool, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
 import { recorderAbi as abi } from "./recorder/recorder.generated.ts";
 import { charterStruct, decoding, signatureStruct } from "./recorder/recorder-codec.ts";
@@ -21,7 +21,7 @@ export function createAnchorReader(
   options: Place & { readonly timeoutMs: number },
   dependencies: PoolDependencies,
 ): AnchorReader {
-  const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
+  const pool = new EndpointPool({ ...options, unhealthyMs: 0 }, dependencies, "pair");
   const contract = addressHex(options.contractAddress);
   const newest = (call: RpcCall): Promise<Anchor> => anchorAt(call, contract, "latest");
   return {
@@ -37,7 +37,7 @@ export function createAnchorsAtBlocks(
   options: Place & { readonly timeoutMs: number },
   dependencies: PoolDependencies,
 ): ReadAnchorAt {
-  const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
+  const pool = new EndpointPool({ ...options, unhealthyMs: 0 }, dependencies, "pair");
   const contract = addressHex(options.contractAddress);
   return (block, how) =>
     readAgreed(pool, "anchor", (call) => anchorAt(call, contract, quantity(block)), how);

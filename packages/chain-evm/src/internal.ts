@@ -10,6 +10,7 @@ export {
 export { type Call, simulate } from "./calls/simulate.ts";
 export { DevNode } from "./client/dev-node.ts";
 export { LogProbe } from "./client/log-probe.ts";
+export { type Answer, ENDPOINT_GRACE_MS, Panel } from "./rpc/panel.ts";
 export { attemptsToSearch, firstAttempts, lookPauseMs } from "./consumer/attempts.ts";
 export {
   ConsumerAt,

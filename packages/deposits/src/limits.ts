@@ -1,8 +1,6 @@
 /** The bounds of each reader of a chain, with the reasons for their numbers. */
 export const SCAN_LIMITS = {
-  /** How long slower endpoints may take once enough have answered, in ms. */
-  endpointGraceMs: 1_000,
-  /** The same for `eth_getLogs`, whose slowest answer may be the only complete one. It is a sixth of the default deadline. */
+  /** How long slower endpoints may take, in ms, once enough have answered `eth_getLogs`, whose slowest answer may be the only complete one. It is a sixth of the default deadline. */
   listingGraceMs: 5_000,
   /** How long after the quorum an endpoint may call a block final, in ms. OP Stack nodes poll Ethereum's finality every 384 s, each on its own timer. */
   endpointBehindMsMax: 900_000,

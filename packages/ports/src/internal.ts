@@ -12,3 +12,4 @@ export type {
   SuspectRecord,
   SuspectState,
 } from "./journals/review-file.ts";
+export { distinctEndpoints } from "./servers/distinct-endpoints.ts";

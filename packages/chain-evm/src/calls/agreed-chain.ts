@@ -1,15 +1,15 @@
 import type { AbortOptions, BlockRef, FinalityMode, Hex } from "@quorate/ports";
-import { middleOf, readAgreed, readAgreedFinal, readSeveral } from "../client/agreement.ts";
+import { middleOf, readAgreed, readAgreedFinal, readSeveral, type Wait, waitForWorking } from "../client/agreement.ts";
 import * as reads from "../client/chain-reads.ts";
 import {
-  createEndpointPool,
-  type EndpointPool,
+  EndpointPool,
   passing,
   type PoolDependencies,
 } from "../client/endpoint-pool.ts";
 import type { ReadContract } from "../consumer/consumer-views.ts";
 import { contractReaderOf } from "../consumer/read-consumer.ts";
 import type { Rank } from "../rpc/budget.ts";
+import type { Quorum } from "../rpc/quorum.ts";
 
 export interface AgreedChainOptions {
   readonly rpcUrls: readonly string[];
@@ -17,24 +17,28 @@ export interface AgreedChainOptions {
   /** Bound of one RPC call, in ms. */
   readonly timeoutMs: number;
   readonly rank?: Rank | undefined;
-  /** How many endpoints its user needs at least. Default: a pair. */
+  /** As in `PoolOptions`. */
   readonly needed?: number | undefined;
 }
 
 const UNHEALTHY_MS = 10_000;
 
-/** A chain as two of its endpoints report it, where two are configured. Each read may reject with a ChainError. */
+/** A chain as a quorum of its endpoints reports it. Each read may reject with a ChainError. */
 export class AgreedChain {
   readonly pool: EndpointPool;
 
-  constructor(options: AgreedChainOptions, dependencies: PoolDependencies) {
-    this.pool = createEndpointPool({ ...options, unhealthyMs: UNHEALTHY_MS }, dependencies);
+  constructor(options: AgreedChainOptions, dependencies: PoolDependencies, quorum: Quorum = "pair") {
+    this.pool = new EndpointPool({ ...options, unhealthyMs: UNHEALTHY_MS }, dependencies, quorum);
   }
 
-  async head(options: AbortOptions): Promise<BlockRef> {
-    const head = await readAgreedFinal(this.pool, reads.newestBlock, options);
-    if (head === null) throw passing("RPC_DISAGREE", "no two chain endpoints have a common block");
-    return head;
+  /** The newest block that the quickest quorum has. */
+  head(options: AbortOptions): Promise<BlockRef> {
+    return this.#head(options);
+  }
+
+  /** The newest block that any quorum has. A command reads once, so a quick stalled endpoint must not set its block. */
+  highestHead(options: AbortOptions): Promise<BlockRef> {
+    return this.#head(options, waitForWorking);
   }
 
   /** Null while the chain has no final block. */
@@ -73,5 +77,11 @@ export class AgreedChain {
   contractReader(options: AbortOptions): ReadContract {
     return (...asked) =>
       readAgreed(this.pool, "contract's state", (rpc) => contractReaderOf(rpc)(...asked), options);
+  }
+
+  async #head(options: AbortOptions, wait?: Wait): Promise<BlockRef> {
+    const head = await readAgreedFinal(this.pool, reads.newestBlock, options, wait);
+    if (head === null) throw passing("RPC_DISAGREE", "no quorum of endpoints has a common block");
+    return head;
   }
 }

@@ -1,102 +1,66 @@
 import { assert, LIMITS } from "@quorate/core";
-import { type AbortOptions, type BlockRef, ChainError } from "@quorate/ports";
+import type { AbortOptions, BlockRef } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
-import { agreeing, pairOf } from "../rpc/quorum.ts";
+import type { Work } from "./chain-endpoint.ts";
+import { summarize } from "./chain-errors.ts";
 import { blockByNumber } from "./chain-reads.ts";
-import {
-  answersOf,
-  type EndpointPool,
-  failuresOf,
-  nameOf,
-  passing,
-  type Reply,
-  summarize,
-  type Work,
-} from "./endpoint-pool.ts";
+import type { EndpointPool } from "./endpoint-pool.ts";
+import type { AgreeOptions } from "../rpc/panel.ts";
+import { answersOf, failuresOf, type Reply } from "../rpc/replies.ts";
 
-// One endpoint may lie, lag or stand on a branch of its own. What decides for good (a nonce is
-// final, a record is absent) is therefore taken only from two that say the same.
+// One endpoint may lie, lag or follow a fork. A fact with permanent consequences (a nonce is final,
+// a record is absent) is therefore taken only from a quorum.
 
-// How long a third endpoint is waited for once two have named their final block, in ms: the pair
-// may hold one that is stuck, and the third a later block; yet a dead one must not cost its timeout.
-const FINAL_GRACE_MS = 200;
+// How long the other endpoints get once a quorum has answered, in ms. The quorum may include a
+// stalled endpoint while another has a later block, but a dead endpoint must not cost its timeout.
+const QUORUM_GRACE_MS = 200;
 /** How long `readAvailable` waits for the endpoints that it can do without, in ms. */
 const AVAILABLE_GRACE_MS = 1_000;
 
 /**
- * Asks every endpoint at once and resolves with what two of them say alike, absence (null) included.
- * Those that said something else are set aside. With one endpoint it is that one's word.
- * @param what names the read in errors.
- * @param partOf the fields to compare, as for `agreeing`. The others are one endpoint's word.
- * @throws ChainError RPC_DISAGREE when no two agree, or fewer than two answer; what `read` throws
- * when there is one endpoint; a ChainError of `work` that two endpoints have in common.
+ * Resolves with the answer that a quorum gives, which may be null.
+ * @param what names the read in errors
+ * @throws ChainError RPC_DISAGREE without a quorum, or an error of `work` that a quorum has in common
  */
-export async function readAgreed<T>(
+export function readAgreed<T>(
   pool: EndpointPool,
   what: string,
   work: Work<T>,
-  { signal, partOf }: AbortOptions & { readonly partOf?: ((value: T) => unknown) | undefined } = {},
+  options: AgreeOptions<T> = {},
 ): Promise<T> {
-  signal?.throwIfAborted();
-  if (pool.labels.length === 1) return await pool.read(work, { signal });
-  const asked = pool.askAll(work, { signal });
-  return await new Promise<T>((resolve, reject) => {
-    const replies: Reply<T>[] = [];
-    for (const one of asked) {
-      one.then((reply) => {
-        replies.push(reply);
-        const answers = answersOf(replies);
-        const alike = agreeing(answers, pairOf(asked.length), partOf);
-        if (alike[0] !== undefined) resolve(alike[0].value);
-        if (replies.length < asked.length) return;
-        // The late ones are judged too, so that a slow liar is known for the next read.
-        if (alike.length === 0) return reject(disagreement(what, replies));
-        for (const { from } of answers.filter((answer) => !alike.includes(answer)))
-          pool.outvoted(from, `of the ${what} it says otherwise than two others`);
-      }, reject);
-    }
-  });
+  return pool.askAgreed(what, (endpoint) => endpoint.run(work, options), options);
 }
 
-/** The replies that are there a moment after two endpoints have answered. */
-function gatherTwo<T>({ clock }: EndpointPool, asked: readonly Promise<Reply<T>>[]) {
-  const enough = (there: readonly Reply<T>[]): boolean => answersOf(there).length >= 2;
-  return gather(asked, { enough, graceMs: FINAL_GRACE_MS }, clock);
-}
+/** A rule for how long to wait for the replies to one read. */
+export type Wait = <T>(
+  pool: EndpointPool,
+  asked: readonly Promise<Reply<T>>[],
+) => Promise<readonly Reply<T>[]>;
 
-function disagreement<T>(what: string, replies: readonly Reply<T>[]): ChainError {
-  const failures = failuresOf(replies);
-  const told = new Map<string, ChainError>();
-  for (const { error } of failures) {
-    if (!(error instanceof ChainError)) continue;
-    // A contract that two endpoints can't find is not there.
-    if (told.has(error.code)) return error;
-    told.set(error.code, error);
-  }
-  // Two that would agree are not there as long as one has dropped what it is asked for.
-  const pruned = told.get("STATE_PRUNED");
-  if (pruned !== undefined && failures.length >= replies.length - 1) return pruned;
-  if (failures.length === replies.length) {
-    const error = summarize(failures);
-    if (error.code === "WRONG_CHAIN") return error;
-  }
-  const words = replies.map((reply) =>
-    reply.kind === "answer"
-      ? `${nameOf(reply)} has an answer of its own`
-      : `${nameOf(reply)} failed: ${reply.error.message}`,
-  );
-  return passing(
-    "RPC_DISAGREE",
-    `no two chain endpoints say the same of the ${what}: ${words.join("; ")}`,
-    failures[0]?.error,
-  );
-}
+/** Waits until shortly after a quorum has answered. */
+const waitForQuorum: Wait = (pool, asked) => {
+  const enough = (there: readonly Reply<unknown>[]): boolean =>
+    answersOf(there).length >= pool.quorum;
+  return gather(asked, { enough, graceMs: QUORUM_GRACE_MS }, pool.clock);
+};
 
 /**
- * The highest final block that two endpoints hold for canonical: their own final blocks differ when
- * one lags, so of two the lower is taken, if the other has the same block at that height.
- * Null when two have no final block yet.
+ * Waits for a quorum and for every working endpoint, so that the quickest ones cannot hide a block
+ * or a log. A dead endpoint costs one timeout, and is then not awaited until it has answered again.
+ */
+export const waitForWorking: Wait = (pool, asked) => {
+  const enough = (there: readonly Reply<unknown>[]): boolean => {
+    const pending = pool.endpoints.filter((_, index) => !there.some(({ from }) => from === index));
+    const areAllHeard = pending.every((endpoint) => pool.faultOf(endpoint)?.kind === "failed");
+    return areAllHeard && answersOf(there).length >= pool.quorum;
+  };
+  return gather(asked, { enough, graceMs: QUORUM_GRACE_MS }, pool.clock);
+};
+
+/**
+ * The highest block that is final and canonical for a quorum. Endpoints lag by different amounts, so
+ * those that are ahead are asked for their block at a lower height. Null if a quorum has no final block.
  * @param finalOf reads one endpoint's final block.
  * @throws ChainError RPC_DISAGREE as `readAgreed`.
  */
@@ -104,22 +68,21 @@ export async function readAgreedFinal(
   pool: EndpointPool,
   finalOf: Work<BlockRef | null>,
   { signal }: AbortOptions = {},
+  wait: Wait = waitForQuorum,
 ): Promise<BlockRef | null> {
-  signal?.throwIfAborted();
-  if (pool.labels.length === 1) return await pool.read(finalOf, { signal });
   const asked = pool.askAll(finalOf, { signal });
-  const first = await gatherTwo(pool, asked);
+  const first = await wait(pool, asked);
   const early = await commonBlock(pool, first, { signal });
   if (early !== "none") return early;
   const all = first.length === asked.length ? first : await Promise.all(asked);
   const late = first.length === asked.length ? early : await commonBlock(pool, all, { signal });
   if (late !== "none") return late;
-  throw disagreement("final block", all);
+  throw pool.disagreement("final block", all);
 }
 
 /**
  * What several endpoints make of a figure that honest ones name differently, such as a price: of these `middleOf` is to be
- * taken. Waits for two answers where two are configured, and a moment longer for the others.
+ * taken. Waits for a quorum, and a moment longer for the others.
  * @returns at least one answer
  * @throws ChainError when no endpoint has one.
  */
@@ -128,8 +91,7 @@ export async function readSeveral<T>(
   work: Work<T>,
   { signal }: AbortOptions = {},
 ): Promise<readonly T[]> {
-  if (pool.labels.length === 1) return [await pool.read(work, { signal })];
-  return valuesOf(await gatherTwo(pool, pool.askAll(work, { signal })));
+  return valuesOf(await waitForQuorum(pool, pool.askAll(work, { signal })));
 }
 
 /** As `readSeveral`, but an endpoint that has failed of late is waited for only a moment. */
@@ -191,19 +153,23 @@ async function commonBlock(
     .toSorted((a, b) => Number(b.block.number - a.block.number));
   for (const [index, { block }] of blocks.entries()) {
     const { number, hash } = block;
+    if (index + 1 < pool.quorum) continue;
+    let supporters = 1;
     for (const higher of blocks.slice(0, index)) {
+      if (supporters === pool.quorum) break;
       const canonical: Work<BlockRef | null> = (call) => blockByNumber(call, number);
       const there =
         higher.block.number === number
           ? higher.block
-          : answersOf([await pool.ask(higher.from, canonical, { signal })])[0]?.value;
-      if (there?.hash !== hash) continue;
-      // Who has another block at the very height that two agree on is on a branch of its own.
-      for (const other of blocks)
-        if (other.block.number === number && other.block.hash !== hash)
-          pool.outvoted(other.from, `its block ${number} is another than two others have`);
-      return block;
+          : answersOf([await pool.askAt(higher.from, canonical, { signal })])[0]?.value;
+      // The time is compared too, or a single endpoint could attach any time to the right hash.
+      if (there?.hash === hash && there.timestampSeconds === block.timestampSeconds) supporters += 1;
     }
+    if (supporters < pool.quorum) continue;
+    for (const other of blocks)
+      if (other.block.number === number && other.block.hash !== hash)
+        pool.outvoted(other.from, `its block ${number} differs from that of a quorum`);
+    return block;
   }
-  return answers.length - blocks.length >= 2 ? null : "none";
+  return answers.length - blocks.length >= pool.quorum ? null : "none";
 }

@@ -1,4 +1,4 @@
-import { assert, LogPace } from "@quorate/core";
+import { LogPace } from "@quorate/core";
 import {
   type AbortOptions,
   ChainError,
@@ -7,62 +7,44 @@ import {
   type Logger,
   type SendOutcome,
 } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import type { Rank } from "../rpc/budget.ts";
-import { chainIdOf } from "../rpc/common-reads.ts";
 import { gather } from "../rpc/gather.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
-import {
-  createRpcEndpoint,
-  type RpcCall,
-  type RpcEndpoint,
-  RpcFailure,
-  withOptions,
-} from "../rpc/json-rpc.ts";
-import { pairOf } from "../rpc/quorum.ts";
-import { parseRpcUrl } from "../rpc/rpc-url.ts";
+import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
+import { pairOf, type Quorum } from "../rpc/quorum.ts";
 import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
-import { checkCaughtUp } from "./sync-status.ts";
+import { ChainEndpoint, type Work } from "./chain-endpoint.ts";
+import { noQuorumError, summarize, USELESS } from "./chain-errors.ts";
+import { type AskOptions, type Fault, type FaultKind, Panel } from "../rpc/panel.ts";
+import { answersOf, type EndpointIndex, type Failure, failuresOf, type Reply } from "../rpc/replies.ts";
 import { TipMemory } from "./tip-memory.ts";
 
-/** What is wrong with one endpoint only: the next one may be on the right chain, or keep the state of old blocks. */
-const ELSEWHERE_BETTER: readonly ChainError["code"][] = [
-  "WRONG_CHAIN",
-  "NO_CONTRACT",
-  "STATE_PRUNED",
-];
-/** What makes an endpoint useless, until it says otherwise. */
-const USELESS: readonly ChainError["code"][] = ["WRONG_CHAIN", "NO_CONTRACT"];
+export type { Work } from "./chain-endpoint.ts";
+export { lasting, passing, summarize } from "./chain-errors.ts";
+export { answersOf, type EndpointIndex, failuresOf, nameOf, type Reply } from "../rpc/replies.ts";
 
-/** An endpoint may begin to sync anew between two reads, so it is asked again this often, in ms. */
-const SYNC_CHECK_MS = 60_000;
+/** After these errors the next endpoint may do better: it may be on the right chain, or keep old state. */
+const ELSEWHERE_BETTER: readonly ChainError["code"][] = [...USELESS, "STATE_PRUNED"];
 
-/** Which endpoint, for those who judge several answers. */
-export type EndpointIndex = number;
-
-/** What one endpoint made of a read. Its label is host and port, and safe to show. */
-export type Reply<T> = { readonly from: EndpointIndex; readonly label: string } & (
-  | { readonly kind: "answer"; readonly value: T }
-  | { readonly kind: "failure"; readonly error: ChainError | RpcFailure }
-);
-
-/** What an endpoint is held against, for a person and for a counter. */
+/** A fault's name in logs and metrics. */
 export type EndpointTrouble = "failed" | "disagreed";
 
-/** A read against ONE endpoint, whole, so that its answers belong together. `call` has the read's signal. */
-export type Work<T> = (call: RpcCall, label: string) => Promise<T>;
+const TROUBLE_OF: Readonly<Record<FaultKind, EndpointTrouble>> = {
+  failed: "failed",
+  contradicted: "disagreed",
+};
 
-export type EndpointPool = ReturnType<typeof createEndpointPool>;
-
-interface Member extends RpcEndpoint {
-  /** Its chain id was seen to be right since it last failed. */
-  verified: boolean;
-  /** When it is asked again whether it is syncing, in monotonic ms. */
-  syncCheckDueMs: number;
-  /** Tried last until then, in monotonic ms. What disagreed is not cleared by an answer that nobody held against another. */
-  aside: Readonly<{ untilMs: number; trouble: EndpointTrouble; text: string }> | null;
-  /** Why it is behind the others, for as long as it is. */
-  lag: string | null;
-  readonly troubles: Record<EndpointTrouble, number>;
+export interface PoolOptions {
+  readonly rpcUrls: readonly string[];
+  readonly chainId: number;
+  readonly timeoutMs: number;
+  /** How long an endpoint is tried last after a fault, in ms. */
+  readonly unhealthyMs: number;
+  readonly stopSignal?: AbortSignal;
+  readonly rank?: Rank | undefined;
+  /** A command waits out a rate limit only if fewer endpoints than this remain. Default: the quorum. */
+  readonly needed?: number | undefined;
 }
 
 export interface PoolDependencies {
@@ -74,266 +56,192 @@ export interface PoolDependencies {
   readonly onEndpointTrouble?: ((label: string, trouble: EndpointTrouble) => void) | undefined;
 }
 
-/** The endpoints of one chain: reads go to the first healthy one, raw transactions to all. */
-export function createEndpointPool(
-  options: {
-    readonly rpcUrls: readonly string[];
-    readonly chainId: number;
-    readonly timeoutMs: number;
-    readonly unhealthyMs: number;
-    readonly stopSignal?: AbortSignal;
-    readonly rank?: Rank | undefined;
-    /** How many endpoints its user needs at least. Default: a pair. */
-    readonly needed?: number | undefined;
-  },
-  dependencies: PoolDependencies,
-) {
-  const { clock, logger } = dependencies;
-  const tips = new TipMemory({ clock });
-  // The same URL twice is one endpoint: it must not agree with itself.
-  const urls = new Map(options.rpcUrls.map((url) => [parseRpcUrl(url).url, url]));
-  const hosts = new Map<string, number>();
-  const { needed = pairOf(urls.size) } = options;
-  const members = [...urls.values()].map((url, place): Member => {
-    const isNeeded = (): boolean =>
-      members.filter((other, at) => at !== place && !other.isLimited() && !isAside(other)).length <
-      needed;
-    const endpoint = createRpcEndpoint({ ...options, url, isNeeded }, dependencies);
-    // Two with one host differ in a part that can't be shown.
-    const nth = (hosts.get(endpoint.label) ?? 0) + 1;
-    hosts.set(endpoint.label, nth);
-    const label = nth === 1 ? endpoint.label : `${endpoint.label} (${nth})`;
-    const troubles = { failed: 0, disagreed: 0 };
-    return {
-      ...endpoint,
-      label,
-      verified: false,
-      syncCheckDueMs: 0,
-      aside: null,
-      lag: null,
-      troubles,
-    };
-  });
-  const pace = new LogPace();
-  const underWay = new Set<Promise<unknown>>();
-  const track = <T>(work: Promise<T>): Promise<T> => {
-    const tracked = work.catch(() => null).finally(() => underWay.delete(tracked));
-    underWay.add(tracked);
-    return work;
-  };
-  const isAside = (member: Member): boolean =>
-    member.aside !== null && member.aside.untilMs > clock.monotonicMs();
+/**
+ * A panel of JSON-RPC endpoints. It adds the two operations that need no quorum: a read that fails
+ * over to the next endpoint, and the broadcast of a transaction. Its errors are ChainErrors.
+ */
+export class EndpointPool extends Panel<ChainEndpoint> {
+  readonly clock: Clock;
+  /** Which priority fees the endpoints refuse. */
+  readonly tips: TipMemory;
+  /** Host and port of each endpoint, which are safe to log. */
+  readonly labels: readonly string[];
+  readonly #options: PoolOptions;
+  readonly #deps: PoolDependencies;
+  readonly #pace = new LogPace();
+  readonly #underWay = new Set<Promise<unknown>>();
 
-  const setAside = (member: Member, text: string, trouble: EndpointTrouble = "failed"): void => {
-    if (trouble === "failed") member.verified = false;
-    member.troubles[trouble]++;
-    member.aside = { untilMs: clock.monotonicMs() + options.unhealthyMs, trouble, text };
-    dependencies.onEndpointTrouble?.(member.label, trouble);
-    if (pace.isDue(`${member.label} ${trouble}: ${text}`, clock.monotonicMs()))
-      logger.warn(`chain endpoint ${trouble}`, {
-        endpoint: member.label,
-        reason: text,
-        times: member.troubles[trouble],
-      });
-  };
+  constructor(options: PoolOptions, dependencies: PoolDependencies, quorum: Quorum) {
+    const { clock } = dependencies;
+    super(connect(options, dependencies, (index) => this.#isNeeded(index)), quorum, {
+      clock,
+      classify: (error) => classify(error, options.stopSignal),
+      errorOf: (message, replies) => noQuorumError(message, replies, this.quorum),
+      onHealth: (endpoint, fault) => this.#onHealth(endpoint, fault),
+    });
+    this.clock = clock;
+    this.tips = new TipMemory({ clock });
+    this.labels = this.endpoints.map(({ label }) => label);
+    this.#options = options;
+    this.#deps = dependencies;
+  }
 
-  // The others still get their turn: a wrong guess about health must not stop a read.
-  const inOrder = (): readonly EndpointIndex[] => {
-    const all = [...members.keys()];
-    const aside = (index: EndpointIndex): boolean =>
-      isAside(memberAt(index)) || memberAt(index).lag !== null || memberAt(index).isLimited();
-    return [...all.filter((index) => !aside(index)), ...all.filter(aside)];
-  };
+  override askOne<T>(
+    endpoint: ChainEndpoint,
+    put: (endpoint: ChainEndpoint) => Promise<T>,
+    options?: AskOptions,
+  ): Promise<Reply<T>> {
+    return this.#track(super.askOne(endpoint, put, options));
+  }
 
-  const memberAt = (index: EndpointIndex): Member => {
-    const member = members[index];
-    assert(member !== undefined, "an endpoint's index comes from this pool");
-    return member;
-  };
+  /** Runs a read against one endpoint. It rejects only with the signal's reason, and for bugs. */
+  askAt<T>(from: EndpointIndex, work: Work<T>, options?: AskOptions): Promise<Reply<T>> {
+    return this.askOne(this.endpointAt(from), (endpoint) => endpoint.run(work, options), options);
+  }
 
-  const verify = async (member: Member, { signal }: AbortOptions): Promise<void> => {
-    if (member.verified && clock.monotonicMs() < member.syncCheckDueMs) return;
-    member.syncCheckDueMs = clock.monotonicMs() + SYNC_CHECK_MS;
-    const call = withOptions(member.call, { signal });
-    const actual = member.verified ? options.chainId : await chainIdOf(call);
-    if (actual !== options.chainId)
-      throw lasting(
-        "WRONG_CHAIN",
-        `endpoint ${member.label} is on chain ${actual}, but chain ${options.chainId} was expected`,
-      );
-    await checkCaughtUp(call, clock);
-    member.verified = true;
-  };
-
-  /** @param clears whether an answer ends the time aside of an endpoint that failed */
-  const ask = async <T>(
-    from: EndpointIndex,
-    work: Work<T>,
-    { signal, clears = true }: AbortOptions & { readonly clears?: boolean } = {},
-  ): Promise<Reply<T>> => {
-    signal?.throwIfAborted();
-    const member = memberAt(from);
-    const { label } = member;
-    try {
-      await verify(member, { signal });
-      const value = await work(withOptions(member.call, { signal }), label);
-      if (clears && member.aside?.trouble === "failed") member.aside = null;
-      return { from, label, kind: "answer", value };
-    } catch (error) {
-      if (signal?.aborted === true) throw signal.reason;
-      if (error instanceof ChainError) {
-        if (USELESS.includes(error.code)) setAside(member, error.message);
-      } else if (error instanceof RpcFailure) {
-        // An error answer says nothing about the endpoint's health; silence and nonsense do.
-        // Nor does what our own stop broke off.
-        if (error.kind !== "error" && options.stopSignal?.aborted !== true)
-          setAside(member, error.message);
-      } else {
-        throw error;
-      }
-      return { from, label, kind: "failure", error };
-    }
-  };
+  /** Runs a read against every endpoint at once. The replies are in the order of `labels`. */
+  askAll<T>(work: Work<T>, options?: AskOptions): Promise<Reply<T>>[] {
+    return this.endpoints.map((_, from) => this.askAt(from, work, options));
+  }
 
   /**
-   * Runs a read against one endpoint, and against the next one when that fails.
-   * @throws ChainError when every endpoint failed; a ChainError of `work` at once, unless another endpoint may do better.
+   * Runs a read against one endpoint after another until one answers, the healthy ones first.
+   * @throws ChainError if all fail. One that `work` throws ends the read, unless another endpoint may do better.
    */
-  const read = async <T>(work: Work<T>, { signal }: AbortOptions = {}): Promise<T> => {
-    signal?.throwIfAborted();
+  async read<T>(work: Work<T>, { signal }: AbortOptions = {}): Promise<T> {
+    const isLast = (one: ChainEndpoint): boolean => !this.#isUsable(one) || one.lag !== null;
+    const inOrder = this.endpoints.toSorted((a, b) => Number(isLast(a)) - Number(isLast(b)));
     const failures: Failure[] = [];
-    for (const index of inOrder()) {
-      const reply = await ask(index, work, { signal });
+    for (const endpoint of inOrder) {
+      const reply = await this.askAt(this.endpoints.indexOf(endpoint), work, { signal });
       if (reply.kind === "answer") return reply.value;
       if (reply.error instanceof ChainError && !ELSEWHERE_BETTER.includes(reply.error.code))
         throw reply.error;
       failures.push(reply);
     }
     throw summarize(failures);
-  };
+  }
 
-  const sendTo = async (member: Member, raw: Hex, { signal }: AbortOptions): Promise<Said> => {
-    const said = await sendOnce(member, raw, { signal });
-    if (said.kind === "unreachable") setAside(member, said.detail);
-    return said;
-  };
-
-  /** Sends to all. Resolves at the first good outcome, or with the most telling of all bad ones. */
-  const sendRaw = async (raw: Hex, { signal }: AbortOptions = {}): Promise<SendOutcome> => {
+  /** Sends to all endpoints. It resolves at the first good outcome, or with the most telling bad one. */
+  async sendRaw(raw: Hex, { signal }: AbortOptions = {}): Promise<SendOutcome> {
     signal?.throwIfAborted();
-    const sends = members.map((member) => sendTo(member, raw, { signal }));
-    for (const send of sends) void track(send).catch(() => null);
+    const sendTo = async (endpoint: ChainEndpoint): Promise<Said> => {
+      const said = await sendOnce(endpoint.rpc, raw, { signal });
+      if (said.kind === "unreachable") this.blame(endpoint, "failed", said.detail);
+      return said;
+    };
+    const sends = this.endpoints.map((endpoint) => this.#track(sendTo(endpoint)));
     // One endpoint that holds the bytes is enough: a dead one must not cost every send its timeout.
     const enough = (there: readonly Said[]): boolean =>
       there.some(({ kind }) => kind === "accepted" || kind === "already-known");
-    const said = await gather(sends, { enough, graceMs: 0 }, clock);
-    learnTip(raw, said);
-    // What the slow ones say comes too late for this outcome, but not for the next offer.
+    const said = await gather(sends, { enough, graceMs: 0 }, this.clock);
+    this.#learnTip(raw, said);
+    // The slow endpoints' replies are too late for this outcome, but they inform the next offer.
     if (said.length < sends.length)
-      void track(Promise.all(sends).then((all) => learnTip(raw, all))).catch(() => null);
+      void this.#track(Promise.all(sends).then((all) => this.#learnTip(raw, all)));
     const { kind, detail } = mergeOutcomes(said);
     return { kind, detail };
-  };
+  }
 
-  /** A least tip is learnt from two endpoints that ask for one, where two are configured: one alone must not set the price. */
-  const learnTip = (raw: Hex, said: readonly Said[]): void => {
-    const pair = pairOf(members.length);
+  /** Sets aside the endpoints on another chain. @throws ChainError if no endpoint is left */
+  async verifyAll({ signal }: AbortOptions = {}): Promise<void> {
+    const replies = await Promise.all(this.askAll(async () => null, { signal, clears: false }));
+    // A refusal is normally not a fault, but an endpoint that does not name its chain cannot be used.
+    for (const { from, error } of failuresOf(replies))
+      if (classify(error) === "refusal") this.blame(this.endpointAt(from), "failed", error.message);
+    if (answersOf(replies).length === 0) throw summarize(failuresOf(replies));
+  }
+
+  /** Sets aside an endpoint whose answer the others contradict. */
+  outvoted(from: EndpointIndex, problem: string): void {
+    this.blame(this.endpointAt(from), "contradicted", problem);
+  }
+
+  /** Notes why an endpoint is behind. It is read last until null is noted, but still gets transactions. */
+  lagging(from: EndpointIndex, why: string | null): void {
+    const endpoint = this.endpointAt(from);
+    if (why !== null && endpoint.lag === null)
+      this.#deps.logger.warn("chain endpoint lags", { endpoint: endpoint.label, reason: why });
+    endpoint.lag = why;
+  }
+
+  /** Why an endpoint is tried last for now, or null. A failure is named until it has answered again. */
+  whyAside(from: EndpointIndex): string | null {
+    const endpoint = this.endpointAt(from);
+    const fault = this.faultOf(endpoint);
+    const hasRecovered = endpoint.isVerified && !this.#isAside(endpoint);
+    if (fault === null || hasRecovered) return endpoint.lag;
+    return `${TROUBLE_OF[fault.kind]} (${fault.count} times): ${fault.problem}`;
+  }
+
+  /** Waits for the sends and reads that are still under way. */
+  async drain(): Promise<void> {
+    await Promise.all(this.#underWay);
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    const tracked = work.catch(() => null).finally(() => this.#underWay.delete(tracked));
+    this.#underWay.add(tracked);
+    return work;
+  }
+
+  #isAside(endpoint: ChainEndpoint): boolean {
+    const fault = this.faultOf(endpoint);
+    return fault !== null && this.clock.monotonicMs() < fault.atMs + this.#options.unhealthyMs;
+  }
+
+  #isUsable(endpoint: ChainEndpoint): boolean {
+    return !this.#isAside(endpoint) && !endpoint.rpc.isLimited();
+  }
+
+  #isNeeded(index: EndpointIndex): boolean {
+    const others = this.endpoints.filter((one, at) => at !== index && this.#isUsable(one));
+    return others.length < (this.#options.needed ?? this.quorum);
+  }
+
+  #onHealth(endpoint: ChainEndpoint, fault: Fault | null): void {
+    if (fault === null) return;
+    if (fault.kind === "failed") endpoint.isVerified = false;
+    const trouble = TROUBLE_OF[fault.kind];
+    this.#deps.onEndpointTrouble?.(endpoint.label, trouble);
+    if (this.#pace.isDue(`${endpoint.label} ${trouble}: ${fault.problem}`, fault.atMs))
+      this.#deps.logger.warn(`chain endpoint ${trouble}`, {
+        endpoint: endpoint.label,
+        reason: fault.problem,
+        times: fault.count,
+      });
+  }
+
+  /** Two endpoints must ask for a minimum priority fee, so that a single one cannot set the price. */
+  #learnTip(raw: Hex, said: readonly Said[]): void {
+    const { tips } = this;
+    const pair = pairOf(this.endpoints.length);
     const refusals = said.filter(({ kind }) => kind === "tip-too-low");
     const takers = said.filter(({ kind }) => kind === "accepted");
     if (refusals.length >= pair) tips.refused(offeredTip(raw), leastTipOf(refusals, pair));
     else if (takers.length >= pair && tips.leastWei > 0n) tips.accepted(offeredTip(raw));
-  };
-
-  /** Sets aside the endpoints on another chain. @throws ChainError WRONG_CHAIN when all are; RPC_UNREACHABLE when none is left. */
-  const verifyAll = async ({ signal }: AbortOptions = {}): Promise<void> => {
-    const outcomes = await Promise.allSettled(members.map((member) => verify(member, { signal })));
-    signal?.throwIfAborted();
-    const failures = outcomes.flatMap((outcome, index): Failure[] => {
-      if (outcome.status === "fulfilled") return [];
-      const error: unknown = outcome.reason;
-      if (!(error instanceof RpcFailure) && !(error instanceof ChainError)) throw error;
-      setAside(memberAt(index), error.message);
-      return [{ from: index, label: memberAt(index).label, error }];
-    });
-    if (failures.length === members.length) throw summarize(failures);
-  };
-
-  return {
-    clock,
-    /** Which tips the endpoints refuse. */
-    tips,
-    /** Host and port of each endpoint; safe to log. */
-    labels: members.map((member) => member.label),
-    read,
-    /** Runs a read against one endpoint. Rejects only with the signal's reason and for bugs. */
-    ask: <T>(...asked: Parameters<typeof ask<T>>) => track(ask(...asked)),
-    /** The same against every endpoint at once, in the order of `labels`. */
-    askAll: <T>(work: Work<T>, how?: AbortOptions) =>
-      members.map((_, i) => track(ask(i, work, how))),
-    /** Sets an endpoint aside that said something else than two others. */
-    outvoted: (from: EndpointIndex, what: string) => setAside(memberAt(from), what, "disagreed"),
-    /** Notes why an endpoint is behind: it is read from last until null is noted. Raw transactions still go to it. */
-    lagging: (from: EndpointIndex, why: string | null): void => {
-      const member = memberAt(from);
-      if (why !== null && member.lag === null)
-        logger.warn("chain endpoint lags", { endpoint: member.label, reason: why });
-      member.lag = why;
-    },
-    /** Why an endpoint is tried last for now; null when it is not. */
-    whyAside: (from: EndpointIndex) => {
-      const member = memberAt(from);
-      // One that is of no use stays named until it has answered again.
-      return member.aside !== null && (isAside(member) || !member.verified)
-        ? `${member.aside.trouble} (${member.troubles[member.aside.trouble]} times): ${member.aside.text}`
-        : member.lag;
-    },
-    sendRaw,
-    verifyAll,
-    /** Waits for sends and reads that are still on their way. */
-    drain: () => Promise.all(underWay),
-  };
+  }
 }
 
-type Failure = Pick<
-  Extract<Reply<never>, { readonly kind: "failure" }>,
-  "from" | "label" | "error"
->;
-
-/** An endpoint's name in errors: its number among the configured URLs, then host and port. */
-export const nameOf = ({ from, label }: Pick<Failure, "from" | "label">): string =>
-  `endpoint ${from + 1} at ${label}`;
-
-/** An error that no retry ends. */
-export const lasting = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
-  new ChainError(code, message, { retryable: false, cause });
-
-/** An error that a retry may end. */
-export const passing = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
-  new ChainError(code, message, { retryable: true, cause });
-
-/** One error for the failures of all endpoints. */
-export function summarize(failures: readonly Failure[]): ChainError {
-  const first = failures[0]?.error;
-  if (failures.length === 1 && first instanceof ChainError) return first;
-  const words = failures.map((one) => `${nameOf(one)}: ${one.error.message}`).join("; ");
-  // A wrong chain or contract is a fault of the configuration, unless another endpoint may come back.
-  const useless = failures.flatMap(({ error }) =>
-    error instanceof ChainError && USELESS.includes(error.code) ? [error] : [],
-  );
-  const hopeful = useless.find((error) => error.retryable) ?? useless[0];
-  if (hopeful !== undefined && useless.length === failures.length)
-    return new ChainError(hopeful.code, words, { retryable: hopeful.retryable, cause: hopeful });
-  if (failures.some(({ error }) => error instanceof ChainError && error.code === "STATE_PRUNED"))
-    return lasting("STATE_PRUNED", words, first);
-  const answered = failures.some(
-    ({ error }) => error instanceof RpcFailure && error.kind !== "unreachable",
-  );
-  const code = answered ? "RPC_ERROR" : "RPC_UNREACHABLE";
-  return passing(code, `no chain endpoint can be used: ${words}`, first);
+function connect(
+  options: PoolOptions,
+  dependencies: PoolDependencies,
+  isNeeded: (index: EndpointIndex) => boolean,
+): ChainEndpoint[] {
+  const hosts = new Map<string, number>();
+  return distinctEndpoints(options.rpcUrls).map((url, index) => {
+    const rpc = createRpcEndpoint({ ...options, url, isNeeded: () => isNeeded(index) }, dependencies);
+    // Two URLs with one host differ in a part that may be secret, so they are numbered.
+    const nth = (hosts.get(rpc.label) ?? 0) + 1;
+    hosts.set(rpc.label, nth);
+    const label = nth === 1 ? rpc.label : `${rpc.label} (${nth})`;
+    return new ChainEndpoint({ ...rpc, label }, options.chainId, dependencies.clock);
+  });
 }
 
-export const answersOf = <T>(replies: readonly Reply<T>[]) =>
-  replies.filter((reply) => reply.kind === "answer");
-
-export const failuresOf = <T>(replies: readonly Reply<T>[]) =>
-  replies.filter((reply) => reply.kind === "failure");
+/** An error response, or a request that our own shutdown aborted, says nothing about an endpoint's health. */
+function classify(error: Error, stopSignal?: AbortSignal): "fault" | "refusal" | "bug" {
+  if (error instanceof ChainError) return USELESS.includes(error.code) ? "fault" : "refusal";
+  if (!(error instanceof RpcFailure)) return "bug";
+  return error.kind === "error" || stopSignal?.aborted === true ? "refusal" : "fault";
+}

@@ -13,7 +13,7 @@ export function reportEndpoints(
   const report = async (endpoint: string, from: number): Promise<EndpointReport> => {
     let problem: string | null = null;
     const said = async <T>(work: Work<T>): Promise<T | null> => {
-      const reply = await pool.ask(from, work, options);
+      const reply = await pool.askAt(from, work, options);
       if (reply.kind === "answer") return reply.value;
       problem ??= reply.error.message;
       return null;

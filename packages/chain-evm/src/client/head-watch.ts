@@ -45,7 +45,7 @@ export function createHeadWatch(pool: EndpointPool) {
     const before = underWay.get(from);
     if (before !== undefined) return before;
     // What failed at something else may well name its head.
-    const asked = pool.ask(from, newestBlock, { signal, clears: false });
+    const asked = pool.askAt(from, newestBlock, { signal, clears: false });
     // It may end when nobody waits for it any more.
     asked.catch(() => null);
     underWay.set(from, asked);

@@ -1,7 +1,8 @@
 import type { AbortOptions, Clock } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { isAddress } from "viem";
-import { createRpcEndpoint, isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
-import { agreeing, majorityOf } from "../rpc/quorum.ts";
+import { Panel } from "../rpc/panel.ts";
+import { createRpcEndpoint, isRefusal, type RpcCall, withOptions } from "../rpc/json-rpc.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
 import { type ReadContract, readViews } from "./consumer-views.ts";
@@ -47,15 +48,18 @@ export async function readConsumer(
   dependencies: { readonly clock: Clock },
   options: AbortOptions = {},
 ): Promise<ConsumerLook> {
-  const settled = await Promise.allSettled(
-    rpcUrls.map(async (url) => {
-      const { call } = createRpcEndpoint({ url, timeoutMs: TIMEOUT_MS }, dependencies);
-      return await readAt((method, params) => call(method, params, options), chainId, address);
-    }),
-  );
-  const answers = settled.filter((one) => one.status === "fulfilled");
-  const quorum = majorityOf(rpcUrls.length);
-  return agreeing(answers, quorum)[0]?.value ?? { found: "unknown", views: null };
+  try {
+    const endpoints = distinctEndpoints(rpcUrls).map((url) =>
+      createRpcEndpoint({ url, timeoutMs: TIMEOUT_MS }, dependencies),
+    );
+    return await new Panel(endpoints, "majority", dependencies).askAgreed(
+      "consumer's views",
+      ({ call }) => readAt(withOptions(call, options), chainId, address),
+      options,
+    );
+  } catch {
+    return { found: "unknown", views: null };
+  }
 }
 
 async function readAt(call: RpcCall, chainId: number, address: string): Promise<ConsumerLook> {

@@ -22,7 +22,7 @@ import {
 } from "../client/agreement.ts";
 import {
   answersOf,
-  createEndpointPool,
+  EndpointPool,
   failuresOf,
   lasting,
   passing,
@@ -82,7 +82,7 @@ export function createEvmChain(
   const stopped = new AbortController();
   const { unhealthyMs = UNHEALTHY_MS_DEFAULT } = options;
   const settings = { ...options, unhealthyMs, stopSignal: stopped.signal };
-  const pool = createEndpointPool(settings, { ...dependencies, logger });
+  const pool = new EndpointPool(settings, { ...dependencies, logger }, "pair");
   const readMarket = createMarketReader(pool);
   const deliveryGas = new DeliveryGas(pool, contract);
   let started = false;

@@ -11,7 +11,7 @@ import {
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { searchLogs } from "../client/agreed-logs.ts";
-import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
+import { EndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
 import type { EvmChainOptions } from "./evm-chain.ts";
 import type { ChainLog } from "../logs/log-shapes.ts";
 import { max } from "../rpc/figures.ts";
@@ -34,7 +34,7 @@ export function createRecordFinder(
   dependencies: PoolDependencies & { readonly chain: Pick<Chain, "recordsOf" | "finalizedHead"> },
 ): FindRecords {
   const { chain } = dependencies;
-  const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
+  const pool = new EndpointPool({ ...options, unhealthyMs: 0 }, dependencies, "pair");
   const address = addressHex(options.contractAddress);
   const places = new LRUCache<Hex, RecordPlace>({
     maxSize: LIMITS.viewTransactionsMax,

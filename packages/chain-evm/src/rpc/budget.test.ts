@@ -1,7 +1,7 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { searchLogs } from "../client/agreed-logs.ts";
-import { createEndpointPool } from "../client/endpoint-pool.ts";
+import { EndpointPool } from "../client/endpoint-pool.ts";
 import { createRpcEndpoint } from "./json-rpc.ts";
 
 const LATENCY_MS = 40;
@@ -107,7 +107,7 @@ test.each([
   const dependencies = { clock, logger, post, waitsOutLimits: true };
   const options = { rpcUrls: ["http://127.0.0.1:1"], chainId: 1, timeoutMs: 1_000, unhealthyMs: 0 };
   const search = { what: "logs", filter: {}, from: 0, to: 1e8, decode: (logs) => logs };
-  const pages = Array.fromAsync(searchLogs(createEndpointPool(options, dependencies), search));
+  const pages = Array.fromAsync(searchLogs(new EndpointPool(options, dependencies, "pair"), search));
   expect(await finish(pages).then(() => "done", String)).toEqual(outcome);
   expect(refused).not.toEqual([]);
 });
@@ -124,8 +124,8 @@ test.each([
   );
   const rpcUrls = Array.from({ length: count }, (_, i) => `http://127.0.0.1:${i + 1}`);
   const options = { rpcUrls, chainId: 1, timeoutMs: TIMEOUT_MS, unhealthyMs: 0, ...more };
-  const pool = createEndpointPool(options, { ...dependencies, waitsOutLimits: true });
-  const { kind } = await finish(pool.ask(0, (call) => burst({ call }, 8)));
+  const pool = new EndpointPool(options, { ...dependencies, waitsOutLimits: true }, "pair");
+  const { kind } = await finish(pool.askAt(0, (call) => burst({ call }, 8)));
   expect([kind, clock.monotonicMs() > 3_000]).toEqual([waits ? "answer" : "failure", waits]);
   expect(logger.records.filter(({ level }) => level === "error")).toHaveLength(Number(waits));
 });
@@ -233,7 +233,7 @@ test("a read that any endpoint can answer avoids a limited one", async () => {
   );
   const rpcUrls = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
   const options = { rpcUrls, chainId: 1, timeoutMs: 1_000, unhealthyMs: 0 };
-  const pool = createEndpointPool(options, dependencies);
+  const pool = new EndpointPool(options, dependencies, "pair");
   const read = () => finish(pool.read((call, label) => burst({ call }, 10).then(() => label)));
   expect([await read(), await read()]).toEqual(["127.0.0.1:1", "127.0.0.1:2"]);
 });

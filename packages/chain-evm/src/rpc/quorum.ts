@@ -8,6 +8,14 @@ export const pairOf = (endpoints: number): number => Math.min(2, endpoints);
 /** The least quorum of a route's readers. */
 export const majorityOf = (endpoints: number): number => Math.floor(endpoints / 2) + 1;
 
+/** How many of the configured endpoints must give the same answer. */
+export type Quorum = "pair" | "majority" | number;
+
+export function sizeOfQuorum(quorum: Quorum, endpoints: number): number {
+  if (quorum === "pair") return pairOf(endpoints);
+  return quorum === "majority" ? majorityOf(endpoints) : quorum;
+}
+
 /**
  * The answers that a quorum of endpoints gives alike. Empty if there is no such quorum. Of two quorums
  * the one that was complete first counts, so that later answers never change the outcome.

@@ -1,11 +1,11 @@
-import { type ArgumentFilter, type SourceHeader } from "@quorate/chain-evm/internal";
+import { type ArgumentFilter, ENDPOINT_GRACE_MS, type SourceHeader } from "@quorate/chain-evm/internal";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { FinalitySpread } from "./finality-spread.ts";
 import { type Findings, type Lead, leadsOf } from "./lead.ts";
-import { type Answer, Panel, type PanelDependencies } from "./panel.ts";
+import { type Answer, openPanel, type Panel, type PanelDependencies } from "./panel.ts";
 import { logsOf, type Ruling, verifyBlock } from "./receipts.ts";
 
 /** Consecutive final blocks. */
@@ -62,7 +62,7 @@ export class AgreedSource {
     filter?: ArgumentFilter,
   ) {
     this.filter = filter;
-    this.panel = new Panel(endpoints, quorum, dependencies);
+    this.panel = openPanel(endpoints, quorum, dependencies);
     this.spread = new FinalitySpread(dependencies.clock);
     this.#clock = dependencies.clock;
   }
@@ -113,7 +113,7 @@ export class AgreedSource {
       {
         put: (endpoint, options) => list(endpoint, { from, to, mayBePruned }, options),
         isEnough: (sofar) => agreeingOf(sofar).length > 0,
-        graceMs: isPatient ? SCAN_LIMITS.listingGraceMs : SCAN_LIMITS.endpointGraceMs,
+        graceMs: isPatient ? SCAN_LIMITS.listingGraceMs : ENDPOINT_GRACE_MS,
       },
       signal,
     );

@@ -1,5 +1,6 @@
 import { isRecord, parseEvmAddress } from "@quorate/core";
 import { withoutBrackets } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { z } from "zod";
 import { FIELDS, type SubmitterSettings } from "../schemas.ts";
 
@@ -18,16 +19,10 @@ const {
 
 const chainId = whole(1, Number.MAX_SAFE_INTEGER);
 
-/** Credentials, a fragment or a final slash make no second endpoint. */
-function endpointOf(text: string): string {
-  const url = URL.parse(text);
-  return url === null ? text : `${url.origin}${url.pathname.replace(/\/$/, "")}${url.search}`;
-}
-
 const endpoints = z
   .array(httpUrl)
   .min(1, { message: "is missing" })
-  .refine((urls) => new Set(urls.map(endpointOf)).size === urls.length, {
+  .refine((urls) => distinctEndpoints(urls).length === urls.length, {
     message: "names an endpoint twice, which would count twice",
   });
 const quorum = whole(1, 100)
