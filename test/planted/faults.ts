@@ -540,7 +540,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "guard-passes-a-displacement",
       rule: "a deposit that is still displaced fails the check",
       module: "cli/src/commands/payments/guard-check.ts",
-      text: 'isOld && verdict !== "displacing"',
+      text: "isOld && !blocksDeposit(finding)",
       instead: "isOld",
       test: [PAYMENTS, "fails the check while it is not final"],
     },

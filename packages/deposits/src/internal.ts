@@ -1,5 +1,7 @@
 // For Quorate's own packages. These names may change in any release.
 export { Doubt, isDoubt, messageOf } from "./errors.ts";
+export { checkCompleteness, kindsToCheck } from "./guard/completeness.ts";
+export { type OpenHold, OpenHolds } from "./guard/open-holds.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
 export { type FinalLog, readDeposits } from "./read-deposits.ts";
@@ -17,7 +19,6 @@ export { isPauseShown, type PauseView } from "./rules/pause.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
 export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";
 export { safeStartBlocks } from "./rules/start-block.ts";
-export { LANDMARK_KINDS, omissionIn } from "./rules/omission.ts";
 export { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "./rules/theft.ts";
 export {
   type Claim,

@@ -1,11 +1,14 @@
 import type { AbortOptions, BlockRef, FinalityMode, Hex } from "@quorate/ports";
-import { middleOf, readAgreed, readAgreedFinal, readSeveral, type Wait, waitForWorking } from "../client/agreement.ts";
-import * as reads from "../client/chain-reads.ts";
 import {
-  EndpointPool,
-  passing,
-  type PoolDependencies,
-} from "../client/endpoint-pool.ts";
+  middleOf,
+  readAgreed,
+  readAgreedFinal,
+  readSeveral,
+  type Wait,
+  waitForWorking,
+} from "../client/agreement.ts";
+import * as reads from "../client/chain-reads.ts";
+import { EndpointPool, passing, type PoolDependencies } from "../client/endpoint-pool.ts";
 import type { ReadContract } from "../consumer/consumer-views.ts";
 import { contractReaderOf } from "../consumer/read-consumer.ts";
 import type { Rank } from "../rpc/budget.ts";
@@ -27,7 +30,11 @@ const UNHEALTHY_MS = 10_000;
 export class AgreedChain {
   readonly pool: EndpointPool;
 
-  constructor(options: AgreedChainOptions, dependencies: PoolDependencies, quorum: Quorum = "pair") {
+  constructor(
+    options: AgreedChainOptions,
+    dependencies: PoolDependencies,
+    quorum: Quorum = "pair",
+  ) {
     this.pool = new EndpointPool({ ...options, unhealthyMs: UNHEALTHY_MS }, dependencies, quorum);
   }
 

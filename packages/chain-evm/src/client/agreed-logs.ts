@@ -13,24 +13,29 @@ export interface LogSearch<T> extends BlockRange, AbortOptions {
   readonly filter: LogFilter;
   /** What is wanted of one endpoint's logs. */
   readonly decode: (logs: readonly ChainLog[]) => readonly T[];
-  /** The fields on which the endpoints must agree. By default all. */
-  readonly partOf?: (found: readonly T[]) => unknown;
 }
 
 /** Few requests search a whole chain where the providers allow it. */
 const FIRST_BLOCKS = 1_000_000;
 
-/** Logs as two endpoints agree on them, the newest page first. @throws ChainError */
+/** The logs that a quorum lists alike, the newest page first. @throws ChainError */
 export function searchLogs<T>(pool: EndpointPool, search: LogSearch<T>): AsyncGenerator<Page<T>> {
-  const { what, filter, decode, signal, partOf } = search;
-  return pageLogs(search, {
+  const { what, filter, decode, signal } = search;
+  return searchBack(pool, search, (range) =>
+    readAgreed(pool, what, async (call) => decode(await listLogs(call, filter, range)), { signal }),
+  );
+}
+
+/** Reads blocks in pages that the endpoints serve, the newest page first. @throws ChainError */
+export function searchBack<T>(
+  pool: EndpointPool,
+  { signal, ...blocks }: BlockRange & AbortOptions,
+  read: (range: BlockRange) => Promise<readonly T[]>,
+): AsyncGenerator<Page<T>> {
+  return pageLogs(blocks, {
     span: new BlockSpan(FIRST_BLOCKS, Number.MAX_SAFE_INTEGER),
     isNewestFirst: true,
-    read: (range) =>
-      readAgreed(pool, what, async (call) => decode(await listLogs(call, filter, range)), {
-        signal,
-        partOf,
-      }),
+    read,
     // A cut list shows as a disagreement, and a limit as a timeout. In an outage the head fails too.
     outlast: (error, { from, to }) =>
       from === to ? Promise.reject(error) : readAgreedFinal(pool, newestBlock, { signal }),

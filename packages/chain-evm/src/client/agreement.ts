@@ -163,7 +163,8 @@ async function commonBlock(
           ? higher.block
           : answersOf([await pool.askAt(higher.from, canonical, { signal })])[0]?.value;
       // The time is compared too, or a single endpoint could attach any time to the right hash.
-      if (there?.hash === hash && there.timestampSeconds === block.timestampSeconds) supporters += 1;
+      if (there?.hash === hash && there.timestampSeconds === block.timestampSeconds)
+        supporters += 1;
     }
     if (supporters < pool.quorum) continue;
     for (const other of blocks)

@@ -17,7 +17,13 @@ import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../r
 import { ChainEndpoint, type Work } from "./chain-endpoint.ts";
 import { noQuorumError, summarize, USELESS } from "./chain-errors.ts";
 import { type AskOptions, type Fault, type FaultKind, Panel } from "../rpc/panel.ts";
-import { answersOf, type EndpointIndex, type Failure, failuresOf, type Reply } from "../rpc/replies.ts";
+import {
+  answersOf,
+  type EndpointIndex,
+  type Failure,
+  failuresOf,
+  type Reply,
+} from "../rpc/replies.ts";
 import { TipMemory } from "./tip-memory.ts";
 
 export type { Work } from "./chain-endpoint.ts";
@@ -73,12 +79,16 @@ export class EndpointPool extends Panel<ChainEndpoint> {
 
   constructor(options: PoolOptions, dependencies: PoolDependencies, quorum: Quorum) {
     const { clock } = dependencies;
-    super(connect(options, dependencies, (index) => this.#isNeeded(index)), quorum, {
-      clock,
-      classify: (error) => classify(error, options.stopSignal),
-      errorOf: (message, replies) => noQuorumError(message, replies, this.quorum),
-      onHealth: (endpoint, fault) => this.#onHealth(endpoint, fault),
-    });
+    super(
+      connect(options, dependencies, (index) => this.#isNeeded(index)),
+      quorum,
+      {
+        clock,
+        classify: (error) => classify(error, options.stopSignal),
+        errorOf: (message, replies) => noQuorumError(message, replies, this.quorum),
+        onHealth: (endpoint, fault) => this.#onHealth(endpoint, fault),
+      },
+    );
     this.clock = clock;
     this.tips = new TipMemory({ clock });
     this.labels = this.endpoints.map(({ label }) => label);
@@ -230,7 +240,10 @@ function connect(
 ): ChainEndpoint[] {
   const hosts = new Map<string, number>();
   return distinctEndpoints(options.rpcUrls).map((url, index) => {
-    const rpc = createRpcEndpoint({ ...options, url, isNeeded: () => isNeeded(index) }, dependencies);
+    const rpc = createRpcEndpoint(
+      { ...options, url, isNeeded: () => isNeeded(index) },
+      dependencies,
+    );
     // Two URLs with one host differ in a part that may be secret, so they are numbered.
     const nth = (hosts.get(rpc.label) ?? 0) + 1;
     hosts.set(rpc.label, nth);

@@ -4,10 +4,11 @@ import { isRecord } from "@quorate/core";
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import { numberToHex, parseAbi, encodeFunctionData } from "viem";
 import type { AgreedChain } from "../calls/agreed-chain.ts";
-import { type LogSearch, searchLogs } from "../client/agreed-logs.ts";
+import { type LogSearch, searchBack } from "../client/agreed-logs.ts";
 import { readAgreed } from "../client/agreement.ts";
 import { blockByNumber } from "../client/chain-reads.ts";
 import type { Work } from "../client/endpoint-pool.ts";
+import { LogUnion } from "../client/log-union.ts";
 import type { ContractAt } from "../consumer/consumer-views.ts";
 import { checkedHex, type Hex, type ObservedLog } from "../consumer/ids.ts";
 import { receiptByHash, receiptIn } from "../logs/blocks.ts";
@@ -43,11 +44,15 @@ const VIEWS = parseAbi([
   "function charterAt(uint64 epoch) view returns (bytes32)",
 ]);
 
-/** A consumer's past up to one block, as two endpoints agree on it. Each method may reject with a ChainError. */
+/**
+ * A consumer's past up to one block, as the chain's quorum confirms it. An event that any endpoint
+ * lists is followed up. Each method may reject with a ChainError.
+ */
 export class ConsumerHistory {
   /** Its views. */
   readonly guard: GuardReader;
   readonly #chain: AgreedChain;
+  readonly #logs: LogUnion;
   readonly #lastBlock: number;
   readonly #options: AbortOptions;
 
@@ -57,8 +62,14 @@ export class ConsumerHistory {
       read(...(params as Parameters<typeof read>)),
     );
     this.#chain = chain;
+    this.#logs = new LogUnion(chain.pool);
     this.#lastBlock = lastBlock;
     this.#options = options;
+  }
+
+  /** One sentence for each endpoint whose list of events was wrong or missing so far. */
+  get listingProblems(): readonly string[] {
+    return this.#logs.problems;
   }
 
   /** The block of a guard's deployment. Zero on a rollup whose contracts see the parent chain's numbers. */
@@ -66,7 +77,7 @@ export class ConsumerHistory {
     if (block > this.#lastBlock) return 0;
     // The constructor emits events. An endpoint may have pruned them.
     const logs = await newestOf(this.#inclusions([], block, block));
-    return logs.length > 0 ? block : 0;
+    return logs !== null && logs.length > 0 ? block : 0;
   }
 
   /** A guard's events, the newest page first. */
@@ -78,16 +89,20 @@ export class ConsumerHistory {
     return this.#search({
       filter: guardFilter(this.guard.address, choice),
       decode: (logs) => logs.map(guardEventOf),
-      partOf: neededOf,
       from,
       to,
     });
   }
 
+  /** The newest page of events up to a block. Empty if there is none, and null if the search did not finish. */
+  newestEvents(choice: EventChoice, to: number): Promise<readonly GuardEvent[] | null> {
+    return newestOf(this.events(choice, 0, to));
+  }
+
   /** The guard's latest payment of a spent KEY. Null if these endpoints have neither its log nor its block's state. */
   async paymentOf(key: Hex): Promise<Inclusion | null> {
     const paymentIn = async (from: number, to: number): Promise<Inclusion | null> => {
-      const event = (await newestOf(this.events({ kinds: ["paid"], key }, from, to))).at(-1);
+      const event = (await newestOf(this.events({ kinds: ["paid"], key }, from, to)))?.at(-1);
       return event === undefined ? null : inclusionOf(event.at);
     };
     const recent = await paymentIn(0, this.#lastBlock);
@@ -105,7 +120,9 @@ export class ConsumerHistory {
     const exact = await this.#lastChangeOf("isSpent", key)
       .then((block) => this.#presentationIn(block, log))
       .catch(nullOn(ChainError));
-    return exact ?? (await newestOf(this.#inclusions([null, key], 0, this.#lastBlock)))[0] ?? null;
+    return (
+      exact ?? (await newestOf(this.#inclusions([null, key], 0, this.#lastBlock)))?.[0] ?? null
+    );
   }
 
   /** The guard's events in a transaction of this chain. Null if the chain has no such transaction. */
@@ -139,7 +156,7 @@ export class ConsumerHistory {
     block?: number,
   ): Promise<PaymentEvent | null> {
     const events = await newestOf(this.events({ kinds: [kind], key }, block ?? 0, block));
-    const claims = events.filter((event): event is PaymentEvent => event.kind === kind);
+    const claims = (events ?? []).filter((event): event is PaymentEvent => event.kind === kind);
     return claims.findLast((claim) => claim.logHash === logHash) ?? null;
   }
 
@@ -175,7 +192,10 @@ export class ConsumerHistory {
   }
 
   #search<T>(search: Omit<LogSearch<T>, "what">): AsyncGenerator<Page<T>> {
-    return searchLogs(this.#chain.pool, { what: "consumer's events", ...search, ...this.#options });
+    const query = { filter: search.filter, ...this.#options };
+    return searchBack(this.#chain.pool, { ...search, ...this.#options }, (range) =>
+      this.#logs.read(query, range, search.decode),
+    );
   }
 
   #inclusions(
@@ -228,16 +248,19 @@ export class ConsumerHistory {
   }
 }
 
-/** The newest page that is not empty. Empty if the search ends first, or the endpoints have no older logs. */
-async function newestOf<T>(pages: AsyncIterable<Page<T>>): Promise<readonly T[]> {
+/** The newest page that is not empty. Null if the page limit or a failure ends the search before that. */
+async function newestOf<T>(pages: AsyncIterable<Page<T>>): Promise<readonly T[] | null> {
   let count = 0;
   try {
-    for await (const { found } of pages)
-      if (found.length > 0 || ++count === PAYMENT_PAGES_MAX) return found;
+    for await (const { found } of pages) {
+      if (found.length > 0) return found;
+      if (++count === PAYMENT_PAGES_MAX) return null;
+    }
+    return [];
   } catch (error) {
-    if (!(error instanceof ChainError)) throw error;
+    if (error instanceof ChainError) return null;
+    throw error;
   }
-  return [];
 }
 
 const inclusionOf = ({ transactionHash, block }: Inclusion): Inclusion => ({

@@ -16,7 +16,7 @@ import {
 } from "./log-shapes.ts";
 
 /** Providers cut a list at a multiple of so many logs, without an error. */
-const CUT_LOGS = 1_000;
+export const CUT_LOGS = 1_000;
 const NO_EVENT: Hex = `0x${"0".repeat(64)}`;
 
 /** Gives the entries of a block that can't be listed whole. @param cut its list, if there is one */

@@ -107,7 +107,9 @@ test.each([
   const dependencies = { clock, logger, post, waitsOutLimits: true };
   const options = { rpcUrls: ["http://127.0.0.1:1"], chainId: 1, timeoutMs: 1_000, unhealthyMs: 0 };
   const search = { what: "logs", filter: {}, from: 0, to: 1e8, decode: (logs) => logs };
-  const pages = Array.fromAsync(searchLogs(new EndpointPool(options, dependencies, "pair"), search));
+  const pages = Array.fromAsync(
+    searchLogs(new EndpointPool(options, dependencies, "pair"), search),
+  );
   expect(await finish(pages).then(() => "done", String)).toEqual(outcome);
   expect(refused).not.toEqual([]);
 });

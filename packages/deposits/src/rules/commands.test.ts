@@ -74,7 +74,7 @@ test.each([
   ["owned paused", { isPaused: true, pausedAt: 8, resumedAt: 9 }, "pause"],
   ["owned paused resumed paused", { isPaused: true, pausedAt: 9, resumedAt: 9 }, null],
   ["paid", { isFromDeployment: false }, null],
-  ["", { isFromDeployment: false, listsDeployment: true }, null],
+  ["owned", { isFromDeployment: false }, null],
   ["", { isFromDeployment: false }, "any event"],
 ])("the events [%s], with %j, lack: %s", (kinds, given, lacking) => {
   const events = (kinds.match(/\w+/g) ?? []).map((kind) => ({ kind }));

@@ -10,8 +10,6 @@ export interface Listing {
   readonly events: readonly GuardEvent[];
   /** The search has begun at the guard's deployment, or before. */
   readonly isFromDeployment: boolean;
-  /** The endpoints list the constructor's events when they are asked for those. */
-  readonly listsDeployment: boolean;
   /** When the newest listed pause was made, in seconds since the Unix epoch. Null if unknown. */
   readonly pausedAt: number | null;
 }
@@ -23,7 +21,7 @@ export interface Listing {
  * @returns the event that is lacking, in words. Null if none is known to be
  */
 export function omissionIn(
-  { events, isFromDeployment, listsDeployment, pausedAt }: Listing,
+  { events, isFromDeployment, pausedAt }: Listing,
   guard: { readonly isPaused: boolean; readonly resumedAt: number },
 ): string | null {
   if (isFromDeployment && events[0]?.kind !== "owned") return "the guard's deployment";
@@ -31,5 +29,5 @@ export function omissionIn(
   if (guard.isPaused && (last !== "paused" || (pausedAt ?? Infinity) < guard.resumedAt))
     return "the guard's present pause";
   if (!guard.isPaused && last === "paused") return "the guard's last resumption";
-  return events.length === 0 && !listsDeployment ? "any event of the guard" : null;
+  return events.length === 0 ? "any event of the guard" : null;
 }

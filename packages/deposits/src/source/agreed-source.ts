@@ -1,4 +1,8 @@
-import { type ArgumentFilter, ENDPOINT_GRACE_MS, type SourceHeader } from "@quorate/chain-evm/internal";
+import {
+  type ArgumentFilter,
+  ENDPOINT_GRACE_MS,
+  type SourceHeader,
+} from "@quorate/chain-evm/internal";
 import type { LogEndpoint, SourceLog } from "@quorate/chain-evm/source";
 import type { Clock, Hex } from "@quorate/ports";
 import { Doubt } from "../errors.ts";

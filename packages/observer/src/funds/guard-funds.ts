@@ -15,12 +15,13 @@ import {
   Health,
   isLowBalance,
   messageOf,
+  type OpenHold,
 } from "@quorate/deposits/internal";
 import type { AbortOptions, Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { type FundsMetrics, fundsMetrics } from "./metrics.ts";
-import { type GuardPast, type OpenHold, PaymentList } from "./payment-list.ts";
+import { type GuardPast, PaymentList } from "./payment-list.ts";
 
 export type FundsReport = Parameters<ReturnType<typeof createNodeClient>["reportFunds"]>[0];
 
@@ -109,6 +110,7 @@ export class GuardFunds {
     this.#chain ??= new AgreedChain(
       { ...this.#watch, chainId, rank: "read" },
       outlastingLag(this.#environment),
+      this.#watch.quorum ?? "majority",
     );
     const chain = this.#chain;
     const block = Number((await chain.head(options)).number);

@@ -1,4 +1,5 @@
 import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import { type OpenHold, OpenHolds } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 
 /** The bounds of the list, each with the reason for its number. */
@@ -34,7 +35,6 @@ export interface GuardPast {
   timeOf(block: number): Promise<number>;
 }
 
-export type OpenHold = PaymentEvent & { readonly until: number };
 export type DatedPayment = PaymentEvent & { readonly time: number };
 
 const isPayment = (event: GuardEvent): event is PaymentEvent =>
@@ -47,8 +47,7 @@ const isPayment = (event: GuardEvent): event is PaymentEvent =>
 export class PaymentList {
   readonly #firstBlock: number;
   readonly #onPayment: (payment: PaymentEvent) => void;
-  /** By log hash. The one that was looked up longest ago comes first. `until` is null before that. */
-  readonly #holds = new Map<Hex, { readonly event: PaymentEvent; readonly until: number | null }>();
+  readonly #holds = new OpenHolds(LIMITS.holds);
   /** In the chain's order. */
   #payments: readonly PaymentEvent[] = [];
   #times = new Map<number, number>();
@@ -58,7 +57,6 @@ export class PaymentList {
   #counted = new Set<Hex>();
   readonly #old = { pages: 0, events: 0, paid: new Set<Hex>() };
   #search: AsyncGenerator<Page> | null = null;
-  #hasDropped = false;
 
   /** @param onPayment gets each payment that is made after the first round, once */
   constructor(firstBlock: number, onPayment: (payment: PaymentEvent) => void) {
@@ -68,9 +66,7 @@ export class PaymentList {
 
   /** The one that ends first comes first. */
   get holds(): readonly OpenHold[] {
-    return [...this.#holds.values()]
-      .flatMap(({ event, until }) => (until === null ? [] : [{ ...event, until }]))
-      .sort((a, b) => a.until - b.until);
+    return this.#holds.confirmed;
   }
 
   get payments(): readonly DatedPayment[] {
@@ -88,9 +84,11 @@ export class PaymentList {
     await this.#searchBack(past, read);
     await this.#lookUpHolds(past);
     await this.#datePayments(past);
-    const hasUnknown = this.#holds.values().some(({ until }) => until === null);
-    const hasMore = read.to < block || this.#maySearch(read) || hasUnknown;
-    return { hasMore, isComplete: !hasMore && read.from <= this.#firstBlock && !this.#hasDropped };
+    const hasMore = read.to < block || this.#maySearch(read) || this.#holds.hasUnconfirmed;
+    return {
+      hasMore,
+      isComplete: !hasMore && read.from <= this.#firstBlock && !this.#holds.hasDropped,
+    };
   }
 
   async #readNew(past: GuardPast, read: { to: number; readonly startedAt: number }): Promise<void> {
@@ -99,10 +97,7 @@ export class PaymentList {
     const pages: (readonly GuardEvent[])[] = [];
     for await (const { found } of past.events(from, to)) pages.push(found);
     const events = pages.reverse().flat();
-    for (const event of events)
-      if (event.kind === "paid") this.#holds.delete(event.logHash);
-      else if (event.kind === "held") this.#addHold(event);
-      else this.#doubtHolds(event);
+    for (const event of events) this.#holds.note(event);
     const paid = events.filter(isPayment).filter(({ kind }) => kind === "paid");
     for (const payment of paid)
       if (payment.at.block > read.startedAt && !this.#counted.has(payment.logHash))
@@ -132,28 +127,13 @@ export class PaymentList {
       const paid = events.filter(({ kind }) => kind === "paid");
       for (const event of events.toReversed())
         if (event.kind === "paid") old.paid.add(event.logHash);
-        else if (!old.paid.has(event.logHash)) this.#addHold(event);
+        else if (!old.paid.has(event.logHash)) this.#holds.note(event);
       this.#keepNewest([...paid, ...this.#payments]);
       old.pages++;
       old.events += events.length;
       read.from = page.value.from;
     }
     if (!this.#maySearch(read)) old.paid.clear();
-  }
-
-  #addHold(event: PaymentEvent): void {
-    if (this.#holds.has(event.logHash)) return;
-    if (this.#holds.size < LIMITS.holds) this.#holds.set(event.logHash, { event, until: null });
-    else this.#hasDropped = true;
-  }
-
-  /** Holds that a cancellation or a move has made void count no more. A look-up decides, because a reorg may undo either. */
-  #doubtHolds(cause: GuardEvent): void {
-    for (const logHash of cause.kind === "cancelled" ? [cause.logHash] : this.#holds.keys()) {
-      const event = this.#holds.get(logHash)?.event;
-      if (event !== undefined && event.at.block <= cause.at.block)
-        this.#holds.set(logHash, { event, until: null });
-    }
   }
 
   #keepNewest(payments: readonly PaymentEvent[]): void {
@@ -164,14 +144,8 @@ export class PaymentList {
 
   /** Only the guard's view says whether a hold stands: a cancellation, a move or a resumption changes it. */
   async #lookUpHolds(past: GuardPast): Promise<void> {
-    const newFirst = [...this.#holds.values()].sort(
-      (a, b) => Number(a.until !== null) - Number(b.until !== null),
-    );
-    for (const { event } of newFirst.slice(0, LIMITS.roundHolds)) {
-      const until = await past.heldUntil(event.logHash);
-      this.#holds.delete(event.logHash);
-      if (until !== null) this.#holds.set(event.logHash, { event, until });
-    }
+    for (const logHash of this.#holds.candidates.slice(0, LIMITS.roundHolds))
+      this.#holds.resolve(logHash, await past.heldUntil(logHash));
   }
 
   async #datePayments(past: GuardPast): Promise<void> {

@@ -24,6 +24,7 @@ import {
   openGuard,
   openSourceOf,
   SOURCE,
+  settledHashOf,
   warnOfStalls,
 } from "./route-access.ts";
 import { assetOf, timeOf } from "./words.ts";
@@ -32,6 +33,8 @@ export interface Finding extends PaymentEvent, AssetUnit {
   readonly verdict: CheckVerdict;
   /** It belongs to an earlier theft, and says nothing against the present cluster. */
   readonly isOld: boolean;
+  /** The owner has settled the deposit with this KEY, so no deposit waits behind this payment. */
+  readonly isSettled: boolean;
   /** Of the guard's block. Null if the endpoints do not serve that. */
   readonly time: string | null;
 }
@@ -62,9 +65,12 @@ or may be hidden by the endpoints.`,
       const found = await compareWithSource(await openGuard(one), { fromBlock }, own);
       own.answer(found, renderCheck(found, own));
       if (found.incomplete !== null) return false;
-      return found.findings.every(({ isOld, verdict }) => isOld && verdict !== "displacing");
+      return found.findings.every((finding) => finding.isOld && !blocksDeposit(finding));
     }),
 });
+
+const blocksDeposit = ({ verdict, isSettled }: Finding): boolean =>
+  verdict === "displacing" && !isSettled;
 
 interface Scope {
   readonly fromBlock: number | undefined;
@@ -82,6 +88,10 @@ export async function compareWithSource(
   const stall = await warnOfStalls(access, out);
   const kinds = ["paid", "unspent", "held", "moved", "resumed"] as const;
   const { events, omission, ...searched } = await searchEvents(access, { kinds, fromBlock }, out);
+  const lateStart = omission === null ? whyStartIsLate(events, access, fromBlock) : null;
+  if (lateStart !== null) out.warn(lateStart);
+  // A resumption excuses all earlier payments, so a warning is not enough for it.
+  const incomplete = stall ?? omission ?? (isOfPresentCluster ? lateStart : null);
   const firstRecorder = await firstRecorderOf(events, access, out);
   const isOld = oldClaimsAmong(events, firstRecorder);
   const { paid } = claimsAmong(events);
@@ -97,9 +107,21 @@ export async function compareWithSource(
     const seconds = await access.history.timeOf(claim.at.block);
     const time = seconds === null ? null : timeOf(seconds);
     const unit = await access.units.of(claim.asset);
-    return [{ ...claim, ...unit, verdict, isOld: isOld(claim, verdict), time }];
+    const isSettled = (await settledHashOf(access, claim.key)) !== null;
+    return [{ ...claim, ...unit, verdict, isOld: isOld(claim, verdict), isSettled, time }];
   });
-  return { ...searched, compared, findings: judged.flat(), incomplete: stall ?? omission };
+  return { ...searched, compared, findings: judged.flat(), incomplete };
+}
+
+/** Null unless the search begins during the guard's present pause, when nothing can be paid. */
+function whyStartIsLate(
+  events: readonly GuardEvent[],
+  { status }: GuardAccess,
+  fromBlock = 0,
+): string | null {
+  if (fromBlock === 0 || !status.isPaused || events.some(({ kind }) => kind === "paused"))
+    return null;
+  return `the guard's present pause is not listed from block ${fromBlock} on, so the payments that led to it are not compared. Give an earlier --from-block`;
 }
 
 /** No event names the recorder that a first move has left. Null without that block's state. */
@@ -162,7 +184,7 @@ function renderFindings({ fromBlock, compared, findings }: Check, out: Output): 
   const legend = [...verdicts].map((verdict) => `${verdict}: ${MEANINGS[verdict]}`).join("\n");
   const explained = `${tableOf(recent)}\n\n${legend}`;
   if (old.length === 0) return recent.length === 0 ? summary : `${explained}\n\n${summary}`;
-  const isDisplacing = old.some(({ verdict }) => verdict === "displacing");
+  const isDisplacing = old.some(blocksDeposit);
   return [
     `Old, from before the owner moved or resumed the guard:\n${tableOf(old)}`,
     ...(isDisplacing ? ["A deposit is still displaced: move again to the same cluster."] : []),

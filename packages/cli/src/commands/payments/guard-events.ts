@@ -1,5 +1,10 @@
-import type { GuardEvent, HoldTimes, PaymentEvent } from "@quorate/chain-evm/internal";
-import { claimsAmong, LANDMARK_KINDS, omissionIn } from "@quorate/deposits/internal";
+import type { GuardEvent } from "@quorate/chain-evm/internal";
+import {
+  checkCompleteness,
+  kindsToCheck,
+  type OpenHold,
+  OpenHolds,
+} from "@quorate/deposits/internal";
 import { flag } from "../../command.ts";
 import { wholeNumber } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
@@ -34,7 +39,7 @@ export function pacedNotes(out: Output): (text: string) => void {
 
 export interface Searched {
   readonly fromBlock: number;
-  /** In the chain's order, with those of `LANDMARK_KINDS`. */
+  /** In the chain's order, with those of `kindsToCheck`. */
   readonly events: readonly GuardEvent[];
   /** Why they can't be all. Null if nothing says so. */
   readonly omission: string | null;
@@ -52,7 +57,7 @@ export async function searchEvents(
   let fromBlock = first;
   const startMs = performance.now();
   const note = pacedNotes(out);
-  const wanted = [...new Set([...kinds, ...LANDMARK_KINDS])];
+  const wanted = [...new Set([...kinds, ...kindsToCheck(access)])];
   for await (const page of history.events({ kinds: wanted }, first)) {
     pages.push(page.found);
     fromBlock = page.from;
@@ -64,44 +69,31 @@ export async function searchEvents(
       `events before block ${fromBlock} are not searched. --from-block ${first} searches all`,
     );
   const events = pages.reverse().flat();
-  const omission = fromBlock > first ? null : await findOmission(access, events, given);
-  if (omission !== null) out.warn(omission);
-  return { fromBlock, events, omission };
+  for (const problem of history.listingProblems) out.warn(problem);
+  const found = fromBlock > first ? null : await checkCompleteness(access, events, given ?? 0);
+  if (found === null || found.kind === "consistent") return { fromBlock, events, omission: null };
+  const alternative =
+    given === undefined
+      ? ". If they have pruned old logs, give a --from-block that they still have"
+      : ", or an earlier --from-block or none";
+  const problem = `${found.problem}. Give other endpoints with --rpc${alternative}`;
+  out.warn(problem);
+  return { fromBlock, events, omission: found.kind === "incomplete" ? problem : null };
 }
 
-async function findOmission(
-  { history, origin, status, block }: GuardAccess,
-  events: readonly GuardEvent[],
-  fromBlock: number | undefined,
-): Promise<string | null> {
-  const { isPaused } = status;
-  const pause = isPaused ? events.findLast(({ kind }) => kind === "paused") : undefined;
-  const resumedAt = pause === undefined ? 0 : await history.guard.resumedAt(block);
-  const listing = {
-    events,
-    isFromDeployment: fromBlock === undefined || fromBlock === 0,
-    listsDeployment: events.length === 0 && (await history.firstBlockOf(origin)) > 0,
-    pausedAt: pause !== undefined && resumedAt > 0 ? await history.timeOf(pause.at.block) : null,
-  };
-  const lacking = omissionIn(listing, { isPaused, resumedAt });
-  if (lacking === null) return null;
-  const [where, or] =
-    fromBlock === undefined
-      ? ["", ". If they have pruned old logs, give a --from-block that they still have"]
-      : [` from block ${fromBlock} on`, ", or an earlier --from-block"];
-  return `the endpoints' logs${where} lack ${lacking}, so they may lack payments and holds too. Give other endpoints with --rpc${or}`;
-}
-
-/** @param events must have the kinds `held` and `moved` */
+/** The open holds, in the chain's order. @param events must have the kinds `held` and `moved` */
 export async function openHoldsAmong(
   events: readonly GuardEvent[],
   { history, block }: GuardAccess,
-): Promise<(PaymentEvent & HoldTimes)[]> {
-  const holds = await inTurns(claimsAmong(events).held, async (event) => {
-    const times = await history.guard.holdOf(event.logHash, block);
-    return times === null ? [] : [{ ...event, ...times }];
-  });
-  return holds.flat();
+): Promise<OpenHold[]> {
+  const holds = new OpenHolds();
+  const lastMove = events.findLastIndex(({ kind }) => kind === "moved");
+  for (const event of events.slice(lastMove + 1)) holds.note(event);
+  const { candidates } = holds;
+  const times = await inTurns(candidates, (logHash) => history.guard.holdOf(logHash, block));
+  for (const [at, logHash] of candidates.entries())
+    holds.resolve(logHash, times[at]?.until ?? null);
+  return holds.confirmed.sort((a, b) => a.at.block - b.at.block);
 }
 
 /** Requests at once: enough to hide their latency, and within a free provider's rate. */

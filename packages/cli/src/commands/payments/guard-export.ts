@@ -21,6 +21,7 @@ import {
   openSourceOf,
   type RoutePlace,
   SOURCE,
+  settledHashOf,
   transferIn,
   warnOfStalls,
 } from "./route-access.ts";
@@ -44,8 +45,13 @@ const COLUMNS = [
   "paymentTime",
 ] as const;
 
+/** Only an approval guard can settle a deposit, so the CSV of a basic guard keeps its columns. */
+const APPROVAL_GUARD_COLUMNS = [...COLUMNS, "settled"] as const;
+
 /** All are strings, because a JSON number would lose digits. */
-type Row = Readonly<Record<(typeof COLUMNS)[number], string | null>>;
+type Row = Readonly<
+  Record<(typeof COLUMNS)[number], string | null> & { settled?: "true" | "false" }
+>;
 
 export const exportDeposits = command({
   about: "list each final deposit with its payment, as CSV or JSON Lines",
@@ -67,11 +73,13 @@ export const exportDeposits = command({
   notes: `It reads only the two chains. A deposit's state is paid, held, displaced or unpaid.
 "loggedRecipient" and "loggedAmount" are the source's, if its event has such arguments. The columns after
 "state" are the guard's: "amount" in the smallest unit, and "tokens" in whole ones.
+An approval guard adds the column "settled". If it is true, the state is paid, but the owner pays by hand.
 Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. Programs take jsonl.`,
   run: async ({ format, fromSourceBlock, fromBlock, ...given }, out) => {
     if (out.json && format !== undefined) throw usageError("give --json or --format, not both");
-    const { header, lineOf } = formatsOf(COLUMNS)[format ?? "csv"];
     const access = await openGuard(given);
+    const columns = access.isApprovalGuard ? APPROVAL_GUARD_COLUMNS : COLUMNS;
+    const { header, lineOf } = formatsOf<string>(columns)[format ?? "csv"];
     const { source, place } = openSourceOf(access, "filtered");
     await warnOfStalls(access, out);
     const book = await openBook(access, place, fromBlock, out);
@@ -126,8 +134,9 @@ async function openBook(
   const unlisted = new Set(payments.keys());
 
   /** The guard's views decide, because the search for events may have begun too late. */
-  const stateOf = async ({ key, hash }: FinalLog): Promise<string> => {
-    const paidHash = payments.has(hash) ? hash : await history.guard.paidHashOf(key, block);
+  const stateOf = async ({ key, hash }: FinalLog, settledHash: Hex | null): Promise<string> => {
+    if (payments.has(hash) || settledHash === hash) return "paid";
+    const paidHash = (await history.guard.paidHashOf(key, block)) ?? settledHash;
     if (paidHash !== null) return paidHash === hash ? "paid" : "displaced";
     const isHeld = holds.has(hash) || (await history.guard.holdOf(hash, block)) !== null;
     return isHeld ? "held" : "unpaid";
@@ -139,6 +148,7 @@ async function openBook(
     const { symbol = null, decimals = null } = claim ? await units.of(claim.asset) : {};
     const seconds = payment ? await history.timeOf(payment.at.block) : null;
     const logged = transferIn(place, log);
+    const settledHash = payment ? null : await settledHashOf(access, log.key);
     unlisted.delete(log.hash);
     return {
       sourceTransaction: log.transactionHash,
@@ -147,7 +157,7 @@ async function openBook(
       key: log.key,
       loggedRecipient: logged?.to ?? null,
       loggedAmount: logged && String(logged.amount),
-      state: await stateOf(log),
+      state: await stateOf(log, settledHash),
       recipient: claim?.to ?? null,
       asset: claim ? assetOf(claim.asset) : null,
       symbol,
@@ -156,6 +166,7 @@ async function openBook(
       paymentTransaction: payment?.at.transactionHash ?? null,
       paymentBlock: payment ? String(payment.at.block) : null,
       paymentTime: seconds === null ? null : timeOf(seconds),
+      ...(access.isApprovalGuard && { settled: settledHash === log.hash ? "true" : "false" }),
     };
   };
   return { rowOf, unlisted };

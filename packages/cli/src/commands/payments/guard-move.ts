@@ -18,7 +18,14 @@ import { compareWithSource, renderCheck } from "./guard-check.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
 import { announced, type OwnerCall } from "./owner-calls.ts";
 import { printCalls, SAFE } from "./print-calls.ts";
-import { GUARD, type GuardAccess, openGuard, openSourceOf, SOURCE } from "./route-access.ts";
+import {
+  GUARD,
+  type GuardAccess,
+  openGuard,
+  openSourceOf,
+  SOURCE,
+  settledHashOf,
+} from "./route-access.ts";
 import { address } from "./words.ts";
 
 /** Such a move takes about 5 million gas, and its data fits a transaction pool's limit of 128 KiB. */
@@ -70,14 +77,17 @@ in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
     }
     const startBlock = await findStartBlock(access, given.timeout, out);
     printCalls(access, calls, out, safe, { forged, startBlock });
+    const byHand = access.isApprovalGuard
+      ? "paid by hand without `guard settle`"
+      : "settled by hand";
     if (!out.json)
       out.data(
-        `\nAfter the move, source.startBlock must be at most ${startBlock}, for every observer and relay.\nThat block counts a deposit that was settled by hand as unpaid, and the guard would pay it again.`,
+        `\nAfter the move, source.startBlock must be at most ${startBlock}, for every observer and relay.\nThat block counts a deposit that was ${byHand} as unpaid, and the guard would pay it again.`,
       );
     const present = access.route?.source.startBlock ?? 0;
     if (startBlock < present)
       out.warn(
-        `block ${startBlock} is below the present source.startBlock ${present}. If that excludes deposits that were settled by hand, lowering it pays them a second time. \`quorate guard export\` lists them`,
+        `block ${startBlock} is below the present source.startBlock ${present}. If that excludes deposits that were ${byHand}, lowering it pays them a second time. \`quorate guard export\` lists them`,
       );
   },
 });
@@ -118,12 +128,14 @@ async function findStartBlock(access: GuardAccess, seconds: number, out: Output)
   const { origin, history, block } = access;
   const signal = AbortSignal.timeout(seconds * 1_000);
   const note = pacedNotes(out);
+  const spentHashOf = async (key: Hex): Promise<Hex | null> =>
+    (await settledHashOf(access, key)) ?? (await history.guard.paidHashOf(key, block));
   let startBlock = origin.firstSourceBlock;
   try {
     const { source, place } = openSourceOf(access, "filtered");
     const range = { route: routeOf(place), from: startBlock, endBlock: place.source.endBlock };
     const pages = readDeposits(source, range, { ...toolDependencies(), signal });
-    for await (startBlock of safeStartBlocks(pages, (key) => history.guard.paidHashOf(key, block)))
+    for await (startBlock of safeStartBlocks(pages, spentHashOf))
       note(`all deposits before block ${startBlock} are paid`);
   } catch (error) {
     const why = signal.aborted ? "--timeout has passed" : messageOf(error);

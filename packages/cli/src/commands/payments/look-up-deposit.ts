@@ -1,6 +1,6 @@
 import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
 import {
-  AgreedChain,
+  type AgreedChain,
   type ArgumentFilter,
   type AssetUnit,
   ConsumerAt,
@@ -10,7 +10,6 @@ import {
   type Inclusion,
   isKept,
   type LoggedTransfer,
-  outlastingLag,
   type PaymentEvent,
   readConsumerFacts,
   simulate,
@@ -25,9 +24,8 @@ import {
   type SourceConnection,
 } from "@quorate/deposits/internal";
 import { ChainError, type Hex } from "@quorate/ports";
-import { toolDependencies } from "@quorate/provision";
 import { CliError } from "../../failure.ts";
-import { openSource, type RoutePlace, transferIn } from "./route-access.ts";
+import { openChain, openSource, type RoutePlace, transferIn } from "./route-access.ts";
 import { Units } from "./units.ts";
 import { timeOf } from "./words.ts";
 
@@ -93,14 +91,14 @@ export class DepositLookUp {
     this.#attempts = firstAttempts(attemptsMax);
     this.#source = openSource(place);
     this.#filter = filterOf(place.source);
-    this.#chain = new AgreedChain(place.destination, outlastingLag(toolDependencies()));
+    this.#chain = openChain(place.destination);
   }
 
   /** @throws CliError, ConsumerError, and ChainError or Doubt in an outage */
   async find(transactionHash: Hex, signal: AbortSignal): Promise<Deposit> {
     const { source, destination } = this.#place;
     const found = await findTransaction(this.#source.source, transactionHash, signal);
-    const { number } = await this.#chain.head({ signal });
+    const { number } = await this.#chain.highestHead({ signal });
     const history = new ConsumerHistory(this.#chain, destination.consumer, Number(number), {
       signal,
     });

@@ -10,6 +10,7 @@ import {
   HeadReader,
   type LoggedTransfer,
   loggedTransferOf,
+  majorityOf,
   outlastingLag,
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
@@ -22,6 +23,7 @@ import {
   type SourceConnection,
 } from "@quorate/deposits/internal";
 import type { FinalityMode, Hex } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { toolDependencies } from "@quorate/provision";
 import {
   describeProblems,
@@ -46,7 +48,7 @@ const ROUTE = {
   route: flag("--route <name>", "only one of an observer's several routes"),
   rpc: flag(
     "--rpc <urls>",
-    "endpoints of the consumer's chain, separated by commas; of several, two must agree",
+    "endpoints of the consumer's chain, separated by commas; more than half must agree",
     httpUrls,
   ),
 };
@@ -76,6 +78,8 @@ export interface Destination {
   readonly consumer: EvmAddress;
   readonly finality: FinalityMode;
   readonly timeoutMs: number;
+  /** `watch.quorum`, if these are the watch's endpoints. The default is a majority. */
+  readonly watchQuorum?: number | undefined;
   readonly quiet?: boolean | undefined;
   readonly leastTipGwei?: number | undefined;
   /** These two are known from a relay's configuration. */
@@ -103,6 +107,7 @@ export interface GuardAccess {
   readonly now: number;
   readonly origin: GuardOrigin;
   readonly status: GuardStatus;
+  readonly isApprovalGuard: boolean;
 }
 
 const USUAL = { finality: { kind: "finalized" }, timeoutMs: 10_000 } as const;
@@ -160,13 +165,15 @@ function loadRoute({ config, route, rpc }: Given): RoutePlace {
   if (rpcUrls === undefined)
     throw usageError(`${file} names no endpoint of chain ${destination.chainId}: give --rpc`);
   const { leastTipGwei, quiet } = watch ?? {};
-  return { source, destination: { ...USUAL, ...destination, rpcUrls, leastTipGwei, quiet }, watch };
+  const watchQuorum = rpc === undefined ? watch?.quorum : undefined;
+  const reading = { rpcUrls, watchQuorum, leastTipGwei, quiet };
+  return { source, destination: { ...USUAL, ...destination, ...reading }, watch };
 }
 
 function configuredRoute(given: Given): RoutePlace {
   const route = loadRoute(given);
   if (given.sourceRpc === undefined) return route;
-  const rpcUrls = [...new Set(given.sourceRpc)];
+  const rpcUrls = distinctEndpoints(given.sourceRpc);
   return { ...route, source: { ...route.source, rpcUrls, quorum: undefined } };
 }
 
@@ -227,12 +234,24 @@ export async function findRoute(given: Given): Promise<RoutePlace> {
   return access.route;
 }
 
+const quorumOf = ({ watchQuorum, rpcUrls }: Destination): number =>
+  watchQuorum ?? majorityOf(distinctEndpoints(rpcUrls).length);
+
+/**
+ * The consumer's chain, with the watch's quorum: a command must not clear what a watch has found.
+ * A pause is the safe action, so two endpoints are enough for it.
+ */
+export function openChain(destination: Destination, rank?: "pause"): AgreedChain {
+  const quorum = rank === "pause" ? "pair" : quorumOf(destination);
+  return new AgreedChain({ ...destination, rank }, outlastingLag(toolDependencies()), quorum);
+}
+
 /** @param rank a pause waits out no rate limit @throws CliError, ChainError */
 export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAccess> {
   const place = await placeOfGuard(given);
   const { destination } = place;
-  const chain = new AgreedChain({ ...destination, rank }, outlastingLag(toolDependencies()));
-  const head = await chain.head({});
+  const chain = openChain(destination, rank);
+  const head = rank === "pause" ? await chain.head({}) : await chain.highestHead({});
   const block = Number(head.number);
   const history = new ConsumerHistory(chain, destination.consumer, block, {});
   const origin = await history.guard.origin(block);
@@ -246,7 +265,16 @@ export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAcce
     now: Number(head.timestampSeconds),
     origin,
     status: await history.guard.status(block),
+    isApprovalGuard: (await history.guard.approvalsRequired(block)) !== null,
   };
+}
+
+/** The hash of the log for which the owner has settled a KEY outside the bridge, or null. */
+export async function settledHashOf(
+  { history, block, isApprovalGuard }: GuardAccess,
+  key: Hex,
+): Promise<Hex | null> {
+  return isApprovalGuard ? await history.guard.settledHashOf(key, block) : null;
 }
 
 function routeOfViews(
@@ -258,7 +286,7 @@ function routeOfViews(
   const rpcUrls = sourceRpc ?? (chainId === destination.chainId ? destination.rpcUrls : null);
   if (rpcUrls === null) return null;
   const source = observerSchema.shape.source.safeParse({
-    rpcUrls: [...new Set(rpcUrls)],
+    rpcUrls: distinctEndpoints(rpcUrls),
     chainId,
     address: origin.source,
     event: topic,
@@ -279,7 +307,11 @@ export async function warnOfStalls(
 ): Promise<string | null> {
   const section = route?.watch ? "watch" : "destination";
   const { clock } = toolDependencies();
-  const heads = new HeadReader(section, destination, { clock });
+  const heads = new HeadReader(
+    section,
+    { ...destination, quorum: quorumOf(destination) },
+    { clock },
+  );
   const problem = await heads.lookOnce({});
   if (problem === null) return null;
   out.warn(problem);

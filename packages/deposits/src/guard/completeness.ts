@@ -1,0 +1,143 @@
+// Checks a search of a guard's events against the guard's state, in case all endpoints omit an event.
+
+import {
+  type ConsumerHistory,
+  type GuardEvent,
+  type GuardOrigin,
+  RpcFailure,
+} from "@quorate/chain-evm/internal";
+import { ChainError } from "@quorate/ports";
+import { LANDMARK_KINDS, omissionIn } from "../rules/omission.ts";
+
+/** A guard at the last block of a search. */
+export interface SearchedGuard {
+  readonly history: ConsumerHistory;
+  readonly block: number;
+  readonly origin: GuardOrigin;
+  readonly status: { readonly isPaused: boolean };
+  readonly isApprovalGuard: boolean;
+}
+
+/**
+ * - `consistent`: the guard's state reveals no omission.
+ * - `incomplete`: the endpoints omit an event that must exist.
+ * - `unconfirmed`: the test needs blocks from before the search, which the endpoints do not serve.
+ */
+export type Completeness =
+  | { readonly kind: "consistent" }
+  | { readonly kind: "incomplete" | "unconfirmed"; readonly problem: string };
+
+const CONSISTENT: Completeness = { kind: "consistent" };
+
+/** The kinds of event that a search must include for `checkCompleteness`. */
+export const kindsToCheck = ({ isApprovalGuard }: SearchedGuard): readonly GuardEvent["kind"][] =>
+  isApprovalGuard ? [...LANDMARK_KINDS, "paid", "held"] : LANDMARK_KINDS;
+
+/**
+ * @param events in the chain's order
+ * @param fromBlock the first block of the search, or zero if it began at the deployment
+ * @throws ChainError
+ */
+export async function checkCompleteness(
+  guard: SearchedGuard,
+  events: readonly GuardEvent[],
+  fromBlock: number,
+): Promise<Completeness> {
+  if (!guard.isApprovalGuard) return await checkLandmarks(guard, events, fromBlock);
+  const counted = await checkCount(guard, events, fromBlock);
+  if (counted.kind !== "unconfirmed") return counted;
+  // Without old state the counter cannot help, and the guard is tested like a basic one.
+  const landmarks = await checkLandmarks(guard, events, fromBlock);
+  return landmarks.kind === "incomplete" ? landmarks : counted;
+}
+
+async function checkCount(
+  { history, block }: SearchedGuard,
+  events: readonly GuardEvent[],
+  fromBlock: number,
+): Promise<Completeness> {
+  const listed = events.filter(({ kind }) => kind === "paid" || kind === "held").length;
+  const total = await history.guard.paidAndHeldCount(block);
+  if (listed === total) return CONSISTENT;
+  const before = Math.min(fromBlock - 1, block);
+  const countBefore = async (): Promise<number> => {
+    const wasDeployed = before >= 0 && (await history.guard.origin(before)) !== null;
+    return wasDeployed ? await history.guard.paidAndHeldCount(before) : 0;
+  };
+  const earlier = await unlessUnavailable(countBefore());
+  if (earlier === null)
+    return {
+      kind: "unconfirmed",
+      problem: `the endpoints lack the state of block ${before}, so their logs are not compared with the guard's count of payments and holds`,
+    };
+  if (listed === total - earlier) return CONSISTENT;
+  return {
+    kind: "incomplete",
+    problem: `${logsFrom(fromBlock)} have ${listed} payments and holds, but the guard has counted ${total - earlier}`,
+  };
+}
+
+/** The event that shows a working index may be older than the search, so this also searches back. */
+async function checkLandmarks(
+  guard: SearchedGuard,
+  events: readonly GuardEvent[],
+  fromBlock: number,
+): Promise<Completeness> {
+  const { history, block, origin } = guard;
+  const { isPaused } = guard.status;
+  const resumedAt = isPaused ? await history.guard.resumedAt(block) : 0;
+  const lackingIn = async (listed: readonly GuardEvent[]): Promise<string | null> => {
+    const pause = listed.findLast(({ kind }) => kind === "paused");
+    const pausedAt = pause && resumedAt > 0 ? await history.timeOf(pause.at.block) : null;
+    const listing = { events: listed, isFromDeployment: fromBlock === 0, pausedAt };
+    return omissionIn(listing, { isPaused, resumedAt });
+  };
+  const lacking = await lackingIn(events);
+  if (lacking === null) return CONSISTENT;
+  const incomplete: Completeness = {
+    kind: "incomplete",
+    problem: `${logsFrom(fromBlock)} lack ${lacking}, so they may lack payments and holds too`,
+  };
+  // Each of these events shows that the present state began within the search.
+  const hasChanged = events.some(({ kind }) =>
+    ["paused", "resumed", "paid", "held"].includes(kind),
+  );
+  if (fromBlock === 0 || hasChanged) return incomplete;
+
+  const before = Math.min(fromBlock - 1, block);
+  if (isPaused) {
+    const isSamePause = await unlessUnavailable(wasInPause(history, before, resumedAt));
+    if (isSamePause !== null) return isSamePause ? CONSISTENT : incomplete;
+  } else if ((await history.firstBlockOf(origin)) > 0) return CONSISTENT;
+  const kinds = isPaused
+    ? (["paused", "resumed"] as const)
+    : ([...LANDMARK_KINDS, "paid", "held"] as const);
+  const earlier = await history.newestEvents({ kinds }, before);
+  if (earlier === null)
+    return {
+      kind: "unconfirmed",
+      problem: `a search before block ${fromBlock} did not reach ${lacking}, so nothing confirms that the endpoints list all logs`,
+    };
+  return (await lackingIn([...earlier, ...events])) === null ? CONSISTENT : incomplete;
+}
+
+/** Whether the guard was in the pause that followed the given resumption. */
+async function wasInPause(
+  { guard }: ConsumerHistory,
+  block: number,
+  resumedAt: number,
+): Promise<boolean> {
+  if ((await guard.origin(block)) === null) return false;
+  return (await guard.isPaused(block)) && (await guard.resumedAt(block)) === resumedAt;
+}
+
+const logsFrom = (block: number): string =>
+  block === 0 ? "the endpoints' logs" : `the endpoints' logs from block ${block} on`;
+
+/** Only archive nodes serve the state of old blocks. */
+function unlessUnavailable<T>(read: Promise<T>): Promise<T | null> {
+  return read.catch((error: unknown) => {
+    if (error instanceof ChainError || error instanceof RpcFailure) return null;
+    throw error;
+  });
+}

@@ -1,0 +1,78 @@
+import type { GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
+import type { Hex } from "@quorate/ports";
+
+/** `until` is the end of the delay, in seconds since the Unix epoch. */
+export type OpenHold = PaymentEvent & { readonly until: number };
+
+/**
+ * Finds a guard's open holds. A guard has no view that lists them, so its events name the
+ * candidates, and its view `holdOf` decides which of them are still open.
+ */
+export class OpenHolds {
+  readonly #sizeMax: number;
+  /** By log hash, the least recently looked up first. `until` is null while a look-up is due. */
+  readonly #candidates = new Map<
+    Hex,
+    { readonly event: PaymentEvent; readonly until: number | null }
+  >();
+  #hasDropped = false;
+
+  constructor(sizeMax = Number.POSITIVE_INFINITY) {
+    this.#sizeMax = sizeMax;
+  }
+
+  /** The holds that the guard has confirmed, the earliest to mature first. */
+  get confirmed(): OpenHold[] {
+    return [...this.#candidates.values()]
+      .flatMap(({ event, until }) => (until === null ? [] : [{ ...event, until }]))
+      .sort((a, b) => a.until - b.until || a.at.block - b.at.block);
+  }
+
+  /** The log hashes to look up, the unconfirmed ones first. */
+  get candidates(): Hex[] {
+    return [...this.#candidates.values()]
+      .sort((a, b) => Number(a.until !== null) - Number(b.until !== null))
+      .map(({ event }) => event.logHash);
+  }
+
+  get hasUnconfirmed(): boolean {
+    return this.#candidates.values().some(({ until }) => until === null);
+  }
+
+  /** Whether a hold was left out because the list was full. */
+  get hasDropped(): boolean {
+    return this.#hasDropped;
+  }
+
+  /** Takes events in the chain's order. An event may come again. */
+  note(event: GuardEvent): void {
+    if (event.kind === "held") this.#add(event);
+    else if (event.kind === "paid") this.#candidates.delete(event.logHash);
+    else if (event.kind === "cancelled") this.#unconfirm([event.logHash], event.at.block);
+    else if (event.kind === "moved") this.#unconfirm(this.#candidates.keys(), event.at.block);
+  }
+
+  /** Takes the guard's answer on a candidate. @param until null if the log is not held */
+  resolve(logHash: Hex, until: number | null): void {
+    const event = this.#candidates.get(logHash)?.event;
+    this.#candidates.delete(logHash);
+    if (event !== undefined && until !== null) this.#candidates.set(logHash, { event, until });
+  }
+
+  /** A log can be held again after a cancellation or a move. Its newest event is kept. */
+  #add(event: PaymentEvent): void {
+    const known = this.#candidates.get(event.logHash);
+    if (known === undefined && this.#candidates.size >= this.#sizeMax) this.#hasDropped = true;
+    else if (known === undefined || known.event.at.block <= event.at.block)
+      this.#candidates.set(event.logHash, { event, until: known?.until ?? null });
+  }
+
+  /** The holds stay candidates, because a reorg may undo the event that voided them. */
+  #unconfirm(logHashes: Iterable<Hex>, block: number): void {
+    for (const logHash of logHashes) {
+      const event = this.#candidates.get(logHash)?.event;
+      if (event !== undefined && event.at.block <= block)
+        this.#candidates.set(logHash, { event, until: null });
+    }
+  }
+}
