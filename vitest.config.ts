@@ -28,7 +28,22 @@ const REAL = {
 const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
 const WORLDS = ["test/{integration,outages}/**/*.test.ts"];
-/** Simulators, quick enough for `npm test`. */
+/**
+ * Tests without servers that sweep over many cases, compile Solidity or wait for real timeouts.
+ * They would double the time of `npm test`, so `test:all` runs them.
+ */
+const SWEEPS = [
+  "test/{matrix,property,watch-simulation}/**/*.test.ts",
+  "test/ordering/{bad-day,handover,limits,restart,snapshots,turns}.test.ts",
+  "test/release/{files,formats}.test.ts",
+  "packages/chain-evm/src/*/*-build.test.ts",
+  "packages/cli/src/doctor/situations.test.ts",
+  "packages/engine/src/submitter-outages.test.ts",
+  "packages/ledger/src/ledger.test.ts",
+  "packages/observer/src/source/provider-model.test.ts",
+  "packages/settings/src/all-settings.test.ts",
+];
+/** Simulators that run for seconds. */
 const SEEDED = ["test/{consensus,log-simulation}/**/*.test.ts"];
 /** Simulator and model checks that run for minutes. The fuzzer counts coverage, so it needs a new process. */
 const MODELS = ["test/{fuzz,simulation,tla,trace}/**/*.test.ts"];
@@ -49,9 +64,19 @@ const DEV = ["test/integration/{clients,dev-keep,package}.test.ts"];
 const GATED = Object.values(GATES).flatMap(({ test, env }) => (env ? [] : [test]));
 /** Clusters under load have the machine to themselves. */
 const ALONE = ["test/scenarios/scenarios.integration.test.ts"];
+const UNIT = {
+  // The slowest property takes 20 s of a slow core.
+  testTimeout: 90_000,
+  hookTimeout: 90_000,
+  // The default leaves one core idle, which is half of a small machine.
+  maxWorkers: "100%",
+  ...POLL,
+  // Modules are loaded once a worker, not once a file: a third of the CPU time.
+  isolate: false,
+};
 const NEVER = ["**/node_modules/**", "**/dist/**"];
 
-// `npm test` runs "unit", "seeded" and "servers", `npm run test:all` the others too (scripts/lib/tests.mjs).
+// `npm test` runs "unit" and "servers", `npm run test:all` the others too (scripts/lib/tests.mjs).
 export default defineConfig({
   test: {
     tags: [{ name: "slow", description: "Only `npm run test:release` has the time for it." }],
@@ -59,16 +84,10 @@ export default defineConfig({
       {
         name: "unit",
         include: ["packages/*/{src,page}/**/*.test.ts", "test/**/*.test.ts"],
-        exclude: [INTEGRATION, ...WORLDS, ...SEEDED, ...MODELS, ...NEVER],
-        // The slowest property takes 20 s of a slow core.
-        testTimeout: 90_000,
-        hookTimeout: 90_000,
-        // The default leaves one core idle, which is half of a small machine.
-        maxWorkers: "100%",
-        ...POLL,
-        // Modules are loaded once a worker, not once a file: a third of the CPU time.
-        isolate: false,
+        exclude: [INTEGRATION, ...SWEEPS, ...WORLDS, ...SEEDED, ...MODELS, ...NEVER],
+        ...UNIT,
       },
+      { name: "sweeps", include: SWEEPS, exclude: [INTEGRATION, ...NEVER], ...UNIT },
       {
         name: "seeded",
         include: SEEDED,

@@ -3,8 +3,8 @@
 
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { readFileSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 
 import { ROOT } from "./paths.mjs";
 
@@ -72,10 +72,29 @@ export const GATES = {
 
 /** The files that these paths name, with those that are not yet committed. */
 export function filesOf(inputs, root = ROOT) {
-  const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", ...inputs];
-  const listed = execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\0");
+  const listed = existsSync(join(root, ".git"))
+    ? listWithGit(inputs, root)
+    : listOnDisk(inputs, root);
   const isFile = (file) => statSync(join(root, file), { throwIfNoEntry: false })?.isFile() === true;
   return listed.filter(isFile).toSorted();
+}
+
+function listWithGit(inputs, root) {
+  const args = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", ...inputs];
+  return execFileSync("git", args, { cwd: root, encoding: "utf8" }).split("\0");
+}
+
+/** For a source archive, which has no repository. An input may end in a pattern such as `*.tla`. */
+function listOnDisk(inputs, root) {
+  return inputs.flatMap((input) => {
+    if (statSync(join(root, input), { throwIfNoEntry: false })?.isDirectory())
+      return readdirSync(join(root, input), { recursive: true }).map((file) => join(input, file));
+    if (!input.includes("*")) return [input];
+    const [start, end] = basename(input).split("*");
+    return readdirSync(join(root, dirname(input)))
+      .filter((name) => name.startsWith(start) && name.endsWith(end))
+      .map((name) => join(dirname(input), name));
+  });
 }
 
 /** It changes when an input is edited, added, renamed or removed. */

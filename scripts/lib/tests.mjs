@@ -1,4 +1,5 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join, relative } from "node:path";
 
 import { capture, captureAtLowPriority, failureText, runAttached } from "./exec.mjs";
@@ -24,6 +25,9 @@ const PROGRAMS = [
   "test/hooks/submitter-process.ts",
 ];
 const NOT_SLOW = "--tags-filter=!slow";
+/** Unit tests wait on timers too, so the cores carry one more worker. */
+const UNIT_WORKERS = `--maxWorkers=${availableParallelism() + 1}`;
+const PROGRESS_REPORTER = join(ROOT, "scripts", "lib", "progress-reporter.mjs");
 const TIMES_FILE = join(CACHE, "test-times.json");
 const SLOWEST_SHOWN = 10;
 const FAILURE_CHARS_SHOWN = 600;
@@ -36,7 +40,8 @@ const FAILURE_CHARS_SHOWN = 600;
  */
 export function runTests({ node, args, env, all }) {
   if (args.length > 0) return runPlan(({ vitest }) => vitest("selected", args), { node, env });
-  return runPlan(all ? runAll : runQuick, { node, env });
+  if (all) return runPlan(runAll, { node, env });
+  return runPlan(runQuick, { node, env, reporter: PROGRESS_REPORTER });
 }
 
 /** `npm run test:gated`. Resolves to the exit code. */
@@ -52,7 +57,7 @@ export async function runGates({ node, env, names }) {
 }
 
 /** Gives the plan its steps, and then reports their results and times. Resolves to the exit code. */
-async function runPlan(plan, { node, env }) {
+async function runPlan(plan, { node, env, reporter }) {
   const startedMs = performance.now();
   const results = [];
   const step = async (name, work) => {
@@ -62,7 +67,7 @@ async function runPlan(plan, { node, env }) {
     return result;
   };
   const vitest = (label, extra, run = runAttached) =>
-    step(label, () => runVitest({ node, label, extra, env, run }));
+    step(label, () => runVitest({ node, label, extra, env, run, reporter }));
   await plan({
     vitest,
     bundle: () =>
@@ -100,10 +105,14 @@ async function runPlan(plan, { node, env }) {
 }
 
 /** `npm test`. The projects are those of vitest.config.ts. */
-async function runQuick({ check, projects }) {
-  for (const one of STATIC_CHECKS) await check(one);
-  await projects(["unit", "seeded"]);
-  await projects(["servers"]);
+async function runQuick({ check, vitest }) {
+  // The release guards read the declarations that the type check writes, so it comes first.
+  await Promise.all([check(FORMAT), check(TYPES)]);
+  const runProjects = async () => {
+    await vitest("unit", ["--project", "unit", UNIT_WORKERS, NOT_SLOW]);
+    await vitest("servers", ["--project", "servers", NOT_SLOW]);
+  };
+  await Promise.all([check(LINT, captureAtLowPriority), runProjects()]);
 }
 
 /** `npm run test:all`. The last steps leave a core idle at times, so what only computes runs beside them. */
@@ -111,8 +120,7 @@ async function runAll({ check, bundle, vitest, projects, program, gate }) {
   await check(FORMAT);
   await check(TYPES);
   await bundle();
-  // Unit tests wait on timers too, so two cores carry three workers.
-  await vitest("unit", ["--project", "unit", "--maxWorkers=3", NOT_SLOW]);
+  await vitest("unit", ["--project", "unit", "--project", "sweeps", UNIT_WORKERS, NOT_SLOW]);
   await projects(["servers", "long"]);
   const compute = async () => {
     await check(LINT, captureAtLowPriority);
@@ -198,14 +206,14 @@ async function runProgram({ node, env, name, file }) {
   return code === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 };
 }
 
-async function runVitest({ node, label, extra, env, run }) {
+async function runVitest({ node, label, extra, env, run, reporter = "default" }) {
   const startedMs = performance.now();
   const report = join(CACHE, `vitest-${label}.json`);
   mkdirSync(CACHE, { recursive: true });
   // A report left by an earlier run must not speak for a run that crashed.
   rmSync(report, { force: true });
   const vitest = join(ROOT, "node_modules", "vitest", "vitest.mjs");
-  const reporters = ["--reporter=default", "--reporter=json", `--outputFile.json=${report}`];
+  const reporters = [`--reporter=${reporter}`, "--reporter=json", `--outputFile.json=${report}`];
   const code = await run(node, [vitest, "run", ...extra, ...reporters], { env });
   say(`${code === 0 ? "ok  " : "FAIL"} vitest (${label}) ${elapsed(startedMs)}`);
   let text = null;

@@ -43,6 +43,16 @@ test.for([
   expect(dueGates(TWO_GATES, root)).toEqual(["chart"]);
 });
 
+test("a source archive without a repository has the same inputs", async () => {
+  const root = await passedRepository();
+  rmSync(join(root, ".git"), { recursive: true });
+  expect(dueGates(TWO_GATES, root)).toEqual([]);
+  expect(filesOf(["chart/v*s", "model/spec", "gone"], root)).toEqual([
+    "chart/values",
+    "model/spec",
+  ]);
+});
+
 test.for(Object.keys(GATES))("each input of %s exists, and its test is among them", (name) => {
   const { inputs, test: file } = GATES[name];
   expect(inputs.filter((input) => filesOf([input]).length === 0)).toEqual([]);
