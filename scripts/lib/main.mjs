@@ -21,12 +21,13 @@ Commands:
   test      check format, types and lint, run the unit tests, the contract suites on real
             servers, and one cluster end to end; with arguments, only vitest with them:
             npm test -- packages/settings
-  test:all  the same, then all that takes long: faults, simulator, scenarios, browser
+  test:all  the same, then all that takes long: sweeps, faults, simulator, scenarios, browser
   test:gated
             run the tests of ${Object.keys(GATES).join(", ")} whose inputs have changed, or the
             named ones, and record that they passed. Until then test:all runs them too
   test:release
-            play all long suites in full and in both orders, for hours, and print one table
+            run every long suite in both ordering modes, and print one table. That takes
+            over two hours, and with --full about eight
   freeze    make this commit a release: npm run freeze -- VERSION
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
   attacks, chaos, chaos:submitter, load, profiles, bench:chain

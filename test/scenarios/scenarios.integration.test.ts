@@ -12,7 +12,7 @@ import type { ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 
 const RUN_MS_MAX = 2_400_000;
-/** CI has a quicker test of each one's kind. `npm run test:release` plays them in full. */
+/** CI has a quicker test of each one's kind. `npm run test:release` plays them. */
 const LEFT_OUT = [
   "alone-charters",
   "alone-confirmed",

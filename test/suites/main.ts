@@ -5,9 +5,10 @@ import { Command } from "commander";
 import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
 import { thisMachine } from "./programs.ts";
 import { exitCodeOf, runSuites, tableOf } from "./run-suites.ts";
-import { type Suite, SUITES } from "./suites.ts";
+import { SHORTER_SUITES, type Suite, SUITES } from "./suites.ts";
 
 interface Options {
+  readonly full?: true;
   readonly list?: true;
   readonly resume?: true;
   readonly json?: true;
@@ -46,7 +47,7 @@ async function run(words: readonly string[], options: Options): Promise<number> 
     say(`There is no suite ${unknown.join(", ")}; --list shows all.`);
     return USAGE_ERROR;
   }
-  const suites = SUITES.filter(
+  const suites = (options.full ? SUITES : SHORTER_SUITES).filter(
     (suite) => words.length === 0 || words.some((word) => isSelectedBy(word, suite)),
   );
   if (options.list) {
@@ -64,23 +65,25 @@ async function run(words: readonly string[], options: Options): Promise<number> 
     suites,
     launcher: [process.execPath, join(ROOT, "scripts", "bootstrap.mjs")],
     machine: thisMachine(say, stopped.signal),
-    directory: join(ROOT, ".cache", "suites"),
+    // A shorter suite that has passed must not count for a resumed run of the full one.
+    directory: join(ROOT, ".cache", "suites", options.full ? "full" : "shorter"),
     readVersion,
     resume: options.resume === true,
     say,
     signal: stopped.signal,
   });
   const exitCode = exitCodeOf(results);
-  const report = { ok: exitCode === 0, version, suites: results };
+  const report = { ok: exitCode === 0, version, full: options.full === true, suites: results };
   printReport(options, report, [`Commit ${version}`, "", ...tableOf(results)]);
   return stopped.signal.aborted ? INTERRUPTED : exitCode;
 }
 
 const program = new Command("test:release")
   .description(
-    "Plays all long suites in full, in both orders, one at a time, and prints one table. That takes many hours, and needs the machine to itself.",
+    "Runs every long suite in both ordering modes, one at a time, and prints one table. That takes over two hours on two cores, and needs the machine to itself.",
   )
   .argument("[suite...]", "names, or parts of them such as soak or trustees; default all")
+  .option("--full", "every scenario, with all seeds and the full load: about eight hours")
   .option("--list", "show the suites with their commands, and play none")
   .option("--resume", "skip the suites that have passed on this commit")
   .option("--json", "one JSON document on standard output; progress goes to standard error")

@@ -1,9 +1,10 @@
+import { readdirSync } from "node:fs";
 import { expect, test } from "vitest";
 import vitestConfig from "../../vitest.config.ts";
 import { read } from "../architecture/lint.ts";
 import { findScenarios } from "../scenarios/lib/find-scenarios.ts";
 import { SHORT_FORMS } from "./short-forms.ts";
-import { MEASURING, SUITES } from "./suites.ts";
+import { MEASURING, SHORTER_COMMANDS, SUITES } from "./suites.ts";
 
 const { scripts } = JSON.parse(read("package.json"));
 const { COMMANDS } = await import("../../scripts/lib/main.mjs");
@@ -30,7 +31,7 @@ test("bootstrap.mjs knows each command that a script or a suite gives it", () =>
   expect(given.filter((command) => !Object.hasOwn(COMMANDS, command))).toEqual([]);
 });
 
-test("test:release plays every scenario that checks something, and names only those that exist", () => {
+test("test:release --full plays every scenario that checks something, and names only those that exist", () => {
   const played = SUITES.filter(({ command }) => command[0] === "scenarios").flatMap(({ command }) =>
     command.slice(1),
   );
@@ -50,6 +51,21 @@ test("test:release plays every simulator and check, each under a name of its own
   expect(new Set(SUITES.map(({ name }) => name)).size).toBe(SUITES.length);
 });
 
+test.for(Object.entries(SHORTER_COMMANDS))(
+  "the shorter form of %s is a part of the full one",
+  ([name, line]) => {
+    const [script, ...args] = line.split(" ");
+    const full = SUITES.find((suite) => suite.name === name).command;
+    expect(script).toBe(full[0]);
+    if (script !== "scenarios") return;
+    const inFull = SCENARIOS.map(({ group, scenario }) => [group, scenario.name]).filter((words) =>
+      words.some((word) => full.includes(word)),
+    );
+    const named = args.filter((word) => !/^--|=/.test(word));
+    expect(inFull.flat()).toEqual(expect.arrayContaining(named));
+  },
+);
+
 // Vitest refuses to start otherwise, and only the suite `slow` selects tests of all projects.
 test("the projects of one group have one number of workers", () => {
   const projects = vitestConfig.test.projects.map((project) => project.test);
@@ -58,4 +74,12 @@ test("the projects of one group have one number of workers", () => {
     .filter((group) => new Set(group.map(({ maxWorkers }) => maxWorkers)).size > 1)
     .map((group) => group.map(({ name }) => name));
   expect(mixed).toEqual([]);
+});
+
+test("the index of the tests names every folder", () => {
+  const folders = readdirSync(new URL("..", import.meta.url), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory() && entry.name !== "node_modules")
+    .map(({ name }) => name);
+  const index = read("test/README.md");
+  expect(folders.filter((name) => !index.includes(`\`${name}\``))).toEqual([]);
 });

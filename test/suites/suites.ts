@@ -1,3 +1,4 @@
+import { LATEST } from "../release/lib/releases.ts";
 import { KUBERNETES, type Program } from "./programs.ts";
 
 /** One run of an npm script that takes too long for CI. */
@@ -29,7 +30,7 @@ const inBothOrders = (group: string, ...needs: Program[]): Suite[] => [
 /** Scenarios that only measure. `size` has their checks of results and of the audit. */
 export const MEASURING = ["ledger", "ledger-cost"];
 
-/** Roughly by the time that they take, so that a failure shows early. */
+/** The suites at full length, roughly by the time that they take, so that a failure shows early. */
 export const SUITES: readonly Suite[] = [
   suite("observability", null, "check:observability"),
   suite("trace", "etcd", `check:trace --demo ${NEW_FOLDER}`),
@@ -61,3 +62,40 @@ export const SUITES: readonly Suite[] = [
   suite("backlog", null, "bench backlog --rounds 1"),
   ...inBothOrders("soak"),
 ];
+
+const SHORT_CHAOS = "byzantine-nodes node-crash network-partition";
+
+/**
+ * What a suite runs without `--full`: fewer seeds, less load, or some of a group's scenarios.
+ * A suite that is not listed always runs in full.
+ */
+export const SHORTER_COMMANDS: Readonly<Record<string, string>> = {
+  fuzz: "fuzz --frames 10000",
+  "sim-etcd": "sim --seeds 100",
+  "sim-log-trustees": "sim:log --seeds 100",
+  "sim-blocks-trustees": "sim:log --blocks --seeds 400",
+  release: `scenarios --short migrate-etcd upgrade-0.1.0-etcd upgrade-${LATEST.version}-etcd upgrade-${LATEST.version}-trustees`,
+  "bridge-etcd": "scenarios bridge --set deposits=200",
+  "bridge-trustees": "scenarios bridge --set deposits=200",
+  "profiles-etcd": "scenarios --short profiles",
+  "profiles-trustees": "scenarios --short profiles",
+  "compose-etcd": "test:compose",
+  "attacks-etcd": "scenarios --short attacks",
+  "attacks-trustees": "scenarios --short attacks",
+  "chaos-etcd": `scenarios --short ${SHORT_CHAOS} etcd-failure postgres-failure`,
+  "chaos-trustees": `scenarios --short ${SHORT_CHAOS} log-restart`,
+  "submitter-etcd": "scenarios --short submitter early-certificate",
+  "load-etcd": "scenarios --short load",
+  "costs-etcd": "scenarios gas audit size --set ids=5000",
+  "costs-trustees": "scenarios size --set ids=5000",
+  "newcomer-trustees": "bench catch-up newcomer --votes 100000",
+  backlog: "bench backlog --rounds 1 --ids 3000",
+  "soak-etcd": "scenarios --short soak",
+  "soak-trustees": "scenarios --short soak",
+};
+
+/** Every suite, in the form that fits one sitting. */
+export const SHORTER_SUITES: readonly Suite[] = SUITES.map((full) => ({
+  ...full,
+  command: SHORTER_COMMANDS[full.name]?.split(" ") ?? full.command,
+}));
