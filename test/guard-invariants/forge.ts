@@ -13,11 +13,13 @@ const FORGE = {
   builds: {
     "linux-x64": {
       package: "@foundry-rs/forge-linux-amd64",
-      integrity: "sha512-/HQddyTanVOJKgvilmZrf8VOf7mhvwrWb59W73w5W5flX7b6zNh9CR6hKZzJwiRRi5Sxk/JOFEYIeKsQx7Teqg==",
+      integrity:
+        "sha512-/HQddyTanVOJKgvilmZrf8VOf7mhvwrWb59W73w5W5flX7b6zNh9CR6hKZzJwiRRi5Sxk/JOFEYIeKsQx7Teqg==",
     },
     "linux-arm64": {
       package: "@foundry-rs/forge-linux-arm64",
-      integrity: "sha512-jt+6H8AWHauP8kP+miMKJkMjC6UCHm6NRjO5D+5ca416o6iJGPURNs+Nlb0WWnb1gaCj7sXUZqpxH73Ub+YBWg==",
+      integrity:
+        "sha512-jt+6H8AWHauP8kP+miMKJkMjC6UCHm6NRjO5D+5ca416o6iJGPURNs+Nlb0WWnb1gaCj7sXUZqpxH73Ub+YBWg==",
     },
   },
 };
@@ -37,7 +39,8 @@ invariant = { runs = ${runs}, depth = ${CALLS_PER_RUN}, fail_on_revert = true, s
 /** Runs Forge's invariant campaign against a guard's creation code. Resolves to Forge's report. */
 export async function runInvariants(guardCode: string, campaign: { seed: number; runs: number }) {
   const forge = await ensureFromNpm(FORGE);
-  const copy = (from, to) => cpSync(join(ROOT, from), join(PROJECT, to), { recursive: true, dereference: true });
+  const copy = (from, to) =>
+    cpSync(join(ROOT, from), join(PROJECT, to), { recursive: true, dereference: true });
   copy("contracts", "contracts");
   for (const folder of ["interfaces", "token", "utils"])
     copy(`node_modules/@openzeppelin/contracts/${folder}`, `openzeppelin/${folder}`);
@@ -49,6 +52,8 @@ export async function runInvariants(guardCode: string, campaign: { seed: number;
   const env = { ...process.env, GUARD_CODE: guardCode, RECORDER_CODE: mockRecorderBytecode };
   const args = ["test", "--root", PROJECT, "--color", "never"];
   return await new Promise<string>((resolve) => {
-    execFile(forge, args, { cwd: PROJECT, env }, (_error, stdout, stderr) => resolve(stdout + stderr));
+    execFile(forge, args, { cwd: PROJECT, env }, (_error, stdout, stderr) =>
+      resolve(stdout + stderr),
+    );
   });
 }

@@ -18,6 +18,7 @@ import {
 } from "viem";
 import { describe, expect, test } from "vitest";
 import { guardCalls } from "../guard/guard-calls.ts";
+import { approvalGuardContract } from "../testing/approval-guard-contract.ts";
 import { compileAdapters } from "../testing/compile-adapters.ts";
 import { DELAY, RECIPIENT, useGuardStage } from "../testing/guard-stage.ts";
 import { attemptIdOf, logHashOf, logKeyOf } from "./ids.ts";
@@ -142,6 +143,10 @@ describe("the LayerZero verifier", () => {
     for (const changes of FOREIGN_PATHS)
       expect(await assign({ header: headerOf(1, 8, changes) })).toBe("ForeignMessage");
     expect(await assign({})).toBe(null);
+    const logs = await stage.rpc("eth_getLogs", { address: source.address });
+    expect(parseEventLogs({ ...QuorateDvnSource, logs }).map(({ args }) => args)).toEqual([
+      { header: HEADER, payloadHash: PAYLOAD_HASH, confirmations: JOB.confirmations },
+    ]);
 
     const quote = async (...args) => (await source.write("getFee", ...args, "0x")).error;
     expect(await quote(PATH.destination, 21n, PATH.sender)).toBe("TooManyConfirmations");
@@ -193,15 +198,17 @@ describe("the ERC-7786 gateway", () => {
   const transferOf = (amount, to = RECIPIENT) =>
     encode("bytes, bytes, uint256", on(THERE, OTHER), to, amount);
 
-  async function deployGateway(bridge, changes = {}) {
+  async function deployGateway(bridge, changes = {}, { args = [], ...options } = {}) {
     const { address } = bridge;
     const gateway = await stage.deployGuard({
       contract: QuorateGateway,
       args: [
+        ...args,
         { bridge: address, remoteBridge: REMOTE, token: address, leastAmount: 5n, ...changes },
       ],
       funds: 0n,
       allowances: [{ asset: address, capacity: 100n, refillSeconds: 1_000_000 }],
+      ...options,
     });
     const topic = keccak256(toHex("MessageSent(bytes32,bytes,bytes,bytes,uint256,bytes[])"));
     const messageOf = (payload, sender = on(THERE, REMOTE), recipient = on(HERE, address)) =>
@@ -273,6 +280,32 @@ describe("the ERC-7786 gateway", () => {
     stage.skip(DELAY);
     expect(await gateway.present(large)).toBe("paid");
     expect(await token.read("balanceOf", RECIPIENT)).toBe(101n);
+  });
+
+  test("gives a message the log's hash as its id, because a move can free a KEY", async () => {
+    const { gateway } = await deployToken();
+    const log = gateway.messageOf(transferOf(5n));
+    await gateway.record(log);
+    const { logs } = await gateway.call(stage.stranger, guardCalls.present(log, 1));
+    const [received] = parseEventLogs({
+      ...Token,
+      logs,
+      eventName: "CrosschainFungibleTransferReceived",
+    });
+    expect(received.args.receiveId).toBe(gateway.pairOf(log).logHash);
+  });
+
+  describe("with an approval guard", () => {
+    approvalGuardContract(stage, async (approvalsRequired, settings) => {
+      const token = await stage.deploy(Token, [0n]);
+      const gateway = await deployGateway(
+        token,
+        {},
+        { contract: built.QuorateApprovalGateway, args: [approvalsRequired], ...settings },
+      );
+      await token.write("link", gateway.address, on(THERE, REMOTE));
+      return { ...gateway, depositOf: (amount) => gateway.messageOf(transferOf(amount)) };
+    });
   });
 
   test("refuses foreign and malformed logs, and then pays two equal transfers", async () => {

@@ -12,6 +12,7 @@ import {
 import { beforeAll, describe, expect, test } from "vitest";
 import { compileWithKit } from "../testing/compile-kit.ts";
 import {
+  APPROVAL_PAYOUT,
   CAPACITY,
   DAY,
   DELAY,
@@ -319,6 +320,7 @@ describe("with other contracts", () => {
   beforeAll(() => {
     built = compileWithKit(`
       import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
+      import "contracts/examples/ApprovalTokenPayout.sol";
       import "contracts/examples/GuardedTokenPayout.sol";
       import "contracts/examples/MinimumVault.sol";
       import "contracts/examples/TokenVault.sol";
@@ -351,11 +353,11 @@ describe("with other contracts", () => {
       }`);
   });
 
-  async function tokenGuard(contract = built.Token) {
+  async function tokenGuard(contract = built.Token, payout = built.GuardedTokenPayout, ...args) {
     const token = await stage.deploy(contract);
     const guard = await stage.deployGuard({
-      contract: built.GuardedTokenPayout,
-      args: [token.address],
+      contract: payout,
+      args: [...args, token.address],
       funds: 0n,
       allowances: [allowanceOf(CAPACITY, REFILL, token.address)],
     });
@@ -393,6 +395,13 @@ describe("with other contracts", () => {
     const { token, guard } = await tokenGuard(built.SilentToken);
     expect(await guard.recordAndPresent(depositOf(1, 10n, RECIPIENT))).toBe("paid");
     expect(await token.read("balanceOf", RECIPIENT)).toBe(10n);
+  });
+
+  test("an approval guard pays and withdraws a token whose transfer returns nothing", async () => {
+    const { token, guard } = await tokenGuard(built.SilentToken, built.ApprovalTokenPayout, 2);
+    expect(await guard.recordAndPresent(depositOf(1, 10n, RECIPIENT))).toBe("paid");
+    await guard.carryOut(calls.withdraw(token.address, RECIPIENT, LARGE));
+    expect(await token.read("balanceOf", RECIPIENT)).toBe(10n + LARGE);
   });
 
   test("a token's fee is borne by the user on both sides, and never by the bridge", async () => {
@@ -436,6 +445,7 @@ describe("with other contracts", () => {
       for (const log of [small, large, large]) {
         await guard.record(log);
         figures.push((await guard.call(stranger, calls.present(log, 1))).gasUsed);
+        await guard.call(guardians[0], calls.approveHolds([guard.pairOf(log).logHash]));
         stage.skip(DELAY);
       }
       return figures;
@@ -443,7 +453,16 @@ describe("with other contracts", () => {
     const measured = {
       GuardedPayout: await gasOf(await stage.deployGuard(), "a"),
       GuardedTokenPayout: await gasOf((await tokenGuard()).guard, "b"),
+      ApprovalPayout: await gasOf(
+        await stage.deployGuard({ contract: APPROVAL_PAYOUT, args: [1] }),
+        "c",
+      ),
+      ApprovalTokenPayout: await gasOf(
+        (await tokenGuard(built.Token, built.ApprovalTokenPayout, 1)).guard,
+        "d",
+      ),
     };
+    expect(measured.ApprovalPayout[0]).toBeLessThan(1.15 * measured.GuardedPayout[0]);
     const page = readFileSync(
       new URL("../../../../docs/reference/benchmarks.md", import.meta.url),
       "utf8",
