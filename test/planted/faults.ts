@@ -793,17 +793,17 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
     {
       name: "watch-yields-to-the-pool",
       rule: "a pause is sent whatever waits in a pool",
-      module: "observer/src/watch/guardian.ts",
-      text: "insistsWithGas: pauseGas,",
-      instead: "",
+      module: "chain-evm/src/calls/gas-rules.ts",
+      text: "unlessFailed(known.simulate(...asked))",
+      instead: "known.simulate(...asked)",
       test: [WATCH_SIMULATION, "whatever waits in the pool"],
     },
     {
       name: "watch-outbids-its-balance",
       rule: "a pause offers no more than the guardian has",
-      module: "chain-evm/src/calls/call-sender.ts",
-      text: "min(this.#capWei, affordableWei)",
-      instead: "this.#capWei",
+      module: "chain-evm/src/calls/fee-rules.ts",
+      text: "min(account.feeCapWei, affordableWei)",
+      instead: "account.feeCapWei",
       test: [WATCH_SIMULATION, "with all of its guardian's money"],
     },
     {

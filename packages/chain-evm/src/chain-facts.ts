@@ -4,6 +4,7 @@ import type { Hex } from "@quorate/ports";
 import { getAddress, toFunctionSelector } from "viem";
 import type { AgreedChain } from "./calls/agreed-chain.ts";
 import { CallSender } from "./calls/call-sender.ts";
+import { commandPolicy } from "./calls/policies.ts";
 import { readAgreed } from "./client/agreement.ts";
 import { codeAt } from "./client/chain-reads.ts";
 import type { PoolDependencies } from "./client/endpoint-pool.ts";
@@ -54,6 +55,6 @@ export async function costOfCall(
   };
   const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, signer };
   const caps = { feeCapWei: NO_CAP_WEI, loneCapWei: NO_CAP_WEI };
-  const sender = new CallSender({ ...settings, ...caps }, dependencies);
+  const sender = new CallSender({ ...settings, ...caps, policy: commandPolicy() }, dependencies);
   return (await sender.quote(gas, dataBytes, {})).costWei;
 }

@@ -3,8 +3,9 @@ import type { ChainReceipt, Hex } from "@quorate/ports";
 import { getContractAddress, size } from "viem";
 import type { AgreedChain } from "./calls/agreed-chain.ts";
 import { currentCount } from "./calls/payer-reads.ts";
+import { plausibleCount, plausibleEstimate } from "./calls/plausible.ts";
 import { readAgreed } from "./client/agreement.ts";
-import { codeAt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
+import { codeAt } from "./client/chain-reads.ts";
 import type { PoolDependencies } from "./client/endpoint-pool.ts";
 import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
 import { chainOf, pay, type PayerOptions } from "./payer.ts";
@@ -56,7 +57,7 @@ export class ContractCreator {
       this.#chain.pool,
       "deployment",
       async (call) => {
-        const count = await transactionCountAt(call, addressHex(creation.payer), number);
+        const count = await plausibleCount(call, addressHex(creation.payer), number);
         if ((await codeAt(call, address, quantity(number))) !== "0x") return "deployed";
         return count > BigInt(creation.nonce) ? "void" : "open";
       },
@@ -68,7 +69,11 @@ export class ContractCreator {
   async rehearse(data: Hex): Promise<{ readonly costWei: bigint; readonly runtimeCode: Hex }> {
     const { pool } = this.#chain;
     const transaction = { from: addressHex(this.address), data };
-    const estimates = await gatherEstimates(pool, (call) => estimateGas(call, transaction), {});
+    const estimates = await gatherEstimates(
+      pool,
+      (call) => plausibleEstimate(call, transaction),
+      {},
+    );
     const gas = withHeadroom(chooseEstimate(estimates, await blockGas(pool, {})));
     const runtimeCode = await pool.read(
       async (call) => readData(await call("eth_call", [transaction, "latest"]), "code"),

@@ -7,6 +7,8 @@ export {
   CallSender,
   type Ending,
 } from "./calls/call-sender.ts";
+export type { Reserve } from "./calls/fee-rules.ts";
+export { approvalPolicy, GUARDIAN_GAS, pausePolicy, paymentPolicy } from "./calls/policies.ts";
 export { type Call, simulate } from "./calls/simulate.ts";
 export { DevNode } from "./client/dev-node.ts";
 export { LogProbe } from "./client/log-probe.ts";
@@ -86,6 +88,7 @@ export {
 } from "./guard/guard-reader.ts";
 export { safeBatchFileOf } from "./guard/safe-batch.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
+export { DeadlineError, withDeadline } from "./rpc/deadline.ts";
 export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
 export { type ArgumentFilter, argumentFilterOf, isKept } from "./source/argument-filter.ts";

@@ -10,8 +10,9 @@ import {
 import { getContractAddress } from "viem";
 import { AgreedChain } from "./calls/agreed-chain.ts";
 import { CallSender, type Ending, type Unmined } from "./calls/call-sender.ts";
+import { plausibleEstimate } from "./calls/plausible.ts";
+import { commandPolicy } from "./calls/policies.ts";
 import { type Call, transactionOf } from "./calls/simulate.ts";
-import { estimateGas } from "./client/chain-reads.ts";
 import { lasting, passing, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { LONE_CAP_WEI } from "./client/fees.ts";
 import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
@@ -38,7 +39,6 @@ export type SignerPayerOptions = Omit<PayerOptions, "privateKey"> & {
 
 export const SENDING = {
   timeoutMs: 10_000,
-  bumpAfterMs: 12_000,
   rank: "transaction",
   needed: 1,
 } as const;
@@ -91,7 +91,11 @@ export async function pay(
   const from = addressHex(signer.address);
   const { pool } = chainOf(payer, dependencies);
   const transaction = transactionOf(from, call);
-  const estimates = await gatherEstimates(pool, (rpc) => estimateGas(rpc, transaction), options);
+  const estimates = await gatherEstimates(
+    pool,
+    (rpc) => plausibleEstimate(rpc, transaction),
+    options,
+  );
   const block = await blockGas(pool, options);
   const sender = await openSender({ ...payer, signer }, dependencies, options);
 
@@ -131,7 +135,7 @@ async function openSender(
   const hasCap = feeCapWei < NO_CAP_WEI;
   const caps = { feeCapWei, loneCapWei: hasCap ? feeCapWei : LONE_CAP_WEI };
   const settings = { ...SENDING, ...caps, rpcUrls, chainId, leastTipGwei, signer };
-  const sender = new CallSender({ ...settings, isForPayer: true }, dependencies);
+  const sender = new CallSender({ ...settings, policy: commandPolicy() }, dependencies);
   if (!hasCap) return sender;
   const { unaffordableGwei } = await sender.quote(0n, 0, options);
   if (unaffordableGwei === null) return sender;

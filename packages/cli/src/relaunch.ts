@@ -27,6 +27,8 @@ async function relaunch(): Promise<number> {
   return await runAttached(process.argv.slice(1), node);
 }
 
+// A closed stderr must not keep the command from running.
+process.stderr.on("error", () => {});
 void relaunch().then((code) => {
   process.exitCode = code;
 });

@@ -1,3 +1,5 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { styleText } from "node:util";
 import { afterEach, expect, test, vi } from "vitest";
 import { jsonDocument, printable, processTerminal } from "./terminal.ts";
@@ -30,4 +32,22 @@ test("a JSON document says the same when it is printed", () => {
   const text = printable(jsonDocument(value));
   expect(text).not.toMatch(/[^\P{C}\n]/u);
   expect(JSON.parse(text)).toEqual(value);
+});
+
+test("a command whose outputs are closed finishes its work, and keeps its exit code", async () => {
+  const program = `
+    const { processTerminal } = await import(${JSON.stringify(import.meta.resolve("./terminal.ts"))});
+    const terminal = processTerminal();
+    while (!terminal.isClosed()) {
+      terminal.note("progress");
+      terminal.data("row");
+      await new Promise(setImmediate);
+    }
+    terminal.data("verdict");
+    process.exitCode = 7;`;
+  const flags = ["--conditions=@quorate/source", "--input-type=module"];
+  const child = spawn(process.execPath, [...flags, "--eval", program], { timeout: 60_000 });
+  child.stderr.destroy();
+  child.stdout.destroy();
+  expect(await once(child, "exit")).toEqual([7, null]);
 });

@@ -16,6 +16,8 @@ export interface Terminal {
   readonly confirm: (question: string) => Promise<boolean>;
   /** Whether `confirm` would ask a person. */
   readonly isInteractive?: boolean;
+  /** Whether the reader of `data` has gone. A command that only prints may stop then. */
+  readonly isClosed?: () => boolean;
   /** Colours for `note`; plain text when stderr is no terminal or NO_COLOR is set. */
   readonly style: Style;
   /** Colours for `data`. */
@@ -46,17 +48,25 @@ export type Style = Readonly<
   Record<"bold" | "dim" | "good" | "bad" | "warn", (text: string) => string>
 >;
 
-/** This process's own. */
+/** Errors of a pipe, socket or terminal whose reader has gone. */
+const READER_GONE: ReadonlySet<string> = new Set(["EPIPE", "ECONNRESET", "EIO"]);
+
+/**
+ * This process's own terminal. When an output is closed, as in `quorate … | head`, the command
+ * still finishes its action and exits with its own code.
+ */
 export function processTerminal(): Terminal {
-  for (const stream of [process.stdout, process.stderr])
-    stream.on("error", (error: NodeJS.ErrnoException) => {
-      // `quorate … | head` has read enough: that is no failure.
-      if (error.code === "EPIPE") process.exit(0);
-      throw error;
-    });
+  let isClosed = false;
+  process.stdout.on("error", (error) => {
+    if (!READER_GONE.has(codeOf(error))) throw error;
+    isClosed = true;
+  });
+  // A failure of stderr can't be reported anywhere, and loses no data.
+  process.stderr.on("error", () => {});
   const isInteractive = isatty(0) && isatty(2);
   return {
     isInteractive,
+    isClosed: () => isClosed,
     data: (text) => writeData(`${printable(text)}\n`),
     note: (text) => void process.stderr.write(`${printable(text)}\n`),
     confirm: async (question) => {

@@ -4,6 +4,8 @@ export { checkCompleteness, kindsToCheck } from "./guard/completeness.ts";
 export { type OpenHold, OpenHolds } from "./guard/open-holds.ts";
 export { Health } from "./health.ts";
 export { SCAN_LIMITS } from "./limits.ts";
+export { describeMissingGuard } from "./pause/channel.ts";
+export { type Paused, sendPause } from "./pause/send-pause.ts";
 export { type FinalLog, readDeposits } from "./read-deposits.ts";
 export { decimalOf, formatAmount, isAmount, parseAmount } from "./rules/amount.ts";
 export { isLowBalance } from "./rules/balance.ts";
@@ -15,7 +17,6 @@ export {
   type Standing,
 } from "./rules/judge.ts";
 export { isRaise, paymentsToUnspend, slipOfAllowance, slipOfDelay } from "./rules/owner.ts";
-export { isPauseShown, type PauseView } from "./rules/pause.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
 export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";
 export { safeStartBlocks } from "./rules/start-block.ts";

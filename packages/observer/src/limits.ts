@@ -36,12 +36,14 @@ export const WATCH_LIMITS = {
   recheckMs: 30_000,
   /** Places that a reorg can lead back to. After a deeper one the chain is read from its start. */
   marksMax: 1_024,
-  /** An unmined pause is replaced by a dearer one after so many ms, which is a block of Ethereum. */
-  bumpAfterMs: 12_000,
   /** After so many ms of waiting for a pause's block, the watch makes sure that it is still needed. */
   pauseWaitMs: 15_000,
-  /** Twice the gas of a pause on Ethereum. A simulation may raise it. */
-  pauseGas: 100_000,
+  /** A failed pause is repeated within this time, in ms, if it is still needed. Approvals wait that long. */
+  pauseRetryMsMax: 60_000,
+  /** Maximum holds in one approval transaction. They need about a million gas on Ethereum. */
+  approvalsPerBatchMax: 32,
+  /** A batch of approvals with a higher gas limit is halved, so that it fits a busy block. */
+  approvalBatchGasMax: 4_000_000,
   /** The most that the gap between two failed looks adds to the time asked in vain, in ms. A longer one was spent on other work. */
   inVainStepMsMax: 60_000,
   /** A watch stops counting once a duty is so many ms late. A shorter outage raises no alert. */

@@ -3,6 +3,7 @@ import {
   AgreedChain,
   CallSender,
   type ConsumerFacts,
+  paymentPolicy,
   readConsumerFacts,
 } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
@@ -46,11 +47,10 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
   const counters = relayCounters(environment.metrics);
   const sending = {
     ...destination,
-    ...settings.sender,
     signer,
-    rank: "transaction" as const,
+    policy: paymentPolicy(settings.sender),
     feeCapWei: weiOfGwei(settings.sender.feeCapGwei),
-    gasMax: BigInt(settings.sender.paymentGasMax),
+    leastTipGwei: settings.sender.leastTipGwei,
   };
   return {
     ...environment,

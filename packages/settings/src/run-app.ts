@@ -17,6 +17,8 @@ export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: nu
   compose: (settings: z.output<Schema>) => App | Promise<App>,
 ): Promise<never> {
   const { name } = command;
+  // A closed stderr must not stop the app.
+  process.stderr.on("error", () => {});
   const line = readCommandLine(command, process.argv.slice(2), process.env);
   if (line.kind === "exit") process.exit(line.code);
   const advice = command.advise?.(line.settings) ?? null;

@@ -93,6 +93,8 @@ function flushed(stream: ReturnType<typeof pino.destination>): Promise<void> {
     // After the last write the stream calls fsync, which pipes and terminals do not know.
     const code = systemErrorCode(cause);
     if (!cause || code === "EINVAL" || code === "ENOTSUP") resolve();
+    // The log's reader has gone, which must not change the program's result.
+    else if (code === "EPIPE") resolve();
     else reject(new TelemetryError("LOG_FLUSH", "log lines could not be written", cause));
   });
   return promise;

@@ -4,10 +4,11 @@
 
 import type { AbortOptions, ChainReceipt, Hex } from "@quorate/ports";
 import { middleOf, readAgreed, readAvailable } from "../client/agreement.ts";
-import { canonicalReceipt, newestBlock, transactionCountAt } from "../client/chain-reads.ts";
+import { canonicalReceipt, newestBlock } from "../client/chain-reads.ts";
 import { type EndpointPool, passing, type Work } from "../client/endpoint-pool.ts";
 import { agreeing, pairOf } from "../rpc/quorum.ts";
 import { STALL_MS } from "../stalls/stall-rules.ts";
+import { plausibleCount } from "./plausible.ts";
 
 /**
  * The answers of the endpoints that work. Of two, one is left out if it is behind the other and its
@@ -50,7 +51,7 @@ export async function currentCount(
   { from, at }: { readonly from: Hex; readonly at: "latest" | "pending" },
   options: AbortOptions,
 ): Promise<bigint> {
-  const answers = await readUnstalled(pool, (call) => transactionCountAt(call, from, at), options);
+  const answers = await readUnstalled(pool, (call) => plausibleCount(call, from, at), options);
   const counts = answers.map(({ value }) => value);
   if (at === "latest" || counts.length !== 2 || counts[0] === counts[1]) return middleOf(counts);
   throw passing(
@@ -81,7 +82,7 @@ export function isNonceLost(
   options: AbortOptions,
 ): Promise<boolean> {
   const isLost: Work<boolean> = async (call) => {
-    if ((await transactionCountAt(call, use.from, "latest")) <= use.nonce) return false;
+    if ((await plausibleCount(call, use.from, "latest")) <= use.nonce) return false;
     const receipts = await Promise.all(use.hashes.map((one) => canonicalReceipt(call, one, null)));
     return receipts.every((receipt) => receipt === null);
   };

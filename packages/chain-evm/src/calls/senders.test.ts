@@ -6,9 +6,13 @@ import { sendCall } from "../payer.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
 import { hex, KEY } from "../testing/test-world.ts";
 import { CallSender } from "./call-sender.ts";
+import { pausePolicy, paymentPolicy } from "./policies.ts";
 
 const GWEI = 10n ** 9n;
 const CALL = { to: `0x${"c0".repeat(20)}`, data: "0x01" };
+const PAUSE = { policy: pausePolicy() };
+const payments = (bumpAfterMs) =>
+  paymentPolicy({ bumpAfterMs, paymentGasMax: 500_000, cancelAfterMs: Infinity });
 const DEAD = { eth_chainId: () => Promise.reject(new Error("no route")) };
 const market = (baseFee, tip = baseFee) => ({
   eth_feeHistory: () => ({
@@ -91,7 +95,13 @@ function world(endpoints, refusalOf = () => null) {
     return await work;
   };
   const signer = createLocalSigner({ privateKey: KEY });
-  const usual = { ...place, signer, timeoutMs: 1_000, feeCapWei: 500n * GWEI, bumpAfterMs: 12_000 };
+  const usual = {
+    ...place,
+    signer,
+    timeoutMs: 1_000,
+    feeCapWei: 500n * GWEI,
+    policy: payments(12_000),
+  };
   return {
     chain,
     clock,
@@ -298,7 +308,7 @@ describe("a person's call", () => {
 
 describe.each([
   ["a person's call", ({ pay }) => pay()],
-  ["a pause", ({ sender, finish }) => finish(sender({ rank: "pause" }).sendUntilMined(CALL, {}))],
+  ["a pause", ({ sender, finish }) => finish(sender(PAUSE).sendUntilMined(CALL, {}))],
 ])("one endpoint's low quote does not stop %s", (_, send) => {
   test.each([
     ["is refused", 10n, FEE_TOO_LOW],
@@ -324,7 +334,7 @@ describe("the sender of single calls", () => {
     const { sender, clock, finish, chain, tips } = world([{}], ({ nonce }, { count }) =>
       nonce > count ? words() : null,
     );
-    const own = sender({ bumpAfterMs: 3_000 });
+    const own = sender({ policy: payments(3_000) });
     for (let i = 0; i < 8; i++) await finish(own.send({ ...CALL }, 1n, {}));
     for (let blocks = 0; blocks < 8; blocks++) {
       await clock.advance(1_000);
@@ -336,11 +346,11 @@ describe("the sender of single calls", () => {
 
   test("gets a pause past a least tip that no setting and no refusal names", async () => {
     const { sender, finish } = world([{}], below(3n * GWEI, "Filtered"));
-    const sending = sender({ rank: "pause" }).sendUntilMined(CALL, {});
+    const sending = sender(PAUSE).sendUntilMined(CALL, {});
     expect(await finish(sending)).toMatchObject({ kind: "mined" });
   });
 
-  test.each([{}, { rank: "pause" }])("sends nothing on one endpoint's word: %o", async (more) => {
+  test.each([{}, PAUSE])("sends nothing on one endpoint's word: %#", async (more) => {
     const { sender, finish, offers } = world([{}, DEAD]);
     await expect(finish(sender(more).sendUntilMined(CALL, {}))).rejects.toThrow("no two");
     await expect(finish(sender(more).send(CALL, 1n, {}))).rejects.toThrow("two must");
@@ -363,5 +373,41 @@ describe("the sender of single calls", () => {
     const { sender, finish } = world(endpoints);
     const quote = await finish(sender(options).quote(100n, 4, {}));
     expect(quote).toEqual({ balanceWei: 0n, costWei, unaffordableGwei: null });
+  });
+});
+
+describe("a sole endpoint's false number", () => {
+  const pendingOnly = (_, at) => hex(at === "pending" ? 5_000 : 0);
+  test.each([
+    ["eth_estimateGas", { eth_estimateGas: () => hex(1e9) }],
+    ["eth_estimateGas", { eth_estimateGas: () => "0x0" }],
+    ["eth_getTransactionCount", { eth_getTransactionCount: () => hex(1e9 + 1) }],
+    ["eth_getTransactionCount", { eth_getTransactionCount: pendingOnly }],
+    ["base fee", market(2n ** 100n, GWEI)],
+  ])("is not signed by a command, whose error names %s", async (field, lie) => {
+    const { pay, offers } = world([lie]);
+    await expect(pay()).rejects.toThrow(new RegExp(`127.0.0.1:1.*${field}`));
+    expect(offers).toEqual([]);
+  });
+
+  test("in its fee history gives way to its gas price", async () => {
+    const { pay, tips } = world([
+      { ...market(GWEI, 20_000n * GWEI), eth_gasPrice: () => hex(GWEI) },
+    ]);
+    await pay();
+    expect(tips()).toEqual([GWEI]);
+  });
+
+  test.each([
+    ["nonce", { eth_getTransactionCount: () => hex(5_000) }],
+    ["price", market(40n * GWEI)],
+  ])("holds up a payment only until the %s is read again", async (_, lie) => {
+    const endpoints = [lie];
+    const { sender, finish, clock, chain, offers } = world(endpoints, ({ maxFeePerGas }) =>
+      maxFeePerGas > 10n * GWEI ? "insufficient funds" : null,
+    );
+    clock.schedule(1_000, () => endpoints.fill({}));
+    await finish(sender().sendUntilMined(CALL, {}));
+    expect([chain.count, offers.length]).toEqual([1, 2]);
   });
 });

@@ -1,12 +1,13 @@
 import type { EvmAddress } from "@quorate/core";
 import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
-import { estimateGas } from "../client/chain-reads.ts";
+import type { estimateGas } from "../client/chain-reads.ts";
 import type { EndpointPool } from "../client/endpoint-pool.ts";
 import { chooseEstimate, gatherEstimates } from "../client/gas.ts";
 import { min } from "../rpc/figures.ts";
 import { addressHex } from "../rpc/hex.ts";
-import { isRefusal } from "../rpc/json-rpc.ts";
+import { isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
+import { plausibleEstimate } from "./plausible.ts";
 
 export interface Call {
   /** Null makes a contract of `data`. Only a key in memory signs that. */
@@ -37,6 +38,14 @@ export const transactionOf = (
   ...(to !== null && { to: addressHex(to) }),
 });
 
+/** Whether one endpoint runs a transaction on this block without a revert. */
+export function passesAt(rpc: RpcCall, transaction: object, block: string): Promise<boolean> {
+  return rpc("eth_call", [transaction, block]).then(
+    () => true,
+    (failure: unknown) => (isRefusal(failure) ? false : Promise.reject(failure)),
+  );
+}
+
 /** Runs a call at the endpoints, which costs nothing. One that needs more than `gasMax` is refused. @throws ChainError */
 export async function simulate(
   pool: EndpointPool,
@@ -51,7 +60,11 @@ export async function simulate(
     reason: `it needs more than ${gasMax ?? "a block's"} gas`,
   };
   try {
-    const estimates = await gatherEstimates(pool, (rpc) => estimateGas(rpc, transaction), options);
+    const estimates = await gatherEstimates(
+      pool,
+      (rpc) => plausibleEstimate(rpc, transaction),
+      options,
+    );
     const needed = chooseEstimate(estimates, gasMax);
     if (gasMax !== null && needed > gasMax) return tooCostly;
     // The call may take another branch once it is mined, as when a guard pays what it would have held.
@@ -62,14 +75,7 @@ export async function simulate(
     if (error.code === "BATCH_TOO_LARGE") return tooCostly;
     if (error.code !== "REVERTED") throw error;
     // Some clients estimate on their pending block, which may hold this very call.
-    const isPreempted = await pool.read(
-      (rpc) =>
-        rpc("eth_call", [transaction, "latest"]).then(
-          () => true,
-          (failure: unknown) => (isRefusal(failure) ? false : Promise.reject(failure)),
-        ),
-      options,
-    );
+    const isPreempted = await pool.read((rpc) => passesAt(rpc, transaction, "latest"), options);
     return isPreempted ? { kind: "preempted" } : { kind: "refused", reason: error.message };
   }
 }

@@ -1,12 +1,12 @@
 import { isRecord } from "@quorate/core";
 import type { AbortOptions, Fees } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
-import { nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { malformed, nullOn, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { pairOf } from "../rpc/quorum.ts";
 import { quantityOrNull } from "../rpc/rpc-shapes.ts";
 import { middleOf, readAvailable, readSeveral } from "./agreement.ts";
 import { newestBlock } from "./chain-reads.ts";
-import { type EndpointPool, passing } from "./endpoint-pool.ts";
+import { type EndpointPool, passing, type Work } from "./endpoint-pool.ts";
 
 /** How fees are chosen. */
 export interface FeePolicy {
@@ -29,6 +29,11 @@ const ASKED_TIP_WEI = 50_000_000_000n;
 
 /** One endpoint's word on the price of gas is believed up to 100 gwei, where no cap is set. */
 export const LONE_CAP_WEI = 100_000_000_000n;
+
+/** A price above `LONE_CAP_WEI` is implausible beyond this multiple of the same endpoint's other figures. */
+const PRICE_MULTIPLE_MAX = 10n;
+/** No chain asks a whole coin for one unit of gas. */
+const PRICE_WEI_MAX = 10n ** 18n;
 
 /** What a chain asks for at the moment, in wei per gas. */
 export interface Market {
@@ -81,7 +86,7 @@ export function createMarketReader(
 ) {
   let verified: Market | null = null;
   return async (options?: AbortOptions): Promise<Market> => {
-    const markets = await readSeveral(pool, readMarket, options);
+    const markets = await readSeveral(pool, plausibleMarket(pool), options);
     const market = marketOf((figure) => middleOf(markets.map((one) => one[figure])));
     if (markets.length >= pairOf(pool.labels.length)) {
       verified = market;
@@ -104,7 +109,7 @@ export async function raisedMaxFee(
   { offered, isRefused }: { readonly offered: Fees; readonly isRefused: boolean },
   options: AbortOptions,
 ): Promise<bigint> {
-  const markets = await readAvailable(pool, readMarket, options);
+  const markets = await readAvailable(pool, plausibleMarket(pool), options);
   const baseFeeWei = middleOf(
     markets.map((one) => one.baseFeeWei),
     "higher",
@@ -113,6 +118,30 @@ export async function raisedMaxFee(
   if (baseFeeWei <= offered.maxFeePerGasWei) return isRefused ? min(doubledWei, LONE_CAP_WEI) : 0n;
   const quotedWei = BASE_FEE_MULTIPLIER * baseFeeWei + offered.maxPriorityFeePerGasWei;
   return min(quotedWei, max(doubledWei, LONE_CAP_WEI));
+}
+
+/**
+ * Reads one endpoint's market, and checks a high price against its `eth_gasPrice` and its newest
+ * block. Those replace a price that they contradict. Failing the read would be unsafe: anyone can
+ * inflate a quiet chain's fee history with a few transactions, and could then hold up a pause.
+ */
+function plausibleMarket(pool: EndpointPool): Work<Market> {
+  return async (call, label) => {
+    const market = await readMarket(call);
+    const priceWei = priceOf(feesFor(market, 0n));
+    if (priceWei <= LONE_CAP_WEI) return market;
+    const field = 2n * market.baseFeeWei >= priceWei ? "base fee" : "priority fee";
+    const implausible = `has an implausible ${field}, by which gas costs ${priceWei} wei`;
+    const gasPriceWei = quantityOrNull(await call("eth_gasPrice", []).catch(nullOn(RpcFailure)));
+    if (min(priceWei, gasPriceWei ?? priceWei) >= PRICE_WEI_MAX) throw malformed(implausible);
+    if (gasPriceWei === null || priceWei <= PRICE_MULTIPLE_MAX * gasPriceWei) return market;
+    const baseFeeWei = min(market.baseFeeWei, (await newestBlock(call)).baseFeePerGasWei);
+    if (priceWei <= PRICE_MULTIPLE_MAX * baseFeeWei) return market;
+    const reason = `its answer ${implausible}, so its eth_gasPrice of ${gasPriceWei} wei is used`;
+    pool.outvoted(pool.labels.indexOf(label), reason);
+    const tipWei = max(gasPriceWei - baseFeeWei, baseFeeWei / TIP_SHARE_OF_BASE_FEE);
+    return { baseFeeWei, tipWei, lowestTipWei: tipWei };
+  };
 }
 
 /**

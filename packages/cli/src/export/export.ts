@@ -43,6 +43,7 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
     let hasMore = false;
     try {
       for await (const result of resultsFrom(given, out)) {
+        if (out.isClosed?.()) return;
         hasMore = count === limit;
         if (hasMore) break;
         if (count++ === 0) writeHeader();

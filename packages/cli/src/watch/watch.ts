@@ -65,7 +65,7 @@ async function follow(
     else if (out.json) out.data(JSON.stringify(snapshot));
     else if (line !== lastLine) out.data(`${isoTime(snapshot.atMs)} ${line}`);
     lastLine = line;
-    if (updates === given.count) break;
+    if (updates === given.count || out.isClosed?.()) break;
     // It rejects only on the abort, which ends the loop.
     await sleep(given.intervalMs, undefined, { signal }).catch(() => {});
   }

@@ -26,6 +26,7 @@ test.each([
     eth_feeHistory: { baseFeePerGas: [hex(baseFee)], gasUsedRatio: [1], reward: [[hex(tip)]] },
     eth_estimateGas: hex(gas),
     eth_getBalance: hex(balance),
+    eth_getTransactionCount: "0x0",
     eth_call: word(dataFee),
   };
   const post = async (_url, { body }) => {

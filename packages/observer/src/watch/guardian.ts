@@ -1,10 +1,21 @@
 import { openKey } from "@quorate/chain-evm";
-import { CallSender, guardCalls } from "@quorate/chain-evm/internal";
+import {
+  approvalPolicy,
+  type Call,
+  CallSender,
+  DeadlineError,
+  guardCalls,
+  GUARDIAN_GAS,
+  pausePolicy,
+  type Reserve,
+  withDeadline,
+} from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
 import {
   type AbortOptions,
   ChainError,
   type Clock,
+  type Hex,
   type Logger,
   SignerError,
 } from "@quorate/ports";
@@ -12,6 +23,11 @@ import { weiOfGwei } from "@quorate/settings";
 import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { GuardLook } from "./guard-witness.ts";
+import { type ApprovalOutcome, ApprovalSender } from "./sending/approval-sender.ts";
+import { type GuardianAccount, guardianAccountOf } from "./sending/guardian-account.ts";
+import { priceCall } from "./sending/price-call.ts";
+
+export type { ApprovalOutcome };
 
 export type PauseOutcome =
   | { readonly kind: "paused"; readonly transactionHash: string }
@@ -27,82 +43,154 @@ export interface Guardian {
   probe(signal: AbortSignal): Promise<string | null>;
 }
 
+/** A guardian of an approval guard. Its approvals never spend the reserve for a pause, and never delay one. */
+export interface ApprovingGuardian extends Guardian {
+  /**
+   * Approves as many of the first hashes as one transaction can take, and waits a limited time for
+   * a block. While a transaction is under way, a call resumes that one instead. Calls must not
+   * overlap, but `pause` may be called at any time.
+   */
+  approve(logHashes: readonly Hex[], signal: AbortSignal): Promise<ApprovalOutcome>;
+  /** Why it can't pay for one approval and keep the reserve. Null if it can. */
+  probeApproval(signal: AbortSignal): Promise<string | null>;
+}
+
+interface GuardAddress {
+  readonly chainId: number;
+  readonly consumer: EvmAddress;
+}
+
+interface Dependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
 /** Opens the key, and sends no request. @throws KeyError */
 export function openGuardian(
   settings: WatchSettings,
-  { chainId, consumer }: { readonly chainId: number; readonly consumer: EvmAddress },
-  dependencies: { readonly clock: Clock; readonly logger: Logger },
-): Guardian {
-  const key = openKey(guardianKeySourceOf(settings), dependencies);
-  const pauseGas = BigInt(WATCH_LIMITS.pauseGas);
-  const sender = new CallSender(
-    {
-      rpcUrls: settings.rpcUrls,
-      chainId,
-      timeoutMs: settings.timeoutMs,
-      signer: key.signer,
-      feeCapWei: weiOfGwei(settings.feeCapGwei),
-      leastTipGwei: settings.leastTipGwei,
-      bumpAfterMs: WATCH_LIMITS.bumpAfterMs,
-      rank: "pause",
-      // A quorum has just shown the guard unpaused. A simulation may count a pause that is never mined.
-      insistsWithGas: pauseGas,
-    },
-    dependencies,
-  );
-  const call = { to: consumer, data: guardCalls.pause() };
-  const send = async (options: AbortOptions): Promise<PauseOutcome> => {
-    const sent = await sender.sendUntilMined(call, options);
-    if (sent.kind === "refused") return { kind: "refused", problem: sent.reason };
-    const { hash, status } = sent.receipt;
-    if (status === "success") return { kind: "paused", transactionHash: hash };
-    return { kind: "refused", problem: `transaction ${hash} has reverted` };
-  };
-  const lackOfFunds = async (options: AbortOptions): Promise<string | null> => {
-    const simulation = await sender.simulate(call, options);
-    const gas =
-      simulation.kind === "passes" && simulation.gasLimit > pauseGas
-        ? simulation.gasLimit
-        : pauseGas;
-    const { balanceWei, costWei, unaffordableGwei } = await sender.quote(gas, 4, options);
-    if (unaffordableGwei !== null)
-      return `gas costs ${unaffordableGwei} gwei, which watch.feeCapGwei does not allow. Raise that`;
-    if (balanceWei >= costWei) return null;
-    return `${key.signer.address} has ${balanceWei} wei, and a pause may need ${costWei}. Fund it`;
-  };
-  return {
-    address: key.signer.address,
-    pause: async (signal) => {
-      const late = new AbortController();
-      // A slow signer or endpoint must get its full time, or the pause would never be sent.
-      const waitMs = WATCH_LIMITS.pauseWaitMs + 3 * settings.timeoutMs;
-      const cancel = dependencies.clock.schedule(waitMs, () => late.abort());
-      try {
-        return await send({ signal: AbortSignal.any([signal, late.signal]) });
-      } catch (error) {
-        signal.throwIfAborted();
-        if (late.signal.aborted)
-          return { kind: "failed", problem: sender.problem ?? "it is in no block yet" };
-        if (isOutage(error)) return { kind: "failed", problem: error.message };
-        throw error;
-      } finally {
-        cancel();
-      }
-    },
-    probe: async (signal) => {
-      try {
-        await key.probe({ signal });
-        return await lackOfFunds({ signal });
-      } catch (error) {
-        if (isOutage(error)) return error.message;
-        throw error;
-      }
-    },
-  };
+  guard: GuardAddress,
+  dependencies: Dependencies,
+): ApprovingGuardian {
+  return new KeyGuardian(settings, guard, dependencies);
 }
 
-const isOutage = (error: unknown): error is Error =>
-  error instanceof ChainError || error instanceof SignerError;
+/** Pauses and approvals have a sender each, so a pause never waits for an approval's request or signature. */
+class KeyGuardian implements ApprovingGuardian {
+  readonly address: EvmAddress;
+  readonly #guard: EvmAddress;
+  readonly #key: ReturnType<typeof openKey>;
+  readonly #account: GuardianAccount;
+  readonly #pauseCall: Call;
+  readonly #pauser: CallSender;
+  readonly #approvals: ApprovalSender;
+  readonly #deadline: { readonly clock: Clock; readonly timeoutMs: number };
+
+  constructor(
+    settings: WatchSettings,
+    { chainId, consumer }: GuardAddress,
+    dependencies: Dependencies,
+  ) {
+    const { clock } = dependencies;
+    const { rpcUrls, timeoutMs, leastTipGwei } = settings;
+    this.#key = openKey(guardianKeySourceOf(settings), dependencies);
+    const { signer } = this.#key;
+    this.address = signer.address;
+    this.#guard = consumer;
+    this.#account = guardianAccountOf(chainId, signer.address, clock);
+    // A slow signer or endpoint must get its full time, or nothing would ever be sent.
+    this.#deadline = { clock, timeoutMs: WATCH_LIMITS.pauseWaitMs + 3 * timeoutMs };
+
+    const feeCapWei = weiOfGwei(settings.feeCapGwei);
+    const sending = { rpcUrls, chainId, timeoutMs, signer, feeCapWei, leastTipGwei };
+    const policy = pausePolicy((nonce) => this.#account.approvalOffer(nonce));
+    this.#pauseCall = { to: consumer, data: guardCalls.pause() };
+    this.#pauser = new CallSender({ ...sending, policy }, dependencies);
+
+    const readReserve = (options: AbortOptions): Promise<Reserve> => this.#readReserve(options);
+    const sender = new CallSender(
+      { ...sending, policy: approvalPolicy(readReserve) },
+      dependencies,
+    );
+    this.#approvals = new ApprovalSender({
+      sender,
+      guard: consumer,
+      guardian: signer.address,
+      readReserve,
+      clock,
+    });
+    this.#account.addGuard(consumer, (nonce) => sender.offerAt(nonce));
+  }
+
+  async pause(signal: AbortSignal): Promise<PauseOutcome> {
+    let isMined = false;
+    this.#account.beginPause();
+    try {
+      const sent = await withDeadline(
+        (limited) => this.#pauser.sendUntilMined(this.#pauseCall, { signal: limited }),
+        { ...this.#deadline, signals: [signal] },
+      );
+      if (sent.kind === "refused") return { kind: "refused", problem: sent.reason };
+      isMined = true;
+      const { hash, status } = sent.receipt;
+      if (status === "success") return { kind: "paused", transactionHash: hash };
+      return { kind: "refused", problem: `transaction ${hash} has reverted` };
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!(error instanceof DeadlineError)) return { kind: "failed", problem: outageOf(error) };
+      return { kind: "failed", problem: this.#pauser.problem ?? "it is in no block yet" };
+    } finally {
+      this.#account.endPause(this.#guard, { isMined });
+    }
+  }
+
+  async probe(signal: AbortSignal): Promise<string | null> {
+    try {
+      await this.#key.probe({ signal });
+      const { balanceWei, costWei, aboveCap } = await priceCall(this.#pauser, this.#pauseCall, {
+        signal,
+      });
+      if (aboveCap !== null) return aboveCap;
+      if (balanceWei < costWei)
+        return `${this.address} has ${balanceWei} wei, and a pause may need ${costWei}. Fund it`;
+      // A pause needs a plausible nonce too.
+      await this.#pauser.readCount({ signal });
+      return null;
+    } catch (error) {
+      return outageOf(error);
+    }
+  }
+
+  async approve(logHashes: readonly Hex[], signal: AbortSignal): Promise<ApprovalOutcome> {
+    const untilPause = this.#account.approvalSignal();
+    if (untilPause === null) return { kind: "pending" };
+    try {
+      return await withDeadline((limited) => this.#approvals.send(logHashes, { signal: limited }), {
+        ...this.#deadline,
+        signals: [signal, untilPause],
+      });
+    } catch (error) {
+      signal.throwIfAborted();
+      if (untilPause.aborted) return { kind: "pending" };
+      const problem = error instanceof DeadlineError ? this.#approvals.problem : outageOf(error);
+      return problem === null ? { kind: "pending" } : { kind: "failed", problem };
+    }
+  }
+
+  probeApproval(signal: AbortSignal): Promise<string | null> {
+    return this.#approvals.probe({ signal }).catch(outageOf);
+  }
+
+  async #readReserve(options: AbortOptions): Promise<Reserve> {
+    const { gasLimit, costWei } = await priceCall(this.#pauser, this.#pauseCall, options);
+    return { gasLimit, wei: GUARDIAN_GAS.reservedPauses * BigInt(this.#account.guards) * costWei };
+  }
+}
+
+/** The message of an endpoint's or a signer's failure. Any other error is a bug, and is thrown again. */
+function outageOf(error: unknown): string {
+  if (error instanceof ChainError || error instanceof SignerError) return error.message;
+  throw error;
+}
 
 /** Why a pause from this account would fail at present. Null if nothing is known against it. */
 export async function obstacleToPause(

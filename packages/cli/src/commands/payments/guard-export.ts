@@ -96,6 +96,7 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
         for (const row of await inTurns(logs, book.rowOf))
           if (out.json) deposits.push(row);
           else out.data(lineOf(row));
+        if (out.isClosed?.()) return;
         count += logs.length;
         next = through + 1;
         note(`reading deposits: ${last - through} blocks are left`);

@@ -2,6 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { openKey } from "@quorate/chain-evm";
 import { guardCalls } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
+import { type Paused, sendPause } from "@quorate/deposits/internal";
 import type { ChainSigner } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { guardianKeySourceOf, type WatchSettings } from "@quorate/settings/internal";
@@ -20,7 +21,6 @@ import {
   placeOfGuard,
   severalRoutesOf,
 } from "./route-access.ts";
-import { type Paused, sendPause } from "./send-pause.ts";
 
 const FEE_CAP_GWEI = 2_000;
 const SIGNER_TIMEOUT_MS = 10_000;
@@ -93,14 +93,15 @@ async function pauseRoute(given: Given, accounts: Accounts, out: Output): Promis
     return signer;
   };
   let signer: Promise<ChainSigner> | undefined;
-  const paused = await sendPause({
-    destination,
+  const request = {
+    target: destination,
     isChainIdGuessed: route === null,
     signer: () => (signer ??= takeAccount()),
     feeCapGwei: given.feeCapGwei ?? watch?.feeCapGwei ?? FEE_CAP_GWEI,
     waitSeconds: given.timeout,
     warn: out.warn,
-  }).finally(done.resolve);
+  };
+  const paused = await sendPause(request, toolDependencies()).finally(done.resolve);
   const guard = destination.consumer;
   const document = { guard, paused: true, transactionHash: paused.by?.transactionHash ?? null };
   out.answer(document, `${guard} ${describePause(paused)}`);

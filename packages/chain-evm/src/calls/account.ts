@@ -1,0 +1,115 @@
+import { ordinaryCap } from "@quorate/core";
+import { type AbortOptions, ChainError, type Fees, type Hex } from "@quorate/ports";
+import { dataFeeWei } from "../client/data-fee.ts";
+import { type EndpointPool, passing, type PoolDependencies } from "../client/endpoint-pool.ts";
+import { createMarketReader, feesFor, type Market, priceOf } from "../client/fees.ts";
+import { max } from "../rpc/figures.ts";
+import { nullOn } from "../rpc/json-rpc.ts";
+import { AgreedChain, type AgreedChainOptions } from "./agreed-chain.ts";
+import { NONCES_UNDER_WAY_MAX } from "./plausible.ts";
+import type { Call } from "./simulate.ts";
+
+export interface AccountOptions extends AgreedChainOptions {
+  /** The minimum tip, in gwei per gas. */
+  readonly leastTipGwei?: number | undefined;
+  /** The highest max fee that is ever offered, in wei per gas. */
+  readonly feeCapWei: bigint;
+  /** Replaces the fee cap if only one of several endpoints names a price. By default nothing is sent then. */
+  readonly loneCapWei?: bigint;
+}
+
+/** A surprising transaction count is believed once it has been reported for this long, in ms. */
+export const COUNT_CONFIRMATION_MS = 10_000;
+
+/** The account that a sender pays from, with its endpoints and the price of gas there. */
+export class Account {
+  readonly address: Hex;
+  readonly chain: AgreedChain;
+  readonly pool: EndpointPool;
+  readonly #minPriorityFeeWei: bigint;
+  readonly #readMarket: ReturnType<typeof createMarketReader>;
+  #feeCapWei: bigint;
+  #cachedFees: Fees | null = null;
+  #highestCount: bigint | null = null;
+  #countJumpedMs: number | null = null;
+
+  constructor(address: Hex, options: AccountOptions, dependencies: PoolDependencies) {
+    const { feeCapWei, loneCapWei, leastTipGwei = 0 } = options;
+    this.address = address;
+    this.chain = new AgreedChain(options, dependencies);
+    this.pool = this.chain.pool;
+    this.#minPriorityFeeWei = BigInt(Math.round(1e9 * leastTipGwei));
+    this.#feeCapWei = feeCapWei;
+    this.#readMarket = createMarketReader(
+      this.pool,
+      loneCapWei === undefined ? undefined : (market) => this.#believeOne(market, loneCapWei),
+    );
+  }
+
+  get feeCapWei(): bigint {
+    return this.#feeCapWei;
+  }
+
+  async readFees(options: AbortOptions): Promise<Fees> {
+    return this.#feesFor(await this.#readMarket(options));
+  }
+
+  /** The market's fees, which are read at most once between two calls of `forgetFees`. */
+  async marketFees(options: AbortOptions): Promise<Fees> {
+    this.#cachedFees ??= await this.readFees(options);
+    return this.#cachedFees;
+  }
+
+  forgetFees(): void {
+    this.#cachedFees = null;
+  }
+
+  balanceWei(options: AbortOptions): Promise<bigint> {
+    return this.chain.balanceWei(this.address, options);
+  }
+
+  /** What a rollup charges for this call in addition to its gas. */
+  dataFeeWei(call: Call | null, options: AbortOptions): Promise<bigint> {
+    return dataFeeWei(this.pool, call === null ? 0 : (call.data.length - 2) / 2, options);
+  }
+
+  /**
+   * Compares a sole endpoint's transaction count with its earlier ones. A jump that persists is
+   * accepted, because the earlier counts may have been the false ones.
+   * @throws ChainError while the count is implausible
+   */
+  acceptCount(count: bigint): void {
+    const { labels, clock } = this.pool;
+    const highest = this.#highestCount ?? count;
+    if (labels.length === 1 && count > highest + NONCES_UNDER_WAY_MAX) {
+      this.#countJumpedMs ??= clock.monotonicMs();
+      if (clock.monotonicMs() - this.#countJumpedMs < COUNT_CONFIRMATION_MS)
+        throw passing(
+          "RPC_ERROR",
+          `endpoint ${labels.join()} reports an implausible nonce: eth_getTransactionCount of ${this.address} jumped from ${highest} to ${count}. It will be read again`,
+        );
+    }
+    this.#countJumpedMs = null;
+    this.#highestCount = max(highest, count);
+  }
+
+  #feesFor(market: Market): Fees {
+    return feesFor(market, this.pool.tips.leastWei, { minPriorityFeeWei: this.#minPriorityFeeWei });
+  }
+
+  /** A dead endpoint must not stop a command, but the last one that answers must not set any price it likes. */
+  #believeOne(market: Market, loneCapWei: bigint): Market {
+    const priceWei = priceOf(this.#feesFor(market));
+    if (loneCapWei < this.#feeCapWei && priceWei > ordinaryCap(loneCapWei))
+      throw passing(
+        "RPC_ERROR",
+        `gas costs ${Number(priceWei) / 1e9} gwei, but only one endpoint says so: wait until a second one answers, or name only that one in chain.rpcUrls. For anchors, sender.feeCapGwei lifts this limit`,
+      );
+    this.#feeCapWei = loneCapWei;
+    return market;
+  }
+}
+
+/** The result of a read, or null if the endpoints fail. */
+export const unlessFailed = <T>(read: Promise<T>): Promise<T | null> =>
+  read.catch(nullOn(ChainError));

@@ -1,0 +1,97 @@
+// How a sender chooses gas limits, at first and when it signs a call again.
+
+import type { AbortOptions } from "@quorate/ports";
+import { middleOf } from "../client/agreement.ts";
+import type { Work } from "../client/endpoint-pool.ts";
+import { gatherEstimates } from "../client/gas.ts";
+import { max, min } from "../rpc/figures.ts";
+import { type Account, unlessFailed } from "./account.ts";
+import { plausibleEstimate } from "./plausible.ts";
+import { type Call, type Simulation, simulate, transactionOf } from "./simulate.ts";
+import type { Slot } from "./slot.ts";
+
+export interface GasRule {
+  simulate(account: Account, call: Call, options: AbortOptions): Promise<Simulation>;
+  /** The gas limit of a slot's next transaction. Null if the call has become needless, and is cancelled. */
+  revise(account: Account, call: Call, slot: Slot, options: AbortOptions): Promise<bigint | null>;
+}
+
+/** One endpoint alone can raise a known gas limit at most by this factor. Rollups charge for data in gas. */
+const UNCONFIRMED_MULTIPLE_MAX = 10n;
+
+/** The endpoints' simulation decides. A call that needs more than `gasMax` is refused. */
+export function simulatedGas(gasMax: bigint | null): GasRule {
+  const run: GasRule["simulate"] = ({ pool, address }, call, options) =>
+    simulate(pool, call, { from: address, gasMax }, options);
+  return {
+    simulate: run,
+    async revise(account, call, slot, options) {
+      const { gasLimit } = slot.newest;
+      const simulation = await unlessFailed(run(account, call, options));
+      if (simulation?.kind === "refused") return null;
+      // Without an answer the call stays as it is, because a stuck nonce holds up all later ones.
+      if (simulation?.kind !== "passes" || !slot.isMispriced) return gasLimit;
+      return slot.isTooCostly
+        ? min(gasLimit, simulation.gasLimit)
+        : max(gasLimit, simulation.gasLimit);
+    },
+  };
+}
+
+/**
+ * For a call whose cost on Ethereum is known. Estimates only raise its limit, and it is never
+ * cancelled. A simulation rejects with REVERTED if the contract refuses the call.
+ */
+export function knownGas(minimumOf: (call: Call) => bigint): GasRule {
+  return {
+    async simulate(account, call, options) {
+      return withinBounds(await readLimits(account, call, options), minimumOf(call));
+    },
+    async revise(account, call, slot, options) {
+      const { gasLimit } = slot.newest;
+      const minimum = minimumOf(call);
+      const limits = await unlessFailed(readLimits(account, call, options));
+      const estimated = limits === null ? gasLimit : max(minimum, middleOf(limits));
+      if (slot.outcome?.kind === "gas-too-low")
+        return estimated > gasLimit ? estimated : 2n * gasLimit;
+      // The estimate that led to the refusal has not changed, so it may be false for good.
+      if (slot.isTooCostly && estimated >= gasLimit) return minimum;
+      return min(gasLimit, estimated);
+    },
+  };
+}
+
+/**
+ * As `knownGas`, for a caller that knows that its call is needed. No simulation stops the call,
+ * because a simulation may include a pending transaction that is never mined.
+ */
+export function insistingGas(minimum: bigint): GasRule {
+  const known = knownGas(() => minimum);
+  return {
+    ...known,
+    simulate: async (...asked) =>
+      (await unlessFailed(known.simulate(...asked))) ?? {
+        kind: "passes",
+        gasNeeded: minimum,
+        gasLimit: minimum,
+      },
+  };
+}
+
+/** Twice the estimate of each endpoint that has a plausible one. */
+function readLimits(
+  { pool, address }: Account,
+  call: Call,
+  options: AbortOptions,
+): Promise<readonly bigint[]> {
+  const read: Work<bigint> = async (rpc) =>
+    2n * (await plausibleEstimate(rpc, transactionOf(address, call)));
+  return gatherEstimates(pool, read, options);
+}
+
+/** Of two endpoints' limits the lower is `gasNeeded`. The higher is `gasLimit`, as far as one endpoint is believed. */
+function withinBounds(limits: readonly bigint[], minimum: bigint): Simulation {
+  const unconfirmed = min(middleOf(limits, "higher"), UNCONFIRMED_MULTIPLE_MAX * minimum);
+  const gasNeeded = max(minimum, limits.length > 1 ? middleOf(limits) : unconfirmed);
+  return { kind: "passes", gasNeeded, gasLimit: max(gasNeeded, unconfirmed) };
+}

@@ -1,0 +1,129 @@
+// How a sender chooses nonces, and how it learns what became of them.
+
+import { LIMITS } from "@quorate/core";
+import type { AbortOptions, ChainReceipt, Hex } from "@quorate/ports";
+import { middleOf, readAgreed, readSeveral } from "../client/agreement.ts";
+import { canonicalReceipt, transactionCountAt } from "../client/chain-reads.ts";
+import { max } from "../rpc/figures.ts";
+import { addressHex } from "../rpc/hex.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
+import { type Account, COUNT_CONFIRMATION_MS, unlessFailed } from "./account.ts";
+import { currentCount, currentReceipt, isNonceLost } from "./payer-reads.ts";
+import { plausibleCount } from "./plausible.ts";
+import { passesAt, transactionOf } from "./simulate.ts";
+import type { Slot } from "./slot.ts";
+
+/** Unused nonces below the sender's lowest transaction. A reorg or a false count leaves them. */
+export interface Gap {
+  readonly size: bigint;
+  readonly ageMs: number;
+  /** It has lasted for `bumpAfterMs`. */
+  readonly isLate: boolean;
+}
+
+export interface NonceRule {
+  /** When another process's transaction on the same nonce is outbid. */
+  readonly outbids: "at once" | "when late";
+  minedCount(account: Account, options: AbortOptions): Promise<bigint>;
+  /** The lowest nonce that a new call may take. */
+  firstNonce(account: Account, count: bigint, options: AbortOptions): Promise<bigint>;
+  /** Whether the pools hold a transaction on this nonce that a new call would compete with. */
+  isContested(account: Account, nonce: bigint, options: AbortOptions): Promise<boolean>;
+  /** Whether receipts are worth reading for this nonce. */
+  mayBeMined(nonce: bigint, count: bigint): boolean;
+  receiptOf(
+    account: Account,
+    slot: Slot,
+    hash: Hex,
+    options: AbortOptions,
+  ): Promise<ChainReceipt | null>;
+  /** Whether to give up a slot whose nonce has been used for `usedMs`, without a receipt. */
+  isLost(account: Account, slot: Slot, usedMs: number, options: AbortOptions): Promise<boolean>;
+  /** `fill` sends empty transfers. `abandon` gives up the calls above the gap, so that they are sent anew. */
+  remedyFor(gap: Gap): "wait" | "fill" | "abandon";
+}
+
+/** Receipts can lag behind blocks. A used nonce without a receipt is lost after this time, in ms. */
+const RECEIPT_TIMEOUT_MS = 10_000;
+
+/** No other process sends from the account, so a foreign transaction is a leftover of an earlier run. */
+export const EXCLUSIVE_NONCES: NonceRule = {
+  outbids: "at once",
+  async minedCount({ chain, pool, address }, options) {
+    const { number } = await chain.head(options);
+    return await readAgreed(
+      pool,
+      "transaction count",
+      (rpc) => plausibleCount(rpc, address, number),
+      options,
+    );
+  },
+  firstNonce: (_account, count) => Promise.resolve(count),
+  async isContested({ pool, address }, nonce, options) {
+    const counts = await readSeveral(
+      pool,
+      (rpc) => transactionCountAt(rpc, address, "pending"),
+      options,
+    );
+    return middleOf(counts) > nonce;
+  },
+  mayBeMined: (nonce, count) => nonce < count,
+  receiptOf: ({ pool }, _slot, hash, options) =>
+    readAgreed(pool, "receipt", (rpc) => canonicalReceipt(rpc, hash, null), options),
+  isLost: (_account, _slot, usedMs) => Promise.resolve(usedMs >= RECEIPT_TIMEOUT_MS),
+  remedyFor({ size, ageMs, isLate }) {
+    if (size <= LIMITS.pooledNoncesMax) return isLate ? "fill" : "wait";
+    return isLate || ageMs >= COUNT_CONFIRMATION_MS ? "abandon" : "wait";
+  },
+};
+
+/** A node may use the key meanwhile, so a call queues behind the pools' transactions. One endpoint suffices. */
+export const SHARED_NONCES: NonceRule = {
+  outbids: "when late",
+  minedCount: ({ pool, address }, options) =>
+    currentCount(pool, { from: address, at: "latest" }, options),
+  firstNonce: async ({ pool, address }, count, options) =>
+    max(count, await currentCount(pool, { from: address, at: "pending" }, options)),
+  isContested: () => Promise.resolve(false),
+  // An endpoint's count may lag behind its receipts.
+  mayBeMined: () => true,
+  receiptOf({ pool }, { call }, hash, options) {
+    const recorder = call?.to ? addressHex(call.to) : null;
+    return currentReceipt(pool, (rpc) => canonicalReceipt(rpc, hash, recorder), options);
+  },
+  async isLost({ pool, address }, { nonce, attempts }, usedMs, options) {
+    if (usedMs < RECEIPT_TIMEOUT_MS) return false;
+    const hashes = attempts.map(({ hash }) => hash);
+    return await isNonceLost(pool, { from: address, nonce, hashes }, options);
+  },
+  remedyFor: () => "wait",
+};
+
+/** The call always takes the account's next nonce, and replaces any transaction that waits there. */
+export const PREEMPTING_NONCES: NonceRule = {
+  ...EXCLUSIVE_NONCES,
+  // The answer only sets the first offer, so a failed read must not hold up the call.
+  isContested: async (...asked) =>
+    (await unlessFailed(EXCLUSIVE_NONCES.isContested(...asked))) === true,
+  // The replaced transaction may be mined after all. The contract accepts the call only once, so a
+  // call that still passes was not mined, and is sent again without waiting for a late receipt.
+  async isLost({ chain, pool, address }, { call }, usedMs, options) {
+    if (call === null || usedMs >= RECEIPT_TIMEOUT_MS) return true;
+    const block = quantity((await chain.head(options)).number);
+    const transaction = transactionOf(address, call);
+    return await readAgreed(
+      pool,
+      "simulation",
+      (rpc) => passesAt(rpc, transaction, block),
+      options,
+    );
+  },
+  remedyFor: () => "abandon",
+};
+
+/** The call takes only the account's next nonce, so that a preempting call has at most one transaction to replace. */
+export const YIELDING_NONCES: NonceRule = {
+  ...EXCLUSIVE_NONCES,
+  outbids: "when late",
+  remedyFor: () => "abandon",
+};

@@ -1,0 +1,47 @@
+// Sanity bounds for the numbers that a sender signs. A number beyond its bound is a malformed
+// answer, so the pool names the endpoint, sets it aside, and uses the other endpoints' answers.
+
+import { LIMITS } from "@quorate/core";
+import type { Hex } from "@quorate/ports";
+import { blockGasLimit, estimateGas, transactionCountAt } from "../client/chain-reads.ts";
+import { malformed, type RpcCall } from "../rpc/json-rpc.ts";
+
+/** The most transactions that an account plausibly has under way, or gets mined between two polls. */
+export const NONCES_UNDER_WAY_MAX = BigInt(LIMITS.nonceWindowMax + LIMITS.pooledNoncesMax);
+/** An account that sends a transaction every second needs 31 years to reach this nonce. */
+const NONCE_MAX = 999_999_999n;
+/** No transaction needs less gas. The bound is far below 21,000, because forks reprice transactions. */
+const GAS_MIN = 1_000n;
+/** An estimate up to this fits a block of any chain, so the block's limit is not read for it. */
+const GAS_UNCHECKED_MAX = 1_000_000n;
+/** Takes the place of the block gas limit if an endpoint's headers lack that field. */
+const BLOCK_GAS_ASSUMED = 100_000_000n;
+
+/** One endpoint's transaction count. @throws RpcFailure if it is implausible */
+export async function plausibleCount(
+  rpc: RpcCall,
+  address: Hex,
+  at: "latest" | "pending" | bigint,
+): Promise<bigint> {
+  const count = await transactionCountAt(rpc, address, at);
+  const implausible = `to eth_getTransactionCount is an implausible nonce, ${count}`;
+  if (count > NONCE_MAX) throw malformed(implausible);
+  if (at !== "pending" || count <= NONCES_UNDER_WAY_MAX) return count;
+  const mined = await transactionCountAt(rpc, address, "latest");
+  if (count <= mined + NONCES_UNDER_WAY_MAX) return count;
+  throw malformed(`${implausible}: only ${mined} transactions of ${address} are mined`);
+}
+
+/** One endpoint's gas estimate. @throws RpcFailure if it is implausible; ChainError as `estimateGas` */
+export async function plausibleEstimate(
+  rpc: RpcCall,
+  transaction: Parameters<typeof estimateGas>[1],
+): Promise<bigint> {
+  const gas = await estimateGas(rpc, transaction);
+  const implausible = `to eth_estimateGas is an implausible gas limit, ${gas}`;
+  if (gas < GAS_MIN) throw malformed(implausible);
+  if (gas <= GAS_UNCHECKED_MAX) return gas;
+  const blockGas = (await blockGasLimit(rpc)) ?? BLOCK_GAS_ASSUMED;
+  if (gas <= blockGas) return gas;
+  throw malformed(`${implausible}: a block holds at most ${blockGas} gas`);
+}

@@ -1,0 +1,224 @@
+// Gets one guard paused while endpoints are dead, stalled or lying. A needless pause loses no
+// deposit, so it trusts any one endpoint to send through, and none to say that the work is done.
+
+import {
+  CallSender,
+  guardCalls,
+  type Inclusion,
+  pausePolicy,
+  withDeadline,
+} from "@quorate/chain-evm/internal";
+import type { ChainSigner, Clock } from "@quorate/ports";
+import { weiOfGwei } from "@quorate/settings";
+import { messageOf } from "../errors.ts";
+import { isPauseShown } from "../rules/pause.ts";
+import {
+  Channel,
+  Endpoint,
+  isPermanent,
+  type PauseDependencies,
+  PauseError,
+  type PauseTarget,
+} from "./channel.ts";
+
+/** How long one channel is tried before the next, in ms. */
+const TURN_MS = 15_000;
+/** How long slower endpoints are waited for once one has shown the guard, in ms. */
+const GRACE_MS = 2_000;
+const RETRY_MS = 1_000;
+
+export interface PauseRequest {
+  readonly target: PauseTarget;
+  /** No configuration names the chain, so its id comes from one endpoint and must not exclude the others. */
+  readonly isChainIdGuessed: boolean;
+  /** Called only if there is something to send. Resolves once the account is free. */
+  readonly signer: () => Promise<ChainSigner>;
+  readonly feeCapGwei: number;
+  readonly waitSeconds: number;
+  /** Is told of each obstacle once. */
+  readonly warn: (text: string) => void;
+}
+
+export interface Paused {
+  /** Null if no endpoint shows a pause by this command. */
+  readonly by: Inclusion | null;
+  readonly hasSent: boolean;
+}
+
+/** @throws PauseError if the guard is not known to be paused */
+export async function sendPause(
+  request: PauseRequest,
+  dependencies: PauseDependencies,
+): Promise<Paused> {
+  // Also aborted at the end, so that a slow endpoint's read does not keep the process alive.
+  const ended = new AbortController();
+  const cancel = dependencies.clock.schedule(request.waitSeconds * 1_000, () => ended.abort());
+  try {
+    return await new Pausing(request, dependencies, ended.signal).run();
+  } finally {
+    cancel();
+    ended.abort();
+  }
+}
+
+/** The channels take turns, because two senders of one account would outbid each other. */
+class Pausing {
+  readonly #request: PauseRequest;
+  readonly #deps: PauseDependencies;
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  readonly #agreed: Channel;
+  readonly #endpoints: readonly Endpoint[];
+  readonly #told = new Set<string>();
+  #hasSent = false;
+  #lastProblem = "it is in no block yet";
+  /** The pause that a channel has seen mined. That channel is not used again. */
+  readonly #mined = new Map<Channel, Inclusion>();
+
+  constructor(request: PauseRequest, dependencies: PauseDependencies, signal: AbortSignal) {
+    const { target, isChainIdGuessed } = request;
+    this.#request = request;
+    this.#deps = dependencies;
+    this.#clock = dependencies.clock;
+    this.#signal = signal;
+    this.#agreed = new Channel(target, dependencies);
+    this.#endpoints = [...new Set(target.rpcUrls)].map(
+      (url) => new Endpoint({ ...target, rpcUrls: [url] }, isChainIdGuessed, dependencies),
+    );
+  }
+
+  async run(): Promise<Paused> {
+    let waiting: Channel[] = [];
+    while (!this.#signal.aborted) {
+      await this.#pollEndpoints();
+      if (isPauseShown(this.#endpoints)) return await this.#concludePaused();
+      const refusal = this.#commonRefusal();
+      if (refusal !== null) throw new PauseError(`the guard is NOT paused: ${refusal}`);
+      if (waiting.length === 0) waiting = this.#round();
+      const channel = waiting.shift();
+      if (channel !== undefined) await this.#takeTurn(channel);
+      const by = channel && this.#mined.get(channel);
+      const isProven = channel === this.#agreed || this.#endpoints.length === 1;
+      if (by !== undefined && isProven) return { by, hasSent: true };
+      if (waiting.length === 0 && by === undefined)
+        await this.#clock.sleep(RETRY_MS, { signal: this.#signal }).catch(() => null);
+    }
+    const why = this.#endpoints.some(({ state }) => state === "paused")
+      ? `may NOT be paused, because the endpoints differ: ${this.#describeEndpoints()}`
+      : `is NOT paused: ${this.#lastProblem}`;
+    throw new PauseError(`the guard ${why}. It is safe to repeat the command`);
+  }
+
+  /** Agreement comes first, because it pays the median price. Then the newest endpoint. */
+  #round(): Channel[] {
+    const paying = this.#endpoints.filter(({ state }) => state === "paying");
+    const alone = paying.toSorted((a, b) => b.block - a.block);
+    return paying.length >= 2 ? [this.#agreed, ...alone] : alone;
+  }
+
+  async #pollEndpoints(): Promise<void> {
+    const done = new AbortController();
+    const graceOver = Promise.withResolvers<void>();
+    const polls = this.#endpoints.map(async (endpoint) => {
+      await endpoint.poll(this.#signal);
+      if (endpoint.state !== "unreadable")
+        this.#clock.sleep(GRACE_MS, { signal: done.signal }).then(graceOver.resolve, () => null);
+    });
+    await Promise.race([Promise.all(polls), graceOver.promise]);
+    done.abort();
+    for (const endpoint of this.#endpoints) {
+      // A provider's next node may be behind the one that had the receipt.
+      if (this.#mined.has(endpoint)) endpoint.state = "paused";
+      if (endpoint.state === "unreadable" && !endpoint.isProblemPermanent && !this.#signal.aborted)
+        this.#tell(endpoint.describe());
+    }
+  }
+
+  /** Why no endpoint will ever take the pause. Null while one may. */
+  #commonRefusal(): string | null {
+    const reasons = this.#endpoints.map((one) => {
+      if (one.state === "unreadable") return one.isProblemPermanent ? one.problem : null;
+      return one.state === "paying" ? one.refusal : null;
+    });
+    const isDead = (one: Endpoint): boolean => one.state === "unreadable" && one.isStill;
+    const isHopeless = this.#endpoints.every((one, i) => reasons[i] !== null || isDead(one));
+    return (isHopeless && reasons.find((reason) => reason !== null)) || null;
+  }
+
+  async #takeTurn(channel: Channel): Promise<void> {
+    if (channel instanceof Endpoint && channel.state !== "paying") return;
+    const signer = await this.#request.signer();
+    const send = (signal: AbortSignal): Promise<void> =>
+      this.#send(channel, signer, AbortSignal.any([signal, this.#signal]));
+    // A sole endpoint needs no turns.
+    if (this.#endpoints.length === 1) return await send(this.#signal);
+    await withDeadline(send, { clock: this.#clock, timeoutMs: TURN_MS, signals: [] });
+  }
+
+  async #send(channel: Channel, signer: ChainSigner, signal: AbortSignal): Promise<void> {
+    const feeCapWei = weiOfGwei(this.#request.feeCapGwei);
+    channel.sender ??= new CallSender(
+      { ...channel.target, feeCapWei, signer, policy: pausePolicy() },
+      this.#deps,
+    );
+    const call = { to: channel.target.consumer, data: guardCalls.pause() };
+    channel.refusal = null;
+    try {
+      await channel.requireArmed(signer.address, signal);
+      const sent = await channel.sender.sendUntilMined(call, { signal }, (text) =>
+        this.#tell(text),
+      );
+      if (sent.kind === "refused") channel.refusal = sent.reason;
+      else if (sent.receipt.status !== "success")
+        channel.refusal = `${sent.receipt.hash} has reverted`;
+      else
+        this.#mined.set(channel, {
+          transactionHash: sent.receipt.hash,
+          block: Number(sent.receipt.blockNumber),
+        });
+    } catch (error) {
+      if (signal.aborted) this.#tell(channel.sender.problem ?? "the pause is in no block yet");
+      else if (isPermanent(error)) channel.refusal = messageOf(error);
+      else this.#tell(messageOf(error));
+    }
+    this.#lastProblem = channel.refusal ?? this.#lastProblem;
+    this.#hasSent ||= channel.sender.oldest !== null;
+    channel.wasTried = true;
+  }
+
+  async #concludePaused(): Promise<Paused> {
+    const witnesses = this.#endpoints.filter(({ state }) => state === "paused");
+    if (witnesses.length <= this.#endpoints.length / 2)
+      this.#request.warn(
+        `no majority of the endpoints confirms the pause, so look at it elsewhere too: ${this.#describeEndpoints()}`,
+      );
+    const [mined] = this.#mined.values();
+    if (mined !== undefined) return { by: mined, hasSent: true };
+    const by = this.#hasSent ? await this.#findOwnPause(witnesses).catch(() => null) : null;
+    return { by, hasSent: this.#hasSent };
+  }
+
+  /** A sender that waits for a stalled endpoint does not see its own transaction mined. */
+  async #findOwnPause(witnesses: readonly Endpoint[]): Promise<Inclusion | null> {
+    const account: string = (await this.#request.signer()).address;
+    for (const witness of witnesses) {
+      if (witness.payingAtBlock === null) continue;
+      const history = witness.historyAt(witness.block, this.#signal);
+      for await (const { found } of history.events({ kinds: ["paused"] }, witness.payingAtBlock)) {
+        const own = found.find((event) => event.kind === "paused" && event.by === account);
+        if (own !== undefined) return own.at;
+      }
+    }
+    return null;
+  }
+
+  #describeEndpoints(): string {
+    return this.#endpoints.map((endpoint) => endpoint.describe()).join("; ");
+  }
+
+  #tell(problem: string): void {
+    this.#lastProblem = problem;
+    if (!this.#told.has(problem)) this.#request.warn(problem);
+    this.#told.add(problem);
+  }
+}

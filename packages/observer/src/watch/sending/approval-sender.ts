@@ -1,0 +1,143 @@
+import {
+  type Call,
+  type CallSender,
+  type Ending,
+  guardCalls,
+  type Reserve,
+} from "@quorate/chain-evm/internal";
+import type { EvmAddress } from "@quorate/core";
+import type { AbortOptions, ChainReceipt, Clock, Hex } from "@quorate/ports";
+import { WATCH_LIMITS } from "../../limits.ts";
+import { priceCall } from "./price-call.ts";
+
+export type ApprovalOutcome =
+  /** The transaction is mined, but not final. `costWei` is an upper bound of what its gas cost. */
+  | {
+      readonly kind: "approved";
+      readonly logHashes: readonly Hex[];
+      readonly transactionHash: string;
+      readonly costWei: bigint;
+    }
+  /** The transaction is in no block yet, or a pause has the account. */
+  | { readonly kind: "pending" }
+  | ApprovalProblem;
+
+interface ApprovalProblem {
+  /** `unfunded`: the approval would spend the reserve for a pause. */
+  readonly kind: "unfunded" | "failed";
+  readonly problem: string;
+}
+
+interface Dependencies {
+  /** It must have the approval policy. */
+  readonly sender: CallSender;
+  readonly guard: EvmAddress;
+  readonly guardian: EvmAddress;
+  readonly readReserve: (options: AbortOptions) => Promise<Reserve>;
+  readonly clock: Clock;
+}
+
+type Prepared = { readonly kind: "ready"; readonly call: Call; readonly gasLimit: bigint };
+
+const POLL_MS = 1_000;
+/** The guard skips a hash that is not held, so this one prices an approval without needing a hold. */
+const SAMPLE_HASH: Hex = `0x${"ff".repeat(32)}`;
+
+/** Sends one guard's approvals, one batch at a time. Each method may reject with a ChainError or a SignerError. */
+export class ApprovalSender {
+  readonly #deps: Dependencies;
+  #underWay: { readonly call: Call; readonly logHashes: readonly Hex[] } | null = null;
+  /** The highest max fee of the batch under way, in wei per gas. */
+  #offeredWei = 0n;
+
+  constructor(dependencies: Dependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Why the batch under way is not mined. Null if no obstacle is known. */
+  get problem(): string | null {
+    return this.#deps.sender.problem;
+  }
+
+  /** Resumes the batch under way, or sends the first of these hashes. It waits for a block until it is aborted. */
+  async send(logHashes: readonly Hex[], options: AbortOptions): Promise<ApprovalOutcome> {
+    const { sender, clock } = this.#deps;
+    while (logHashes.length > 0 || this.#isBusy()) {
+      const receipt = await this.#tend(options);
+      if (receipt !== null) return this.#outcomeOf(receipt);
+      // A foreign transaction on the next nonce may be a pause.
+      const isNonceFree = !this.#isBusy() && !sender.isWaitingForStranger;
+      const problem =
+        isNonceFree && logHashes.length > 0 ? await this.#sendBatch(logHashes, options) : null;
+      if (problem !== null) return problem;
+      await clock.sleep(POLL_MS, options);
+    }
+    return { kind: "pending" };
+  }
+
+  /** Why the account can't send one approval. Null if it can. */
+  async probe(options: AbortOptions): Promise<string | null> {
+    const prepared = await this.#prepare([SAMPLE_HASH], options);
+    return prepared.kind === "ready" ? null : prepared.problem;
+  }
+
+  #isBusy(): boolean {
+    return this.#underWay !== null && this.#deps.sender.isUnderWay(this.#underWay.call);
+  }
+
+  async #tend(options: AbortOptions): Promise<ChainReceipt | null> {
+    const { sender } = this.#deps;
+    const offer = sender.oldest && sender.offerAt(sender.oldest.nonce);
+    this.#offeredWei = offer?.maxFeePerGasWei ?? this.#offeredWei;
+    const endings: Ending[] = [];
+    await sender.tend((ending) => endings.push(ending), options);
+    return endings[0]?.receipt ?? null;
+  }
+
+  #outcomeOf({ hash, status, gasUsed }: ChainReceipt): ApprovalOutcome {
+    if (status !== "success")
+      return { kind: "failed", problem: `transaction ${hash} has reverted` };
+    const logHashes = this.#underWay?.logHashes ?? [];
+    return {
+      kind: "approved",
+      logHashes,
+      transactionHash: hash,
+      costWei: gasUsed * this.#offeredWei,
+    };
+  }
+
+  /** Halves the batch until it fits the gas budget and the funds above the reserve. */
+  async #sendBatch(wanted: readonly Hex[], options: AbortOptions): Promise<ApprovalProblem | null> {
+    const { approvalsPerBatchMax, approvalBatchGasMax } = WATCH_LIMITS;
+    for (let size = Math.min(wanted.length, approvalsPerBatchMax); ; size = Math.floor(size / 2)) {
+      const logHashes = wanted.slice(0, size);
+      const prepared = await this.#prepare(logHashes, options);
+      const isTooLarge =
+        prepared.kind === "ready"
+          ? prepared.gasLimit > approvalBatchGasMax
+          : prepared.kind === "unfunded";
+      if (isTooLarge && size > 1) continue;
+      if (prepared.kind !== "ready") return prepared;
+      this.#underWay = { call: prepared.call, logHashes };
+      await this.#deps.sender.send(prepared.call, prepared.gasLimit, options);
+      return null;
+    }
+  }
+
+  async #prepare(
+    logHashes: readonly Hex[],
+    options: AbortOptions,
+  ): Promise<Prepared | ApprovalProblem> {
+    const { sender, guard, guardian, readReserve } = this.#deps;
+    const call = { to: guard, data: guardCalls.approveHolds(logHashes) };
+    const [price, reserve] = await Promise.all([
+      priceCall(sender, call, options),
+      readReserve(options),
+    ]);
+    const { gasLimit, balanceWei, costWei, aboveCap } = price;
+    if (aboveCap !== null) return { kind: "failed", problem: aboveCap };
+    if (balanceWei >= costWei + reserve.wei) return { kind: "ready", call, gasLimit };
+    const problem = `${guardian} has ${balanceWei} wei. An approval may need ${costWei}, and ${reserve.wei} are reserved for pausing. Fund it`;
+    return { kind: "unfunded", problem };
+  }
+}
