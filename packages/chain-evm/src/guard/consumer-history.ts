@@ -137,6 +137,12 @@ export class ConsumerHistory {
     });
   }
 
+  /** The transaction in which the owner has settled a KEY. Null if these endpoints do not find it. */
+  async settlementOf(key: Hex): Promise<Inclusion | null> {
+    const [event] = await newestOf(this.events({ kinds: ["settled"], key }, 0));
+    return event === undefined ? null : inclusionOf(event.at);
+  }
+
   /** Whether a guard would take this address as its recorder. */
   async isWideRecorder(address: string): Promise<boolean> {
     const data = encodeFunctionData({ abi: VIEWS, functionName: "VALUE_BITS" });

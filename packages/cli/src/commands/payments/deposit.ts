@@ -7,11 +7,13 @@ import { wholeNumber } from "../../options.ts";
 import { fields } from "../../render/table.ts";
 import { interruptible } from "../../signals.ts";
 import { waitFor } from "../wait-for.ts";
+import { describeApprovals } from "./approvals.ts";
 import {
   type Deposit,
   DepositLookUp,
   type LogStanding,
   OtherRoute,
+  type Settlement,
   type Stage,
   UnknownTransaction,
 } from "./look-up-deposit.ts";
@@ -68,7 +70,9 @@ const deposit = command({
 A log's stage is: not final, unrecorded, recorded, held, matured, paused, paid, displaced or excluded.
 The line "pays" has the guard's amount and recipient. Until then "asks" has the log's, in the source's smallest unit.
 A payable log is simulated: if that fails, the line "refused" says why, and in JSON "refusal".
-Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
+At an approval guard, the line "approved" names the guardians that a hold waits for: in JSON "approvals".
+A log that the owner has settled has the stage paid in JSON, with "settlement" in place of "payment".
+Exit code 0: each log is paid or has a final settlement, 1: one is not, or the chains can't be read.`,
   run: async ({ hash, attemptsMax, wait, timeout, ...given }, out) => {
     const lookUps = (severalRoutesOf(given) ?? [given.route]).map(
       async (route) => new DepositLookUp(await findRoute({ ...given, route }), attemptsMax),
@@ -84,7 +88,7 @@ Exit code 0: each log is paid, 1: one is not, or the chains can't be read.`,
       },
     );
     out.answer(found, render(found));
-    return exitCodeIf(found.logs.every(({ stage }) => stage === "paid"));
+    return exitCodeIf(found.logs.every(isDone));
   },
 });
 
@@ -115,11 +119,17 @@ async function findAtAnyRoute(
   throw failure ?? errors.find((one) => one instanceof OtherRoute) ?? errors[0];
 }
 
+/** After a reorg that removes a settlement, the guard can pay the deposit again. */
+const isDone = ({ stage, settlement }: LogStanding): boolean =>
+  stage === "paid" && (settlement === null || settlement.final);
+
 function progressOf({ logs }: Deposit): string | null {
-  const open = logs.find(({ stage }) => stage !== "paid" && stage !== "excluded");
-  return open === undefined
-    ? null
-    : `log ${open.ordinal}: ${describeStage(open)}${open.refusal === null ? "" : `, but ${open.refusal}`}…`;
+  const open = logs.find((log) => !isDone(log) && log.stage !== "excluded");
+  if (open === undefined) return null;
+  const refusal = open.refusal === null ? "" : `, but ${open.refusal}`;
+  const approvals =
+    open.approvals === null ? "" : ` (approved by ${describeApprovals(open.approvals)})`;
+  return `log ${open.ordinal}: ${describeStage(open)}${refusal}${approvals}…`;
 }
 
 /** The source may yet mine the transaction, and endpoints may fail or differ for a while. */
@@ -135,10 +145,32 @@ function render(found: Deposit): string {
       [`log ${log.ordinal}`, describeStage(log)] as const,
       ["  id", log.id] as const,
       amountLineOf(log),
+      ["  approved", log.approvals && `by ${describeApprovals(log.approvals)}`] as const,
       ["  refused", log.refusal] as const,
-      ["  next", log.refusal === null ? NEXT[log.stage] : NEXT_IF_REFUSED] as const,
+      ["  next", nextStepOf(log)] as const,
     ]),
   ]);
+}
+
+function nextStepOf({ stage, refusal, approvals, settlement }: LogStanding): string | null {
+  if (settlement !== null) {
+    if (!settlement.final)
+      return "do not pay it by hand yet: after a reorg, the guard could still pay it";
+    return "the guard will never pay it. The owner pays it by hand, unless it has done so already";
+  }
+  const lacksApprovals = approvals !== null && approvals.missing.length > 0;
+  const waitsForApprovals = stage === "held" || refusal?.includes("MissingApprovals(") === true;
+  if (lacksApprovals && waitsForApprovals)
+    return "after its delay it is paid once it has enough approvals, or fits the allowance. Each missing guardian can check its watch with `quorate doctor`";
+  return refusal === null ? NEXT[stage] : NEXT_IF_REFUSED;
+}
+
+function describeSettlement({ final, transactionHash, block }: Settlement): string {
+  const where =
+    transactionHash === null
+      ? "in a transaction that these endpoints can't find"
+      : `in ${transactionHash}, block ${block}`;
+  return `settled by the owner ${where} (${final ? "final" : "not final yet"})`;
 }
 
 function amountLineOf({ payout, logged }: LogStanding): readonly [string, string | null] {
@@ -147,7 +179,11 @@ function amountLineOf({ payout, logged }: LogStanding): readonly [string, string
   return ["  asks", logged && `${formatAmount(logged.amount, unit)} for ${logged.to}`];
 }
 
-function describeStage({ stage, heldUntil, attempt, payment }: LogStanding): string {
+function describeStage({ stage, heldUntil, attempt, payment, settlement }: LogStanding): string {
+  if (settlement !== null) {
+    const settled = describeSettlement(settlement);
+    return stage === "paid" ? settled : `displaced: another log with its KEY was ${settled}`;
+  }
   const where =
     payment === null
       ? "in a transaction that these endpoints can't find: ask an archive node"

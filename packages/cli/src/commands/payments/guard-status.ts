@@ -4,17 +4,19 @@ import { ChainError } from "@quorate/ports";
 import { command } from "../../command.ts";
 import { fields, table } from "../../render/table.ts";
 import type { Output, Style } from "../../terminal.ts";
+import { describeApprovals, holdApprovalsOf, readApprovalRule } from "./approvals.ts";
 import { forEachRoute } from "./each-route.ts";
 import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
 import { GUARD, type GuardAccess, openGuard, warnOfStalls } from "./route-access.ts";
 import { assetOf, durationOf, timeOf } from "./words.ts";
 
 const HOLDS_SHOWN_MAX = 20;
+const SETTLEMENTS_SHOWN_MAX = 20;
 
 export const status = command({
-  about: "show the pause, balances, allowances, guardians, open holds and announced changes",
+  about: "show the pause, balances, allowances, guardians, holds, approvals and announced changes",
   inputs: { ...GUARD, fromBlock: FROM_BLOCK },
-  json: "print one JSON document, with all holds and the data of each announced call",
+  json: "print one JSON document, with all holds and settlements, and the data of each announced call",
   examples: [
     "quorate guard status --config observer.json",
     "quorate guard status --rpc https://… --guard 0x… --json | jq .paused",
@@ -33,7 +35,7 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
   const { destination, history, block, origin } = access;
   const { isPaused, recorder, clusterId, moves, owner, delaySeconds } = access.status;
   await warnOfStalls(access, out);
-  const kinds = ["held", "moved", "paused", "announced"] as const;
+  const kinds = ["held", "moved", "paused", "announced", "settled"] as const;
   const searched = await searchEvents(
     access,
     { kinds, fromBlock, isBrief: fromBlock === undefined },
@@ -41,6 +43,7 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
   );
   const pause = searched.events.findLast(({ kind }) => kind === "paused");
   const holds = await openHoldsAmong(searched.events, access);
+  const rule = await readApprovalRule(history.guard, block);
   const isFromDeployment =
     searched.fromBlock === 0 || searched.fromBlock === origin.deployedAtBlock;
   return {
@@ -55,6 +58,7 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
     moves,
     owner,
     delaySeconds,
+    approvalsRequired: rule?.required ?? null,
     allowances: await readAllowances(access),
     guardians: await history.guard.guardians(block),
     searchedFromBlock: searched.fromBlock,
@@ -63,7 +67,25 @@ async function readStatus(access: GuardAccess, fromBlock: number | undefined, ou
       const { key, logHash, transactionHash, ordinal, asset, to, amount } = hold;
       const heldUntil = isPaused ? null : timeOf(hold.until);
       const unit = await access.units.of(asset);
-      return { key, logHash, transactionHash, ordinal, asset, to, amount, heldUntil, ...unit };
+      const approvals =
+        rule && holdApprovalsOf(rule, await history.guard.approversOf(logHash, block));
+      return {
+        key,
+        logHash,
+        transactionHash,
+        ordinal,
+        asset,
+        to,
+        amount,
+        heldUntil,
+        ...unit,
+        approvals,
+      };
+    }),
+    settlements: searched.events.flatMap((event) => {
+      if (event.kind !== "settled") return [];
+      const { key, logHash, transactionHash, ordinal, at } = event;
+      return [{ key, logHash, transactionHash, ordinal, settledAtBlock: at.block }];
     }),
     announcements: await openAnnouncements(searched.events, access),
   };
@@ -93,7 +115,7 @@ async function openAnnouncements(events: readonly GuardEvent[], { history, block
 }
 
 function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): string {
-  const { pause, holds } = found;
+  const { pause, holds, settlements, approvalsRequired } = found;
   const by = pause === null ? "" : ` by ${pause.by} in ${pause.transactionHash}`;
   const tableOf = (headings: readonly string[], rows: readonly (readonly string[])[]): string[] =>
     rows.length === 0 ? [] : [table(headings, rows, style.dim)];
@@ -121,7 +143,19 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
       ["cluster", `${found.clusterId}, with the recorder ${found.recorder}`],
       ["owner", found.owner],
       ["delay", durationOf(found.delaySeconds)],
+      [
+        "needs",
+        approvalsRequired === null
+          ? style.warn("no approvals: this basic guard pays each hold unless it is paused in time")
+          : `approvals of ${approvalsRequired} of ${found.guardians.length} guardians for a hold`,
+      ],
       ["holds", `${holds.length}${found.isComplete ? "" : ", and some may be missing"}${unshown}`],
+      [
+        "settled",
+        settlements.length === 0
+          ? null
+          : `${settlements.length}. Pay one by hand only once \`quorate deposit\` says that its settlement is final`,
+      ],
     ]),
     ...tableOf(
       ["ASSET", "AVAILABLE", "CAPACITY", "REFILLS IN", "BALANCE"],
@@ -152,6 +186,20 @@ function render(found: Awaited<ReturnType<typeof readStatus>>, style: Style): st
           one.to,
           one.transactionHash,
         ]),
+    ),
+    ...tableOf(
+      ["HELD LOG'S HASH", "APPROVALS"],
+      holds
+        .slice(-HOLDS_SHOWN_MAX)
+        .flatMap(({ logHash, approvals }) =>
+          approvals === null ? [] : [[logHash, describeApprovals(approvals)]],
+        ),
+    ),
+    ...tableOf(
+      ["SETTLED SOURCE TRANSACTION", "LOG", "SETTLED AT BLOCK"],
+      settlements
+        .slice(-SETTLEMENTS_SHOWN_MAX)
+        .map((one) => [one.transactionHash, String(one.ordinal), String(one.settledAtBlock)]),
     ),
     ...tableOf(
       ["ANNOUNCED CALL'S HASH", "READY AT", "CALL"],

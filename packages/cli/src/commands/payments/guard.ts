@@ -1,39 +1,37 @@
-import { type AssetUnit, guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal";
-import {
-  formatAmount,
-  isAmount,
-  isRaise,
-  parseAmount,
-  slipOfAllowance,
-  slipOfDelay,
-} from "@quorate/deposits/internal";
-import type { Hex } from "@quorate/ports";
+import { guardCalls, NATIVE_ASSET } from "@quorate/chain-evm/internal";
+import { formatAmount, isRaise, slipOfAllowance, slipOfDelay } from "@quorate/deposits/internal";
 import { parseDuration } from "@quorate/settings/duration";
 import { InvalidArgumentError } from "commander";
-import { argument, command, group, required, toggle, type ValuesOf } from "../../command.ts";
-import { CliError, usageError } from "../../failure.ts";
+import { argument, group, required, toggle } from "../../command.ts";
+import { CliError } from "../../failure.ts";
 import type { Output } from "../../terminal.ts";
+import { readApprovalRule } from "./approvals.ts";
+import { setApprovals, setGuardians } from "./guard-approvals.ts";
 import { check, compareWithSource, renderCheck } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
 import { exportDeposits } from "./guard-export.ts";
 import { move } from "./guard-move.ts";
 import { pause } from "./guard-pause.ts";
+import { settle } from "./guard-settle.ts";
 import { status } from "./guard-status.ts";
-import { announced, atOnce, type OwnerCall } from "./owner-calls.ts";
-import { printCalls, SAFE } from "./print-calls.ts";
-import { GUARD, type GuardAccess, openGuard, SOURCE } from "./route-access.ts";
-import { address, assetOf, durationOf, hashOf } from "./words.ts";
+import { withdraw } from "./guard-withdraw.ts";
+import { announced, atOnce } from "./owner-calls.ts";
+import { printing } from "./print-calls.ts";
+import { type GuardAccess, SOURCE } from "./route-access.ts";
+import {
+  address,
+  addresses,
+  amountFrom,
+  amountText,
+  ASSET,
+  assetOf,
+  durationOf,
+  hashOf,
+} from "./words.ts";
 
 /** As the contract bounds it. */
 const DELAY_SECONDS_MAX = 30 * 86_400;
 const UINT32_MAX = 2 ** 32 - 1;
-
-const COMMON = { ...GUARD, safe: SAFE };
-
-const addresses = (text: string, before: readonly Hex[] = []): readonly Hex[] => [
-  ...before,
-  address(text),
-];
 
 /** A bare number is refused: seconds and milliseconds are too easily confused. */
 const secondsUpTo = (max: number) => (text: string) => {
@@ -43,49 +41,6 @@ const secondsUpTo = (max: number) => (text: string) => {
     `It must be a duration such as 24h, from 1s to ${durationOf(max)}.`,
   );
 };
-
-/** A malformed amount is refused before any endpoint is asked for the asset's unit. */
-function amountText(text: string): string {
-  if (isAmount(text)) return text;
-  throw new InvalidArgumentError(
-    'It must be a number in the smallest unit, or whole tokens such as "0.5 tokens", without commas.',
-  );
-}
-
-function capacityFrom(text: string, unit: AssetUnit): bigint {
-  const amount = parseAmount(text, unit);
-  if (!amount.ok) throw usageError(`--capacity ${amount.error}`);
-  if (amount.value >= 2n ** 128n)
-    throw usageError("--capacity must be below 2^128 in the smallest unit");
-  return amount.value;
-}
-
-/** A command that prints the owner's calls. */
-function printing<Inputs extends object>(
-  about: string,
-  example: string,
-  inputs: Inputs,
-  callsOf: (
-    values: ValuesOf<Inputs>,
-    access: GuardAccess,
-    out: Output,
-  ) => Promise<readonly OwnerCall[]>,
-) {
-  return command({
-    about: `print the owner's call that ${about}`,
-    inputs: { ...inputs, ...COMMON },
-    examples: [
-      `${example} --config relay.json`,
-      `${example} --rpc https://… --guard 0x… --safe call.json`,
-    ],
-    run: async (values, out) => {
-      const given = values as ValuesOf<typeof COMMON>;
-      const access = await openGuard(given);
-      const calls = await callsOf(values as ValuesOf<Inputs>, access, out);
-      printCalls(access, calls, out, given.safe);
-    },
-  });
-}
 
 const resume = printing(
   "ends a pause, unless a forgery stands",
@@ -178,9 +133,7 @@ const setAllowance = printing(
   "sets an asset's allowance",
   'quorate guard set-allowance native --capacity "50 tokens" --refill 24h',
   {
-    asset: argument("<asset>", "a token's address, or native", (text) =>
-      text === "native" ? NATIVE_ASSET : address(text),
-    ),
+    asset: ASSET,
     capacity: required(
       "--capacity <amount>",
       'most at once: in the smallest unit, or whole such as "0.5 tokens" or "50000 USDC"',
@@ -195,7 +148,7 @@ const setAllowance = printing(
         `the asset ${asset} has no code on chain ${access.destination.chainId}: check its address`,
       );
     const unit = await access.units.of(asset);
-    const next = { asset, capacity: capacityFrom(capacity, unit), refillSeconds };
+    const next = { asset, capacity: amountFrom("--capacity", capacity, unit, 128), refillSeconds };
     const old = (await history.guard.allowances(block)).find((one) => one.asset === asset);
     const [before, after] = [old, next].map((one) =>
       one ? `${formatAmount(one.capacity, unit)} per ${durationOf(one.refillSeconds)}` : "none",
@@ -228,26 +181,16 @@ const setDelay = printing(
   },
 );
 
-const setGuardians = printing(
-  "replaces all guardians",
-  "quorate guard set-guardians 0x… 0x… 0x…",
-  { guardians: argument("<guardians...>", "the addresses of all that may pause", addresses) },
-  async ({ guardians }, access) => {
-    if (new Set(guardians).size < guardians.length || guardians.some((one) => BigInt(one) === 0n))
-      throw usageError("name each guardian once, and not the zero address");
-    const old = (await access.history.guard.guardians(access.block)).map((one) => one.address);
-    const lacking = (these: readonly Hex[], those: readonly Hex[]): string =>
-      these.filter((one) => !those.includes(one)).join(", ") || "none";
-    const change = `guardians ${old.length} → ${guardians.length}: removes ${lacking(old, guardians)}; adds ${lacking(guardians, old)}`;
-    return await announced(access, guardCalls.setGuardians(guardians), change);
-  },
-);
-
 const setOwner = printing(
   "hands the guard to another owner",
   "quorate guard set-owner 0x…",
   { owner: argument("<owner>", "the new owner, which makes the second call", address) },
   async ({ owner }, access, out) => {
+    const rule = await readApprovalRule(access.history.guard, access.block);
+    if (rule?.guardians.includes(owner))
+      throw new CliError(
+        `${owner} is a guardian, which cannot own an approval guard. Name another owner, or first replace that guardian`,
+      );
     if (!(await access.history.hasCode(owner)))
       out.warn(
         `${owner} has no code on this chain: it is a single key, or another chain's multisig`,
@@ -267,7 +210,10 @@ export const COMMANDS = {
     rearm,
     cancel,
     move,
+    settle,
+    withdraw,
     "set-allowance": setAllowance,
+    "set-approvals": setApprovals,
     "set-delay": setDelay,
     "set-guardians": setGuardians,
     "set-owner": setOwner,

@@ -12,6 +12,7 @@ import {
   type LoggedTransfer,
   type PaymentEvent,
   readConsumerFacts,
+  RpcFailure,
   simulate,
 } from "@quorate/chain-evm/internal";
 import {
@@ -25,6 +26,12 @@ import {
 } from "@quorate/deposits/internal";
 import { ChainError, type Hex } from "@quorate/ports";
 import { CliError } from "../../failure.ts";
+import {
+  type ApprovalRule,
+  type HoldApprovals,
+  holdApprovalsOf,
+  readApprovalRule,
+} from "./approvals.ts";
 import { openChain, openSource, type RoutePlace, transferIn } from "./route-access.ts";
 import { Units } from "./units.ts";
 import { timeOf } from "./words.ts";
@@ -50,6 +57,18 @@ export interface LogStanding {
   readonly payout: Payout | null;
   /** The log's own recipient and amount, if its event has such arguments. */
   readonly logged: LoggedTransfer | null;
+  /** Null unless an approval guard holds the log. */
+  readonly approvals: HoldApprovals | null;
+  /** Null unless the owner has settled its KEY. Then the stage is `paid`, or `displaced` for another log. */
+  readonly settlement: Settlement | null;
+}
+
+/** The guard has paid nothing for a settled log. The owner pays by hand, once the settlement is final. */
+export interface Settlement {
+  readonly final: boolean;
+  /** The transaction and its block are null if the endpoints do not find the event. */
+  readonly transactionHash: Hex | null;
+  readonly block: number | null;
 }
 
 export interface Payout extends AssetUnit {
@@ -113,14 +132,17 @@ export class DepositLookUp {
     const facts = await readConsumerFacts(read, routeOf(this.#place), this.#source.topic, number);
     const consumer = new ConsumerAt(read, facts, number);
     const logs: LogStanding[] = [];
-    const reads = { consumer, history, signal };
+    const head = Number(number);
+    const rule = facts.isGuard ? await readApprovalRule(history.guard, head) : null;
+    const reads = { consumer, history, head, rule, signal };
     for (const log of kept) {
       const standing =
         found.kind === "final"
           ? await this.#standingOf(log, found.block, reads)
           : await this.#earlyStandingOf(log, found.block, reads);
       const refusal = await this.#refusalOf(log, standing, reads);
-      logs.push({ ...standing, refusal, payout: await payoutOf(standing, reads) });
+      const approvals = await approvalsOf(standing, reads);
+      logs.push({ ...standing, refusal, approvals, payout: await payoutOf(standing, reads) });
     }
     return {
       transactionHash,
@@ -147,6 +169,8 @@ export class DepositLookUp {
       payment: null,
       payout: null,
       logged: transferIn(this.#place, log),
+      approvals: null,
+      settlement: null,
     };
   }
 
@@ -156,8 +180,12 @@ export class DepositLookUp {
     const attempt = await consumer.findAttempt(log, this.#attempts);
     const unseen = this.#unseen(log, "unrecorded");
     const known = { ...unseen, attempt, id: attemptIdOf(unseen.key, attempt ?? 1) };
-    if (stage.kind === "paid" || stage.kind === "displaced")
-      return { ...known, stage: stage.kind, payment: await this.#paymentOf(known.key, log, reads) };
+    if (stage.kind === "paid" || stage.kind === "displaced") {
+      const settlement = await this.#settlementOf(known, reads);
+      // A payment of a settled KEY was made for a forged log, and must not be shown as this one's.
+      const payment = settlement === null ? await this.#paymentOf(known.key, log, reads) : null;
+      return { ...known, stage: stage.kind, payment, settlement };
+    }
     if (isAfterEnd(block, this.#place.source.endBlock)) return { ...known, stage: "excluded" };
     if (stage.kind === "held" || stage.kind === "matured")
       return { ...known, stage: stage.kind, heldUntil: timeOf(stage.untilMs / 1_000) };
@@ -210,6 +238,30 @@ export class DepositLookUp {
     return { ...payment, final: final !== null && payment.block <= final.number };
   }
 
+  async #settlementOf(
+    { key, logHash }: LogStanding,
+    { history, head, rule, signal }: Reads,
+  ): Promise<Settlement | null> {
+    const { guard } = history;
+    if (rule === null || (await guard.settledHashOf(key, head)) === null) return null;
+    // The owner may have settled another log with the KEY of this paid one.
+    if ((await guard.paidHashOf(key, head)) === logHash) return null;
+    // Finality is read first, so that no reorg can remove the event between the two reads.
+    const final = await this.#chain.finalBlock(this.#place.destination.finality, { signal });
+    const event = await history.settlementOf(key);
+    const place = event ?? { transactionHash: null, block: null };
+    if (final === null) return { ...place, final: false };
+    if (event !== null) return { ...event, final: event.block <= final.number };
+    try {
+      return { ...place, final: (await guard.settledHashOf(key, Number(final.number))) !== null };
+    } catch (error) {
+      // The endpoints have pruned that block's state, or the guard is newer than that block.
+      if (error instanceof ChainError || error instanceof RpcFailure)
+        return { ...place, final: false };
+      throw error;
+    }
+  }
+
   async #whyNoDeposit(hash: Hex, isUnknown: boolean, history: ConsumerHistory): Promise<CliError> {
     const { source, destination } = this.#place;
     const events = await history.eventsIn(hash);
@@ -234,6 +286,16 @@ export class DepositLookUp {
   }
 }
 
+/** Guardians also approve during a pause, when the stage does not say whether the log is held. */
+async function approvalsOf(
+  { stage, logHash }: LogStanding,
+  { history: { guard }, head, rule }: Reads,
+): Promise<HoldApprovals | null> {
+  const mayBeHeld = stage === "held" || stage === "matured" || stage === "paused";
+  if (rule === null || !mayBeHeld || (await guard.holdOf(logHash, head)) === null) return null;
+  return holdApprovalsOf(rule, await guard.approversOf(logHash, head));
+}
+
 /** A guard has no view of it, so it comes from the event of the payment or the hold. */
 async function payoutOf(
   { stage, key, logHash, payment }: LogStanding,
@@ -254,5 +316,8 @@ async function payoutOf(
 interface Reads {
   readonly consumer: ConsumerAt;
   readonly history: ConsumerHistory;
+  readonly head: number;
+  /** Null unless the consumer is an approval guard. */
+  readonly rule: ApprovalRule | null;
   readonly signal: AbortSignal;
 }

@@ -1,14 +1,45 @@
-import { flag } from "../../command.ts";
+import { command, type Definition, flag, type ValuesOf } from "../../command.ts";
 import { fields } from "../../render/table.ts";
 import type { Output } from "../../terminal.ts";
 import type { OwnerCall } from "./owner-calls.ts";
-import type { GuardAccess } from "./route-access.ts";
+import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
 import { writeSafeFiles } from "./safe-files.ts";
 
 export const SAFE = flag(
   "--safe <file>",
   "also write the call for a Safe's Transaction Builder, and its announcement into a second file",
 );
+
+const COMMON = { ...GUARD, safe: SAFE };
+
+/** A command that prints the owner's calls. */
+export function printing<Inputs extends object>(
+  about: string,
+  example: string,
+  inputs: Inputs,
+  callsOf: (
+    values: ValuesOf<Inputs>,
+    access: GuardAccess,
+    out: Output,
+  ) => Promise<readonly OwnerCall[]>,
+  notes?: string,
+): Definition {
+  return command({
+    about: `print the owner's call that ${about}`,
+    inputs: { ...inputs, ...COMMON },
+    examples: [
+      `${example} --config relay.json`,
+      `${example} --rpc https://… --guard 0x… --safe call.json`,
+    ],
+    ...(notes !== undefined && { notes }),
+    run: async (values, out) => {
+      const given = values as ValuesOf<typeof COMMON>;
+      const access = await openGuard(given);
+      const calls = await callsOf(values as ValuesOf<Inputs>, access, out);
+      printCalls(access, calls, out, given.safe);
+    },
+  });
+}
 
 /** @param safe the value of `--safe` @param more further fields of the JSON document */
 export function printCalls(

@@ -1,7 +1,10 @@
-import { NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal";
+import { type AssetUnit, NATIVE_ASSET, passesChecksum } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
+import { isAmount, parseAmount } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { formatDuration } from "@quorate/settings/duration";
+import { InvalidArgumentError } from "commander";
+import { argument } from "../../command.ts";
 import { usageError } from "../../failure.ts";
 import { parsedBy } from "../../options.ts";
 
@@ -27,4 +30,30 @@ export function address(text: string): Hex {
   const parsed = parsedBy(parseEvmAddress)(text);
   if (!passesChecksum(text)) throw usageError(`${text} has a wrong checksum: copy it again`);
   return `0x${parsed.slice(2)}`;
+}
+
+export const addresses = (text: string, before: readonly Hex[] = []): readonly Hex[] => [
+  ...before,
+  address(text),
+];
+
+export const ASSET = argument("<asset>", "a token's address, or native", (text) =>
+  text === "native" ? NATIVE_ASSET : address(text),
+);
+
+/** A malformed amount is refused before any endpoint is asked for the asset's unit. */
+export function amountText(text: string): string {
+  if (isAmount(text)) return text;
+  throw new InvalidArgumentError(
+    'It must be a number in the smallest unit, or whole tokens such as "0.5 tokens", without commas.',
+  );
+}
+
+/** A flag's amount in the smallest unit. @param bits the width of the contract's parameter */
+export function amountFrom(flag: string, text: string, unit: AssetUnit, bits: number): bigint {
+  const amount = parseAmount(text, unit);
+  if (!amount.ok) throw usageError(`${flag} ${amount.error}`);
+  if (amount.value >= 2n ** BigInt(bits))
+    throw usageError(`${flag} must be below 2^${bits} in the smallest unit`);
+  return amount.value;
 }

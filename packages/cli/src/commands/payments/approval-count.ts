@@ -1,0 +1,33 @@
+// Judges k, the number of approvals that a hold needs, for the commands that set or check it.
+
+import { flag, toggle } from "../../command.ts";
+import { COMMAND } from "../../command-name.ts";
+import { wholeNumber } from "../../options.ts";
+
+/** `QuorateApprovalGuard.GUARDIANS_MAX` */
+export const GUARDIANS_MAX = 248;
+
+export const THRESHOLD = flag(
+  "--threshold <t>",
+  "the cluster's present threshold, which the required approvals must exceed",
+  wholeNumber(1, 100),
+);
+
+export const ALLOW_FEW_APPROVALS = toggle(
+  "--allow-few-approvals",
+  "accept a number of approvals that stolen trustees could reach alone",
+);
+
+export const OVERRIDE_ADVICE = "To accept that risk, add --allow-few-approvals";
+
+/** Says why k does not protect against a theft of t trustees' machines. Null if it does. */
+export function whyTooFew(required: number, threshold: number): string | null {
+  if (required > threshold) return null;
+  return `k = ${required} is not above the cluster's threshold t = ${threshold}. A thief who takes t trustees' machines has their guardian keys too, and can approve a forgery of all funds`;
+}
+
+/** Null if holds can be approved while one guardian is offline. */
+export function spareGuardianAdvice(required: number, guardians: number): string | null {
+  if (required !== guardians) return null;
+  return `a hold needs the approval of every guardian, so large payments wait while any watch is down. Add one more guardian, which needs no node: see ${COMMAND} bridge configure watch --help`;
+}
