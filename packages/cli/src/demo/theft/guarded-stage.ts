@@ -18,6 +18,7 @@ import {
 } from "@quorate/devkit";
 import type { LocalCluster, LocalNode } from "@quorate/localcluster";
 import type { Hex } from "@quorate/ports";
+import { makeEvmKey } from "@quorate/provision";
 import { CliError } from "../../failure.ts";
 import { type DemoObserver, SOURCE_CONFIRMATIONS, startObserver } from "../observers.ts";
 import { startRelay } from "../relay.ts";
@@ -61,14 +62,21 @@ interface Chains {
   readonly destination: AnvilServer;
 }
 
-/** A vault, a guarded payout contract and its owner on two local chains, for `demo --theft` and its scenario. */
+interface Guardian {
+  readonly address: string;
+  readonly privateKey: string;
+}
+
+/** A vault, a guarded payout contract and its owner on two local chains, for the demos and their scenarios. */
 export class GuardedStage {
   readonly source: AnvilServer;
   readonly destination: AnvilServer;
   readonly bridge: GuardedBridge;
   readonly signal: AbortSignal;
-  /** Of the cluster that the guard follows. The last one runs the only watch. */
+  /** The observers of the cluster that the guard follows. */
   observers: readonly DemoObserver[] = [];
+  /** In the order of the trustees. A basic guard has only the last trustee's guardian. */
+  guardians: readonly Guardian[] = [];
 
   private constructor(chains: Chains, bridge: GuardedBridge, signal: AbortSignal) {
     this.source = chains.source;
@@ -77,12 +85,18 @@ export class GuardedStage {
     this.signal = signal;
   }
 
+  /** @param kind an approval guard gets a guardian for each trustee, and requires t + 1 approvals */
   static async deploy(
     chains: Chains,
     cluster: LocalCluster,
     signal: AbortSignal,
+    kind: "basic" | "approval" = "basic",
   ): Promise<GuardedStage> {
     const { source, destination } = chains;
+    const guardians =
+      kind === "approval"
+        ? await makeGuardians(cluster, destination, signal)
+        : [accountOf(destination, "guardian")];
     const bridge = await deployGuardedBridge({
       ...TERMS,
       source: accountOf(source, "depositor"),
@@ -90,17 +104,24 @@ export class GuardedStage {
       recorder: cluster.recorder.address,
       clusterId: cluster.clusterId,
       owner: accountOf(destination, "owner").address,
-      guardians: [accountOf(destination, "guardian").address],
+      guardians: guardians.map(({ address }) => address),
+      ...(kind === "approval" && { approvalsRequired: cluster.set.threshold + 1 }),
     });
     const stage = new GuardedStage(chains, bridge, signal);
+    stage.guardians = guardians;
     await stage.finalize();
     return stage;
   }
 
-  /** Starts an observer for each trustee. Only the last has a watch: thieves would turn theirs off. */
-  async observe({ nodes }: LocalCluster): Promise<void> {
+  /**
+   * Starts an observer for each trustee.
+   * @param watches which of them run a watch. By default only the last does: thieves would turn theirs off
+   */
+  async observe({ nodes }: LocalCluster, watches: "last" | "all" = "last"): Promise<void> {
     const start = async (node: LocalNode, signal: AbortSignal): Promise<DemoObserver> => {
-      const more = node === nodes.at(-1) ? { watch: await this.#watchFor(node) } : {};
+      const guardian = this.guardians.at(nodes.indexOf(node) - nodes.length);
+      const hasWatch = guardian !== undefined && (watches === "all" || node === nodes.at(-1));
+      const more = hasWatch ? { watch: await this.#watchFor(node, guardian) } : {};
       return await startObserver(node, this.bridge.route, this.source.rpcUrl, signal, more);
     };
     const starts = nodes.map((node) => (either: AbortSignal) => start(node, either));
@@ -166,6 +187,14 @@ export class GuardedStage {
     return this.until(`the deposit in ${log.transactionHash} to be ${state}`, holds);
   }
 
+  /** Waits until every guardian has approved the hold of this log. */
+  untilApproved(log: ObservedLog): Promise<void> {
+    const { guard, route } = this.bridge;
+    const isApproved = async (): Promise<boolean> =>
+      (await guard.approversOf(logHashOf(route, log))).length === this.guardians.length;
+    return this.until("the watches to approve the hold", isApproved);
+  }
+
   untilPaused(): Promise<void> {
     return this.until("the watch to pause the guard", () => this.bridge.guard.isPaused());
   }
@@ -204,29 +233,65 @@ export class GuardedStage {
         ? [{ key: event.key, logHash: event.logHash }]
         : [],
     );
-    const move = guardCalls.move(recorder.address, clusterId, forged);
-    await this.asOwner(guardCalls.announce(move));
-    await this.pass(TERMS.delaySeconds);
-    await this.asOwner(move);
+    await this.#announceAndCall(guardCalls.move(recorder.address, clusterId, forged));
     return forged;
   }
 
-  resume(): Promise<void> {
-    const { address } = accountOf(this.destination, "guardian");
-    return this.asOwner(guardCalls.rearm(address), guardCalls.resume());
+  /** Gives each trustee of this cluster a new guardian key, in place of all earlier guardians. */
+  async replaceGuardians(cluster: LocalCluster): Promise<void> {
+    const guardians = await makeGuardians(cluster, this.destination, this.signal);
+    await this.#announceAndCall(guardCalls.setGuardians(guardians.map(({ address }) => address)));
+    this.guardians = guardians;
   }
 
-  async #watchFor({ configFile }: LocalNode): Promise<object> {
-    const { rpcUrl, privateKey } = accountOf(this.destination, "guardian");
+  async resume(): Promise<void> {
+    const unarmed = (await this.bridge.guard.guardians()).filter(({ isArmed }) => !isArmed);
+    await this.asOwner(
+      ...unarmed.map(({ address }) => guardCalls.rearm(address)),
+      guardCalls.resume(),
+    );
+  }
+
+  async #announceAndCall(call: Hex): Promise<void> {
+    await this.asOwner(guardCalls.announce(call));
+    await this.pass(TERMS.delaySeconds);
+    await this.asOwner(call);
+  }
+
+  async #watchFor({ configFile }: LocalNode, { privateKey }: Guardian): Promise<object> {
+    const { rpcUrl } = this.destination;
     await writeFile(join(dirname(configFile), "guardian.key"), privateKey, { mode: 0o600 });
     const marginMs = 1_000 * TERMS.marginSeconds;
     return { rpcUrls: [rpcUrl], startBlock: 0, marginMs, pollMs: POLL_MS };
   }
 
-  async #ask({ rpcUrl }: AnvilServer, method: string, params: unknown[]): Promise<unknown> {
-    const answer = await askRpc(rpcUrl, method, params, this.signal);
-    if (answer === null || "error" in answer)
-      throw new CliError(`the chain at ${rpcUrl} refuses ${method}: ${JSON.stringify(answer)}`);
-    return answer.result;
+  #ask(chain: AnvilServer, method: string, params: unknown[]): Promise<unknown> {
+    return askChain(chain, method, params, this.signal);
   }
+}
+
+/** Makes a funded guardian key for each trustee. */
+function makeGuardians(
+  { nodes }: LocalCluster,
+  chain: AnvilServer,
+  signal: AbortSignal,
+): Promise<Guardian[]> {
+  const guardians = nodes.map(async (): Promise<Guardian> => {
+    const { address, key } = makeEvmKey();
+    await askChain(chain, "anvil_setBalance", [address, `0x${(10n * ETHER).toString(16)}`], signal);
+    return { address, privateKey: key };
+  });
+  return Promise.all(guardians);
+}
+
+async function askChain(
+  { rpcUrl }: AnvilServer,
+  method: string,
+  params: unknown[],
+  signal: AbortSignal,
+): Promise<unknown> {
+  const answer = await askRpc(rpcUrl, method, params, signal);
+  if (answer === null || "error" in answer)
+    throw new CliError(`the chain at ${rpcUrl} refuses ${method}: ${JSON.stringify(answer)}`);
+  return answer.result;
 }

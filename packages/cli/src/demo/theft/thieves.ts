@@ -83,6 +83,14 @@ export class Thieves {
     return outcome.kind === "refused" ? outcome.error : (outcome.events[0]?.kind ?? "no event");
   }
 
+  /** Approves holds of an approval guard with the guardian keys of the same t trustees. */
+  async approve(logs: readonly ObservedLog[]): Promise<void> {
+    const { bridge, guardians } = this.#stage;
+    const call = guardCalls.approveHolds(logs.map((log) => logHashOf(bridge.route, log)));
+    const stolen = guardians.slice(0, this.#cluster.set.threshold);
+    await Promise.all(stolen.map(({ privateKey }) => bridge.send(call, privateKey)));
+  }
+
   /** In the order of their addresses, as the recorder wants them. */
   sign(document: Bytes32): Signature[] {
     const domain = { chainId: this.charter.chainId, contract: this.#cluster.recorder.address };
