@@ -28,6 +28,8 @@ Commands:
   test:release
             run every long suite in both ordering modes, and print one table. That takes
             over two hours, and with --full about eight
+  set-version
+            set the version in all files: npm run set-version -- VERSION
   freeze    make this commit a release: npm run freeze -- VERSION
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
   attacks, chaos, chaos:submitter, load, profiles, bench:chain
@@ -91,6 +93,7 @@ export const COMMANDS = {
   "test:all": (args) => withServers((tools) => runTests({ ...tools, args, all: true })),
   "test:gated": runGated,
   "test:release": (args) => runSource("test/suites/main.ts", args),
+  "set-version": (args) => runSource("test/release/set-version.ts", args),
   freeze: (args) => runSource("test/release/freeze.ts", args, SERVERS),
 };
 

@@ -7,11 +7,10 @@ import { CURRENT } from "./lib/releases.ts";
 
 const program = new Command("npm run freeze --")
   .description(
-    "Makes a commit a release: has it write its fixtures on real clusters, names it in the list of releases and the changelog, and raises the version. It takes some minutes, and commits nothing.",
+    "Makes a commit a release: has it write its fixtures on real clusters, and names it in the list of releases, the changelog and the README's install line. It takes some minutes, and commits nothing.",
   )
-  .argument("<version>", `the version that the commit states, now ${CURRENT.version}`)
+  .argument("<version>", "the version that the commit states, without -dev")
   .option("--commit <commit>", "an earlier commit of this branch", "HEAD")
-  .option("--next <version>", "the version of the work that follows; else the next minor one")
   .option("--dir <directory>", "keep the clusters' data and logs there")
   .option("--dry-run", "only say what would be released")
   .option("--json", "print one JSON document")
@@ -22,14 +21,12 @@ const program = new Command("npm run freeze --")
     } catch (error) {
       program.error(`${error.message}\nNothing was changed.`);
     }
-    const { commit, next } = plan;
-    if (options.dryRun)
-      return printReport(options, plan, [`${commit} would be ${version}, and ${next} follow.`]);
+    const { commit } = plan;
+    if (options.dryRun) return printReport(options, plan, [`${commit} would be ${version}.`]);
     process.exitCode = await inRunDirectory(options.dir, async (directory, signal) => {
       await freeze(CURRENT.root, plan, () => generate(plan, PARTS, { directory, signal }));
-      printReport(options, plan, [`${commit} is release ${version}. The version is now ${next}.`]);
-      if (options.commit !== "HEAD") say(`In CHANGELOG.md, move the later changes to ${next}.`);
-      say("Next: npm test -- test/release && .ci/servers npm run test:gated");
+      printReport(options, plan, [`${commit} is release ${version}.`]);
+      say("Next: npm test -- test/release");
       say(`Then: git add -A && git commit -m "Freeze ${version}"`);
       return 0;
     });

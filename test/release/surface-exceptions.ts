@@ -10,3 +10,25 @@ export const SURFACE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "0.3.0 removed: json quorate guard status $.pause.logIndex: number",
   ],
 };
+
+export interface SolidityException {
+  readonly file: string;
+  /** The digests of the released code and of the one text that may replace it, without comments and layout. */
+  readonly released: string;
+  readonly accepted: string;
+  readonly reason: string;
+}
+
+/**
+ * Released Solidity may gain internal hooks and `virtual`, if it behaves as before. Review the whole
+ * difference from the release before you pin a digest. Nothing excuses another ABI or storage layout.
+ */
+export const SOLIDITY_EXCEPTIONS: readonly SolidityException[] = [
+  {
+    file: "contracts/QuorateGuard.sol",
+    released: "ae6aff5ff64b2600",
+    accepted: "50958ea9f607e5c2",
+    reason:
+      "QuorateApprovalGuard needs internal hooks. Unless they are overridden, they change no behaviour.",
+  },
+];

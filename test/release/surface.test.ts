@@ -1,29 +1,68 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
+import { contractsOf } from "./lib/contracts.ts";
 import { fixturesOf } from "./lib/fixtures.ts";
 import { covers, exceptionsIn, precharterDifferences } from "./lib/precharter-differences.ts";
 import { PRECHARTER_SURFACE_FILE } from "./lib/precharter-surface.ts";
 import { CURRENT, LATEST, RELEASED, type Tag } from "./lib/releases.ts";
 import { breakingChanges, newExports, surfaceOf } from "./lib/surface.ts";
-import { SURFACE_EXCEPTIONS } from "./surface-exceptions.ts";
+import { SOLIDITY_EXCEPTIONS, SURFACE_EXCEPTIONS } from "./surface-exceptions.ts";
 
 const linesOf = (file: string) => readFileSync(file, "utf8").trimEnd().split("\n");
 const offeredBy = (tag: Tag) => linesOf(fixturesOf(tag).surface);
 const released = offeredBy(LATEST);
 const today = await surfaceOf(CURRENT);
 const { PRECHARTER_FLAGS } = await CURRENT.load("cli/src/precharter.ts");
+const codeLine = (file: string, digest: string) => `solidity ${file} has the code ${digest}`;
+const replacedCode = SOLIDITY_EXCEPTIONS.map((one) => codeLine(one.file, one.released));
 
 test.each(RELEASED)(
   "all that $version offered to programs is still offered, and demands no more",
   (tag) => {
-    const changes = breakingChanges(offeredBy(tag), today).map((one) => `${tag.version} ${one}`);
+    const changes = breakingChanges(offeredBy(tag), [...today, ...replacedCode]).map(
+      (one) => `${tag.version} ${one}`,
+    );
     const accepted = Object.values(SURFACE_EXCEPTIONS)
       .flat()
       .filter((one) => one.startsWith(`${tag.version} `));
     expect(changes.toSorted()).toEqual(accepted.toSorted());
   },
 );
+
+test("each changed Solidity file has exactly the code that its exception pins", () => {
+  const offered = RELEASED.flatMap(offeredBy);
+  const stale = replacedCode.filter((line) => !offered.includes(line) || today.includes(line));
+  expect(stale, "These exceptions replace no released code").toEqual([]);
+  const advice = "Review the change, and pin its digest in surface-exceptions.ts";
+  for (const { file, accepted } of SOLIDITY_EXCEPTIONS) {
+    const found = today.filter((line) => line.startsWith(codeLine(file, "")));
+    expect(found, advice).toEqual([codeLine(file, accepted)]);
+  }
+});
+
+test("no other exception excuses a contract's code, ABI or storage layout", () => {
+  const accepted = Object.values(SURFACE_EXCEPTIONS).flat();
+  expect(accepted.filter((one) => / removed: (abi|contract|solidity) /.test(one))).toEqual([]);
+});
+
+test("a contract may gain an internal hook, but not a variable or a public function", () => {
+  const members = {
+    QuorateGuard: "function _planted() internal virtual {}",
+    QuorateIsm: "uint256 private _planted;",
+    QuorateDvn: "function planted() external {}",
+  };
+  const plant = (text: string) =>
+    text.replaceAll(
+      /^(?:abstract )?contract (\w+)[^{]*\{/gm,
+      (head, name) => head + (members[name] ?? ""),
+    );
+  const changed = [...contractsOf(CURRENT.root, plant)].filter((line) => !today.includes(line));
+  expect(changed.toSorted()).toEqual([
+    expect.stringContaining("QuorateDvn has the ABI"),
+    expect.stringContaining("QuorateIsm has the storage layout"),
+  ]);
+});
 
 test("a public entry gains only the names that next-exports.txt lists", () => {
   const listed = linesOf(join(import.meta.dirname, "next-exports.txt"));
@@ -63,6 +102,8 @@ test.each([
   "setting relay sender.standbyMs accepts number",
   "json quorate records acknowledge $.left: number",
   "csv quorate export column 4: chainTx",
+  "csv quorate guard export column 11: amount",
+  "bridge file.guard.mints accepts boolean",
   "helm values.relay.port defaults to 7901",
   "package exports ./client is ./dist/client/index.js",
   "sql grant INSERT on backup_made to submitter",
@@ -76,6 +117,7 @@ test.each([
   "route node POST /v1/votes body requires reason",
   "route node GET /metrics requires role read",
   "command quorate vote requires --node",
+  "bridge file.guard requires mints",
   "setting node requires log.level",
   "export @quorate/core decide requires argument 4",
   "package requires peerDependencies viem ^2",

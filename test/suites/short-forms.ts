@@ -29,6 +29,7 @@ export const SHORT_FORMS: Readonly<Record<string, ShortForm>> = {
   "check:tla": { args: "--only Submission-crash.cfg" },
   "check:trace": { args: "test/trace/fixtures/consensus" },
   "test:release": { args: "--list" },
+  "set-version": { args: "--help" },
   freeze: { args: "--help" },
 
   scenarios: { file: "test/scenarios/scenarios.integration.test.ts", text: '"main.ts"' },

@@ -10,6 +10,8 @@ export function fixturesOf({ version }: Tag) {
   const folder = join(import.meta.dirname, "..", "fixtures", version);
   return {
     folder,
+    /** The digests of its product files. */
+    product: join(folder, "product.json.gz"),
     surface: join(folder, "surface.txt"),
     types: join(folder, "types.json.gz"),
     /** The lines of its `test` folder that fail against its own packages too. */

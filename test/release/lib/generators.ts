@@ -7,7 +7,8 @@ import { storedBy } from "../formats.ts";
 import { buildPackages, declarationsOf } from "./declarations.ts";
 import { fixturesOf, readFixture, writeGzipped } from "./fixtures.ts";
 import { compileTestsOf } from "./old-tests.ts";
-import { playPayments } from "./payments.ts";
+import { playEndedRoute, playPayments } from "./payments.ts";
+import { productOf } from "./product.ts";
 import { fileReadersOf } from "./readers.ts";
 import { recordBlocks } from "./record-blocks.ts";
 import { buildRelease, has, type Release, type Tag } from "./releases.ts";
@@ -23,6 +24,7 @@ interface Run {
 
 /** What writes each part of a release's fixtures. `readings` needs `data`. */
 const GENERATORS = {
+  product: async (tag, old) => writeGzipped(fixturesOf(tag).product, productOf(old.root)),
   surface: writeSurface,
   types: writeTypes,
   blocks: async (tag, old) => writeGzipped(fixturesOf(tag).blocks, await recordBlocks(old)),
@@ -59,8 +61,9 @@ async function writeData(tag: Tag, old: Release, { directory, signal }: Run): Pr
   if (has(tag, "relay")) {
     const checks = await playPayments(old, join(data, "payments"));
     writeFileSync(join(data, "payments", "ready.json"), JSON.stringify(checks, null, 2));
-    for (const file of globSync(join(data, "payments", "{*.log,anvil-*}"))) rmSync(file);
   }
+  if (has(tag, "route-end")) await playEndedRoute(old, join(data, "ended"));
+  for (const file of globSync(join(data, "*", "{*.log,anvil-*}"))) rmSync(file);
   const scenarios = (["etcd", "trustees"] as const).map((order) => ({
     group: "fixtures",
     scenario: {

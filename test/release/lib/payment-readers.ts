@@ -8,15 +8,30 @@ import { rowsOf } from "./sqlite-files.ts";
 
 const ALWAYS = Number.MAX_SAFE_INTEGER;
 
+/** Opens a watch's file for the subject that it was made for. */
+export async function openStoredWatchFile({ load }: Release, file: string) {
+  const { openWatchFile } = await load("observer/src/watch/watch-file.ts");
+  const subject = rowsOf(file).get("subject")?.[0].description ?? "{}";
+  return openWatchFile(file, JSON.parse(subject));
+}
+
+/** Opens a relay's file for the subject that it was made for. */
+export async function openRelayState({ load }: Release, file: string) {
+  const { RelayState } = await load("relay/src/state.ts");
+  // The binding ends with the start block.
+  const subject = rowsOf(file).get("binding")?.[0].subject.replace(/ 0$/, "") ?? "";
+  return new RelayState(file, 0, subject);
+}
+
 const watchFile =
   (chain: "source" | "guard"): Reader =>
-  async ({ load }, path) => {
-    const { openWatchFile, watchFileOf } = await load("observer/src/watch/watch-file.ts");
+  async (release, path) => {
+    const { load } = release;
+    const { watchFileOf } = await load("observer/src/watch/watch-file.ts");
     const { ClaimBook } = await load("observer/src/watch/claim-book.ts");
     const { ScanState } = await load("deposits/src/source/scan-state.ts");
     const file = watchFileOf(path("payments/observer-vault.db"), chain);
-    const subject = rowsOf(file).get("subject")?.[0].description ?? "{}";
-    const database = openWatchFile(file, JSON.parse(subject));
+    const database = await openStoredWatchFile(release, file);
     const cursor = new ScanState(database, 0).cursor();
     const { claims } = new ClaimBook(database, new SimClock(), 1_000).due(16);
     database.close();
@@ -39,14 +54,10 @@ const FAILURES = [
 
 /** The formats that came with 0.3.0, and need no server. */
 export const PAYMENT_READERS: Readonly<Record<string, Reader>> = {
-  "relay.db": async ({ load }, path) => {
-    const { RelayState } = await load("relay/src/state.ts");
-    const { STAGES } = await load("relay/src/entry.ts");
+  "relay.db": async (release, path) => {
+    const { STAGES } = await release.load("relay/src/entry.ts");
     const file = path("payments/relay.db");
-    const stored = rowsOf(file);
-    // The binding ends with the start block.
-    const subject = stored.get("binding")?.[0].subject.replace(/ 0$/, "") ?? "";
-    const state = new RelayState(file, 0, subject);
+    const state = await openRelayState(release, file);
     const entries = STAGES.flatMap((stage) => state.due(stage, ALWAYS, 100));
     const reading = {
       cursor: state.scan.cursor(),
@@ -116,16 +127,25 @@ export const PAYMENT_READERS: Readonly<Record<string, Reader>> = {
 export async function openDesk({ load }: Release) {
   const { ObserverDesk } = await load("node/src/observers/observer-desk.ts");
   const trustees = [{ nodeId: "trustee-1", peerId: "peer-1" }];
-  const sent = [];
-  let onNotice;
+  const routes = noticeChannel();
+  const watches = noticeChannel();
   const desk = new ObserverDesk({
     clock: new SimClock(),
     peerId: "peer-1",
     charter: () => ({ trustees, rules: { deadlineMs: 60_000 } }),
-    notices: {
-      listen: (listener) => (onNotice = listener),
-      tellAll: (data) => sent.push(JSON.parse(String(data))),
-    },
+    notices: routes,
+    watchNotices: watches,
   });
-  return { desk, sent, hear: (data: Uint8Array) => onNotice("peer-1", data) };
+  return { desk, sent: routes.sent, hear: routes.hear, watches };
+}
+
+function noticeChannel() {
+  const sent = [];
+  let onNotice;
+  return {
+    sent,
+    hear: (data: Uint8Array) => onNotice("peer-1", data),
+    listen: (listener) => (onNotice = listener),
+    tellAll: (data) => sent.push(JSON.parse(String(data))),
+  };
 }

@@ -21,31 +21,9 @@ const POLL_MS = 100;
  * @returns the checks in each process's `/ready`, by name
  */
 export async function playPayments(release: Release, folder: string) {
-  await mkdir(folder, { recursive: true });
   await using started = new AsyncDisposableStack();
-  const anvil = await startAnvil({ logFile: join(folder, "chain.log") });
-  started.defer(() => anvil.stop());
-  const { bridge, record } = await deploy(release, anvil);
-  const files = await filesOf(bridge.route, anvil, await startAbsentNode(started));
-  for (const [name, content] of Object.entries(files)) {
-    const text = typeof content === "string" ? content : JSON.stringify(content, null, 2);
-    await writeFile(join(folder, name), text, { mode: 0o600 });
-  }
-  const start = async (name: string, ...words: readonly string[]) => {
-    const program = [...release.programOf("@quorate/cli"), ...words];
-    const [configFile, logFile] = [".json", ".log"].map((end) => join(folder, name + end));
-    const running = await startApp({ program, name, configFile, logFile });
-    started.defer(() => running.stop());
-    return { url: `http://127.0.0.1:${files[`${name}.json`].api.port}` };
-  };
-  const observer = await start("observer", "observe");
-  const relay = await start("relay", "relay", "--follow");
-  const until = (what: string, holds: () => Promise<boolean>) =>
-    waitUntil(() => jsonRpc(anvil.rpcUrl, "evm_mine", []).then(holds), {
-      what,
-      timeoutMs: 120_000,
-      pollMs: 250,
-    });
+  const { bridge, record, files, until } = await prepareRoute(release, folder, started);
+  const { observer, relay } = await startProcesses(release, folder, files, started);
 
   await record(await bridge.deposit(RECIPIENT, 1n));
   await record(await bridge.deposit(RECIPIENT, 2n * ALLOWANCE_WEI));
@@ -64,6 +42,80 @@ export async function playPayments(release: Release, folder: string) {
     return (await metricOf(observer, "observer_watch_guard_paused")) === 1;
   });
   return { observer: await checksOf(observer), relay: await checksOf(relay) };
+}
+
+/**
+ * Runs a release's relay, observer and watch in a folder until their route has ended. One deposit is
+ * paid as a costly one, one fails the filter, and one follows the end. The owner announces a call.
+ */
+export async function playEndedRoute(release: Release, folder: string): Promise<void> {
+  const { guardCalls } = await release.load("chain-evm/src/internal.ts");
+  const { ObserverState } = await release.load("observer/src/state.ts");
+  await using started = new AsyncDisposableStack();
+  const { anvil, bridge, record, files, until } = await prepareRoute(release, folder, started);
+  await record(await bridge.deposit(`0xd0${"2".repeat(38)}`, 1n));
+  // The last block has the deposit that counts, so a process that knows it has reached the end.
+  const last = await bridge.deposit(RECIPIENT, 2n);
+  const receipt = await jsonRpc(anvil.rpcUrl, "eth_getTransactionReceipt", [last.transactionHash]);
+  await record(last);
+  await record(await bridge.deposit(RECIPIENT, 3n));
+  const [owner] = anvil.accounts;
+  await bridge.send(guardCalls.announce(guardCalls.setDelay(3_600)), owner.privateKey);
+
+  const [route] = files["observer.json"].routes;
+  for (const { source } of [route, files["relay.json"]])
+    Object.assign(source, { endBlock: Number(receipt.blockNumber), where: { to: RECIPIENT } });
+  files["relay.json"].sender = { usualGasMax: 21_000 };
+  files["vote.token"] = "qrt_vote_fixture";
+  // Without a node, an observer reads the source only if it knows the guard's first block already.
+  const state = new ObserverState(join(folder, route.stateFile), 0);
+  state.noteFirstSourceBlock(bridge.route.consumer.toLowerCase(), 0);
+  state.close();
+
+  const { observer, relay } = await startProcesses(release, folder, files, started);
+  await until("the payment", async () => {
+    return (await metricOf(relay, "relay_open_logs", { stage: "paid" })) === 1;
+  });
+  for (const metric of ["observer_open_events", "observer_watch_announcements"])
+    await until(`${metric} to be 1`, async () => (await metricOf(observer, metric)) === 1);
+}
+
+/** Starts a chain, and deploys a guarded bridge on it. `until` mines blocks while it waits. */
+async function prepareRoute(release: Release, folder: string, started: AsyncDisposableStack) {
+  await mkdir(folder, { recursive: true });
+  const anvil = await startAnvil({ logFile: join(folder, "chain.log") });
+  started.defer(() => anvil.stop());
+  const { bridge, record } = await deploy(release, anvil);
+  const files = await filesOf(bridge.route, anvil, await startAbsentNode(started));
+  const until = (what: string, holds: () => Promise<boolean>) =>
+    waitUntil(() => jsonRpc(anvil.rpcUrl, "evm_mine", []).then(holds), {
+      what,
+      timeoutMs: 120_000,
+      pollMs: 250,
+    });
+  return { anvil, bridge, record, files, until };
+}
+
+async function startProcesses(
+  release: Release,
+  folder: string,
+  files,
+  started: AsyncDisposableStack,
+) {
+  for (const [name, content] of Object.entries(files)) {
+    const text = typeof content === "string" ? content : JSON.stringify(content, null, 2);
+    await writeFile(join(folder, name), text, { mode: 0o600 });
+  }
+  const start = async (name: string, ...words: readonly string[]) => {
+    const program = [...release.programOf("@quorate/cli"), ...words];
+    const [configFile, logFile] = [".json", ".log"].map((end) => join(folder, name + end));
+    const running = await startApp({ program, name, configFile, logFile });
+    started.defer(() => running.stop());
+    return { url: `http://127.0.0.1:${files[`${name}.json`].api.port}` };
+  };
+  const observer = await start("observer", "observe");
+  const relay = await start("relay", "relay", "--follow");
+  return { observer, relay };
 }
 
 async function deploy({ load }: Release, { rpcUrl, accounts }) {

@@ -1,13 +1,17 @@
 import { BRIDGE_READERS } from "./bridge-file.ts";
+import { ENDED_ROUTE_READERS } from "./ended-route-readers.ts";
 import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
 import { LATER_READERS } from "./later-readers.ts";
 import { PAYMENT_READERS } from "./payment-readers.ts";
 import { has, isSince, type Release, type Tag } from "./releases.ts";
+import { WIRE_READERS } from "./wire-readers.ts";
 
 /** The readers of a release's files, by name. */
 export const fileReadersOf = (release: Tag | Release) => ({
   ...FILE_READERS,
   ...(has(release, "rules-2") ? LATER_READERS : FIRST_READERS),
   ...(has(release, "relay") && PAYMENT_READERS),
-  ...(isSince(release, "0.4.0") && BRIDGE_READERS),
+  ...(has(release, "bridge-file") && BRIDGE_READERS),
+  ...(has(release, "route-end") && ENDED_ROUTE_READERS),
+  ...(isSince(release, "0.4.0") && WIRE_READERS),
 });

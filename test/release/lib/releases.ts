@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { postgresClientEnvironment } from "@quorate/devkit";
 import { type AppName, appCommand } from "@quorate/localcluster";
 import { VERSION } from "@quorate/settings/version";
+import { withoutDev } from "./versions.ts";
 
 /** One version of Quorate, ready to run. */
 export interface Release {
@@ -43,12 +44,12 @@ export interface Tag {
 }
 
 export const RELEASES_FILE = join(import.meta.dirname, "..", "releases.json");
-/** Oldest first, each with the features that came with it. The last is this checkout, and has no commit. */
+/** Oldest first, each with the features that came with it. An upcoming release has no commit. */
 export const LISTED: readonly (Tag & { readonly features: readonly string[] })[] = JSON.parse(
   readFileSync(RELEASES_FILE, "utf8"),
 );
 /** Oldest first. */
-export const RELEASED: readonly Tag[] = LISTED.slice(0, -1);
+export const RELEASED: readonly Tag[] = LISTED.filter(({ commit }) => commit !== null);
 export const LATEST: Tag = RELEASED.at(-1);
 
 export function releaseOf(version: string): Tag {
@@ -59,7 +60,8 @@ export function releaseOf(version: string): Tag {
 
 /** Whether a release has this version or a later one. */
 export function isSince({ version }: Tag | Release, first: string): boolean {
-  return LISTED.findIndex((one) => one.version === version) >= LISTED.indexOf(releaseOf(first));
+  const index = LISTED.findIndex((one) => one.version === withoutDev(version));
+  return index >= LISTED.indexOf(releaseOf(first));
 }
 
 /** Whether the feature came with this release or an earlier one. This checkout has every feature. */
@@ -75,17 +77,19 @@ export const PRECHARTER: Tag = {
 };
 
 /** A module that is not at the path is looked for below `test`, and then by its name: in its package, and in all. */
-function loaderOf(root: string): Release["load"] {
+export function findModule(root: string, path: string, formerPath = path): string {
   const cwd = join(root, "packages");
-  return async (path, formerPath = path) => {
-    const name = basename(path);
-    const inPackage = `${formerPath.split("/")[0]}/src/**/${name}`;
-    for (const pattern of [path, formerPath, `../test/${path}`, inPackage, `*/src/**/${name}`]) {
-      const [found, ...others] = globSync(pattern, { cwd });
-      if (found !== undefined && others.length === 0) return await import(join(cwd, found));
-    }
-    throw new Error(`${cwd} has no ${path}, and not exactly one other ${name}`);
-  };
+  const name = basename(path);
+  const inPackage = `${formerPath.split("/")[0]}/src/**/${name}`;
+  for (const pattern of [path, formerPath, `../test/${path}`, inPackage, `*/src/**/${name}`]) {
+    const [found, ...others] = globSync(pattern, { cwd });
+    if (found !== undefined && others.length === 0) return join(cwd, found);
+  }
+  throw new Error(`${cwd} has no ${path}, and not exactly one other ${name}`);
+}
+
+function loaderOf(root: string): Release["load"] {
+  return async (path, formerPath) => await import(findModule(root, path, formerPath));
 }
 
 /** Without its tests, which vitest would find and run. */

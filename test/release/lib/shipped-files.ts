@@ -1,16 +1,16 @@
 // The lines of a release's surface that are read from its files, without running it.
 
 import { hash } from "node:crypto";
-import { globSync, readFileSync, statSync } from "node:fs";
+import { globSync, statSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
+import { textOf } from "./checkout.ts";
 
-const textOf = (root: string, file: string): string => readFileSync(join(root, file), "utf8");
-const digestOf = (text: string): string => hash("sha256", text).slice(0, 16);
+export const digestOf = (text: string): string => hash("sha256", text).slice(0, 16);
 
 /** A comment, or in the group a string, a name or a sign. */
 const SOLIDITY_WORD = /\/\/.*|\/\*[^]*?\*\/|("(?:\\.|[^"\\])*"|\w+|\S)/g;
 
-/** Consumers compile these files into their own contracts, so only comments and layout may change. */
+/** Consumers compile these files into their own contracts, so a change of their code needs an exception. */
 export function* solidityOf(root: string): Iterable<string> {
   for (const file of globSync("contracts/**/*.sol", { cwd: root })) {
     const words = textOf(root, file).matchAll(SOLIDITY_WORD);
@@ -19,6 +19,12 @@ export function* solidityOf(root: string): Iterable<string> {
       yield `solidity ${file} ${kind} ${name}`;
     yield `solidity ${file} has the code ${digestOf(code)}`;
   }
+}
+
+/** A recorder's address depends on its bytecode, which includes a hash of the source with its comments. */
+export function* recordersOf(root: string): Iterable<string> {
+  for (const file of globSync("packages/chain-evm/contracts/*.sol", { cwd: root }))
+    yield `contract ${file} has the bytes ${digestOf(textOf(root, file))}`;
 }
 
 /** Deployed contracts keep their ABI, so Quorate's copy of it must stay too. It includes what is inherited. */

@@ -3,10 +3,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { parse } from "yaml";
+import { contractsOf } from "./contracts.ts";
 import { exportsOf } from "./exports.ts";
 import { jsonOutputOf } from "./json-output.ts";
+import { privateConstantOf } from "./private-constant.ts";
 import { has, isSince, type Release } from "./releases.ts";
-import { abiOf, packageOf, solidityOf, sqlOf, tagsOf } from "./shipped-files.ts";
+import { abiOf, packageOf, recordersOf, solidityOf, sqlOf, tagsOf } from "./shipped-files.ts";
 
 // A release's surface is a list of lines. Most lines offer something to a program, and must stay.
 // A line "SUBJECT requires X" demands something of it, and must not be added to a released subject.
@@ -50,17 +52,34 @@ export async function surfaceOf(release: Release): Promise<string[]> {
   }
   if (isSince(release, "0.3.0"))
     lines.push(...helmValuesOf(release.root), ...(await outputOf(release)));
+  if (has(release, "bridge-file")) lines.push(...(await bridgeFileOf(release)));
+  if (isSince(release, "0.4.0")) {
+    const columns = await privateConstantOf(
+      release,
+      "cli/src/commands/payments/guard-export.ts",
+      "COLUMNS",
+    );
+    lines.push(...columnsOf("guard export", columns));
+    lines.push(...contractsOf(release.root), ...recordersOf(release.root));
+  }
   return [...new Set(lines)].toSorted();
 }
+
+async function bridgeFileOf(release: Release): Promise<string[]> {
+  const schema = await privateConstantOf(release, "settings/src/bridge/schema.ts", "bridgeSchema");
+  const input = schema.toJSONSchema({ io: "input", unrepresentable: "any" });
+  return [...fieldsOf("bridge file", input, "request")];
+}
+
+const columnsOf = (command: string, names: readonly string[]): string[] =>
+  names.map((name, i) => `csv quorate ${command} column ${i + 1}: ${name}`);
 
 async function outputOf({ load, root }: Release): Promise<string[]> {
   const { EXIT } = await load("cli/src/failure.ts");
   const { FORMATS } = await load("cli/src/export/formats.ts");
   return [
     ...Object.entries(EXIT).map(([name, code]) => `exit code ${name} is ${String(code)}`),
-    ...FORMATS.csv.header
-      .split(",")
-      .map((name, i) => `csv quorate export column ${i + 1}: ${name}`),
+    ...columnsOf("export", FORMATS.csv.header.split(",")),
     ...jsonOutputOf(root),
   ];
 }
