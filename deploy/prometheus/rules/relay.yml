@@ -11,6 +11,7 @@ groups:
             or label_replace(relay_oldest_seconds{stage=~"new|unrecorded|recorded|sent"} > 3600, "cause", "waiting", "", "")
             or label_replace(increase(relay_steps_total{stage=~"refused|parked"}[1h]) > 0, "cause", "failing", "", "")
             or label_replace(relay_open_logs{stage="displaced"} > 0, "cause", "displaced", "", "")
+            or label_replace(relay_unapproved_holds > 0, "cause", "unapproved", "", "")
         for: 5m
         labels:
           severity: warning

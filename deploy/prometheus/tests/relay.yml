@@ -10,10 +10,11 @@ tests:
       - { series: 'relay_oldest_seconds{instance="b",stage="unrecorded"}', values: '3500+15x60' }
       - { series: 'relay_steps_total{instance="b",stage="parked"}', values: '0 1x60' }
       - { series: 'relay_open_logs{instance="b",stage="displaced"}', values: '1x60' }
+      - { series: 'relay_unapproved_holds{instance="b"}', values: '1x60' }
     promql_expr_test:
       - expr: count(ALERTS{alertname="PaymentsDelayed", alertstate="firing"})
         eval_time: 12m
-        exp_samples: [{ labels: '{}', value: 6 }]
+        exp_samples: [{ labels: '{}', value: 7 }]
   - name: 'stays quiet with a long hold and an old recipient that reverts'
     interval: 15s
     input_series:

@@ -9,7 +9,8 @@ import type { Hex } from "@quorate/ports";
  *                           └───┴────────┴──── held, paused, refused, parked, displaced
  *
  * - `recorded`: it can be sent now. A name that `quorate deposit` also has means the same there.
- * - `refused`: its simulation reverts, or needs too much gas. That has cost nothing.
+ * - `held`: it waits for the guard's delay, or after that for its guardians' approvals.
+ * - `refused`: its simulation reverts, or needs too much gas. It is sent once the simulation passes.
  * - `parked`: its transaction has failed on the chain, or it is costly and such payments have had their
  *   share of the day's gas. It is not sent for a long time.
  * - `displaced`: a guard has paid its KEY for another log. It is paid if a move makes the KEY unspent.
@@ -60,6 +61,10 @@ export interface Finding {
   readonly detail?: string;
   /** When its stage is expected to end. */
   readonly untilMs?: number;
+  /** It is held beyond its delay, because it lacks approvals. */
+  readonly awaitsApprovals?: boolean;
+  /** The gas that it needs, if `sender.usualGasMax` has just parked it. */
+  readonly costlyGas?: bigint | undefined;
   /** This relay's transaction that has led to the stage. */
   readonly presentedIn?: Hex;
   /** For a recorded log, unless another transaction in the pool is about to pay it. */
@@ -73,4 +78,6 @@ export interface Payment {
   readonly gasLimit: bigint;
   /** It releases a hold. */
   readonly isRelease: boolean;
+  /** Its hold lacks approvals, so it reverts unless the allowance still covers it when it is mined. */
+  readonly needsAllowance?: boolean;
 }

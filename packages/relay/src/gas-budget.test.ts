@@ -1,6 +1,6 @@
 import { relaySchema } from "@quorate/settings/internal";
 import { prng, SimClock } from "@quorate/testkit";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { GasBudget } from "./gas-budget.ts";
 import { RelayState } from "./state.ts";
 
@@ -60,4 +60,57 @@ test("a retry above half of a small day's gas passes on a day without other paym
   const pay = setUp({ dailyGasMax: 950_000 });
   const retry = () => pay(450_000, false, { isRetry: true });
   expect([retry(), retry()]).toEqual([450_000, "deferred"]);
+});
+
+describe("when the wall clock jumps", () => {
+  const HOUR_MS = 3_600_000;
+  const DAILY = 500_000n;
+
+  /** A budget whose whole day's gas is booked, on a wall clock that is wrong by this many hours. */
+  function useUp(errorHours) {
+    const time = { hours: 0, errorHours };
+    const clock = {
+      nowMs: () => (500_000 + time.hours + time.errorHours) * HOUR_MS,
+      monotonicMs: () => time.hours * HOUR_MS,
+    };
+    const settings = relaySchema.shape.sender.parse({ dailyGasMax: Number(DAILY) });
+    const state = new RelayState(":memory:", 0, "");
+    onTestFinished(() => state.close());
+    const start = () => new GasBudget(settings, { state, clock });
+    const budget = start();
+    const charge = budget.grant({ gasNeeded: DAILY, gasLimit: DAILY }, FIRST_TRY);
+    return { time, budget, charge, start };
+  }
+
+  test.each([
+    [0, 1_000, 0],
+    [0, -1_000, 0],
+    [1_000, 0, 0],
+    [-1_000, 0, 0],
+    [8, 0, 0],
+  ])("gas counts for one day, with errors of %i, %i and %i hours", (first, ...later) => {
+    const { time, budget } = useUp(first);
+    for (time.errorHours of later) expect(budget.hasRoomFor(1n)).toBe(false);
+    time.hours = 24;
+    expect(budget.hasRoomFor(1n)).toBe(false);
+    time.hours = 25;
+    expect(budget.hasRoomFor(DAILY)).toBe(true);
+  });
+
+  test("gas that an earlier process has booked in the future is clamped once", () => {
+    const { time, start } = useUp(1_000);
+    time.errorHours = 0;
+    for (time.hours of [0, 24]) expect(start().hasRoomFor(1n)).toBe(false);
+    time.hours = 25;
+    expect(start().hasRoomFor(DAILY)).toBe(true);
+  });
+
+  test("a refund never adds to a later day's gas", () => {
+    const { time, budget, charge } = useUp(8);
+    time.errorHours = 0;
+    budget.followClock();
+    budget.settle(charge, 0n);
+    time.hours = 25;
+    expect(budget.hasRoomFor(DAILY + 1n)).toBe(false);
+  });
 });

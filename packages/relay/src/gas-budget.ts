@@ -8,14 +8,16 @@ import type { RelayState } from "./state.ts";
 export interface Charge {
   readonly kind: "charged";
   readonly atMs: number;
+  /** How often the clock had jumped when it was booked. */
+  readonly clockJumps: number;
   readonly gasLimit: bigint;
   readonly isRetry: boolean;
 }
 
 export type Grant =
   | Charge
-  /** This payment waits, and others go on. */
-  | { readonly kind: "deferred"; readonly why: string }
+  /** This payment waits, and others go on. `costlyGas` is its gas, if `sender.usualGasMax` is the cause. */
+  | { readonly kind: "deferred"; readonly why: string; readonly costlyGas?: bigint }
   /** The day's gas has no room for this limit. */
   | { readonly kind: "exhausted"; readonly gasLimit: bigint };
 
@@ -32,6 +34,9 @@ export class GasBudget {
   readonly #usual: bigint;
   readonly #state: RelayState;
   readonly #clock: Clock;
+  /** The wall clock minus the monotonic clock, when they were last read. */
+  #clockOffsetMs: number;
+  #clockJumps = 0;
 
   constructor(
     { dailyGasMax, paymentGasMax, usualGasMax }: RelaySettings["sender"],
@@ -42,15 +47,31 @@ export class GasBudget {
     this.#usual = BigInt(usualGasMax ?? usual);
     this.#state = dependencies.state;
     this.#clock = dependencies.clock;
+    const nowMs = this.#clock.nowMs();
+    this.#clockOffsetMs = nowMs - this.#clock.monotonicMs();
+    // The clock of an earlier process may have been ahead.
+    this.#state.moveGas(nowMs, nowMs);
+  }
+
+  /** Reads the wall clock, and moves the booked gas along if it has jumped. @returns the time, in ms */
+  followClock(): number {
+    const nowMs = this.#clock.nowMs();
+    const jumpMs = nowMs - this.#clock.monotonicMs() - this.#clockOffsetMs;
+    this.#clockOffsetMs += jumpMs;
+    if (Math.abs(jumpMs) > RELAY_LIMITS.clockJumpMs) {
+      this.#state.moveGas(nowMs - jumpMs, nowMs);
+      this.#clockJumps++;
+    }
+    return nowMs;
   }
 
   hasRoomFor(gas: bigint): boolean {
-    return this.#state.gasOfDay(this.#clock.nowMs()) + gas <= this.#daily;
+    return this.#state.gasOfDay(this.followClock()) + gas <= this.#daily;
   }
 
   /** Books a payment's gas before it is sent, so that a process that keeps crashing can't exceed the cap. */
   grant(payment: Payment, { isRetry }: { readonly isRetry: boolean }): Grant {
-    const atMs = this.#clock.nowMs();
+    const atMs = this.followClock();
     const half = this.#daily / 2n;
     // A first one passes both rules, or a payment above half of a small day's gas would wait for ever.
     const isFirstOfDay = this.#state.gasOfDay(atMs) === 0n;
@@ -63,11 +84,17 @@ export class GasBudget {
     const hasShare = costly === 0n || costly + payment.gasLimit <= half;
     if (!hasShare && payment.gasNeeded > this.#usual) {
       const why = `it needs ${payment.gasNeeded} gas, and payments above sender.usualGasMax, ${this.#usual}, have used their half of sender.dailyGasMax`;
-      return { kind: "deferred", why };
+      return { kind: "deferred", why, costlyGas: payment.gasNeeded };
     }
     const gasLimit = hasShare || payment.gasLimit < this.#usual ? payment.gasLimit : this.#usual;
     if (!this.hasRoomFor(gasLimit)) return { kind: "exhausted", gasLimit };
-    const charge: Charge = { kind: "charged", atMs, gasLimit, isRetry };
+    const charge: Charge = {
+      kind: "charged",
+      atMs,
+      clockJumps: this.#clockJumps,
+      gasLimit,
+      isRetry,
+    };
     this.#state.chargeGas(atMs, gasLimit);
     this.#state.chargeGas(atMs, this.#costlyPart(charge, gasLimit), "costly_gas");
     return charge;
@@ -75,6 +102,8 @@ export class GasBudget {
 
   /** Gives back what the transaction has not used. */
   settle(charge: Charge, gasUsed: bigint): void {
+    // A jump may have moved the charge to another hour, so it then stays booked in full.
+    if (charge.clockJumps !== this.#clockJumps) return;
     const { atMs, gasLimit } = charge;
     const costly = this.#costlyPart(charge, gasUsed) - this.#costlyPart(charge, gasLimit);
     this.#state.chargeGas(atMs, gasUsed - gasLimit);

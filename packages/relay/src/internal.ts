@@ -1,5 +1,6 @@
 // For Quorate's own packages. These names may change in any release.
 export { composeRelay, type Connections, verifyConsumer } from "./compose.ts";
+export { DELAY_CHECKS } from "./delays.ts";
 export { relayCounters, relayGauges } from "./metrics.ts";
 export { type LogReport, relayTransaction } from "./relay-transaction.ts";
 export { runRelay } from "./run-relay.ts";

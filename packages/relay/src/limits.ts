@@ -8,6 +8,16 @@ export const RELAY_LIMITS = {
   idleMs: 30_000,
   /** A payment whose nonce is used without a receipt is sent again at once so often, as a restart needs. Then it counts as failed. */
   lossesMax: 2,
+  /** This many failures that a simulation reproduces do not park a payment. A hostile recipient can stage them, so later ones do. */
+  reproducedFailuresMax: 3,
+  /** A matured hold that lacks approvals is examined this often, in ms, because they can come in any block. */
+  approvalPollMs: 15_000,
+  /** With many such holds that interval is this many ms for each, which spares the endpoints. */
+  approvalPollMsPerHold: 1_000,
+  /** Delayed logs of one cause that are remembered for `/ready`. They take a few megabytes. */
+  delaysMax: 10_000,
+  /** The wall clock has jumped if it gains or loses more ms than this on the monotonic clock. Drift stays far below it. */
+  clockJumpMs: 60_000,
   /** The pause of a parked payment doubles up to this many ms: a month. */
   parkMsMax: 30 * 86_400_000,
   /** The least default of `sender.usualGasMax`: nearly twice what a guard's payment to a new account uses. */

@@ -11,6 +11,7 @@ export interface RelayGauges {
   readonly lagSeconds: Gauge;
   readonly openLogs: Gauge<"stage">;
   readonly oldestSeconds: Gauge<"stage">;
+  readonly unapprovedHolds: Gauge;
   readonly blocked: Gauge;
   readonly dailyGasRatio: Gauge;
   readonly balanceWei: Gauge;
@@ -52,6 +53,10 @@ export function relayGauges(factory: MetricsFactory): RelayGauges {
       name: "relay_oldest_seconds",
       help: "The longest time that an open log has spent in its stage.",
       ...oneLabel("stage", STAGES),
+    }),
+    unapprovedHolds: factory.gauge({
+      name: "relay_unapproved_holds",
+      help: "Holds that have passed their delay, and wait for the approvals of guardians.",
     }),
     blocked: factory.gauge({
       name: "relay_blocked",

@@ -3,15 +3,16 @@ import {
   type Call,
   type ConsumerFacts,
   type Ending,
-  lookPauseMs,
 } from "@quorate/chain-evm/internal";
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
 import { type Connections, verifyConsumer } from "./compose.ts";
+import { Delays } from "./delays.ts";
 import { type Entry, type Finding, type Payment, type Stage, STAGES } from "./entry.ts";
 import { Examiner, type Outcome } from "./examiner.ts";
 import { type Charge, GasBudget } from "./gas-budget.ts";
 import { RELAY_LIMITS } from "./limits.ts";
+import { clampTimes, dueMsOf, longestPauseMs } from "./schedule.ts";
 import type { RelayState } from "./state.ts";
 
 export interface PresenterDependencies extends Connections {
@@ -40,6 +41,7 @@ const UNHURRIED: readonly Stage[] = ["recorded", "refused", "parked", "displaced
 
 /** Looks at the open logs that are due, and presents those that the consumer would pay or hold. */
 export class Presenter {
+  readonly delays = new Delays();
   readonly #settings: RelaySettings;
   readonly #deps: PresenterDependencies;
   readonly #budget: GasBudget;
@@ -55,6 +57,8 @@ export class Presenter {
     this.#settings = settings;
     this.#deps = dependencies;
     this.#budget = new GasBudget(settings.sender, dependencies);
+    // The gas settings may have been raised since.
+    dependencies.state.unparkCostly();
   }
 
   get isIdle(): boolean {
@@ -73,6 +77,7 @@ export class Presenter {
    */
   async round(options: AbortOptions): Promise<boolean> {
     const { chain, sender, state, clock } = this.#deps;
+    this.#followClock();
     this.#facts ??= await verifyConsumer(this.#settings, this.#deps, options);
     await sender.tend((ending) => this.#noteEnding(ending), options);
     const head = await chain.head(options);
@@ -94,10 +99,13 @@ export class Presenter {
     const payments: [Entry, Payment][] = [];
     for (const { entry, finding, failure } of looks) {
       if (failure !== null && this.#ended.has(entry)) continue;
+      if (failure === null) this.delays.record(entry, finding);
       const stored = this.#store(entry, finding);
       if (stored !== null && finding.payment !== undefined)
         payments.push([stored, finding.payment]);
     }
+    // A release reverts if another payment takes the allowance first, whereas that one is only held.
+    payments.sort(([, a], [, b]) => Number(b.isRelease) - Number(a.isRelease));
     for (const [entry, payment] of payments) await this.#present(entry, payment, options);
     const failure = looks.find((look) => look.failure !== null)?.failure ?? null;
     this.#deps.health.report("logs", failure);
@@ -106,6 +114,13 @@ export class Presenter {
       return last !== undefined && !UNHURRIED.includes(last.stage);
     });
     return hasBacklog && failure === null;
+  }
+
+  /** A log that was scheduled while the clock was ahead becomes due, and `#store` then corrects its times. */
+  #followClock(): void {
+    const nowMs = this.#budget.followClock();
+    for (const stage of STAGES)
+      this.#deps.state.makeDueIfAfter(stage, nowMs + longestPauseMs(stage, this.#settings));
   }
 
   async #look(entry: Entry, examiner: Examiner): Promise<Look> {
@@ -152,7 +167,7 @@ export class Presenter {
   /** @returns the entry as it is now, or null if it has left the list */
   #store(entry: Entry, finding: Finding): Entry | null {
     const { state, clock, onStep } = this.#deps;
-    const { stage, untilMs } = finding;
+    const { stage } = finding;
     this.#ended.delete(entry);
     if (stage === "closed" || stage === "excluded") {
       state.remove(entry.key);
@@ -160,22 +175,11 @@ export class Presenter {
       return null;
     }
     const nowMs = clock.nowMs();
-    const stageSinceMs = stage === entry.stage ? entry.stageSinceMs : nowMs;
-    const patienceMs = lookPauseMs(nowMs - stageSinceMs);
-    const isAhead = untilMs !== undefined && untilMs > nowMs;
-    const pauseMs = Math.min(patienceMs, isAhead ? untilMs - nowMs : Number.POSITIVE_INFINITY);
-    const dueMs =
-      finding.payment === undefined
-        ? nowMs + Math.max(pauseMs, this.#settings.destination.pollMs)
-        : Math.max(nowMs, stageSinceMs + this.#settings.sender.standbyMs);
-    const next = {
-      ...entry,
-      ...finding.changes,
-      stage,
-      stageSinceMs,
-      dueMs,
-      looks: entry.looks + 1,
-    };
+    const changed = clampTimes({ ...entry, ...finding.changes }, nowMs, this.#settings);
+    const stageSinceMs = stage === entry.stage ? changed.stageSinceMs : nowMs;
+    const { unapprovedHolds } = this.delays;
+    const dueMs = dueMsOf(finding, { nowMs, stageSinceMs, unapprovedHolds }, this.#settings);
+    const next = { ...changed, stage, stageSinceMs, dueMs, looks: entry.looks + 1 };
     state.update(next);
     if (stage !== entry.stage) onStep(next, finding);
     return next;
@@ -186,11 +190,19 @@ export class Presenter {
     const { sender, clock } = this.#deps;
     const nowMs = clock.nowMs();
     if (entry.dueMs > nowMs || this.#room() <= 0) return;
+    if (payment.needsAllowance === true && this.#isAllowanceContested(entry)) return;
     const grant = this.#budget.grant(payment, { isRetry: entry.failures > 0 });
     if (grant.kind === "deferred") {
       const parkedUntilMs = nowMs + this.#settings.sender.parkMs;
-      const changes = { parkedUntilMs };
-      this.#store(entry, { stage: "parked", changes, untilMs: parkedUntilMs, detail: grant.why });
+      const finding: Finding = {
+        stage: "parked",
+        changes: { parkedUntilMs },
+        untilMs: parkedUntilMs,
+        detail: grant.why,
+        costlyGas: grant.costlyGas,
+      };
+      this.delays.record(entry, finding);
+      this.#store(entry, finding);
       return;
     }
     this.#withheldGas = grant.kind === "exhausted" ? grant.gasLimit : null;
@@ -204,6 +216,15 @@ export class Presenter {
     }
     const sent = this.#store(entry, { stage: "sent" });
     if (sent !== null) this.#sent.set(call, { entry: sent, payment, charge: grant });
+  }
+
+  /**
+   * Several unapproved holds may each fit the allowance, but not together, so they are sent one at a
+   * time. One that has failed before waits for the other payments too.
+   */
+  #isAllowanceContested({ failures }: Entry): boolean {
+    const underWay = [...this.#sent.values(), ...this.#ended.values()];
+    return underWay.some(({ payment }) => failures > 0 || payment.needsAllowance === true);
   }
 
   #noteEnding(ending: Ending): void {

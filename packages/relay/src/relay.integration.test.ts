@@ -3,7 +3,7 @@ import { guardCalls } from "@quorate/chain-evm/internal";
 import { SILENT } from "@quorate/ports";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { scratchFile } from "@quorate/testkit";
-import { keccak256, parseTransaction, toHex } from "viem";
+import { keccak256, parseTransaction, toFunctionSelector, toHex } from "viem";
 import { describe, expect, test } from "vitest";
 import { composeRelay } from "./compose.ts";
 import { relayTransaction } from "./relay-transaction.ts";
@@ -298,6 +298,103 @@ describe("a relay", () => {
     expect(await stranger.balance()).toBe(0n);
   });
 
+  test("waits for finality anew when a reorg moves a payment to a later block", async () => {
+    const { bridge, deposit, startRelay } = await setStage();
+    const one = await deposit(3n);
+    const relay = await startRelay({ destination: { finality: 5 } });
+    const snapshot = await rpc("evm_snapshot");
+    await relay.until(() => relay.inStage("paid") === 1);
+    await rpc("evm_revert", snapshot);
+    await mine(10);
+    await bridge.pay(one.log, 1);
+    await relay.steps(2);
+    expect(relay.inStage("paid")).toBe(1);
+  });
+
+  test("keeps no more transactions unmined than its window allows", async () => {
+    const { deposit, startRelay } = await setStage();
+    for (let i = 0; i < 3; i++) await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    const relay = await startRelay({ sender: { windowMax: 2 } });
+    await relay.until(() => relay.inStage("sent") + relay.inStage("recorded") === 3);
+    expect(relay.inStage("sent")).toBe(2);
+  });
+
+  test("leaves a payment to other relays until its standby has passed", async () => {
+    const { deposit, startRelay } = await setStage();
+    const one = await deposit(1n);
+    const relay = await startRelay({ sender: { standbyMs: HOUR_MS } });
+    await relay.steps(3);
+    expect([relay.inStage("recorded"), await relay.count("pending")]).toEqual([1, 0]);
+    relay.skip(HOUR_MS);
+    await relay.until(() => isPaid(one));
+  });
+
+  test("reads earlier blocks when source.startBlock is lowered", async () => {
+    const { startBlock, deposit, startRelay } = await setStage();
+    await deposit(1n, { attempt: null });
+    await source.rpc("anvil_mine", 1);
+    const later = Number(await source.rpc("eth_blockNumber"));
+    const relay = await startRelay({ source: { startBlock: later } });
+    await relay.steps(2);
+    expect(relay.state.isEmpty).toBe(true);
+    relay.kill();
+    relay.settings.source.startBlock = startBlock;
+    const again = openRelay(relay);
+    await again.steps(3);
+    expect(again.inStage("unrecorded")).toBe(1);
+  });
+
+  test("pays a deposit that has reverted for lack of funds soon after they come", async () => {
+    const { route, deposit, startRelay } = await setStage();
+    const deposits = [await deposit(600_000n), await deposit(600_000n)];
+    const relay = await startRelay();
+    await relay.until(
+      async () => (await relay.count("latest")) === 2 && relay.inStage("sent") === 0,
+    );
+    expect([relay.inStage("refused"), relay.inStage("parked")]).toEqual([1, 0]);
+    await rpc("anvil_setBalance", route.consumer, toHex(600_000n));
+    await relay.steps(3);
+    await mine();
+    expect(await isPaid(...deposits)).toBe(true);
+  });
+
+  test("parks a recipient that keeps reverting just after its simulation", async () => {
+    const { deposit, startRelay } = await setStage();
+    const { to } = await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    const relay = await startRelay();
+    const parked = [];
+    for (let i = 0; i < 4; i++) {
+      await rpc("anvil_setCode", to, "0x");
+      await relay.until(() => relay.inStage("sent") === 1);
+      await rpc("anvil_setCode", to, REVERTS);
+      await mine();
+      await relay.until(() => relay.inStage("sent") === 0);
+      parked.push(relay.inStage("parked"));
+    }
+    expect(parked).toEqual([0, 0, 0, 1]);
+    expect(relay.problem("parked")).toContain("parked payments: 1.");
+  });
+
+  test("names a sender.usualGasMax with which the delayed payments are sent at once", async () => {
+    const { deposit, startRelay } = await setStage();
+    const deposits = [await deposit(1n), await deposit(2n)];
+    const sender = { usualGasMax: 21_000, paymentGasMax: 200_000, dailyGasMax: 500_000 };
+    const relay = await startRelay({ sender });
+    await relay.until(() => relay.inStage("parked") === 1 && relay.inStage("sent") === 0);
+    await relay.steps(2);
+    expect(relay.problem("parked")).toBe("works");
+    const [, advised] = /set sender.usualGasMax to (\d+)/.exec(relay.problem("costly payments"));
+    relay.kill();
+    relay.settings.sender.usualGasMax = Number(advised);
+    const again = openRelay(relay);
+    await again.step();
+    await mine();
+    expect(await isPaid(...deposits)).toBe(true);
+    expect(again.problem("costly payments")).toBe("works");
+  });
+
   test("ends with advice if the consumer does not fit", async () => {
     const { route, startRelay } = await setStage();
     const stepWith = async (changes) => (await startRelay(changes)).step();
@@ -313,7 +410,119 @@ describe("a relay", () => {
   });
 });
 
+describe("after its clock was ahead, a relay", () => {
+  test("pays a deposit that it first saw meanwhile", async () => {
+    const { deposit, record, startRelay } = await setStage();
+    const one = await deposit(1n, { attempt: null });
+    const relay = await startRelay();
+    relay.setWallError(8 * HOUR_MS);
+    await relay.until(() => relay.inStage("unrecorded") === 1);
+    relay.setWallError(0);
+    await relay.step();
+    // Only a log that has waited for a while is searched up to this attempt.
+    await record(one.log, { attempt: 10 });
+    relay.skip(60_000);
+    await relay.step();
+    expect(relay.inStage("sent")).toBe(1);
+  });
+
+  test("keeps a payment parked for the usual time, and no longer", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n, { code: BURNS_ON_CHAIN });
+    const relay = await startRelay();
+    relay.setWallError(8 * HOUR_MS);
+    await relay.until(() => relay.inStage("parked") === 1);
+    relay.setWallError(0);
+    const sent = [];
+    for (const hours of [0, 0.6, 0.6]) {
+      relay.skip(hours * HOUR_MS);
+      await relay.step();
+      sent.push(relay.inStage("sent"));
+    }
+    expect(sent).toEqual([0, 0, 1]);
+  });
+});
+
 describe("with a faulty provider, a relay", () => {
+  /** A relay whose one payment waits in the pool. From then on, `fault.answerOf` can replace answers. */
+  async function sendThroughProvider() {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n);
+    await rpc("evm_setAutomine", false);
+    const fault = { answerOf: () => null };
+    const faulty = await provider(destination, (...request) => fault.answerOf(...request));
+    const relay = await startRelay({ destination: faulty });
+    await relay.until(() => relay.inStage("sent") === 1);
+    return { relay, fault };
+  }
+
+  /** Answers the second request for the head after a receipt. The first one only verifies the receipt. */
+  function atHeadAfterReceipt(answerOf) {
+    let headsLeft = Infinity;
+    return (method, params) => {
+      if (method === "eth_getTransactionReceipt") headsLeft = 2;
+      const isHead = method === "eth_getBlockByNumber" && params[0] === "latest";
+      return isHead && --headsLeft === 0 ? answerOf() : null;
+    };
+  }
+
+  test("does not judge its transaction at a head that is older than the receipt", async () => {
+    const { relay, fault } = await sendThroughProvider();
+    const result = await rpc("eth_getBlockByNumber", "latest", false);
+    await mine();
+    fault.answerOf = atHeadAfterReceipt(() => ({ result }));
+    await relay.step();
+    expect(await relay.metrics()).toContain('relay_transactions_total{outcome="success"} 1');
+    expect(relay.inStage("sent")).toBe(1);
+  });
+
+  test("does not park a payment whose receipt is from a block that a reorg has removed", async () => {
+    const { relay, fault } = await sendThroughProvider();
+    const snapshot = await rpc("evm_snapshot");
+    await mine();
+    fault.answerOf = atHeadAfterReceipt(async () => {
+      await rpc("evm_revert", snapshot);
+      await rpc("anvil_dropAllTransactions");
+      await mine(2);
+      return null;
+    });
+    await relay.step();
+    expect(await relay.metrics()).toContain('relay_steps_total{stage="sent"} 2');
+  });
+
+  test("examines a mined payment again when the first read of it fails", async () => {
+    const { relay, fault } = await sendThroughProvider();
+    await mine();
+    const isSpent = toFunctionSelector("isSpent(bytes32)");
+    fault.answerOf = (method, [call]) =>
+      method === "eth_call" && call.data.startsWith(isSpent) ? { result: "0x" } : null;
+    await relay.step();
+    expect(relay.problem("logs")).toContain("is behind");
+    fault.answerOf = () => null;
+    await relay.step();
+    expect(relay.state.isEmpty).toBe(true);
+  });
+
+  test("books only the gas that its transactions have used", async () => {
+    const { deposit, startRelay } = await setStage();
+    await deposit(1n);
+    let isDown = false;
+    let estimates = 0;
+    // The outage begins between the first simulation and its transaction.
+    const failing = await provider(destination, (method) => {
+      if (isDown) return refusal("internal error");
+      isDown = method === "eth_estimateGas" && ++estimates === 1;
+      return null;
+    });
+    const relay = await startRelay({ destination: failing });
+    await relay.until(() => isDown);
+    expect([relay.inStage("recorded"), relay.state.gasOfDay(Date.now())]).toEqual([1, 0n]);
+    isDown = false;
+    await relay.until(() => relay.state.isEmpty);
+    const { gasUsed } = await rpc("eth_getBlockByNumber", "latest", false);
+    expect(relay.state.gasOfDay(Date.now())).toBe(BigInt(gasUsed));
+  });
+
   test("parks a failing payment whose receipts it can't read", async () => {
     const { deposit, startRelay } = await setStage();
     await deposit(1n, { code: BURNS_ON_CHAIN });
@@ -443,6 +652,17 @@ describe("with a guard, a relay", () => {
     expect(await relay.count("latest")).toBe(3);
   });
 
+  test("releases a hold that has matured before its own transaction was examined", async () => {
+    const { deposit, startRelay } = await setStage({});
+    await deposit(500n);
+    const relay = await startRelay();
+    await relay.until(() => relay.inStage("sent") === 1);
+    await mine();
+    await passDelay();
+    await relay.step();
+    expect(await relay.metrics()).toContain('relay_steps_total{stage="sent"} 2');
+  });
+
   test("follows a move, and pays a deposit whose KEY a thief had spent", async () => {
     const { bridge, route, deposit, record, startRelay } = await setStage({});
     const robbed = await deposit(9n, { attempt: null });
@@ -487,6 +707,96 @@ describe("with a guard, a relay", () => {
     const relay = await startRelay();
     await relay.until(async () => (await relay.metrics()).includes('{stage="excluded"} 1'));
     expect(await relay.count("pending")).toBe(0);
+  });
+});
+
+describe("with an approval guard, a relay", () => {
+  const REFILL_SECONDS = 1_000_000;
+
+  /** Matured holds without approvals, at a guard whose allowance of 100 wei is used up. */
+  async function holdUnapproved(...amounts) {
+    const stage = await setStage({ approvalsRequired: 1, refillSeconds: REFILL_SECONDS });
+    const deposits = [];
+    for (const amount of [100n, ...amounts]) {
+      deposits.push(await stage.deposit(amount));
+      await stage.bridge.present(deposits.at(-1).log, 1);
+    }
+    await passDelay();
+    const relay = await stage.startRelay();
+    await relay.steps(3);
+    expect(relay.inStage("held")).toBe(amounts.length);
+    const approve = ({ log }) =>
+      stage.bridge.send(
+        guardCalls.approveHolds([logHashOf(stage.route, log)]),
+        destination.account(3).privateKey,
+      );
+    return { ...stage, relay, approve, holds: deposits.slice(1) };
+  }
+  const refill = async () => {
+    await rpc("evm_increaseTime", REFILL_SECONDS);
+    await mine();
+  };
+
+  test("shows a wait for approvals, sends nothing, and pays soon after they come", async () => {
+    const { relay, approve, holds } = await holdUnapproved(500n);
+    const { transactionHash } = holds[0].log;
+    relay.skip(24 * HOUR_MS);
+    await relay.step();
+    expect(relay.problem("approvals")).toContain(transactionHash);
+    expect(await relay.metrics()).toContain("relay_unapproved_holds 1");
+    expect(await relayOne(relay, transactionHash)).toMatchObject([
+      { stage: "held", detail: expect.stringContaining("approval of 1 more") },
+    ]);
+    expect(await relay.count("pending")).toBe(0);
+
+    await approve(holds[0]);
+    relay.skip(15_000);
+    await relay.step();
+    await mine();
+    expect([await holds[0].balance(), relay.problem("approvals")]).toEqual([500n, "works"]);
+  });
+
+  test("pays unapproved holds from the allowance without a revert", async () => {
+    const { relay, holds } = await holdUnapproved(60n, 60n);
+    await refill();
+    await relay.until(() => relay.inStage("held") === 1 && relay.inStage("sent") === 0);
+    expect(await relay.count("latest")).toBe(1);
+    await refill();
+    await relay.until(() => isPaid(...holds));
+  });
+
+  test("does not park a hold that has lost the allowance, however often", async () => {
+    const { bridge, relay, deposit, approve, holds } = await holdUnapproved(60n);
+    const [entry] = relay.state.due("held", Number.MAX_SAFE_INTEGER, 1);
+    relay.state.update({ ...entry, failures: 10 });
+    await refill();
+    await rpc("evm_setAutomine", false);
+    await relay.until(() => relay.inStage("sent") === 1);
+    await rpc("anvil_dropAllTransactions");
+    await rpc("evm_setAutomine", true);
+    await bridge.present((await deposit(60n)).log, 1);
+    await relay.until(() => relay.inStage("sent") === 0);
+    expect([relay.inStage("held"), await relay.count("latest")]).toEqual([1, 1]);
+    await approve(holds[0]);
+    await relay.until(() => isPaid(...holds));
+  });
+
+  test("does not blame the guardians for an approved hold whose recipient reverts", async () => {
+    const { relay, approve, holds } = await holdUnapproved(500n);
+    await rpc("anvil_setCode", holds[0].to, REVERTS);
+    await approve(holds[0]);
+    await relay.steps(3);
+    expect([relay.inStage("refused"), relay.problem("approvals")]).toEqual([1, "works"]);
+  });
+
+  test("closes a settled deposit, and sends nothing for it", async () => {
+    const { bridge, relay, holds } = await holdUnapproved(500n);
+    const settle = guardCalls.settle(holds[0].log);
+    await bridge.send(guardCalls.announce(settle));
+    await passDelay();
+    expect(await bridge.send(settle)).toMatchObject({ kind: "done" });
+    await relay.until(() => relay.state.isEmpty);
+    expect([await relay.count("pending"), relay.problem("approvals")]).toEqual([0, "works"]);
   });
 });
 

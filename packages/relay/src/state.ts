@@ -43,6 +43,8 @@ export type GasAccount = "gas" | "costly_gas";
 
 const HOUR_MS = 3_600_000;
 const DAY_HOURS = 24;
+/** More than a day is kept, so that a start with a clock that is hours ahead deletes no gas that still counts. */
+const KEPT_HOURS = 2 * DAY_HOURS;
 
 /** Gives an error of SQLite the file's name and the remedy. A damaged page shows only when it is read. */
 export function explainStateError(path: string, error: unknown): unknown {
@@ -125,11 +127,13 @@ export class RelayState {
   }
 
   update(entry: Entry): void {
-    const times = [entry.stageSinceMs, entry.dueMs, entry.parkedUntilMs].map(Math.floor);
+    const times = [entry.seenMs, entry.stageSinceMs, entry.dueMs, entry.parkedUntilMs].map(
+      Math.floor,
+    );
     const { stage, looks, attempt, failures, losses, paidAtBlock, paidAtHash, key } = entry;
     this.#sql(
-      `UPDATE entry SET stage_since_ms = ?, due_ms = ?, parked_until_ms = ?, stage = ?, looks = ?,
-         attempt = ?, failures = ?, losses = ?, paid_at_block = ?, paid_at_hash = ? WHERE key = ?`,
+      `UPDATE entry SET seen_ms = ?, stage_since_ms = ?, due_ms = ?, parked_until_ms = ?, stage = ?,
+         looks = ?, attempt = ?, failures = ?, losses = ?, paid_at_block = ?, paid_at_hash = ? WHERE key = ?`,
     ).run(...times, stage, looks, attempt, failures, losses, paidAtBlock, paidAtHash, key);
   }
 
@@ -139,6 +143,16 @@ export class RelayState {
 
   makeAllDue(): void {
     this.#sql("UPDATE entry SET due_ms = 0 WHERE due_ms > 0").run();
+  }
+
+  /** Makes those logs of a stage due that are scheduled after this time. */
+  makeDueIfAfter(stage: Stage, latestMs: number): void {
+    this.#sql("UPDATE entry SET due_ms = 0 WHERE stage = ? AND due_ms > ?").run(stage, latestMs);
+  }
+
+  /** Ends the wait of the payments that were parked only for their gas. */
+  unparkCostly(): void {
+    this.#sql("UPDATE entry SET parked_until_ms = 0 WHERE stage = 'parked' AND failures = 0").run();
   }
 
   /** How many logs are in a stage, and since when the oldest is. */
@@ -152,7 +166,7 @@ export class RelayState {
   /** Adds to the gas of that moment's hour. A negative amount gives back what was not used. */
   chargeGas(atMs: number, gas: bigint, account: GasAccount = "gas"): void {
     const hour = Math.floor(atMs / HOUR_MS);
-    this.#sql(`DELETE FROM ${account} WHERE hour < ?`).run(hour - DAY_HOURS);
+    this.#sql(`DELETE FROM ${account} WHERE hour < ?`).run(hour - KEPT_HOURS);
     this.#sql(
       `INSERT INTO ${account} VALUES (?1, ?2) ON CONFLICT DO UPDATE SET used = used + ?2`,
     ).run(hour, gas);
@@ -162,6 +176,28 @@ export class RelayState {
   gasOfDay(nowMs: number, account: GasAccount = "gas"): bigint {
     const select = this.#sql(`SELECT total(used) AS used FROM ${account} WHERE hour >= ?`);
     return BigInt(Number(select.get(Math.floor(nowMs / HOUR_MS) - DAY_HOURS)?.["used"]));
+  }
+
+  /**
+   * Follows a jump of the clock, so that no gas of the last day expires early. After a jump forward
+   * the gas keeps its age. Gas that would lie in the future counts from `toMs` on.
+   */
+  moveGas(fromMs: number, toMs: number): void {
+    const fromHour = Math.floor(fromMs / HOUR_MS);
+    const toHour = Math.floor(toMs / HOUR_MS);
+    const shift = Math.max(0, toHour - fromHour);
+    atomically(this.#database, () => {
+      for (const account of ["gas", "costly_gas"] as const) {
+        const take = this.#sql(`DELETE FROM ${account} WHERE hour >= ? RETURNING hour, used`);
+        const rows = take.all(fromHour - DAY_HOURS);
+        // The remaining gas had expired before the jump.
+        this.#sql(`DELETE FROM ${account} WHERE hour > ?`).run(toHour);
+        for (const { hour, used } of rows) {
+          const atMs = Math.min(Number(hour) + shift, toHour) * HOUR_MS;
+          this.chargeGas(atMs, BigInt(Number(used)), account);
+        }
+      }
+    });
   }
 
   close(): void {

@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { DEPOSIT_EVENT, deployBridge } from "@quorate/chain-evm";
 import { mockRecorderBytecode } from "@quorate/chain-evm/internal";
 import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
@@ -68,4 +70,14 @@ test("doctor names each part of a relay that fails", async () => {
   ]);
   await rpc("anvil_setBalance", accounts[3].address, "0x0");
   expect(await failing()).toEqual([expect.stringContaining("has 0 wei")]);
+});
+
+test("doctor repeats why a running relay delays payments", async () => {
+  const delay = { name: "costly payments", detail: "set sender.usualGasMax to 350000" };
+  const ready = JSON.stringify({ ready: true, checks: [{ ...delay, ok: false }] });
+  await using server = createServer((_, response) => response.end(ready));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const port = `api.port=${server.address().port}`;
+  const { stdout } = await quorate("doctor", "--json", "--config", saveConfig(), "--set", port);
+  expect(JSON.parse(stdout).checks).toContainEqual({ ...delay, level: "warn", advice: null });
 });

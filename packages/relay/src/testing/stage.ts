@@ -152,9 +152,10 @@ export function openRelay(configured, liftEnd) {
   const { settings } = configured;
   const real = systemClock();
   let aheadMs = 0;
+  let wallErrorMs = 0;
   const clock = {
     ...real,
-    nowMs: () => real.nowMs() + aheadMs,
+    nowMs: () => real.nowMs() + aheadMs + wallErrorMs,
     monotonicMs: () => real.monotonicMs() + aheadMs,
   };
   const metrics = createMetrics();
@@ -178,6 +179,12 @@ export function openRelay(configured, liftEnd) {
     step,
     kill,
     skip: (ms) => void (aheadMs += ms),
+    /** Makes the wall clock wrong by this much, while no time passes. */
+    setWallError: (ms) => void (wallErrorMs = ms),
+    /** Unlike `until`, this bounds the time that passes on the relay's clock. */
+    steps: async (count) => {
+      for (let left = count; left > 0; left--) await step();
+    },
     inStage: (stage) => state.census(stage).count,
     problem: (name) => connections.health.checks().find((check) => check.name === name)?.detail,
     metrics: () => {

@@ -138,14 +138,15 @@ async function checkRoute(route: RouteSettings, { node }: Connections): Promise<
 export async function checkProcess(
   { host, port }: ObserverSettings["api"],
   command = "observe",
+  explain = checkRunningWatches,
 ): Promise<readonly DoctorCheck[]> {
   const { ok, warn, fail, skip } = verdicts("process");
   if (port === 0) return [skip("api.port is not fixed")];
   const url = localOrigin(host, port);
   const health = await askHealth(url, "/ready");
-  const watches = checkRunningWatches(health.checks ?? []);
+  const details = explain(health.checks ?? []);
   if (!health.ok)
-    return [...watches, fail(health.detail, `start \`quorate ${command}\`, or read its log`)];
+    return [...details, fail(health.detail, `start \`quorate ${command}\`, or read its log`)];
   const running = health.hasWarnings ? warn(health.detail, `see ${url}/ready`) : ok(health.detail);
-  return [...watches, running];
+  return [...details, running];
 }

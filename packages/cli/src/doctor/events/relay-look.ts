@@ -1,3 +1,4 @@
+import type { Check } from "@quorate/api";
 import {
   AgreedChain,
   ConsumerAt,
@@ -6,7 +7,12 @@ import {
 } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import { type Clock, SILENT } from "@quorate/ports";
-import { composeRelay, type Connections, verifyConsumer } from "@quorate/relay/internal";
+import {
+  composeRelay,
+  type Connections,
+  DELAY_CHECKS,
+  verifyConsumer,
+} from "@quorate/relay/internal";
 import type { RelaySettings } from "@quorate/settings/internal";
 import { createMetrics } from "@quorate/telemetry";
 import { peekConfig } from "../../find-tokens.ts";
@@ -48,9 +54,16 @@ export async function lookAtRelay(
     checkConsumer(settings, composed.value),
     checkGuardBalance(composed.value.chain, destination.consumer),
     checkPayer(settings, composed.value),
-    checkProcess(settings.api, "relay --follow"),
+    checkProcess(settings.api, "relay --follow", checkDelays),
   ]);
   return checks.flat();
+}
+
+/** Only the running relay knows which payments wait, and why. */
+function checkDelays(checks: readonly Check[]): readonly DoctorCheck[] {
+  return checks
+    .filter(({ name, ok }) => !ok && DELAY_CHECKS.some((delay) => delay === name))
+    .map(({ name, detail }) => check(name, "warn", detail));
 }
 
 async function checkDestination(

@@ -1,0 +1,50 @@
+// When an open log is examined next, and how far ahead its stored times can rightly be.
+
+import { lookPauseMs } from "@quorate/chain-evm/internal";
+import { backoffMs } from "@quorate/core";
+import type { RelaySettings } from "@quorate/settings/internal";
+import type { Entry, Finding, Stage } from "./entry.ts";
+import { RELAY_LIMITS } from "./limits.ts";
+
+interface Moment {
+  readonly nowMs: number;
+  readonly stageSinceMs: number;
+  readonly unapprovedHolds: number;
+}
+
+/** The longer a log has been in its stage, the less often it is examined. */
+export function dueMsOf(
+  { payment, untilMs, awaitsApprovals }: Finding,
+  { nowMs, stageSinceMs, unapprovedHolds }: Moment,
+  { destination, sender }: RelaySettings,
+): number {
+  if (payment !== undefined) return Math.max(nowMs, stageSinceMs + sender.standbyMs);
+  const pauses = [lookPauseMs(nowMs - stageSinceMs)];
+  if (untilMs !== undefined && untilMs > nowMs) pauses.push(untilMs - nowMs);
+  if (awaitsApprovals === true) {
+    const { approvalPollMs, approvalPollMsPerHold } = RELAY_LIMITS;
+    pauses.push(Math.max(approvalPollMs, unapprovedHolds * approvalPollMsPerHold));
+  }
+  return nowMs + Math.max(Math.min(...pauses), destination.pollMs);
+}
+
+/** `dueMsOf` never schedules a log of this stage further ahead. */
+export function longestPauseMs(stage: Stage, { sender }: RelaySettings): number {
+  const standbyMs = stage === "recorded" ? sender.standbyMs : 0;
+  return Math.max(lookPauseMs(Number.POSITIVE_INFINITY), standbyMs);
+}
+
+/** How long a payment is parked once it has failed this many times. */
+export function parkMsAfter(failures: number, { sender }: RelaySettings): number {
+  return backoffMs(Math.max(0, failures - 1), sender.parkMs, RELAY_LIMITS.parkMsMax);
+}
+
+/** Corrects times that were stored while the clock was ahead. A parked payment still waits in full. */
+export function clampTimes(entry: Entry, nowMs: number, settings: RelaySettings): Entry {
+  return {
+    ...entry,
+    seenMs: Math.min(entry.seenMs, nowMs),
+    stageSinceMs: Math.min(entry.stageSinceMs, nowMs),
+    parkedUntilMs: Math.min(entry.parkedUntilMs, nowMs + parkMsAfter(entry.failures, settings)),
+  };
+}
