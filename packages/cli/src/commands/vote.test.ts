@@ -1,4 +1,5 @@
 import { writeFileSync } from "node:fs";
+import { json } from "node:stream/consumers";
 import { expect, it } from "vitest";
 import { failure, quorate, serve, useScratch } from "../testing/fixtures.ts";
 
@@ -70,7 +71,7 @@ it.each([{ flags: [] }, { flags: ["--dry-run"] }])(
     });
     const file = scratch("votes.csv");
     const warningsOn = async (rows) => {
-      writeFileSync(file, `id,value,invoice\n${rows}`);
+      writeFileSync(file, `id,value,fee\n${rows}`);
       const { stderr } = await quorate("vote", "--file", file, "--node", url, "--json", ...flags);
       return stderr.split("\n").filter((line) => line.startsWith("warning:"));
     };
@@ -82,6 +83,23 @@ it.each([{ flags: [] }, { flags: ["--dry-run"] }])(
     expect(await warningsOn(many)).toEqual([expect.stringContaining("10, 11 and 2 more.")]);
   },
 );
+
+it("vote --file casts an ambiguous row only with --as-written", async () => {
+  const posted: unknown[] = [];
+  const url = await serve(async (request, response) => {
+    if (request.method === "POST") posted.push(await json(request));
+    if (request.url === "/v1/status") response.end(JSON.stringify(STATUS));
+    else response.writeHead(404).end('{"error":{"code":"NOT_FOUND"}}');
+  });
+  const file = scratch("votes.csv");
+  writeFileSync(file, "id,value,currency\na,2,500\n");
+  const vote = (...words) => quorate("vote", ...words, "--node", url);
+  expect(await vote("--file", file)).toEqual(failure(2, 'line 2: "2,500" may be one number'));
+  expect(await vote("a", "2", "--as-written")).toEqual(failure(2, "--as-written needs --file"));
+  expect(posted).toEqual([]);
+  expect((await vote("--file", file, "--as-written")).stderr).toContain("as written: line 2.");
+  expect(posted).toEqual([{ votes: [{ txId: "a", value: "2" }] }]);
+});
 
 it("a vote on an aborted id is called recorded, because it can still get its trustee banned", async () => {
   const url = await serve((_request, response) =>

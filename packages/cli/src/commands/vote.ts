@@ -38,6 +38,7 @@ const INPUTS = {
   file: flag("-f, --file <file>", "cast each row of a CSV or JSON Lines file; - is standard input"),
   idColumn: flag("--id-column <name>", 'with --file: the column of the ids, if not "id"'),
   valueColumn: flag("--value-column <name>", 'with --file: that of the values, if not "value"'),
+  asWritten: toggle("--as-written", "with --file: read a row such as a,1,500 as three cells; check with --dry-run first"),
   hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
   algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),
   dryRun: toggle("--dry-run", "check, compare with the recorded votes, and cast nothing"),
@@ -95,6 +96,7 @@ function checkFlags(given: Given): void {
   if (has("algorithm") && !has("hash")) throw usageError("--algorithm needs --hash");
   if ((has("idColumn") || has("valueColumn")) && !has("file"))
     throw usageError("--id-column and --value-column need --file");
+  if (has("asWritten") && !has("file")) throw usageError("--as-written needs --file");
 }
 
 function clientsOf({ all, node }: Given): NodeClient[] {

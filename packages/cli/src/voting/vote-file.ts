@@ -15,6 +15,7 @@ export interface FileOptions {
   readonly file: string;
   readonly idColumn: string | undefined;
   readonly valueColumn: string | undefined;
+  readonly asWritten: true | undefined;
   readonly dryRun: true | undefined;
   readonly wait: true | undefined;
   readonly park: true | undefined;

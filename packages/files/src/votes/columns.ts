@@ -15,9 +15,12 @@ export interface Columns {
 export interface Row {
   readonly line: number;
   readonly cells: Result<{ readonly id: string; readonly value: string }, string>;
-  /** Joining two of its cells would give another vote. */
+  /** Joining two of its cells would give another vote. If `cells` is an error, this is its cause. */
   readonly isAmbiguous?: boolean;
 }
+
+/** A screenful. A wrongly formatted column would give one problem for each row. */
+export const PROBLEMS_SHOWN_MAX = 20;
 
 const ID_NAMES = ["id", "txid", "tx", "transaction", "transactionid"];
 

@@ -2,8 +2,11 @@ import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { readVotes } from "./read-votes.ts";
 
-async function read(content) {
-  const file = await readVotes(Readable.from([Buffer.from(content)]), { valueBits: 64 });
+const readFile = (content, options = {}) =>
+  readVotes(Readable.from([Buffer.from(content)]), { valueBits: 64, ...options });
+
+async function read(content, options = {}) {
+  const file = await readFile(content, options);
   return String(file.error ?? file.value.votes.map(({ txId, value }) => `${txId}=${value}`));
 }
 
@@ -60,7 +63,6 @@ it.each([
   "id,first,last,value,memo\na,Jo,Doe,1,123456\n",
   'id,name,hours,value,note\na,"Doe, Jo",12,1,1500\n',
   "id, name, hours, value, note\na, Jo, 12, 1, 1500\n",
-  "id,first, last,value,ref\na,Jo, Doe,1,1500\n",
   "id,value,fee\na,1,500.00\n",
 ])("%j is one vote", async (content) => {
   expect(await read(content)).toBe("a=1");
@@ -74,7 +76,6 @@ it.each([
   "id,value,invoice\na,25,101\nb,40,102\n",
   "id,value,invoice\na,25,001\nb,40,002\n",
   "id,value,invoice,note\na,25,101,rent\nb,40,102,\n",
-  "id,value,branch\na,25,000\nb,40,0012\n",
   "value,id,year\n25,a,2026\n40,b,2026\n",
   "id,first,last,value,invoice\na,Jo, Doe,25,7\nb,Al, Roe,40,8\n",
 ])("%j is taken as written, because nothing else in it suggests a shift", async (content) => {
@@ -91,7 +92,42 @@ it.each([
 
 it("finds a round number behind many right rows that look alike", async () => {
   const rows = Array.from({ length: 50 }, (_, at) => `a${at},25,101\n`).join("");
-  expect(await read(`id,value,invoice\n${rows}b,1,000\n`)).toMatch(/^line 52: "1,000"/);
+  expect(await read(`id,value,fee\n${rows}b,1,000\n`)).toMatch(/^line 52: "1,000"/);
+});
+
+it.each([
+  ["id,value,date,note\na,1,250,2026-01-02\nb,2,250,2026-01-02\n", "a=1,b=2", [2, 3]],
+  ["id,value,currency\na,2,500\nb,9,050\nc,2,050\n", "a=2,b=9,c=2", [2, 3, 4]],
+  ["id,value,currency\na,1,101\nb,1,102\n", "a=1,b=1", [2, 3]],
+  ["id,value,account,invoice\na,153,300,491\n", "a=153", [2]],
+  ["id,value,invoice\na,1,250\n", "a=1", [2]],
+  ["id,value,invoice\na,1,250\nb,25,102\nc,40,103\n", "a=1,b=25,c=40", [2, 3, 4]],
+  ["id,value,fee\na,2000,150\nb,1,050\nc,3000,200\n", "a=2000,b=1,c=3000", [3]],
+  ["id,value,branch\na,25,000\nb,40,0012\n", "a=25,b=40", [2]],
+  ["id,gross,value,ref\na,1,500,1200\n", "a=500", [2]],
+  ["id,first, last,value,ref\na,Jo, Doe,1,1500\n", "a=1", [2]],
+  ["id,name,n,value,x\na,Al,8,9,p\nb,Doe,Jo,12,15\nc,Bo,9,7,q\n", "a=9,b=12,c=7", [3]],
+])("%j is refused with line, cause and flag, and the flag reads it", async (content, votes, lines) => {
+  expect((await readFile(content)).error).toEqual(
+    lines.map((line) => expect.stringMatching(`^line ${line}: ".*" may be one .*--as-written`)),
+  );
+  expect(await read(content, { asWritten: true })).toBe(votes);
+  expect((await readFile(content, { asWritten: true })).value.ambiguousLines).toEqual(lines);
+});
+
+it.each([
+  ["id,value\na,1,500\n", /^line 2: it has more cells/],
+  ['id,value,note\na,"1,500",\n', /^line 2: .*separator/],
+  ["id,value,note\na,1,500\na,2,500\n", /^line 3: a has two values/],
+  ["id,value,note\na,1,500\nTotal,1,500\n", /^line 3: .*sum/],
+  ['id,note,value\na,",1\nb,",2\n', /^line 2: a quote/],
+])("%j is refused even if rows are taken as written", async (content, problem) => {
+  expect(await read(content, { asWritten: true })).toMatch(problem);
+});
+
+it("counts the ambiguous rows that it does not show, because the flag would cast them too", async () => {
+  const rows = Array.from({ length: 50 }, (_, at) => `a${at},1,500\n`).join("");
+  expect(await read(`id,value,note\n${rows}`)).toMatch(/line 21: "1,500".*,and 30 more$/);
 });
 
 it("says how to go on with a doubted row, and both ways work", async () => {

@@ -80,8 +80,7 @@ function findHeader(head: readonly string[], wanted: ColumnNames): Header {
       const columns = findColumns(names, wanted);
       if (columns === null) continue;
       if (!columns.ok) throw new InputError(`line ${at + 1}: ${columns.error}`);
-      const isSpaced = text.includes(`${delimiter} `);
-      return { ...columns.value, line: at + 1, delimiter, names, isSpaced };
+      return { ...columns.value, line: at + 1, delimiter, names };
     }
   throw new InputError(`it has no header with the columns ${wantedColumns(wanted)}`);
 }

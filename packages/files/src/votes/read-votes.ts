@@ -9,7 +9,7 @@ import {
   type Value,
   type ValueBits,
 } from "@quorate/core";
-import type { ColumnNames, Row } from "./columns.ts";
+import { type ColumnNames, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
 import { csvRows } from "./csv-rows.ts";
 import { jsonRows } from "./json-rows.ts";
 import { type Bytes, InputError, linesOf } from "./stream.ts";
@@ -30,10 +30,14 @@ export interface VoteFile {
   readonly ambiguousLines?: readonly number[];
 }
 
+interface ReadOptions extends ColumnNames {
+  readonly valueBits: ValueBits;
+  /** Takes an ambiguous row such as `a,1,500` as written, instead of refusing it. All other checks apply. */
+  readonly asWritten?: boolean | undefined;
+}
+
 /** Every vote stays in memory, so that what is cast is what was checked. */
 const VOTES_MAX = 1_000_000;
-/** A screenful. A wrongly formatted column would give one problem for each row. */
-const PROBLEMS_SHOWN_MAX = 20;
 /** How far down the header may stand. */
 const HEAD_LINES = 100;
 const BLANK_OR_COMMENT = /^\s*(?:$|\/\/|#)/;
@@ -54,22 +58,25 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
 /** Reads and checks a whole file of CSV or JSON Lines. With any problem it gives no votes at all. */
 export async function readVotes(
   bytes: Bytes,
-  options: ColumnNames & { readonly valueBits: ValueBits },
+  options: ReadOptions,
 ): Promise<Result<VoteFile, readonly string[]>> {
   const votes = new Map<TxId, FileVote>();
   const problems: string[] = [];
-  const ambiguousLines: number[] = [];
+  const ambiguous = new Set<number>();
   let badRows = 0;
   let duplicates = 0;
   try {
     for await (const row of rowsOf(bytes, options)) {
       const vote = checkRow(row, options.valueBits, votes);
       if (!vote.ok) {
-        if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
+        // This refusal comes at the end of the file, so the row's vote has been checked already.
+        const isOnlyAmbiguous = !row.cells.ok && row.isAmbiguous === true;
+        if (isOnlyAmbiguous && options.asWritten) ambiguous.add(row.line);
+        else if (++badRows <= PROBLEMS_SHOWN_MAX) problems.push(`line ${row.line}: ${vote.error}`);
       } else if (votes.has(vote.value.txId)) duplicates++;
       else {
         votes.set(vote.value.txId, vote.value);
-        if (row.isAmbiguous) ambiguousLines.push(row.line);
+        if (row.isAmbiguous) ambiguous.add(row.line);
       }
       if (votes.size > VOTES_MAX)
         throw new InputError(`it has more than ${VOTES_MAX} votes: split it`);
@@ -82,6 +89,7 @@ export async function readVotes(
   if (problems.length > 0) return err(problems);
   if (votes.size === 0) return err(["it holds no votes"]);
   const sorted = [...votes.values()].sort((a, b) => (a.txId < b.txId ? -1 : 1));
+  const ambiguousLines = [...ambiguous].sort((a, b) => a - b);
   return ok({ votes: sorted, duplicates, ...(ambiguousLines.length > 0 && { ambiguousLines }) });
 }
 

@@ -1,12 +1,10 @@
 import { err, parseTxId, parseValueInput } from "@quorate/core";
-import type { Columns, Row } from "./columns.ts";
+import { type Columns, PROBLEMS_SHOWN_MAX, type Row } from "./columns.ts";
 
 export interface Header extends Columns {
   readonly line: number;
   readonly delimiter: string;
   readonly names: readonly string[];
-  /** Whether it has a space after a delimiter. */
-  readonly isSpaced: boolean;
 }
 
 /** Two neighbouring cells that may be one. */
@@ -15,72 +13,51 @@ interface Split {
   readonly at: number;
   readonly text: string;
   /**
-   * `number`: 1,500. `padded`: 1,050. `round`: 1,000. `phrase`: Doe, Jo. `words`: Doe,Jo, which is
-   * also how most good rows look.
+   * `number`: 1,500. `padded`: 1,050. `phrase`: Doe, Jo. `words`: Doe,Jo, which is also how most
+   * correct rows look.
    */
-  readonly form: "number" | "padded" | "round" | "phrase" | "words";
-  /** The number goes on like an amount: 1,500.00 or 1,250,000. */
-  readonly isLong?: boolean;
+  readonly form: "number" | "padded" | "phrase" | "words";
 }
 
-interface Suspect extends Split {
-  readonly line: number;
-  readonly value: string;
-}
-
-/** A column's cells by kind, in the rows that are beyond doubt. */
-interface Cells {
-  numbers: number;
-  /** The numbers with a leading zero. */
-  padded: number;
-  texts: number;
-  empty: number;
-  /** The numbers of three digits. These are counted in all rows. */
-  groups: number;
+/** The rows that have a split of the same form in the same column. They share one verdict. */
+interface Suspects {
+  readonly split: Split;
+  readonly lines: number[];
+  /** The error texts of the first rows. The remaining rows are only counted. */
+  readonly messages: string[];
 }
 
 const GROUPED_NUMBER = /^[1-9]\d{0,2},\d{3}(?:\.\d+)?$/;
-const GROUP = /^\d{3}(?:\.\d+)?$/;
 const NUMBER = /^-?(?:\d+(?:\.\d+)?|0x[\da-f]+)$/i;
 const LETTER = /\p{L}/u;
-const PADDED = /^0\d/;
-/** A column's name counts only if its other rows say nothing. */
+/** A column's name is used only if no unambiguous row fills that column. */
 const NAME_OF_NUMBERS =
   /amount|block|code|cost|(?<!ac)count|fee|gas|hours|index|nonce|number|price|qty|quantity|rate|tax|total|weight/i;
-const NAME_OF_REMARKS =
-  /not[aei]|memo|remar|[ck]omm?ent|descri|reason|purpose|message|text|label|name|payee|recipient|info|detail|merkung|zweck|observa/i;
-/** One missing invoice number among many is no sign of a shift. */
-const EMPTY_SHARE_MIN = 0.1;
-/** Two numbers have the same width by chance. */
-const SAME_WIDTH_MIN = 3;
-/** Rows that are kept for each place and form of a split: as many as an error shows. */
-const SUSPECTS_MAX = 20;
+const NAME_OF_INVOICES = /invoice/i;
 
 /**
  * Finds rows in which an unquoted delimiter may have split a cell. If such a row also leaves out its
  * empty last cell, it has as many cells as the header, and its vote is wrong.
  *
- * A row is suspect if joining two of its cells gives another valid vote. The rest of the file then
- * decides: `a,1,500` stops it if the third column otherwise holds text, is often empty, or is named
- * like a remark. A row with a sign of its own, such as `a,1,050`, stops it unless other rows speak
- * for it. A row that quotes its value is taken as written.
+ * A row is suspect if joining two of its cells gives another valid vote, unless it quotes its value.
+ * A suspect row such as `a,1,500` is refused unless the file shows that the third column holds
+ * numbers. `a,1,050` is refused even then, except in a sequence of invoice numbers.
+ *
+ * Do not tune this rule: every change either refuses files that worked, or casts wrong votes.
+ * A correct file that it refuses is cast with `--as-written`.
  */
 export class ShiftedCells {
   readonly #header: Header;
-  readonly #columns: readonly Cells[];
-  readonly #suspects = new Map<string, Suspect[]>();
-  #rows = 0;
-  #rowsInDoubt = 0;
+  /** For each column, its numbers minus its other texts, in the unambiguous rows. */
+  readonly #numberBalance: number[] = [];
+  readonly #suspects = new Map<string, Suspects>();
+  /** The cell after the value in the previous row. */
+  #previousNeighbour: number | null = null;
+  /** Whether that cell has risen by one in every row. Null before the second row. */
+  #isNeighbourConsecutive: boolean | null = null;
 
   constructor(header: Header) {
     this.#header = header;
-    this.#columns = header.names.map(() => ({
-      numbers: 0,
-      padded: 0,
-      texts: 0,
-      empty: 0,
-      groups: 0,
-    }));
   }
 
   /**
@@ -88,40 +65,45 @@ export class ShiftedCells {
    * @returns whether the row could be read two ways
    */
   add(line: number, cells: readonly string[], raw: string): boolean {
+    const { valueAt } = this.#header;
     const splits = this.#splitsOf(cells, raw);
-    const value = cells[this.#header.valueAt] ?? "";
-    for (const split of splits) {
-      const key = keyOf(split);
-      const kept = this.#suspects.get(key) ?? [];
-      if (kept.length < SUSPECTS_MAX) this.#suspects.set(key, [...kept, { ...split, line, value }]);
-    }
-    this.#rows++;
-    for (const [at, column] of this.#columns.entries())
-      if (GROUP.test(cells[at] ?? "")) column.groups++;
-    const isInDoubt = splits.some(({ form }) => form !== "words");
-    if (isInDoubt) this.#rowsInDoubt++;
-    else this.#count(cells);
-    return isInDoubt;
+    for (const split of splits) this.#addSuspect(split, line, cells[valueAt] ?? "");
+    this.#noteNeighbour(Number(cells[valueAt + 1]));
+    const isAmbiguous = splits.some(({ form }) => form !== "words");
+    if (!isAmbiguous) this.#countNumbers(cells);
+    return isAmbiguous;
   }
 
-  /** Call it after the last row. */
-  problems(): readonly Row[] {
-    const shifted = [...this.#suspects.values()].flat().filter((split) => this.#isShifted(split));
-    const byLine = new Map(shifted.map((suspect) => [suspect.line, suspect]));
-    return Array.from(byLine.values(), (suspect) => ({
-      line: suspect.line,
-      cells: err(adviceOn(suspect)),
-    })).sort((a, b) => a.line - b.line);
+  /** The refused rows, in the file's order. Call it after the last row. */
+  *problems(): Generator<Row> {
+    const byLine = new Map<number, string>();
+    for (const { split, lines, messages } of this.#suspects.values()) {
+      if (!this.#mayBeShifted(split)) continue;
+      for (const [at, line] of lines.entries())
+        byLine.set(line, messages[at] ?? "its cells may have shifted");
+    }
+    for (const [line, message] of [...byLine].sort(([a], [b]) => a - b))
+      yield { line, cells: err(message), isAmbiguous: true };
   }
 
-  #count(cells: readonly string[]): void {
-    for (const [at, column] of this.#columns.entries()) {
-      const cell = cells[at] ?? "";
-      if (cell === "") column.empty++;
-      else if (NUMBER.test(cell)) column.numbers++;
-      else column.texts++;
-      if (PADDED.test(cell)) column.padded++;
-    }
+  #addSuspect(split: Split, line: number, value: string): void {
+    const key = `${split.at} ${split.form}`;
+    const suspects = this.#suspects.get(key) ?? { split, lines: [], messages: [] };
+    this.#suspects.set(key, suspects);
+    suspects.lines.push(line);
+    if (suspects.messages.length < PROBLEMS_SHOWN_MAX) suspects.messages.push(adviceOn(split, value));
+  }
+
+  #noteNeighbour(neighbour: number): void {
+    if (this.#previousNeighbour !== null && this.#isNeighbourConsecutive !== false)
+      this.#isNeighbourConsecutive = neighbour === this.#previousNeighbour + 1;
+    this.#previousNeighbour = neighbour;
+  }
+
+  #countNumbers(cells: readonly string[]): void {
+    for (const [at, cell] of cells.entries())
+      if (cell !== "")
+        this.#numberBalance[at] = (this.#numberBalance[at] ?? 0) + (NUMBER.test(cell) ? 1 : -1);
   }
 
   #splitsOf(cells: readonly string[], raw: string): readonly Split[] {
@@ -141,11 +123,11 @@ export class ShiftedCells {
 
   #splitAt(at: number, cells: readonly string[], raw: string): Split | null {
     const { delimiter, valueAt } = this.#header;
-    const [first = "", second = "", third = ""] = cells.slice(at, at + 3);
+    const [first = "", second = ""] = cells.slice(at, at + 2);
     const text = `${first}${delimiter}${second}`;
     if (GROUPED_NUMBER.test(text)) {
-      const isLong = second.includes(".") || GROUP.test(third);
-      return raw.includes(text) ? { at, text, form: formOfGroup(second), isLong } : null;
+      const form = second.startsWith("0") ? "padded" : "number";
+      return raw.includes(text) ? { at, text, form } : null;
     }
     if (at === valueAt || !LETTER.test(first) || second === "") return null;
     const phrase = `${first}${delimiter} ${second}`;
@@ -154,61 +136,34 @@ export class ShiftedCells {
     return LETTER.test(second) && raw.includes(text) ? { at, text, form: "words" } : null;
   }
 
-  #isShifted(split: Split): boolean {
-    const { at, form, isLong = false } = split;
+  #mayBeShifted({ at, form }: Split): boolean {
     const { valueAt } = this.#header;
     const spilledInto = Math.max(at, valueAt) + 1;
-    const hasTextAmongNumbers = this.#holdsNumbers(at + 1) && !this.#holdsNumbers(spilledInto);
-    if (form === "words") return hasTextAmongNumbers;
-    if (this.#holdsText(spilledInto)) return true;
-    const expectsNumber = this.#holdsNumbers(spilledInto);
-    const isAlone = this.#suspects.get(keyOf(split))?.length === 1;
-    if (isLong && !expectsNumber) return true;
-    if (form === "number") return false;
-    if (form === "phrase")
-      return hasTextAmongNumbers || (isAlone && !expectsNumber && !this.#header.isSpaced);
-    // A code may have leading zeros, but an amount has none.
-    if (this.#columns[at + 1]?.padded !== 0) return false;
-    if (form === "padded" && this.#hasOneWidth(at + 1)) return false;
-    const standsOut = form === "round" || isAlone;
-    return at === valueAt ? standsOut || expectsNumber : standsOut && !expectsNumber;
-  }
-
-  /** Whether every row has three digits here, also one that is beyond doubt. */
-  #hasOneWidth(at: number): boolean {
-    const { numbers = 0, groups = 0 } = this.#columns[at] ?? {};
-    return numbers > 0 && groups === this.#rows && groups >= SAME_WIDTH_MIN;
+    if (this.#holdsConsecutiveInvoices(spilledInto)) return false;
+    // A leading zero is usual after a thousands separator, and rare in a number of its own.
+    if (at === valueAt && form === "padded") return true;
+    if (this.#holdsNumbers(spilledInto)) return false;
+    // Two words are suspect only if the second is in a column of numbers.
+    return form !== "words" || this.#holdsNumbers(at + 1);
   }
 
   #holdsNumbers(at: number): boolean {
-    const { numbers = 0, texts = 0 } = this.#columns[at] ?? {};
-    if (numbers + texts > 0) return numbers > texts;
-    return NAME_OF_NUMBERS.test(this.#header.names[at] ?? "");
+    const balance = this.#numberBalance[at];
+    return balance === undefined ? NAME_OF_NUMBERS.test(this.#header.names[at] ?? "") : balance > 0;
   }
 
-  /** Whether the file gives a reason to expect no number in this column. */
-  #holdsText(at: number): boolean {
-    if (this.#holdsNumbers(at)) return false;
-    const { idAt, names } = this.#header;
-    const { texts = 0, empty = 0 } = this.#columns[at] ?? {};
-    const isOftenEmpty = empty >= EMPTY_SHARE_MIN * (empty + this.#rowsInDoubt);
-    if (texts > 0 || isOftenEmpty) return true;
-    // An id may be a number. It is in doubt only if the row could have left out its last cell.
-    return NAME_OF_REMARKS.test(names.at(at === idAt ? -1 : at) ?? "");
+  /** A shifted row would interrupt the sequence. */
+  #holdsConsecutiveInvoices(at: number): boolean {
+    const { names, valueAt } = this.#header;
+    const isConsecutive = at === valueAt + 1 && this.#isNeighbourConsecutive === true;
+    return isConsecutive && NAME_OF_INVOICES.test(names[at] ?? "");
   }
 }
 
-const keyOf = ({ at, form, isLong }: Split): string => `${at} ${form} ${isLong}`;
-
-function formOfGroup(digits: string): Split["form"] {
-  if (digits.startsWith("000")) return "round";
-  return digits.startsWith("0") ? "padded" : "number";
-}
-
-function adviceOn({ text, form, value }: Suspect): string {
+function adviceOn({ text, form }: Split, value: string): string {
   const doubt =
     form === "phrase" || form === "words"
       ? "cell, which shifts the later ones: quote it"
       : "number, or the start of one: write it without commas";
-  return `"${text}" may be one ${doubt}, and end the row with a delimiter for each empty cell. If the row is right, put its value in quotes: "${value}"`;
+  return `"${text}" may be one ${doubt}, and end the row with a delimiter for each empty cell. If the row is right, give --as-written, or put its value in quotes: "${value}"`;
 }
