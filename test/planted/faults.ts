@@ -298,6 +298,22 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       test: [TRUSTEE_NODE, "another trustee's vote comes by gossip"],
     },
     {
+      name: "intake-overtakes-the-queue",
+      rule: "parked votes get free room before new votes",
+      module: "engine/src/trustee/voting/intake.ts",
+      text: "this.#parked.size === 0 && this.#windows.fits(votes)",
+      instead: "this.#windows.fits(votes)",
+      test: ["packages/engine/src/trustee/voting/intake.test.ts", "are not overtaken by a new vote"],
+    },
+    {
+      name: "parking-overfills",
+      rule: "the queue of parked votes is bounded",
+      module: "engine/src/trustee/voting/intake.ts",
+      text: "mayAdd && this.canPark",
+      instead: "mayAdd",
+      test: ["packages/engine/src/trustee/voting/intake.test.ts", "never exceed their limit"],
+    },
+    {
       name: "submitter-always-runs",
       rule: "an outage of the submitter lets votes in",
       module: "engine/src/wire-node.ts",

@@ -1,4 +1,4 @@
-import { LIMITS, type TxId, type TxStatus } from "@quorate/core";
+import { LIMITS, type Rules, type TxId, type TxStatus } from "@quorate/core";
 import type { ChangeSet } from "@quorate/ports";
 import type { NodeUses } from "../uses.ts";
 import type { DeadlineMonitor } from "./deadline-monitor.ts";
@@ -67,7 +67,7 @@ export class IntakeWindows {
   /** What fills the windows, for a person. */
   describe(): string {
     const nowMs = this.#deps.clock.monotonicMs();
-    return `${this.#unrecorded.size} own votes wait to be recorded, ${this.#undecided.count(nowMs)} ids for other trustees' votes, and ${this.#unsigned.count(nowMs)} results for signatures`;
+    return `${this.#unrecorded.size} own votes wait to be recorded, ${this.#undecided.total} ids for other trustees' votes, and ${this.#unsigned.count(nowMs)} results for signatures`;
   }
 
   isUnrecorded(txId: TxId): boolean {
@@ -94,7 +94,7 @@ export class IntakeWindows {
     for (const txId of txIds) {
       const status = view.status(txId);
       if (status === "COLLECTING" && deadlines.isOpen(txId))
-        this.#undecided.noteDeadline(txId, nowMs);
+        this.#undecided.noteDeadline(txId, this.#rulesOf(txId)?.deadlineMs ?? 0, nowMs);
       else this.#undecided.forget(txId);
       if (!isOnItsWay(status)) this.#unsigned.forget(txId);
     }
@@ -102,7 +102,7 @@ export class IntakeWindows {
 
   /** The ids that this revision decides leave window 1, and enter window 2 once they have settled. */
   onChanges({ changes }: ChangeSet): void {
-    const { view, sets, clock } = this.#deps;
+    const { view, clock } = this.#deps;
     const nowMs = clock.monotonicMs();
     // Only a vote decides an id. Without a settle window the same revision may claim it.
     const [voted, claimed] = [new Set<TxId>(), new Set<TxId>()];
@@ -116,8 +116,7 @@ export class IntakeWindows {
     );
     this.#undecided.noteDecided(decided, nowMs);
     for (const txId of decided) {
-      const epoch = view.record(txId)?.epoch;
-      const settleMs = (epoch && sets().get(epoch)?.rules.settleMs) ?? 0;
+      const settleMs = this.#rulesOf(txId)?.settleMs ?? 0;
       this.#unsigned.noteDecided(txId, nowMs + settleMs);
     }
     if (decided.length > 0) this.checkSubmitter();
@@ -144,6 +143,12 @@ export class IntakeWindows {
         this.#lastSubmitterCheckMs = clock.monotonicMs();
         this.#isCheckingSubmitter = false;
       });
+  }
+
+  #rulesOf(txId: TxId): Rules | undefined {
+    const { view, sets } = this.#deps;
+    const epoch = view.record(txId)?.epoch;
+    return epoch === undefined ? undefined : sets().get(epoch)?.rules;
   }
 
   #firstCapacity(nowMs: number): number {

@@ -8,7 +8,7 @@ const FIRST = 2 * LIMITS.intakeVotesMin.calm;
 const SECOND = LIMITS.unsignedWindow.max;
 
 /** An intake whose votes are recorded at once. The test says what the other trustees do. */
-function stage({ settleMs = 0, ...more } = {}) {
+function stage({ settleMs = 0, deadlineMs = 30_000, ...more } = {}) {
   const clock = new SimClock();
   const statuses = new Map();
   const world = { cast: [], outcome: "RECORDED", undelivered: 0 };
@@ -20,7 +20,7 @@ function stage({ settleMs = 0, ...more } = {}) {
       record: () => ({ epoch: 1 }),
       votes: () => new Map(),
     },
-    sets: () => new Map([[1, { rules: { settleMs } }]]),
+    sets: () => new Map([[1, { rules: { settleMs, deadlineMs } }]]),
     journal: { get: () => undefined },
     lone: { isOpen: (txId) => statuses.has(txId) },
     deadlines: { isOpen: (txId) => !txId.startsWith("lone") },
@@ -74,6 +74,31 @@ describe("ids that lack votes", () => {
     expect(hasRoom()).toBe(false);
     await clock.advance(1);
     expect(hasRoom()).toBe(true);
+  });
+
+  test.each([
+    [5_000, 0],
+    [60_000, 256],
+    [600_000, 4_864],
+    [8 * 3_600_000, 10_000],
+  ])("under a deadline of %i ms, %i more may wait for late trustees", (deadlineMs, more) => {
+    const { open, decide, hasRoom } = stage({ deadlineMs });
+    open(names(FIRST + more - 1));
+    expect(hasRoom()).toBe(true);
+    open(["last"]);
+    expect(hasRoom()).toBe(false);
+    decide(["tx-0"]);
+    expect(hasRoom()).toBe(true);
+  });
+
+  test("use up a long deadline's extra room until they end, but not the window", async () => {
+    const { clock, open, hasRoom } = stage({ deadlineMs: 600_000 });
+    open(names(6_000, "early"));
+    await clock.advance(30_001);
+    open(names(FIRST - 1));
+    expect(hasRoom()).toBe(true);
+    open(["last"]);
+    expect(hasRoom()).toBe(false);
   });
 
   test("may be more in a cluster that decides many", () => {
@@ -172,6 +197,25 @@ describe("parked votes", () => {
     abort(stuck.slice(0, 129));
     await clock.advance(100);
     expect(cast).toEqual(names(129));
+  });
+
+  test("are not overtaken by a new vote when room becomes free", async () => {
+    const { clock, intake, cast, park, abort, hasRoom } = full();
+    park(["parked"]);
+    abort(names(FIRST, "stuck"));
+    expect(hasRoom()).toBe(false);
+    expect(await intake.cast("new", 7n)).toEqual({ kind: "OVERLOADED" });
+    await clock.advance(100);
+    await intake.cast("new", 7n);
+    expect(cast).toEqual(["parked", "new"]);
+  });
+
+  test("never exceed their limit, and a full queue still takes a repeat", () => {
+    const { intake, park } = full();
+    const { max, retrySecondsMax } = LIMITS.parkedVotes;
+    park(names(max));
+    expect(park(["surplus", "tx-0"])).toEqual([null, retrySecondsMax]);
+    expect(intake.parkedVotes).toBe(max);
   });
 
   test("are cast at once when another trustee opens their id", () => {

@@ -7,6 +7,9 @@ import { RecentCount } from "../../shared/util/recent-count.ts";
  * An id leaves when it is decided, or `graceMs` after a later id. Trustees vote roughly in order, so an
  * id that was overtaken lacks a voter, and not time. The grace is for a trustee that has restarted: it
  * hears of the newest ids first. An id also leaves after `staysMs`, whatever its deadline is.
+ *
+ * The window is sized for the default deadline. Under a longer deadline more ids can be decided in
+ * time, so some undecided ids are exempt: they do not count against the window.
  */
 export class UndecidedWindow {
   /** Since when each undecided id has its deadline. One that has left the window must not enter again. */
@@ -16,6 +19,8 @@ export class UndecidedWindow {
   /** At `dueMs` the ids whose deadline began before `beforeMs` leave. Oldest first. */
   readonly #overtaken: { readonly dueMs: number; readonly beforeMs: number }[] = [];
   readonly #decided = new RecentCount(LIMITS.undecidedWindow.spanMs);
+  /** How many undecided ids are exempt, by the deadline that started last. */
+  #exempt = 0;
 
   /** How many ids the window may hold: the decisions of the last seconds. */
   capacity(least: number, nowMs: number): number {
@@ -26,13 +31,21 @@ export class UndecidedWindow {
     return (1_000 * this.#decided.at(nowMs)) / LIMITS.undecidedWindow.spanMs;
   }
 
-  count(nowMs: number): number {
-    this.#advance(nowMs);
-    return this.#inside.size;
+  /** All undecided ids whose deadline runs, including those that do not count. */
+  get total(): number {
+    return this.#sinceMs.size;
   }
 
-  noteDeadline(txId: TxId, nowMs: number): void {
+  count(nowMs: number): number {
+    this.#advance(nowMs);
+    const notExempt = Math.max(0, this.#sinceMs.size - this.#exempt);
+    return Math.min(this.#inside.size, notExempt);
+  }
+
+  /** @param deadlineMs the length of the id's deadline */
+  noteDeadline(txId: TxId, deadlineMs: number, nowMs: number): void {
     if (this.#sinceMs.has(txId)) return;
+    this.#exempt = exemptIdsUnder(deadlineMs);
     this.#sinceMs.set(txId, nowMs);
     this.#inside.set(txId, nowMs);
   }
@@ -66,4 +79,13 @@ export class UndecidedWindow {
       this.#inside.delete(txId);
     }
   }
+}
+
+/**
+ * One batch for each further default deadline, which is half of what an overloaded node's window
+ * expects to be decided in that time. The exempt ids may fill at most half of the node's view.
+ */
+function exemptIdsUnder(deadlineMs: number): number {
+  const furtherDeadlines = Math.max(0, Math.floor(deadlineMs / LIMITS.undecidedWindow.staysMs) - 1);
+  return Math.min(furtherDeadlines * LIMITS.intakeVotesMin.overloaded, LIMITS.viewTransactionsMax / 2);
 }
