@@ -303,7 +303,10 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "engine/src/trustee/voting/intake.ts",
       text: "this.#parked.size === 0 && this.#windows.fits(votes)",
       instead: "this.#windows.fits(votes)",
-      test: ["packages/engine/src/trustee/voting/intake.test.ts", "are not overtaken by a new vote"],
+      test: [
+        "packages/engine/src/trustee/voting/intake.test.ts",
+        "are not overtaken by a new vote",
+      ],
     },
     {
       name: "parking-overfills",

@@ -51,7 +51,7 @@ const FORMAT: SqliteFormat = {
     locked:
       "another process uses it. For a further event, add a route to that observer. Else stop it first",
     damaged:
-      "move it and its -wal file aside. The observer then reads again from source.startBlock. It forgets a reorg and a passed end, so first check that setting and source.endBlock",
+      "first check source.startBlock and source.endBlock: without this file the observer forgets a reorg and a passed end, and deposits could be paid twice. Then move it and its -wal file aside. The observer then reads again from source.startBlock",
   },
 };
 

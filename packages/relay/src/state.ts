@@ -30,7 +30,8 @@ const FORMAT: SqliteFormat = {
   ],
   remedies: {
     locked: "another relay uses it. Each needs its own stateFile and its own key",
-    damaged: "move it and its -wal file aside. The relay then reads again from source.startBlock",
+    damaged:
+      "first check source.endBlock, because without this file the relay forgets a passed end. Then move it and its -wal file aside. The relay then reads again from source.startBlock",
   },
 };
 

@@ -145,7 +145,7 @@ function explainerOf(chain: FullChain): () => Promise<string> {
     const { number } = await chain.head();
     if (number !== head.number) head = { number, sinceMs: performance.now() };
     if (performance.now() - head.sinceMs < STILL_MS) return "waiting until it is final…";
-    return `waiting for blocks on top of it, but the chain stands still at block ${number}. If it mines only for transactions, as Hardhat and Ganache do, give --finality 0, and set the cluster's chain.finality to 0`;
+    return `waiting for blocks on top of it, but the chain stands still at block ${number}. If it never has reorgs and mines only for transactions, like Hardhat and Ganache, give --finality 0, and set the cluster's chain.finality to 0`;
   };
 }
 

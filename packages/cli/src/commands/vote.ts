@@ -24,7 +24,7 @@ import { nameOfInput, voteFile } from "../voting/vote-file.ts";
 
 const LONG_POLL_MS = 10_000;
 const WAITS_FOR_CHAIN =
-  "it is decided, and waits for its delivery and a final block. If the chain mines only for transactions, as Hardhat and Ganache do, set chain.finality to 0. `quorate status` names other causes";
+  "it is decided, and waits for its delivery and a final block. If the chain never has reorgs and mines only for transactions, like Hardhat and Ganache, set chain.finality to 0. `quorate status` names other causes";
 
 /** Where a transaction has arrived when it ends. */
 const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
@@ -38,7 +38,10 @@ const INPUTS = {
   file: flag("-f, --file <file>", "cast each row of a CSV or JSON Lines file; - is standard input"),
   idColumn: flag("--id-column <name>", 'with --file: the column of the ids, if not "id"'),
   valueColumn: flag("--value-column <name>", 'with --file: that of the values, if not "value"'),
-  asWritten: toggle("--as-written", "with --file: read a row such as a,1,500 as three cells; check with --dry-run first"),
+  asWritten: toggle(
+    "--as-written",
+    "with --file: read a row such as a,1,500 as three cells; check with --dry-run first",
+  ),
   hash: flag("--hash <file>", "vote this file's hash as the value; - is standard input"),
   algorithm: choice("--algorithm <name>", "with --hash; the default is sha256", HASH_ALGORITHMS),
   dryRun: toggle("--dry-run", "check, compare with the recorded votes, and cast nothing"),

@@ -171,7 +171,7 @@ async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck
   const said = usable.map(({ endpoint }, i) => `${endpoint}: ${hashes[i]?.slice(0, 12) ?? "none"}`);
   return fail(
     `the endpoints differ about block ${height} (${said.join(", ")})`,
-    "one of them follows another chain or lies: find out which, and take it out of chain.rpcUrls",
+    "one of them follows another chain or lies: find out which. Keep at least two endpoints, because a single one is trusted, and replace the faulty one in chain.rpcUrls",
   );
 }
 

@@ -80,7 +80,7 @@ export class RouteScope {
       throw new SourceSettingError(
         `source.endBlock ${end} is behind the cursor: blocks up to ${cursor.block} are read, and their logs may be paid. ` +
           "Agree with the other trustees on a future block. If they have ended the route there already, " +
-          "move the state file aside, and keep that source.endBlock",
+          "keep that source.endBlock, check that source.startBlock is after any reorg of a final block, and then move the state file aside",
       );
     this.#problem =
       end < (wanted ?? Infinity)

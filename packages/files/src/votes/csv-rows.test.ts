@@ -107,13 +107,16 @@ it.each([
   ["id,gross,value,ref\na,1,500,1200\n", "a=500", [2]],
   ["id,first, last,value,ref\na,Jo, Doe,1,1500\n", "a=1", [2]],
   ["id,name,n,value,x\na,Al,8,9,p\nb,Doe,Jo,12,15\nc,Bo,9,7,q\n", "a=9,b=12,c=7", [3]],
-])("%j is refused with line, cause and flag, and the flag reads it", async (content, votes, lines) => {
-  expect((await readFile(content)).error).toEqual(
-    lines.map((line) => expect.stringMatching(`^line ${line}: ".*" may be one .*--as-written`)),
-  );
-  expect(await read(content, { asWritten: true })).toBe(votes);
-  expect((await readFile(content, { asWritten: true })).value.ambiguousLines).toEqual(lines);
-});
+])(
+  "%j is refused with line, cause and flag, and the flag reads it",
+  async (content, votes, lines) => {
+    expect((await readFile(content)).error).toEqual(
+      lines.map((line) => expect.stringMatching(`^line ${line}: ".*" may be one .*--as-written`)),
+    );
+    expect(await read(content, { asWritten: true })).toBe(votes);
+    expect((await readFile(content, { asWritten: true })).value.ambiguousLines).toEqual(lines);
+  },
+);
 
 it.each([
   ["id,value\na,1,500\n", /^line 2: it has more cells/],

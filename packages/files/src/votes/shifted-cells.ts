@@ -91,7 +91,8 @@ export class ShiftedCells {
     const suspects = this.#suspects.get(key) ?? { split, lines: [], messages: [] };
     this.#suspects.set(key, suspects);
     suspects.lines.push(line);
-    if (suspects.messages.length < PROBLEMS_SHOWN_MAX) suspects.messages.push(adviceOn(split, value));
+    if (suspects.messages.length < PROBLEMS_SHOWN_MAX)
+      suspects.messages.push(adviceOn(split, value));
   }
 
   #noteNeighbour(neighbour: number): void {

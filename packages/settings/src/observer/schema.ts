@@ -161,7 +161,9 @@ export const observerSchema = z.strictObject({
   watch: watch.optional(),
   stateFile: path
     .default("observer.db")
-    .meta({ help: "the cursor and the events; it needs no backup" }),
+    .meta({
+      help: "the cursor and the events; before a start without it, check source.startBlock and source.endBlock, or deposits could be paid twice",
+    }),
   api: z
     .strictObject({
       host: z

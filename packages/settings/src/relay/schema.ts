@@ -78,7 +78,9 @@ export const relaySchema = z.strictObject({
   sender: sender.prefault({}),
   stateFile: path
     .default("relay.db")
-    .meta({ help: "the cursor and the open logs; it needs no backup" }),
+    .meta({
+      help: "the cursor and the open logs; before a start without it, check source.endBlock, or deposits could be paid twice",
+    }),
   api: observerSchema.shape.api,
   log,
 });

@@ -111,6 +111,16 @@ test("a cluster of 64 bits is told at its creation that it is no bridge's, and i
 });
 
 describe("deploy", () => {
+  test("advises the optimizer for a contract that is too large", async () => {
+    const { deploy, sent } = await newPayer();
+    // This constructor returns 25,000 bytes of code.
+    const bytecode = `0x6161a86000f3${"00".repeat(25_000)}`;
+    const artifact = save("Large.json", { abi: [...guardAbi, ...guardedPayoutAbi], bytecode });
+    const { code, stderr } = await deploy(save("large.json", written), "--artifact", artifact);
+    expect(stderr).toContain("compile it with the optimizer");
+    expect([code, await sent()]).toEqual([1, 0]);
+  });
+
   test("refuses what the chain or the artifact contradicts, and sends and writes nothing", async () => {
     const { deploy, sent } = await newPayer();
     const { source, guard } = written;

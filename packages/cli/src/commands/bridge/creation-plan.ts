@@ -15,6 +15,9 @@ import { assetOf, durationOf } from "../payments/words.ts";
 import { refusal } from "./bridge-file.ts";
 import type { BridgeAccess } from "./compare.ts";
 
+/** The maximum size of a contract's code on most chains (EIP-170). */
+const CODE_BYTES_MAX = 24_576;
+
 /** Encodes the constructor's arguments, and runs it at the endpoints. @throws CliError */
 export async function prepareCreation(
   access: BridgeAccess,
@@ -36,7 +39,7 @@ export async function prepareCreation(
   const { costWei, runtimeCode } = await creator.rehearse(data.value).catch((cause: unknown) => {
     if (!(cause instanceof ChainError) || cause.retryable) throw cause;
     throw new CliError(
-      `${artifact.name} can't be deployed, and nothing was sent: ${cause.message}`,
+      `${artifact.name} can't be deployed, and nothing was sent: ${cause.message}${sizeAdviceOn(data.value)}`,
       { cause },
     );
   });
@@ -46,6 +49,13 @@ export async function prepareCreation(
       { path: "source.event", message: `is not the event that ${artifact.name} pays for` },
     ]);
   return { data: data.value, costWei };
+}
+
+/** Each chain client words its size limit differently, so the size decides, and not the error's text. */
+function sizeAdviceOn(creationData: Hex): string {
+  const sizeBytes = (creationData.length - "0x".length) / 2;
+  if (sizeBytes <= CODE_BYTES_MAX) return "";
+  return `. Its creation code has ${sizeBytes} bytes, and most chains limit a contract to ${CODE_BYTES_MAX}. If that is the cause, compile it with the optimizer`;
 }
 
 function misfitOf(

@@ -189,7 +189,7 @@ export class SubmissionSender implements Running {
     const nowMs = clock.monotonicMs();
     if (answer === null) this.#seenMs.head = nowMs;
     if (answer === null || answer.final !== null) this.#seenMs.final = nowMs;
-    const still = `${this.#reconciler.live} transactions wait, and the endpoints answer, but name no new block: the chain stands still. If it makes blocks for transactions only, set chain.finality to 0 confirmations`;
+    const still = `${this.#reconciler.live} transactions wait, and the endpoints answer, but name no new block: the chain stands still. If it never has reorgs and makes blocks for transactions only, set chain.finality to 0 confirmations`;
     problems.set("head", this.#isLate("head") ? still : null);
     const endless =
       "the endpoints answer, but name no final block, so nothing can be confirmed: set chain.finality to a number of confirmations";

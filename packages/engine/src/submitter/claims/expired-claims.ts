@@ -76,7 +76,7 @@ export class ExpiredClaims implements Running {
     if (!(await this.#repair.expire(read, charter, options))) return;
     metrics.claims.inc({ outcome: "expired" });
     logger.error(
-      "a claimed transaction is aborted: its charter counts no more, and too few trustees had signed the result. Let them vote again under another id",
+      "a claimed transaction is aborted: its charter counts no more, and too few trustees had signed the result. Once the abort is final, let them vote again under another id",
       { txId, epoch: charter.epoch },
     );
   }

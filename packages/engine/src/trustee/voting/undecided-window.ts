@@ -87,5 +87,8 @@ export class UndecidedWindow {
  */
 function exemptIdsUnder(deadlineMs: number): number {
   const furtherDeadlines = Math.max(0, Math.floor(deadlineMs / LIMITS.undecidedWindow.staysMs) - 1);
-  return Math.min(furtherDeadlines * LIMITS.intakeVotesMin.overloaded, LIMITS.viewTransactionsMax / 2);
+  return Math.min(
+    furtherDeadlines * LIMITS.intakeVotesMin.overloaded,
+    LIMITS.viewTransactionsMax / 2,
+  );
 }
