@@ -62,7 +62,7 @@ groups:
           severity: warning
         annotations:
           summary: "The watch of {{ $labels.instance }} lags: {{ $labels.cause }}"
-          description: "It would notice a theft late, and it pauses the guard for a hold that is unverified at half of its delay. Read the failing checks at the observer's /ready."
+          description: "It would notice a theft late, and a hold that is unverified at half of its delay can make it pause the guard. Read the failing checks at the observer's /ready."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchLagging"
       - alert: WatchCannotPause
         expr: observer_watch_can_pause == 0
@@ -102,11 +102,42 @@ groups:
           summary: "The owner has announced a change of the guard that {{ $labels.instance }} watches"
           description: "Ask the guard's owner whether it meant this call. If not, its keys are stolen, and it must revoke the call."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardChangeAnnounced"
-      # During a theft, funds would go to the thief.
+      - alert: DangerousGuardChange
+        expr: observer_watch_dangerous_announcements > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The owner has announced a dangerous change of the guard that {{ $labels.instance }} watches"
+          description: "Call the guard's owner now. If it did not announce this call, its keys are stolen, and all funds are at risk once the call is ready."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#DangerousGuardChange"
+      - alert: WatchCannotApprove
+        expr: observer_watch_can_approve == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The watch of {{ $labels.instance }} cannot approve holds"
+          description: "Large payments wait until enough watches approve. Each watch's operator finds the cause with: quorate doctor --config observer.json"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchCannotApprove"
+      # During a theft, it is right that approvals are missing.
+      - alert: ApprovalsMissing
+        expr: observer_watch_approval_missing == 1 unless ignoring (guardian) observer_watch_refuted > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A hold lacks the approval of guardian {{ $labels.guardian }}, says {{ $labels.instance }}"
+          description: "Rule out a forged hold with quorate guard check. Then ask the named guardians to run: quorate doctor --config observer.json"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ApprovalsMissing"
+      # During a theft, funds would go to the thief. An owner's withdrawal is not a trend, so on an
+      # approval guard the payments must explain a falling balance.
       - alert: GuardLowBalance
         expr: |
           (label_replace(observer_guard_low == 1, "cause", "low", "", "")
-            or label_replace(predict_linear(observer_guard_balance[6h], 86400) < 0 and observer_guard_balance offset 1h, "cause", "falling", "", ""))
+            or label_replace(predict_linear(observer_guard_balance[6h], 86400) < 0 and observer_guard_balance offset 1h
+              unless (4 * increase(observer_guard_paid_total[6h]) < observer_guard_balance
+                and 24 * increase(observer_guard_paid_total[1h]) < observer_guard_balance
+                and ignoring (asset) observer_watch_can_approve >= 0), "cause", "falling", "", ""))
             unless ignoring (asset, cause) observer_watch_refuted > 0
             or label_replace(observer_guard_funds_age_seconds > 900, "cause", "unread", "", "")
         for: 5m

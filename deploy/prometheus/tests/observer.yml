@@ -90,6 +90,30 @@ tests:
         eval_time: 12m
         exp_samples: [{ labels: '{}', value: 1 }]
       - { expr: 'ALERTS{alertname="GuardChangeAnnounced", alertstate="firing", instance!="unarmed"}', eval_time: 12m, exp_samples: [] }
+  - name: 'missing approvals name the guardian, except during a theft, and a dangerous call pages'
+    interval: 1m
+    input_series:
+      - { series: 'observer_watch_approval_missing{instance="a", guardian="0x1"}', values: '1x12' }
+      - { series: 'observer_watch_approval_missing{instance="b", guardian="0x2"}', values: '0x12' }
+      - { series: 'observer_watch_approval_missing{instance="robbed", guardian="0x1"}', values: '1x12' }
+      - { series: 'observer_watch_refuted{instance="robbed"}', values: '1x12' }
+      - { series: 'observer_watch_can_approve{instance="a"}', values: '0x12' }
+      - { series: 'observer_watch_can_approve{instance="b"}', values: '1x9 0 0 0' }
+      - { series: 'observer_watch_dangerous_announcements{instance="a"}', values: '0x11 1' }
+      - { series: 'observer_watch_dangerous_announcements{instance="b"}', values: '0x12' }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="ApprovalsMissing", alertstate="firing", instance="a", guardian="0x1"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="ApprovalsMissing", alertstate="firing", instance!="a"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="WatchCannotApprove", alertstate="firing", instance="a"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="WatchCannotApprove", alertstate="firing", instance!="a"}', eval_time: 12m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="DangerousGuardChange", alertstate="firing", instance="a", severity="critical"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="DangerousGuardChange", alertstate="firing", instance!="a"}', eval_time: 12m, exp_samples: [] }
   - name: 'a watch is blind while its observer is down, but not for a restart'
     interval: 30s
     input_series:
@@ -125,3 +149,16 @@ tests:
           - { labels: '{cause="falling"}', value: 1 }
           - { labels: '{cause="unread"}', value: 1 }
       - { expr: 'ALERTS{alertname="GuardLowBalance", instance=~"rich|mints|robbed"}', eval_time: 80m, exp_samples: [] }
+  - name: 'payments make the balance of an approval guard fall, and a withdrawal does not'
+    interval: 1m
+    input_series:
+      - { series: 'observer_guard_balance{instance="withdrawn", asset="0x0"}', values: '9000x40 1000x49' }
+      - { series: 'observer_guard_paid_total{instance="withdrawn", asset="0x0"}', values: '0x90' }
+      - { series: 'observer_watch_can_approve{instance="withdrawn"}', values: '1x90' }
+      - { series: 'observer_guard_balance{instance="busy", asset="0x0"}', values: '1000-1x90' }
+      - { series: 'observer_guard_paid_total{instance="busy", asset="0x0"}', values: '0+1x90' }
+      - { series: 'observer_watch_can_approve{instance="busy"}', values: '1x90' }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="GuardLowBalance", alertstate="firing"})
+        eval_time: 80m
+        exp_samples: [{ labels: '{instance="busy"}', value: 1 }]

@@ -7,6 +7,16 @@ const count = whole.min(0).max(2 ** 32);
 /** Up to the year 9999, so that each is a date. */
 const unixSeconds = whole.min(0).max(253_402_300_799);
 
+const guardianCount = whole.min(0).max(255);
+
+const waitingHold = z.object({
+  transactionHash: hash,
+  ordinal: count,
+  isLate: flag.describe("It has waited for 15 minutes, or for half of its delay."),
+  approvals: guardianCount,
+  missing: z.array(address).max(255).describe("The guardians that have not approved it."),
+});
+
 /** How many there are, and the oldest of them. */
 const sample = <Item extends z.ZodType>(item: Item) =>
   z.object({ count, first: z.array(item).max(3) });
@@ -39,6 +49,14 @@ export const watchReport = z.object({
   announcements: sample(z.object({ call: plainText(160), readyAt: unixSeconds })).describe(
     "The owner's open announcements. `readyAt` is in seconds since the Unix epoch.",
   ),
+  approvals: z
+    .object({
+      required: guardianCount.describe("How many guardians must approve a hold."),
+      guardians: guardianCount,
+      canApprove: flag.describe("This watch would approve a true hold."),
+    })
+    .optional()
+    .describe("Absent for a basic guard, and from a watch of release 0.4.0."),
 });
 
 const amount = z.object({
@@ -83,6 +101,12 @@ export const fundsReport = z.object({
     .array(z.object({ logHash: hash, asset: address, amount, at: unixSeconds }))
     .max(50)
     .describe("The newest ones."),
+  awaitingApproval: z
+    .object({ count, late: count, first: z.array(waitingHold).max(5) })
+    .optional()
+    .describe(
+      "The open holds that lack approvals, with the oldest ones. Absent for a basic guard.",
+    ),
 });
 
 export const observedGuard = z.object({
@@ -108,5 +132,19 @@ export const observedGuard = z.object({
       }),
     )
     .describe("The reports in words, without repetitions."),
+  namedBy: z.array(text).optional().describe("The trustees whose routes or watches name it."),
+  approvals: z
+    .object({
+      required: guardianCount,
+      able: z.array(text).describe("The trustees whose watches report that they can approve."),
+      summary: text.describe("Who can approve and who cannot, in words."),
+      waiting: z
+        .array(z.object({ isLate: flag, text }))
+        .describe(
+          "Whose approvals the oldest waiting holds lack, as this trustee's own watch has read it.",
+        ),
+    })
+    .optional()
+    .describe("Absent unless the guard is known to require approvals."),
   funds: fundsReport.optional().describe("As this trustee's own observer has last read them."),
 });

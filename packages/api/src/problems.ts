@@ -16,8 +16,12 @@ export const problemList = z.object({
 
 /** What to do, by alert. The description of each of these Prometheus rules ends with the same words. */
 export const REMEDIES = {
+  ApprovalsMissing:
+    "Rule out a forged hold with quorate guard check. Then ask the named guardians to run: quorate doctor --config observer.json",
   ChainEndpointDown: "Start the endpoint, or add another. Decided results wait.",
   ClockSkew: "Check the time service on both machines.",
+  DangerousGuardChange:
+    "Call the guard's owner now. If it did not announce this call, its keys are stolen, and all funds are at risk once the call is ready.",
   DiskNearlyFull: "Free some space. Never delete a journal.",
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
   GuardChangeAnnounced:
@@ -49,6 +53,8 @@ export const REMEDIES = {
     "Treat it as a theft of keys: pause the consumers, and call the other trustees. See: quorate records list",
   WatchBlind:
     "A theft could go unseen. The watch's operator finds the cause with: quorate doctor --config observer.json",
+  WatchCannotApprove:
+    "Large payments wait until enough watches approve. Each watch's operator finds the cause with: quorate doctor --config observer.json",
   WatchDoesNotCount:
     "The watch's operator finds the cause with: quorate doctor --config observer.json",
 } as const;

@@ -54,7 +54,25 @@ function GuardSection({ guard, nowMs }: { guard: Guard; nowMs: number }) {
           </li>
         ))}
       </ul>
+      <Approvals guard={guard} />
       <Funds guard={guard} nowMs={nowMs} />
     </Section>
+  );
+}
+
+function Approvals({ guard: { approvals } }: { guard: Guard }) {
+  if (approvals === undefined) return null;
+  const { required, able, summary, waiting } = approvals;
+  const isShort = able.length < required;
+  return (
+    <>
+      <h3>Approvals</h3>
+      <ul class="conditions">
+        <li><Badge tone={isShort ? "warn" : "good"}>{isShort ? "too few" : "enough"}</Badge> {summary}</li>
+        {waiting.map(({ isLate, text }) => (
+          <li key={text}><Badge tone={isLate ? "warn" : "quiet"}>{isLate ? "late" : "waiting"}</Badge> {text}</li>
+        ))}
+      </ul>
+    </>
   );
 }

@@ -28,7 +28,11 @@ export {
   type FinalTransaction,
   verdictOn,
 } from "./rules/verdict.ts";
-export { AgreedSource, describeDoubt } from "./source/agreed-source.ts";
+export {
+  AgreedSource,
+  type AgreedSourceDependencies,
+  describeDoubt,
+} from "./source/agreed-source.ts";
 export { Auditor } from "./source/auditor.ts";
 export {
   composeSource,

@@ -3,7 +3,14 @@ export { fundsMetrics } from "./funds/metrics.ts";
 export { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
 export { finalityProblem, skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 export { refuseTwins, runRoutes } from "./run-observer.ts";
-export { composeWatch, readOwnGuard, type WatchConnections } from "./watch/compose-watch.ts";
+export {
+  composeWatch,
+  readOwnGuard,
+  type WatchConnections,
+  type WatchedSettings,
+} from "./watch/compose-watch.ts";
 export { delayProblem } from "./watch/delay.ts";
 export { obstacleToPause, openGuardian } from "./watch/guardian.ts";
 export { watchCounters, watchGauges, watchStateGauges } from "./watch/metrics.ts";
+export { type ApprovalRule, ApprovalWitness } from "./watch/approvals/approval-witness.ts";
+export { obstacleToApproval } from "./watch/approvals/approver.ts";

@@ -52,6 +52,8 @@ export const WATCH_LIMITS = {
   behindMsMax: 900_000,
   /** Endpoints whose newest block is older, in ms, are not current, unless their chain is quiet. */
   newestAgeMsMax: 600_000,
+  /** How often a start asks whether the guard requires approvals. Nothing is watched meanwhile. */
+  guardKindAttempts: 5,
   /** What a report names, so that it stays small. */
   suspectsMax: 5,
   announcementsMax: 16,

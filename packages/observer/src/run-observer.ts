@@ -11,6 +11,7 @@ import { guardTasks } from "./report/guard-tasks.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
 import { RouteRunner } from "./route-runner.ts";
 import type { Runner } from "./runner.ts";
+import type { WatchedSettings } from "./watch/compose-watch.ts";
 import { WatchRunner } from "./watch/watch-runner.ts";
 
 export interface RunOptions {
@@ -54,16 +55,20 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
     const own = name === null ? logger : logger.child({ route: name });
     const { fromBlock, liftEnd } = flagsOf(route);
     const environment = { clock, logger: own, metrics: metrics.of(name) };
+    const { watch } = settings;
+    const openWatch = (watched: WatchedSettings): WatchRunner => {
+      const runner = new WatchRunner(name, watched, environment);
+      runner.open();
+      Object.assign(reports, guardTasks(watched, runner, environment));
+      return runner;
+    };
+    if (watch?.standalone === true) return [openWatch({ ...settings, watch })];
     const voting = new RouteRunner(route, environment, fromBlock, liftEnd);
     voting.open();
-    const { watch } = settings;
     if (watch === undefined) return [voting];
     // An end that the route refuses would make the watch refute true payments.
     const source = { ...settings.source, endBlock: voting.endBlock };
-    const watching = new WatchRunner(name, { ...settings, source, watch }, environment);
-    watching.open();
-    Object.assign(reports, guardTasks({ ...settings, watch }, watching, environment));
-    return [voting, watching];
+    return [voting, openWatch({ ...settings, source, watch })];
   });
   const server = createOpsServer({
     ...routes[0].settings.api,

@@ -56,7 +56,7 @@ For several events, add a list. Each route takes what it lacks from the settings
     { "name": "deposits", "stateFile": "observer.db" },
     { "name": "refunds", "source": { "event": "Refund(address indexed to, uint256 amount)" } }
   ]
-If the consumer is a guard, add the watch. It pauses the guard with the key in guardian.key:
+If the consumer is a guard, add the watch. It approves and pauses with the key in guardian.key:
   "watch": { "rpcUrls": ["https://x.example", "https://y.example", "https://z.example"], "startBlock": 38000000 }
 docs/build/observer.md explains it. --dry-run exits with 1 if the cluster has decided another hash,
 or if a route contradicts the cluster or its consumer. A consumer that is not deployed yet is a warning.`,
@@ -136,6 +136,10 @@ async function printDryRun(
   { fromBlock: given, logger, signal }: RunOptions,
   out: Output,
 ): Promise<boolean> {
+  if (route.settings.watch?.standalone === true)
+    throw usageError(
+      "--dry-run needs a node, and watch.standalone is set. Check the watch with `quorate doctor --config FILE`",
+    );
   const connections = composeConnections(route.settings, {
     clock: systemClock(),
     logger,

@@ -63,9 +63,19 @@ export function renderGuard(guard: Guard, style: Style): string {
     ["state", isStateKnown ? null : style.warn("unknown: no watch reports it")],
     ...statements,
     ...(guard.funds === undefined ? [] : linesOfFunds(guard.funds, style)),
+    ...linesOfApprovals(guard, style),
     ["watches", `${counting} of ${watches.length} count, each by its trustee's own word`],
     ...watches,
   ]);
+}
+
+function linesOfApprovals({ approvals }: Guard, style: Style): Line[] {
+  if (approvals === undefined) return [];
+  const { required, able, summary, waiting } = approvals;
+  return [
+    ["approvals", able.length < required ? style.warn(summary) : summary],
+    ...waiting.map(({ isLate, text }): Line => ["waiting", isLate ? style.warn(text) : text]),
+  ];
 }
 
 /** An observer that can't read the guard repeats its last report, so each line says when that was read. */

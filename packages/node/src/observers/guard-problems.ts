@@ -1,5 +1,6 @@
 import { type AlertName, type NodeStatus, type Problem, problemOf } from "@quorate/api";
-import type { ObservedGuard, ObservedWatch } from "./watch-board.ts";
+import { isDangerousCall } from "@quorate/chain-evm/internal";
+import { isKnownGuard, type ObservedGuard, type ObservedWatch } from "./watch-board.ts";
 import type { Statement } from "./watch-words.ts";
 
 type Status = Pick<NodeStatus, "guards" | "trustees" | "nodeId">;
@@ -21,14 +22,31 @@ const MEANINGS: Partial<Record<Statement["kind"], Meaning>> = {
   },
 };
 
-/** Names a theft, a pause and an announcement, each watch that does not count, and a guard without one, or without money. */
+/**
+ * Names a theft, a pause, an announcement, each unhealthy watch, and a guard that lacks watches,
+ * approvals or money. A guard that only one other trustee names causes at most warnings.
+ */
 export function problemsOfGuards({ guards = [], trustees, nodeId: self }: Status): Problem[] {
   // An offline or banned trustee is reported already.
   const present = trustees.filter(({ online, banned }) => online && !banned);
+  const known = guards.filter((guard) => isKnownGuard(guard, self));
+  const unknown = guards.filter((guard) => !isKnownGuard(guard, self));
+  const lapsesOf = (some: readonly ObservedGuard[]): Problem[] =>
+    present.flatMap(({ nodeId }) => worstLapseOf(nodeId, some));
+  const unconfirmed = [...problemsOfStatements(unknown, self), ...lapsesOf(unknown)];
   return [
-    ...problemsOfStatements(guards, self),
-    ...guards.flatMap((guard) => lackOfWatches(guard, self)),
-    ...present.flatMap(({ nodeId }) => worstLapseOf(nodeId, guards)),
+    ...problemsOfStatements(known, self),
+    ...known.flatMap(dangerousChangeOf),
+    ...known.flatMap((guard) => lackOfWatches(guard, self)),
+    ...lapsesOf(known),
+    ...known.flatMap(lackOfApprovals),
+    ...unconfirmed.map(
+      (problem): Problem => ({
+        ...problem,
+        severity: "warning",
+        cause: `${problem.cause}; no other trustee names this guard`,
+      }),
+    ),
     ...guards.flatMap(lackOfFunds),
   ];
 }
@@ -50,6 +68,39 @@ function problemsOfStatements(guards: readonly ObservedGuard[], self: string): P
       const cause = `${nameOf(guard)} ${meaning.what}: ${say}: ${text}`;
       problems.push(problemOf(meaning.severity, meaning.alert, cause));
     }
+  return problems;
+}
+
+function dangerousChangeOf(guard: ObservedGuard): Problem[] {
+  // Each trustee's first such call is named, so that no trustee can hide another's report.
+  const reported = guard.watches.flatMap(({ nodeId, report }) => {
+    const call = report?.announcements.first.find((one) => isDangerousCall(one.call))?.call;
+    return call === undefined ? [] : { nodeId, call };
+  });
+  return Array.from(
+    Map.groupBy(reported, ({ call }) => call),
+    ([call, group]) => {
+      const trustees = group.map(({ nodeId }) => nodeId).join(", ");
+      const cause = `${nameOf(guard)} has a dangerous announcement: reported by ${trustees}: ${call}`;
+      return problemOf("critical", "DangerousGuardChange", cause);
+    },
+  );
+}
+
+function lackOfApprovals(guard: ObservedGuard): Problem[] {
+  if (guard.approvals === undefined) return [];
+  const { required, able, summary, waiting } = guard.approvals;
+  const problems: Problem[] = [];
+  if (able.length < required) {
+    const cause = `${nameOf(guard)} has too few watches that can approve: ${summary}`;
+    problems.push(problemOf("warning", "WatchCannotApprove", cause));
+  }
+  // During a theft, it is right that approvals are missing.
+  const late = isSaid(guard, "refuted") ? undefined : waiting.find(({ isLate }) => isLate);
+  if (late !== undefined) {
+    const cause = `${nameOf(guard)} waits for approvals: ${late.text}`;
+    problems.push(problemOf("warning", "ApprovalsMissing", cause));
+  }
   return problems;
 }
 

@@ -3,8 +3,15 @@ import { type ConsumerChain, type ConsumerLook, readConsumer } from "@quorate/ch
 import { type Charter, isRecord, ok, parseJson, type PeerId } from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/http";
 import type { Clock } from "@quorate/ports";
+import { approvalsOf } from "./approval-words.ts";
+import { RequiredApprovals } from "./required-approvals.ts";
 import { type ObservedRoute, RouteBoard } from "./route-board.ts";
-import { type ObservedGuard, WatchBoard, WATCHES_OF_A_TRUSTEE_MAX } from "./watch-board.ts";
+import {
+  isKnownGuard,
+  type ObservedGuard,
+  WatchBoard,
+  WATCHES_OF_A_TRUSTEE_MAX,
+} from "./watch-board.ts";
 
 const { routes } = NODE_API;
 
@@ -41,6 +48,7 @@ export class ObserverDesk {
   readonly #deps: ObserverDeskDependencies;
   readonly #board: RouteBoard;
   readonly #watches: WatchBoard;
+  readonly #required: RequiredApprovals;
   #cancelNews: (() => void) | null = null;
   readonly #looks = new Map<string, Promise<ConsumerLook>>();
   #looksSinceMs = Number.NEGATIVE_INFINITY;
@@ -50,6 +58,7 @@ export class ObserverDesk {
     this.#board = new RouteBoard(dependencies.clock);
     dependencies.notices.listen((from, data) => this.#hear(from, data));
     this.#watches = new WatchBoard(dependencies.clock);
+    this.#required = new RequiredApprovals(dependencies.chain, dependencies.clock);
     dependencies.watchNotices?.listen((from, data) => this.#hearWatches(from, data));
   }
 
@@ -84,6 +93,7 @@ export class ObserverDesk {
       if (own.length > 0) notices.tellAll(Buffer.from(JSON.stringify({ routes: own })));
       this.#watches.prune(charter().trustees);
       this.#tellWatches();
+      void this.#required.refresh(this.#guardsToRead(), signal);
       cancel = clock.schedule(TELL_MS, tell);
     };
     if (signal.aborted) return;
@@ -100,7 +110,24 @@ export class ObserverDesk {
   }
 
   guards(): readonly ObservedGuard[] {
-    return this.#watches.view(this.#deps.charter().trustees, this.view());
+    const self = this.#ownNodeId();
+    return this.#watches.view(this.#deps.charter().trustees, this.view()).map((guard) => {
+      const approvals = approvalsOf(guard, { self, required: this.#required.of(guard.address) });
+      return approvals === undefined ? guard : { ...guard, approvals };
+    });
+  }
+
+  /** A guard that one other trustee may have invented costs this node no request. */
+  #guardsToRead(): readonly string[] {
+    const self = this.#ownNodeId();
+    return this.guards()
+      .filter((guard) => isKnownGuard(guard, self))
+      .map(({ address }) => address);
+  }
+
+  #ownNodeId(): string | undefined {
+    const { charter, peerId } = this.#deps;
+    return charter().trustees.find((trustee) => trustee.peerId === peerId)?.nodeId;
   }
 
   #tellWatches(): void {

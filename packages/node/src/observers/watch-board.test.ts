@@ -1,7 +1,8 @@
+import { text } from "node:stream/consumers";
 import { NODE_API, worstFirst } from "@quorate/api";
 import { createApiToken, createOpsServer } from "@quorate/http";
 import { createMetrics } from "@quorate/telemetry";
-import { memoryLogger, SimClock, testCluster } from "@quorate/testkit";
+import { loopbackServer, memoryLogger, SimClock, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { problemsOfGuards } from "./guard-problems.ts";
 import { ObserverDesk } from "./observer-desk.ts";
@@ -48,16 +49,22 @@ const THEFT = {
   pausedBy: hex(4, 20),
   refuted: { count: 2, first: [CLAIM] },
 };
+const approving = (guardian, changes) => ({
+  ...CALM,
+  guardian: hex(guardian, 20),
+  approvals: { required: 3, guardians: 4, canApprove: true, ...changes },
+});
 /** In place of a trustee's watch: its observer has none, or is of 0.3.0. */
 const [OFF, OLD] = ["off", "old"];
 
 /** The first trustee's desk. */
-function setUp() {
+function setUp(chain) {
   const clock = new SimClock();
   const told = [];
   const listeners = {};
   const desk = new ObserverDesk({
     clock,
+    chain,
     peerId: set.trustees[0].peerId,
     charter: () => set,
     notices: { listen: (listener) => (listeners.routes = listener), tellAll: () => {} },
@@ -202,6 +209,7 @@ test("32 reports of the greatest length fit a notice, and 32 routes that of 0.3.
     lapses: Array(8).fill("x".repeat(12)),
     refuted: three({ ...CLAIM, ordinal: 2 ** 32, why: "x".repeat(80) }),
     overdue: 2 ** 32,
+    approvals: { required: 255, guardians: 255, canApprove: false },
     announcements: three({ call: "x".repeat(160), readyAt: 2e11 }),
   });
   expect(JSON.stringify({ watches: Array(32).fill(watch) }).length).toBeLessThan(65_536);
@@ -235,6 +243,82 @@ test("a changed report is passed on within a second, and a guard's funds never",
   }
   expect(told).toEqual([{ watches: [THEFT] }, { watches: [CALM] }]);
   expect(alerts()).toEqual(["warning GuardLowBalance"]);
+  const hold = {
+    transactionHash: hex(2, 32),
+    ordinal: 0,
+    isLate: true,
+    approvals: 0,
+    missing: [hex(1, 20), hex(7, 20)],
+  };
+  const awaitingApproval = { count: 1, late: 1, first: [hold] };
+  await post("/v1/funds", {
+    chainId: 2,
+    guard: GUARD,
+    block: 1,
+    readAt: 1,
+    ...lists,
+    awaitingApproval,
+  });
+  await post("/v1/watches", approving(1));
+  expect(alerts()).toContain("warning ApprovalsMissing");
+  expect(desk.guards()[0].approvals.waiting[0].text).toContain(
+    `0 of 3 approvals; missing: ${hex(1, 20)} (${ONE}), ${hex(7, 20)}`,
+  );
   await post("/v1/watches", THEFT);
   expect(alerts(), "no call for funds during a theft").not.toContain("warning GuardLowBalance");
+});
+
+test.each([
+  ["no other trustee", null, "warning"],
+  ["this node's own route", 0, "critical"],
+  ["a second trustee's route", 1, "critical"],
+])("the severity of a report depends on who else names its guard: %s", (_, other, severity) => {
+  const { hear, problems } = setUp();
+  const announcements = { count: 1, first: [{ call: "setDelay(1)", readyAt: 1 }] };
+  hear(3, "routes", [{ ...ROUTE, hasWatch: true }]);
+  hear(3, "watches", [{ ...THEFT, isBlind: true, announcements }]);
+  if (other !== null) hear(other, "routes", [ROUTE]);
+  expect(problems()[0]).toMatchObject({ alert: "PaymentRefuted", severity });
+  expect(problems().filter((one) => one.severity === "critical")).toHaveLength(
+    other === null ? 0 : 4,
+  );
+});
+
+test.each([
+  ["withdraw(0x1, 0x2, 5)", ["critical DangerousGuardChange"]],
+  ["unknown function 0x12345678", ["critical DangerousGuardChange"]],
+  ["settle(0x1)", []],
+])("every announcement but a settlement is critical: %s", async (call, critical) => {
+  const { pass, alerts } = setUp();
+  await pass(
+    10,
+    Array(4).fill({ ...CALM, announcements: { count: 1, first: [{ call, readyAt: 1 }] } }),
+  );
+  expect(alerts()).toEqual([...critical, "warning GuardChangeAnnounced"]);
+});
+
+test.each([
+  [CALM, "release 0.4.0"],
+  [null, "no report"],
+  [approving(3, { canApprove: false, required: 1 }), "watch approvals"],
+  [approving(2), "the same guardian"],
+])("it is a problem while too few watches can approve: %#", async (third, why) => {
+  const { pass, problems } = setUp();
+  await pass(10, [approving(1), approving(2), third, OFF]);
+  const cause = expect.stringMatching(`2 of 4 .* needs 3; not ${THREE} .*${why}`);
+  expect(problems()).toMatchObject([{ alert: "WatchCannotApprove", cause }]);
+  await pass(10, [approving(1), approving(2), approving(3, { required: 200 }), OFF]);
+  expect(problems()).toEqual([]);
+});
+
+test("if all watches are of 0.4.0, the node reads that the guard requires approvals", async () => {
+  const { url } = await loopbackServer((request, response) => {
+    void text(request).then((body) => {
+      const { id, method } = JSON.parse(body);
+      response.end(JSON.stringify({ id, result: method === "eth_call" ? hex(3, 32) : "0x2" }));
+    });
+  });
+  const { pass, alerts } = setUp({ rpcUrls: [url], chainId: 2 });
+  await pass(10, [CALM, CALM, CALM, CALM]);
+  await expect.poll(alerts, { timeout: 10_000 }).toEqual(["warning WatchCannotApprove"]);
 });

@@ -9,6 +9,10 @@ type FundsReport = Checked<typeof NODE_API.routes.reportFunds>["body"];
 export type ObservedGuard = NonNullable<NodeStatus["guards"]>[number];
 export type ObservedWatch = ObservedGuard["watches"][number];
 
+/** Whether this trustee or two others name the guard. One other trustee alone may have invented it. */
+export const isKnownGuard = ({ namedBy = [] }: ObservedGuard, self: string | undefined): boolean =>
+  namedBy.length > 1 || namedBy.some((nodeId) => nodeId === self);
+
 /** As many as routes. A further watch displaces the one that was heard longest ago. */
 export const WATCHES_OF_A_TRUSTEE_MAX = 32;
 /** An older report is not passed on, because the other nodes would take it for a new one. */
@@ -106,7 +110,9 @@ export class WatchBoard {
         return { nodeId, ...this.#watchOf(this.#entries.get(peerId)?.get(key), own) };
       });
       const funds = this.#funds.get(key)?.report;
-      return { ...place, watches, statements: statementsOf(watches), funds };
+      const reporting = watches.filter(({ report }) => report !== null);
+      const namedBy = [...new Set([...observers, ...reporting].map(({ nodeId }) => nodeId))];
+      return { ...place, watches, namedBy, statements: statementsOf(watches), funds };
     });
   }
 

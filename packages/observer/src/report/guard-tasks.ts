@@ -4,7 +4,7 @@ import { GuardFunds } from "../funds/guard-funds.ts";
 import type { WatchedSettings } from "../watch/compose-watch.ts";
 import type { WatchRunner } from "../watch/watch-runner.ts";
 import { reporter } from "./reporter.ts";
-import { watchReportOf } from "./watch-report.ts";
+import { waitingHoldsOf, watchReportOf } from "./watch-report.ts";
 
 /** What shows a guard at the node. These tasks go on while the watch or its route is stopped. */
 export function guardTasks(
@@ -13,16 +13,21 @@ export function guardTasks(
   environment: Environment,
 ): Record<string, Task> {
   const funds = new GuardFunds(destination, watch, environment, (hold) => runner.hasVerified(hold));
+  const reading: Record<string, Task> = {
+    [`${runner.name}, reading funds`]: (options) => funds.run(options),
+  };
+  if (watch.standalone === true) return reading;
   return {
+    ...reading,
     [`${runner.name}, reporting`]: reporter(node, environment, {
       subject: "the watch",
       make: () => watchReportOf(destination, runner.state()),
       send: (client, report, signal) => client.reportWatch(report, { signal }),
     }),
-    [`${runner.name}, reading funds`]: (options) => funds.run(options),
     [`${runner.name}, reporting funds`]: reporter(node, environment, {
       subject: "the guard's funds",
-      make: () => funds.report,
+      make: () =>
+        funds.report && { ...funds.report, awaitingApproval: waitingHoldsOf(runner.state()) },
       send: (client, report, signal) => client.reportFunds(report, { signal }),
     }),
   };

@@ -1,5 +1,6 @@
 import type { createNodeClient } from "@quorate/api";
 import type { ObserverSettings } from "@quorate/settings";
+import type { FundsReport } from "../funds/guard-funds.ts";
 import type { WatchState } from "../watch/watch-state.ts";
 import { plainText } from "./plain-text.ts";
 
@@ -13,7 +14,7 @@ export function watchReportOf(
   { chainId, consumer }: ObserverSettings["destination"],
   state: WatchState,
 ): WatchReport {
-  const { refuted, announcements } = state;
+  const { refuted, announcements, approvals } = state;
   return {
     chainId,
     guard: consumer.toLowerCase(),
@@ -34,6 +35,13 @@ export function watchReportOf(
           why: plainText(why, LIMITS.whyChars),
         })),
     },
+    ...(approvals && {
+      approvals: {
+        required: approvals.required,
+        guardians: approvals.guardians.length,
+        canApprove: approvals.obstacle === null,
+      },
+    }),
     overdue: state.overdue.count,
     announcements: {
       count: announcements.length,
@@ -43,4 +51,11 @@ export function watchReportOf(
       })),
     },
   };
+}
+
+/** The holds that lack approvals. Only the trustee's own node gets them, with the guard's funds. */
+export function waitingHoldsOf({ approvals }: WatchState): FundsReport["awaitingApproval"] {
+  if (approvals === undefined) return undefined;
+  const first = approvals.longestWaiting.map((hold) => ({ ...hold, missing: [...hold.missing] }));
+  return { count: approvals.waiting, late: approvals.late, first };
 }

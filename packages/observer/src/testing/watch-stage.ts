@@ -12,15 +12,17 @@ import {
   type ScriptedChain,
   VAULT,
 } from "@quorate/deposits/internal/testing";
+import type { Hex } from "@quorate/ports";
 import { observerSchema } from "@quorate/settings";
 import { memoryLogger, quietMetrics, SimClock } from "@quorate/testkit";
 import { composeWatch, type WatchedSettings } from "../watch/compose-watch.ts";
-import type { Guardian, PauseOutcome } from "../watch/guardian.ts";
+import type { ApprovalOutcome, ApprovingGuardian, PauseOutcome } from "../watch/guardian.ts";
 import { openWatchFile, watchFileOf } from "../watch/watch-file.ts";
 import { Watch } from "../watch/watch.ts";
 import { ScriptedGuard } from "./scripted-guard.ts";
 import { ROUTE, signal } from "./stage.ts";
 
+export const GUARDIAN = `0x${"99".repeat(20)}`;
 export const STEP_MS = 20_000;
 export const MARGIN_MS = 3 * STEP_MS;
 /** The source's final block is so many steps old. */
@@ -48,6 +50,10 @@ export class WatchStage {
   pauses = 0;
   /** Why a pause fails. Null while it works. */
   pauseProblem: string | null = null;
+  /** The log hashes of each approval that the watch has sent. */
+  readonly batches: (readonly Hex[])[] = [];
+  /** Why an approval fails. Null while it works. */
+  approvalProblem: string | null = null;
   readonly settings: WatchedSettings;
   #run: ReturnType<WatchStage["open"]> | null = null;
 
@@ -112,10 +118,12 @@ export class WatchStage {
     const { clock, guard } = this;
     const post = postTo(() => [...this.sourceProviders, ...this.guardProviders], clock);
     const environment = { clock, logger: memoryLogger(), metrics: quietMetrics, post };
-    const guardian: Guardian = {
-      address: `0x${"99".repeat(20)}`,
+    const guardian: ApprovingGuardian = {
+      address: GUARDIAN,
       pause: async () => this.#pause(),
       probe: async () => null,
+      approve: async (logHashes) => this.#approve(logHashes),
+      probeApproval: async () => null,
     };
     const connections = composeWatch(this.settings, guardian, environment);
     const fileOf = (chain: "source" | "guard") =>
@@ -124,6 +132,14 @@ export class WatchStage {
     const { firstSourceBlock } = guard;
     const watch = new Watch(this.settings, { ...connections, firstSourceBlock, files });
     return { ...connections, files, watch };
+  }
+
+  #approve(logHashes: readonly Hex[]): ApprovalOutcome {
+    if (logHashes.length === 0) return { kind: "pending" };
+    if (this.approvalProblem !== null) return { kind: "failed", problem: this.approvalProblem };
+    this.batches.push(logHashes);
+    this.guard.mine({ kind: "approved", by: GUARDIAN, logHashes });
+    return { kind: "approved", logHashes, transactionHash: "0x", costWei: 0n };
   }
 
   #pause(): PauseOutcome {

@@ -20,6 +20,8 @@ export interface JudgeDependencies extends WatchConnections {
   readonly hasAllClaims: () => boolean;
   /** A block of the destination that some endpoint has had for a minute. */
   readonly overdueBlock: () => number;
+  /** False also while the kind of guard is unknown. */
+  readonly isApprovalGuard: () => boolean;
 }
 
 interface Cause {
@@ -225,7 +227,7 @@ export class ClaimJudge {
       : examined.evidence;
     // An outage of the whole source pauses only for a hold, and also counts only towards that.
     const isInVain = standing.kind === "held" || (standing.kind === "paid" && isSourceUp);
-    const judgement = judge(evidence, standing, {
+    let judgement = judge(evidence, standing, {
       // A chain that makes blocks only on demand shows an old time, and a hold matures all the same.
       nowMs: Math.max(look.timeMs, clock.nowMs()),
       resumedAtMs: look.resumedAtMs,
@@ -235,6 +237,9 @@ export class ClaimJudge {
       inVainMs: this.#claims.countInVain(claim, isInVain ? askedMs : null),
       isSourceUp,
     });
+    const isHeld = standing.kind === "held";
+    if (judgement.kind === "overdue" && isHeld && (await this.#lacksApprovals(claim, look, signal)))
+      judgement = { kind: "unverified", why: judgement.why, overdueInMs: Infinity };
     this.#claims.note(claim, judgement, standing.kind);
     if (judgement.kind !== "refuted" && judgement.kind !== "overdue") return null;
     const cause = { claim, why: judgement.why };
@@ -244,6 +249,18 @@ export class ClaimJudge {
         fieldsOf(cause),
       );
     return cause;
+  }
+
+  /** An unverified hold that lacks approvals cannot exceed the allowance, so it needs no pause. */
+  async #lacksApprovals(hold: OpenClaim, look: GuardLook, signal: AbortSignal): Promise<boolean> {
+    try {
+      return await this.#deps.guard.lacksApprovals(hold.logHash, look, signal);
+    } catch (error) {
+      if (!(error instanceof Doubt)) throw error;
+      if (!this.#deps.isApprovalGuard()) return false;
+      this.#noteHindrance(`its approvals cannot be read: ${error.message}`);
+      return true;
+    }
   }
 
   async #pause(cause: Cause, { isArmed }: GuardLook, signal: AbortSignal): Promise<void> {

@@ -20,7 +20,7 @@ import type { WatchSettings } from "@quorate/settings/internal";
 import { ObserverError } from "../errors.ts";
 import type { WatchedChain } from "./chain-follower.ts";
 import { GuardWitness } from "./guard-witness.ts";
-import type { Guardian } from "./guardian.ts";
+import type { ApprovingGuardian } from "./guardian.ts";
 import { type WatchCounters, watchCounters } from "./metrics.ts";
 
 export type WatchedSettings = ObserverSettings & { readonly watch: WatchSettings };
@@ -32,7 +32,7 @@ export interface WatchConnections extends Environment {
   readonly source: WatchedChain;
   readonly destination: WatchedChain;
   readonly guard: GuardWitness;
-  readonly guardian: Guardian;
+  readonly guardian: ApprovingGuardian;
   readonly health: Health;
   readonly counters: WatchCounters;
 }
@@ -40,7 +40,7 @@ export interface WatchConnections extends Environment {
 /** Makes the clients of both chains. It sends no request. @throws ObserverError */
 export function composeWatch(
   settings: WatchedSettings,
-  guardian: Guardian,
+  guardian: ApprovingGuardian,
   environment: Environment,
 ): WatchConnections {
   const counters = watchCounters(environment.metrics);

@@ -1,4 +1,5 @@
-import { type Counter, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { isDangerousCall } from "@quorate/chain-evm/internal";
+import { type Counter, type Hex, type MetricsFactory, oneLabel } from "@quorate/ports";
 import { WATCH_LAPSES, type WatchState } from "./watch-state.ts";
 
 /** What the gauges read at each scrape. */
@@ -14,6 +15,7 @@ export interface WatchFigures {
 export interface WatchCounters {
   readonly verified: Counter;
   readonly pauses: Counter;
+  readonly approvals: Counter;
   readonly endpointFaults: Counter<"kind">;
 }
 
@@ -26,6 +28,10 @@ export function watchCounters(factory: MetricsFactory): WatchCounters {
     pauses: factory.counter({
       name: "observer_watch_pauses_total",
       help: "Times that this watch has paused the guard.",
+    }),
+    approvals: factory.counter({
+      name: "observer_watch_approvals_total",
+      help: "Approvals of holds that this watch has sent, and that a block has taken.",
     }),
     endpointFaults: factory.counter({
       name: "observer_watch_endpoint_faults_total",
@@ -104,5 +110,32 @@ export function watchStateGauges(factory: MetricsFactory, read?: () => WatchStat
     "observer_watch_announcements",
     "Calls that the guard's owner has announced, and may still make.",
     ({ announcements }) => announcements.length,
+  );
+  gauge(
+    "observer_watch_dangerous_announcements",
+    "Announced calls that can move the guard's funds or weaken its protection: all but settlements.",
+    ({ announcements }) => announcements.filter(({ call }) => isDangerousCall(call)).length,
+  );
+  gauge(
+    "observer_watch_can_approve",
+    "1 while this watch can approve holds, and 0 while it cannot. NaN for a basic guard.",
+    ({ approvals }) => (approvals === undefined ? Number.NaN : approvals.obstacle === null),
+  );
+  const missing = factory.gauge({
+    name: "observer_watch_approval_missing",
+    help: "1 for each guardian that has not approved one of the five oldest holds whose approvals are late.",
+    labels: ["guardian"],
+  });
+  const guardiansSeen = new Set<Hex>();
+  gauge(
+    "observer_watch_holds_awaiting_approval",
+    "Open holds with fewer approvals than the guard requires.",
+    ({ approvals }) => {
+      const late = approvals?.longestWaiting.filter(({ isLate }) => isLate) ?? [];
+      for (const guardian of approvals?.guardians ?? []) guardiansSeen.add(guardian);
+      for (const guardian of guardiansSeen)
+        missing.set({ guardian }, Number(late.some((hold) => hold.missing.includes(guardian))));
+      return approvals?.waiting ?? 0;
+    },
   );
 }

@@ -68,12 +68,12 @@ export class NoticeBook {
       .run(callHash, WATCH_LIMITS.voidKeptMs);
   }
 
-  /** Those that are ready first. */
+  /** Those that are ready first. Settlements come last, so that they cannot hide a dangerous call. */
   openAnnouncements(): readonly Announcement[] {
     const rows: unknown = this.#database
       .prepare(
         `SELECT call_hash AS callHash, call, ready_ms AS readyAtMs FROM announcement
-         WHERE ready_ms IS NOT NULL ORDER BY ready_ms LIMIT ?`,
+         WHERE ready_ms IS NOT NULL ORDER BY call LIKE 'settle(%', ready_ms LIMIT ?`,
       )
       .all(WATCH_LIMITS.announcementsMax);
     return rows as Announcement[];

@@ -2,7 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { SCAN_TABLES } from "@quorate/deposits/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
-/** Only the guard's file has claims, pauses and announcements. */
+/** Only the guard's file has claims, holds, pauses and announcements. */
 const FORMAT: SqliteFormat = {
   name: "the watch's state",
   migrations: [
@@ -32,6 +32,14 @@ const FORMAT: SqliteFormat = {
        call_hash TEXT PRIMARY KEY, call TEXT NOT NULL, ready_ms INTEGER,
        open_ms INTEGER NOT NULL, read_ms INTEGER NOT NULL
      ) STRICT;`,
+    `CREATE TABLE hold (
+       log_hash TEXT PRIMARY KEY, key TEXT NOT NULL, transaction_hash TEXT NOT NULL,
+       ordinal INTEGER NOT NULL, block INTEGER NOT NULL, asset TEXT NOT NULL, amount TEXT NOT NULL,
+       stage TEXT NOT NULL DEFAULT 'new', checks INTEGER NOT NULL DEFAULT 0,
+       revision INTEGER NOT NULL DEFAULT 0, due_ms REAL NOT NULL DEFAULT 0, why TEXT,
+       approvers TEXT, late_ms REAL, closed_block INTEGER, closed_hash TEXT
+     ) STRICT;
+     CREATE INDEX due_hold ON hold (stage, due_ms);`,
   ],
   remedies: {
     locked: "another observer uses it. Stop that one first",
@@ -46,13 +54,18 @@ export const watchFileOf = (stateFile: string, chain: "source" | "guard"): strin
 /**
  * Opens one of the watch's files. It holds only what a chain can tell again, so it is emptied if it
  * was made for another subject. Commits are atomic and not synced: an older state only repeats work.
+ * @param equivalent another subject whose file is kept
  */
-export function openWatchFile(path: string, subject: object): DatabaseSync {
+export function openWatchFile(
+  path: string,
+  subject: object,
+  equivalent: object = subject,
+): DatabaseSync {
   const database = openSqlite(path, FORMAT, "exclusive");
   const description = JSON.stringify(subject);
   try {
-    if (database.prepare("SELECT 1 FROM subject WHERE description = ?").get(description))
-      return database;
+    const known = database.prepare("SELECT 1 FROM subject WHERE description IN (?, ?)");
+    if (known.get(description, JSON.stringify(equivalent))) return database;
     atomically(database, () => {
       const tables = database
         .prepare("SELECT name FROM sqlite_schema WHERE type = 'table' AND name <> 'schema_version'")

@@ -48,6 +48,25 @@ export interface Announcement {
   readonly readyAtMs: number;
 }
 
+/** The approvals of an approval guard, as one watch has read them. */
+export interface ApprovalState {
+  readonly required: number;
+  readonly guardians: readonly Hex[];
+  /** Why this watch cannot approve. Null if it can. It may name endpoints. */
+  readonly obstacle: string | null;
+  /** How many open holds lack approvals, and how many of them have done so for too long. */
+  readonly waiting: number;
+  readonly late: number;
+  readonly longestWaiting: readonly {
+    readonly transactionHash: Hex;
+    readonly ordinal: number;
+    readonly isLate: boolean;
+    readonly approvals: number;
+    /** The guardians that have not approved it. */
+    readonly missing: readonly Hex[];
+  }[];
+}
+
 export interface Fitness {
   /** Empty if the watch counts. */
   readonly lapses: readonly Lapse[];
@@ -65,6 +84,8 @@ export interface WatchState extends Fitness {
   readonly refuted: Suspects;
   readonly overdue: Suspects;
   readonly announcements: readonly Announcement[];
+  /** Undefined unless the guard is known to require approvals. */
+  readonly approvals?: ApprovalState | undefined;
 }
 
 /** One thing that a watch must keep doing. */

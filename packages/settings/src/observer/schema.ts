@@ -128,6 +128,12 @@ const watch = z
       .meta({
         help: "a missing transaction refutes a payment once the source's final block is so much later; it covers the two chains' clocks",
       }),
+    approvalGasPerHour: whole(100_000, 1_000_000_000_000).optional().meta({
+      help: "the gas that approvals may use in an hour, counted as 30,000 for each transaction and each hold. If unset, 10,000,000",
+    }),
+    standalone: z.boolean().optional().meta({
+      help: "runs only the watch, for a guardian without a node; it casts no votes and sends no reports",
+    }),
     mints: z.boolean().optional().meta({
       help: "the guard mints what it pays, so a low balance raises no alert",
     }),

@@ -1,6 +1,7 @@
 import { LogProbe } from "@quorate/chain-evm/internal";
-import { LogEndpoint } from "@quorate/chain-evm/source";
+import { eventTopicOf, LogEndpoint } from "@quorate/chain-evm/source";
 import { hostOf } from "@quorate/core";
+import type { Environment } from "@quorate/deposits/internal";
 import { composeConnections, type Connections, readStatus } from "@quorate/observer";
 import {
   deadlineProblem,
@@ -44,15 +45,40 @@ export async function lookAtObserver(
 
 async function lookAtRoute(route: RouteSettings, clock: Clock): Promise<readonly DoctorCheck[]> {
   const environment = { clock, logger: SILENT, metrics: createMetrics() };
+  if (route.settings.watch?.standalone === true)
+    return await lookAtStandaloneWatch(route.settings, environment);
   const composed = await probe(async () => composeConnections(route.settings, environment));
   if (!composed.ok) return [check("config", "fail", composed.problem)];
   const { source } = route.settings;
+  const threshold = probe(
+    async (signal) => (await readStatus(composed.value.node, signal)).threshold,
+  );
   const checks = await Promise.all([
     ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value)),
     checkHeads("source", source, clock),
     checkNode(source, composed.value),
     checkRoute(route, composed.value),
-    lookAtWatch(route.settings, environment),
+    threshold.then((known) => lookAtWatch(route.settings, environment, known)),
+  ]);
+  return checks.flat();
+}
+
+/** A guardian without a node needs no token, and casts no votes. */
+async function lookAtStandaloneWatch(
+  settings: ObserverSettings,
+  environment: Environment,
+): Promise<readonly DoctorCheck[]> {
+  const { source } = settings;
+  const { clock } = environment;
+  const topic = eventTopicOf(source.event);
+  if (!topic.ok) return [check("config", "fail", `source.event ${topic.error}`)];
+  const advice = "add endpoints: the only one can make this watch approve a forged hold";
+  const checks = await Promise.all([
+    ...source.rpcUrls.map((url) =>
+      checkEndpoint(url, source, { topic: topic.value, clock }, advice),
+    ),
+    checkHeads("source", source, clock),
+    lookAtWatch(settings, environment),
   ]);
   return checks.flat();
 }

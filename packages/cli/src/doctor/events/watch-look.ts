@@ -13,6 +13,7 @@ import {
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
 import { check, type DoctorCheck, probe, verdicts } from "../check.ts";
+import { checkApprovals, type Threshold } from "./approval-checks.ts";
 import { checkGuardBalance } from "./guard-balance.ts";
 import { checkHeads } from "./heads.ts";
 
@@ -20,6 +21,7 @@ import { checkHeads } from "./heads.ts";
 export async function lookAtWatch(
   settings: ObserverSettings,
   environment: Environment,
+  threshold: Threshold = null,
 ): Promise<readonly DoctorCheck[]> {
   const { watch, destination } = settings;
   if (watch === undefined) return [];
@@ -51,6 +53,7 @@ export async function lookAtWatch(
     ...endpoints,
     look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
     await checkGuardian(connections),
+    ...(await checkApprovals({ ...settings, watch }, connections, threshold)),
     ...(await checkDelay(look.delayMs, watch, connections)),
     ...(watch.mints === true ? [] : await checkGuardBalance(chain, destination.consumer)),
   ];
@@ -62,6 +65,7 @@ export function checkRunningWatches(checks: readonly Check[]): readonly DoctorCh
     const { ok, warn, fail } = verdicts(name);
     if (name.endsWith("watch refuted") && !isOk)
       return fail(detail, "treat it as a theft, and see `quorate guard check`");
+    if (name.endsWith("watch approvals") && !isOk) return warn(detail);
     if (!name.endsWith("watch counts")) return [];
     return isOk ? ok("yes") : warn(`no, so it may not stop a theft: ${detail}`);
   });

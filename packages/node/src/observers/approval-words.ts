@@ -1,0 +1,77 @@
+// Who can approve a guard's holds, and whose approvals are missing, for `status` and the page.
+
+import type { NodeStatus } from "@quorate/api";
+
+type Guard = NonNullable<NodeStatus["guards"]>[number];
+type Watch = Guard["watches"][number];
+type Approvals = NonNullable<Guard["approvals"]>;
+
+/** What a node knows of a guard apart from the other trustees' reports. */
+export interface OwnKnowledge {
+  /** This trustee's node id. */
+  readonly self: string | undefined;
+  /** As the node has read it from the chain: null for a basic guard, undefined if it is unread. */
+  readonly required: number | null | undefined;
+}
+
+/** Undefined unless the guard is known to require approvals. */
+export function approvalsOf(guard: Guard, own: OwnKnowledge): Approvals | undefined {
+  const { watches } = guard;
+  const required = requiredOf(watches, own);
+  if (required === null) return undefined;
+  const able: Watch[] = [];
+  const unable: { readonly nodeId: string; readonly why: string }[] = [];
+  for (const watch of watches) {
+    const why = obstacleOf(watch, able);
+    if (why === null) able.push(watch);
+    else unable.push({ nodeId: watch.nodeId, why });
+  }
+  const parts = [
+    `${able.length} of ${watches.length} watches can approve, and a hold needs ${required}`,
+  ];
+  for (const [why, group] of Map.groupBy(unable, (one) => one.why))
+    parts.push(`not ${group.map(({ nodeId }) => nodeId).join(", ")} (${why})`);
+  if (watches.some(({ report }) => (report?.approvals?.guardians ?? 0) > watches.length))
+    parts.push("guardians without a node send no reports, and are not counted");
+  return {
+    required,
+    able: able.map(({ nodeId }) => nodeId),
+    summary: parts.join("; "),
+    waiting: describeWaiting(guard, required),
+  };
+}
+
+/** The others' reports are the last resort. Their highest number is taken, so none can hide a shortage. */
+function requiredOf(watches: readonly Watch[], own: OwnKnowledge): number | null {
+  const ownWatch = watches.find(({ nodeId, state }) => nodeId === own.self && state !== "stale");
+  const known = ownWatch?.report?.approvals?.required ?? own.required;
+  if (known !== undefined) return known;
+  const reported = watches.flatMap(({ report }) => report?.approvals?.required ?? []);
+  return reported.length === 0 ? null : Math.max(...reported);
+}
+
+/** @param able the watches that are counted already */
+function obstacleOf({ state, detail, report }: Watch, able: readonly Watch[]): string | null {
+  if (report === null || state === "stale") return state;
+  const lapse = report.lapses.some((reason) => reason !== "unarmed") ? detail : null;
+  if (report.approvals === undefined) return lapse ?? "a watch of release 0.4.0 must be upgraded";
+  if (!report.approvals.canApprove) return lapse ?? "see the check `watch approvals`";
+  const twin = able.find((other) => other.report?.guardian === report.guardian);
+  return twin === undefined ? null : `the same guardian as ${twin.nodeId}`;
+}
+
+function describeWaiting({ watches, funds }: Guard, required: number): Approvals["waiting"] {
+  if (funds?.awaitingApproval === undefined) return [];
+  const { count, late, first } = funds.awaitingApproval;
+  const nameOf = (guardian: string): string => {
+    const owners = watches.filter(({ report }) => report?.guardian === guardian);
+    if (owners.length === 0) return guardian;
+    return `${guardian} (${owners.map(({ nodeId }) => nodeId).join(" or ")})`;
+  };
+  const listed = first.map(({ transactionHash, ordinal, isLate, approvals, missing }) => ({
+    isLate,
+    text: `the hold for ordinal ${ordinal} of ${transactionHash} has ${approvals} of ${required} approvals; missing: ${missing.map(nameOf).join(", ")}`,
+  }));
+  if (count <= first.length) return listed;
+  return [...listed, { isLate: late > first.length, text: `${count - first.length} more` }];
+}

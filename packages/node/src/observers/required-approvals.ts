@@ -1,0 +1,65 @@
+import { AgreedChain, type ConsumerChain, GuardReader } from "@quorate/chain-evm/internal";
+import { type Clock, SILENT } from "@quorate/ports";
+
+/** The number changes rarely, and is only shown. A failed read is repeated sooner. In ms. */
+const FRESH_MS = 300_000;
+const RETRY_MS = 30_000;
+const TIMEOUT_MS = 4_000;
+
+interface Entry {
+  required: number | null | undefined;
+  dueMs: number;
+}
+
+/**
+ * Reads how many approvals each guard requires, from a majority of the node's own endpoints. If all
+ * watches are of release 0.4.0, none of them reports that number, and none approves.
+ */
+export class RequiredApprovals {
+  readonly #chain: ConsumerChain;
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(chain: ConsumerChain, clock: Clock) {
+    this.#chain = chain;
+    this.#clock = clock;
+  }
+
+  /** Null for a basic guard, and undefined until it is read. */
+  of(address: string): number | null | undefined {
+    return this.#entries.get(address)?.required;
+  }
+
+  /** Reads at most one of these guards, and forgets all others. It never rejects. */
+  async refresh(addresses: readonly string[], signal: AbortSignal): Promise<void> {
+    for (const address of this.#entries.keys())
+      if (!addresses.includes(address)) this.#entries.delete(address);
+    const nowMs = this.#clock.monotonicMs();
+    const dueMsOf = (address: string): number => this.#entries.get(address)?.dueMs ?? 0;
+    const [address] = addresses.toSorted((a, b) => dueMsOf(a) - dueMsOf(b));
+    if (address === undefined || dueMsOf(address) > nowMs) return;
+    const entry: Entry = { required: this.of(address), dueMs: nowMs + RETRY_MS };
+    this.#entries.set(address, entry);
+    try {
+      entry.required = await this.#read(address, signal);
+      entry.dueMs = nowMs + FRESH_MS;
+    } catch {
+      // The last number stays. The node's other checks report endpoints that fail.
+    }
+  }
+
+  async #read(address: string, signal: AbortSignal): Promise<number | null> {
+    const { rpcUrls, chainId } = this.#chain;
+    const dependencies = { clock: this.#clock, logger: SILENT };
+    const chain = new AgreedChain(
+      { rpcUrls, chainId, timeoutMs: TIMEOUT_MS },
+      dependencies,
+      "majority",
+    );
+    const read = chain.contractReader({ signal });
+    const guard = new GuardReader(address, (_method, params) =>
+      read(...(params as Parameters<typeof read>)),
+    );
+    return await guard.approvalsRequired();
+  }
+}

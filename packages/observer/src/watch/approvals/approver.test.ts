@@ -1,0 +1,202 @@
+import { guardCalls } from "@quorate/chain-evm/internal";
+import { rawLog, word } from "@quorate/deposits/internal/testing";
+import { scratchFile } from "@quorate/testkit";
+import { expect, onTestFinished, test } from "vitest";
+import { claimOn, GUARDIAN, WatchStage } from "../../testing/watch-stage.ts";
+
+const LOGS = [1, 2, 3].map((transaction) => rawLog(2, transaction));
+const CLAIMS = LOGS.map((log) => claimOn(log));
+const [TRUE] = CLAIMS;
+const OTHERS = ["11", "22"].map((byte) => `0x${byte.repeat(20)}`);
+const refuse = () => {
+  throw new Error("Response is too big");
+};
+
+/** An approval guard that needs two of three guardians. */
+function setUp() {
+  const stage = new WatchStage([...LOGS], scratchFile("observer.db"));
+  onTestFinished(() => stage.stop());
+  const { guard } = stage;
+  Object.assign(guard, {
+    approvalsRequired: 2,
+    guardians: [GUARDIAN, ...OTHERS],
+    delaySeconds: 200,
+  });
+  return {
+    stage,
+    guard,
+    hold: (claim = TRUE) => guard.mine({ kind: "held", claim }),
+    approveAs: (by) => guard.mine({ kind: "approved", by, logHashes: [TRUE.logHash] }),
+    approvals: () => stage.running.watch.state().approvals,
+    kept: () => stage.running.files.guard.prepare("SELECT * FROM hold").all().length,
+  };
+}
+
+test("a true hold is approved once, and the watch names the guardians that are missing", async () => {
+  const { stage, hold, approveAs, approvals } = setUp();
+  hold();
+  await stage.step(2);
+  expect(approvals()).toMatchObject({ obstacle: null, waiting: 1, late: 0 });
+  await stage.step(4);
+  expect(approvals().longestWaiting).toMatchObject([
+    { isLate: true, approvals: 1, missing: OTHERS },
+  ]);
+  approveAs(OTHERS[0]);
+  await stage.step(2);
+  expect(approvals().waiting).toBe(0);
+  expect(stage.batches).toEqual([[TRUE.logHash]]);
+});
+
+test("a refuted hold pauses without approvals, and a used guardian still approves true ones", async () => {
+  const { stage, hold, approvals } = setUp();
+  hold(claimOn({ ...LOGS[1], data: word(1e9) }));
+  await stage.step(2);
+  hold();
+  await stage.step(2);
+  expect([stage.pauses, stage.batches, approvals().obstacle]).toEqual([1, [[TRUE.logHash]], null]);
+});
+
+test.each([
+  ["is not final", (stage) => (stage.source.logs[0] = rawLog(99, 1))],
+  ["is before the guard's first block", (stage) => (stage.guard.firstSourceBlock = 3)],
+  ["is before source.startBlock", (stage) => (stage.settings.source.startBlock = 3)],
+  ["is after source.endBlock", (stage) => (stage.settings.source.endBlock = 1)],
+  [
+    "has a receipt at only one endpoint",
+    (stage) => stage.sourceProviders.slice(1).map((one) => (one.serveReceipt = () => null)),
+  ],
+])("a log that %s is not approved", async (_, change) => {
+  const { stage, hold } = setUp();
+  change(stage);
+  hold();
+  await stage.step(2);
+  expect(stage.batches).toEqual([]);
+  expect(stage.check("approvals")).toContain("does not approve the hold");
+});
+
+test("a listing in place of a receipt spares a pause, but earns no approval", async () => {
+  const { stage, hold } = setUp();
+  for (const provider of stage.sourceProviders) provider.serveReceipt = refuse;
+  hold();
+  await stage.step(3);
+  expect(stage.running.watch.figures()).toMatchObject({ unverified: 0, refuted: 0 });
+  expect(stage.batches).toEqual([]);
+  stage.sourceProviders = stage.newSourceProviders();
+  await stage.step(2);
+  expect(stage.batches).toHaveLength(1);
+});
+
+test.each([
+  ["a reorg", (guard, block) => guard.reorg(block + 1)],
+  ["a change of guardians", (guard) => guard.mine({ kind: "guardiansSet" })],
+  [
+    "a cancellation and a new hold",
+    (guard) => guard.mine({ kind: "cancelled", claim: TRUE }, { kind: "held", claim: TRUE }),
+  ],
+])("an approval that is lost by %s is sent again, also after a restart", async (_, lose) => {
+  const { stage, guard, hold } = setUp();
+  const block = hold();
+  await stage.step(2);
+  stage.stop();
+  await stage.step();
+  lose(guard, block);
+  await stage.step(3);
+  expect([stage.batches.length, guard.approversOf(TRUE.logHash)]).toEqual([2, [GUARDIAN]]);
+});
+
+test("a hold is kept until its closure is final, and a settlement raises no alarm", async () => {
+  const { stage, guard, hold, kept, approvals } = setUp();
+  stage.settings.watch.pollMs = 50;
+  stage.approvalProblem = "the signer is down";
+  let finalized = "0x0";
+  for (const provider of stage.guardProviders) {
+    const reply = provider.reply.bind(provider);
+    provider.reply = (body) => reply(body.replace("finalized", finalized));
+  }
+  hold();
+  await stage.step(2);
+  expect(approvals().obstacle).toBe("the signer is down");
+  const closedAt = guard.mine({ kind: "settled", claim: TRUE });
+  await stage.step(12);
+  expect([kept(), approvals().waiting]).toEqual([1, 0]);
+  stage.approvalProblem = null;
+  guard.reorg(closedAt);
+  await stage.step(7);
+  expect(guard.approversOf(TRUE.logHash)).toEqual([GUARDIAN]);
+  guard.mine({ kind: "settled", claim: TRUE });
+  finalized = "latest";
+  await stage.step(12);
+  expect([kept(), stage.pauses, approvals().obstacle]).toEqual([0, 0, null]);
+});
+
+test("the largest holds go first, and the others wait for the gas budget", async () => {
+  const { stage, guard } = setUp();
+  stage.settings.watch.approvalGasPerHour = 100_000;
+  guard.mine(...[9, 256, 17].map((amount, at) => ({ kind: "held", claim: CLAIMS[at], amount })));
+  await stage.step(3);
+  expect(stage.batches).toEqual([[CLAIMS[1].logHash, CLAIMS[2].logHash]]);
+  expect(stage.check("approvals")).toContain("watch.approvalGasPerHour");
+  await stage.clock.advance(1_800_000);
+  await stage.step();
+  expect(stage.batches[1]).toEqual([TRUE.logHash]);
+});
+
+test("an unverified hold raises an alert, and pauses only once it has enough approvals", async () => {
+  const { stage, hold, approveAs, approvals } = setUp();
+  for (const provider of stage.sourceProviders) provider.serveBlock = refuse;
+  hold();
+  approveAs(OTHERS[0]);
+  await stage.step(12);
+  expect([stage.pauses, approvals().late]).toEqual([0, 1]);
+  approveAs(OTHERS[1]);
+  await stage.step(2);
+  expect([stage.pauses, stage.batches]).toEqual([1, []]);
+});
+
+test.each([
+  ["an error", refuse],
+  ["an empty answer", () => "0x"],
+])("%s of all endpoints does not make an approval guard a basic one", async (_, serveCall) => {
+  const { stage, guard, hold } = setUp();
+  for (const provider of stage.guardProviders) provider.serveCall = serveCall;
+  hold();
+  await stage.step();
+  for (const provider of stage.guardProviders.slice(1)) provider.serveCall = guard.view;
+  await stage.step();
+  expect(stage.batches).toHaveLength(1);
+});
+
+test("one endpoint cannot stop a basic guard's overdue pause by showing approvals", async () => {
+  const { stage, guard, hold, approvals } = setUp();
+  guard.approvalsRequired = null;
+  const other = setUp().guard;
+  stage.guardProviders[0].serveCall = other.view;
+  for (const provider of stage.sourceProviders) provider.serveBlock = refuse;
+  hold();
+  await stage.step(9);
+  expect([stage.pauses, approvals()]).toEqual([1, undefined]);
+});
+
+test("an account that is not a guardian sends nothing, and says so", async () => {
+  const { stage, guard, hold, approvals } = setUp();
+  guard.guardians = OTHERS;
+  hold();
+  await stage.step();
+  expect([stage.batches, approvals().obstacle]).toEqual([
+    [],
+    expect.stringContaining("not a guardian"),
+  ]);
+});
+
+test("announced settlements cannot hide an announced withdrawal", async () => {
+  const { stage, guard } = setUp();
+  const settlements = Array.from({ length: 17 }, (_, ordinal) =>
+    guardCalls.settle({ ...LOGS[0], ordinal }),
+  );
+  guard.mine(...settlements.map((call) => ({ kind: "announced", call })));
+  guard.mine({ kind: "announced", call: guardCalls.withdraw(OTHERS[0], OTHERS[1], 5n) });
+  await stage.step(2);
+  const [first, second] = stage.running.watch.state().announcements;
+  expect(first.call).toBe(`withdraw(${OTHERS[0]}, ${OTHERS[1]}, 5)`);
+  expect(second.call).toMatch(/^settle\(/);
+});

@@ -1,0 +1,207 @@
+import type { DatabaseSync } from "node:sqlite";
+import { Doubt } from "@quorate/deposits/internal";
+import type { Hex } from "@quorate/ports";
+import { WATCH_LIMITS } from "../../limits.ts";
+import type { WatchConnections, WatchedSettings } from "../compose-watch.ts";
+import type { ApprovingGuardian } from "../guardian.ts";
+import type { ApprovalState, Lapse } from "../watch-state.ts";
+import { BatchScheduler } from "./batch-scheduler.ts";
+import { type ApprovalRule, ApprovalWitness, type DatedBlock } from "./approval-witness.ts";
+import { HoldBook, type KeptHold } from "./hold-book.ts";
+import { APPROVAL_LIMITS } from "./limits.ts";
+import { ReceiptVerifier } from "./receipt-verifier.ts";
+
+export interface ApproverDependencies extends WatchConnections {
+  readonly firstSourceBlock: number;
+  /** The guard's file of `openWatchFile`. */
+  readonly database: DatabaseSync;
+  readonly sourceBlockOf: (transactionHash: Hex) => number | undefined;
+}
+
+/** The guard's chain, as all checks of one round see it. */
+interface Round {
+  readonly head: DatedBlock;
+  readonly finalizedBlock: number | null;
+}
+
+const isAmong = (accounts: readonly Hex[], { address }: ApprovingGuardian): boolean =>
+  accounts.includes(address.toLowerCase() as Hex);
+
+/** Why this account could not approve a hold at present. Null if nothing is known against it. */
+export async function obstacleToApproval(
+  guardian: ApprovingGuardian,
+  { guardians }: ApprovalRule,
+  signal: AbortSignal,
+): Promise<string | null> {
+  if (isAmong(guardians, guardian)) return await guardian.probeApproval(signal);
+  return `${guardian.address} is not a guardian. Ask the guard's owner to add it`;
+}
+
+/**
+ * Approves the true holds of an approval guard. It keeps comparing each hold with the guard's views,
+ * and approves whenever they lack its approval. So a restart, a reorg and a change of guardians
+ * need no handling of their own.
+ *
+ *     Held event → HoldBook → ApprovalWitness → ReceiptVerifier → BatchScheduler → guardian
+ */
+export class Approver {
+  readonly holds: HoldBook;
+  readonly #pollMs: number;
+  readonly #deps: ApproverDependencies;
+  readonly #witness: ApprovalWitness;
+  readonly #verifier: ReceiptVerifier;
+  readonly #batches: BatchScheduler;
+  /** Null until a quorum has shown an approval guard. It never becomes null again. */
+  #rule: ApprovalRule | null = null;
+  /** When the rule and the guardian's means are read next, by the monotonic clock. */
+  #ruleDueMs = Number.NEGATIVE_INFINITY;
+  #guardianProblem: string | null = "its guardian is not checked yet";
+  /** An unbroken series of rounds that could not read the guard. */
+  #outage: { readonly sinceMs: number; readonly problem: string } | null = null;
+  #headTimeMs = 0;
+
+  constructor(settings: WatchedSettings, dependencies: ApproverDependencies) {
+    const { source, watch } = settings;
+    this.#pollMs = watch.pollMs;
+    this.#deps = dependencies;
+    this.holds = new HoldBook(dependencies.database, dependencies.clock, watch.pollMs);
+    this.#witness = new ApprovalWitness(settings, dependencies);
+    this.#verifier = new ReceiptVerifier(source, { ...dependencies, ...dependencies.source });
+    this.#batches = new BatchScheduler(watch, this.holds, dependencies);
+  }
+
+  /** Whether a quorum has ever shown that the guard requires approvals. */
+  get isApprovalGuard(): boolean {
+    return this.#rule !== null;
+  }
+
+  /** Undefined unless the guard is known to require approvals. @param lapses those of the watch */
+  state(lapses: readonly Lapse[]): ApprovalState | undefined {
+    if (this.#rule === null) return undefined;
+    const { required, guardians } = this.#rule;
+    const nowMs = Math.max(this.#headTimeMs, this.#deps.clock.nowMs());
+    // A guardian that has used its pause can still approve.
+    const lapse = lapses.find(({ reason }) => reason !== "unarmed");
+    return {
+      required,
+      guardians,
+      obstacle: this.#obstacle() ?? lapse?.detail ?? null,
+      waiting: this.holds.countWaiting(required),
+      late: this.holds.countWaiting(required, nowMs),
+      longestWaiting: this.holds.longestWaiting(required).map((hold) => ({
+        transactionHash: hold.transactionHash,
+        ordinal: hold.ordinal,
+        isLate: hold.lateAtMs <= nowMs,
+        approvals: hold.approvers.length,
+        missing: guardians.filter((guardian) => !hold.approvers.includes(guardian)),
+      })),
+    };
+  }
+
+  /** Checks the holds that are due. @returns the wait before the next round, in ms */
+  async checkHolds(signal: AbortSignal): Promise<number> {
+    const { clock, health } = this.#deps;
+    try {
+      if (clock.monotonicMs() >= this.#ruleDueMs) await this.#readRule(signal);
+      if (this.#rule !== null) await this.#checkDue(signal);
+    } catch (error) {
+      if (!(error instanceof Doubt)) throw error;
+      const problem = `the guard's approvals cannot be read: ${error.message}`;
+      this.#outage = { sinceMs: this.#outage?.sinceMs ?? clock.monotonicMs(), problem };
+    }
+    const problem =
+      this.#rule === null
+        ? this.#lastingOutage()
+        : (this.#obstacle() ?? this.holds.describeUnverified());
+    health.report("approvals", problem);
+    return this.#pollMs;
+  }
+
+  /** @returns the wait before the next batch, in ms */
+  async sendApprovals(signal: AbortSignal): Promise<number> {
+    const isGuardian = isAmong(this.#rule?.guardians ?? [], this.#deps.guardian);
+    return isGuardian ? await this.#batches.sendBatch(signal) : this.#pollMs;
+  }
+
+  #obstacle(): string | null {
+    return this.#lastingOutage() ?? this.#guardianProblem ?? this.#batches.problem;
+  }
+
+  #lastingOutage(): string | null {
+    if (this.#outage === null) return null;
+    const { sinceMs, problem } = this.#outage;
+    return this.#deps.clock.monotonicMs() - sinceMs >= WATCH_LIMITS.lapseMs ? problem : null;
+  }
+
+  /** @throws Doubt */
+  async #readRule(signal: AbortSignal): Promise<void> {
+    const { clock, guardian } = this.#deps;
+    const { block } = await this.#witness.head(signal);
+    const rule = await this.#witness.rule(block, signal);
+    if (rule === null && this.#rule !== null)
+      throw new Doubt("the endpoints no longer show the view approvalsRequired");
+    this.#rule = rule;
+    // While holds are kept, only reading one of them ends an outage.
+    if (rule === null || this.holds.isEmpty) this.#outage = null;
+    if (rule === null) {
+      this.#ruleDueMs = clock.monotonicMs() + APPROVAL_LIMITS.basicRecheckMs;
+      return;
+    }
+    this.#guardianProblem = await obstacleToApproval(guardian, rule, signal);
+    const waitMs = this.#guardianProblem === null ? WATCH_LIMITS.idleLookMs : 5 * this.#pollMs;
+    this.#ruleDueMs = clock.monotonicMs() + waitMs;
+  }
+
+  /** @throws Doubt if none of the due holds could be checked */
+  async #checkDue(signal: AbortSignal): Promise<void> {
+    const due = this.holds.due();
+    if (due.length === 0) return;
+    const hasClosure = due.some(({ closedBlock }) => closedBlock !== null);
+    const finalizedBlock = hasClosure ? await this.#witness.finalizedBlock(signal) : null;
+    const head = await this.#witness.head(signal);
+    this.#headTimeMs = head.timeMs;
+    const doubts: Doubt[] = [];
+    const checks = due.map(async (hold) => {
+      try {
+        await this.#checkHold(hold, { head, finalizedBlock }, signal);
+      } catch (error) {
+        if (!(error instanceof Doubt)) throw error;
+        this.holds.postpone(hold);
+        doubts.push(error);
+      }
+    });
+    await Promise.all(checks);
+    const [doubt] = doubts;
+    if (doubt !== undefined && doubts.length === due.length) throw doubt;
+    this.#outage = null;
+  }
+
+  async #checkHold(hold: KeptHold, round: Round, signal: AbortSignal): Promise<void> {
+    const standing = await this.#witness.standingOf(hold.logHash, round.head.block, signal);
+    if (standing === null) return await this.#checkClosure(hold, round, signal);
+    if (isAmong(standing.approvers, this.#deps.guardian))
+      return this.holds.noteCheck(hold, { stage: "approved", ...standing });
+    const why = await this.#verifier.objectionTo(hold, signal);
+    if (why === null) this.holds.noteCheck(hold, { stage: "verified", ...standing });
+    else this.holds.noteCheck(hold, { stage: "unverified", why, ...standing });
+  }
+
+  /** Forgets a hold once a block at which it was seen closed has become final. */
+  async #checkClosure(hold: KeptHold, round: Round, signal: AbortSignal): Promise<void> {
+    const { head, finalizedBlock } = round;
+    const { closedBlock } = hold;
+    // Before the block of its event the log was not held either, and that is not a closure.
+    const isInRange =
+      closedBlock !== null && closedBlock >= hold.block && closedBlock <= head.block;
+    const earlier = isInRange ? await this.#witness.blockAt(closedBlock, signal) : null;
+    if (earlier === null || earlier.hash !== hold.closedHash)
+      return this.holds.noteCheck(hold, { stage: "closed", closure: head });
+    const isFinal =
+      finalizedBlock === null
+        ? head.timeMs - earlier.timeMs >= APPROVAL_LIMITS.assumedFinalityMs
+        : finalizedBlock >= earlier.block;
+    // Some chains finalize each block at once. A brief wrong answer must not lose a hold there.
+    if (isFinal && hold.checks >= APPROVAL_LIMITS.closedChecksMin) this.holds.forget(hold);
+    else this.holds.noteCheck(hold, { stage: "closed", closure: earlier });
+  }
+}

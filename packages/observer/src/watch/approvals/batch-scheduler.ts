@@ -1,0 +1,78 @@
+import { backoffMs } from "@quorate/core";
+import type { WatchSettings } from "@quorate/settings/internal";
+import { WATCH_LIMITS } from "../../limits.ts";
+import type { WatchConnections } from "../compose-watch.ts";
+import type { HoldBook } from "./hold-book.ts";
+import { APPROVAL_LIMITS } from "./limits.ts";
+
+const HOUR_MS = 3_600_000;
+
+/**
+ * Sends the approvals of verified holds in batches. Anyone can cause many tiny holds while the
+ * allowance is used up, so a budget that refills evenly bounds the gas that the guardian spends.
+ */
+export class BatchScheduler {
+  readonly #pollMs: number;
+  readonly #gasPerHour: number;
+  readonly #holds: HoldBook;
+  readonly #deps: WatchConnections;
+  #gasLeft: number;
+  #refilledMs: number;
+  #failures = 0;
+  /** Since when approvals have waited without a mined batch, by the monotonic clock. */
+  #waitingSinceMs: number | null = null;
+  #problem: string | null = null;
+
+  constructor(settings: WatchSettings, holds: HoldBook, dependencies: WatchConnections) {
+    this.#pollMs = settings.pollMs;
+    this.#gasPerHour = settings.approvalGasPerHour ?? APPROVAL_LIMITS.gasPerHour;
+    this.#holds = holds;
+    this.#deps = dependencies;
+    this.#gasLeft = this.#gasPerHour;
+    this.#refilledMs = dependencies.clock.monotonicMs();
+  }
+
+  /** Why verified holds are not approved. Null if nothing is known to prevent that. */
+  get problem(): string | null {
+    const waitedMs = this.#deps.clock.monotonicMs() - (this.#waitingSinceMs ?? Infinity);
+    const isStuck = waitedMs >= WATCH_LIMITS.lapseMs;
+    return this.#problem ?? (isStuck ? "no block has taken its approvals for two minutes" : null);
+  }
+
+  /** Sends one batch, or follows up the one under way. @returns the wait before the next, in ms */
+  async sendBatch(signal: AbortSignal): Promise<number> {
+    const { guardian, clock, counters, logger } = this.#deps;
+    const { batchMax, gasPerItem, openCheckMsMax } = APPROVAL_LIMITS;
+    this.#refillBudget();
+    const wanted = this.#holds.toApprove(batchMax);
+    const batch = wanted.slice(0, Math.max(0, Math.floor(this.#gasLeft / gasPerItem) - 1));
+    this.#waitingSinceMs =
+      batch.length === 0 ? null : (this.#waitingSinceMs ?? clock.monotonicMs());
+    const outcome = await guardian.approve(batch, signal);
+    if (outcome.kind !== "approved" && outcome.kind !== "pending") {
+      this.#problem = outcome.problem;
+      return backoffMs(this.#failures++, this.#pollMs, openCheckMsMax);
+    }
+    this.#problem =
+      batch.length < wanted.length
+        ? "its gas budget is used up, so smaller holds wait. To spend more, raise watch.approvalGasPerHour"
+        : null;
+    if (outcome.kind === "approved") {
+      const { logHashes, transactionHash } = outcome;
+      this.#failures = 0;
+      this.#waitingSinceMs = null;
+      this.#gasLeft -= gasPerItem * (1 + logHashes.length);
+      for (const logHash of logHashes) this.#holds.noteApproved(logHash);
+      counters.approvals.inc({}, logHashes.length);
+      logger.info("the watch has approved holds", { logHashes, transactionHash });
+    }
+    return this.#pollMs;
+  }
+
+  #refillBudget(): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const refill = (this.#gasPerHour * (nowMs - this.#refilledMs)) / HOUR_MS;
+    this.#gasLeft = Math.min(this.#gasPerHour, this.#gasLeft + refill);
+    this.#refilledMs = nowMs;
+  }
+}
