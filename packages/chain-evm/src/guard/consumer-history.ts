@@ -139,7 +139,7 @@ export class ConsumerHistory {
 
   /** The transaction in which the owner has settled a KEY. Null if these endpoints do not find it. */
   async settlementOf(key: Hex): Promise<Inclusion | null> {
-    const [event] = await newestOf(this.events({ kinds: ["settled"], key }, 0));
+    const [event] = (await newestOf(this.events({ kinds: ["settled"], key }, 0))) ?? [];
     return event === undefined ? null : inclusionOf(event.at);
   }
 
