@@ -13,6 +13,7 @@ const TALLY = "packages/ordering/src/replicated/tally.test.ts";
 const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
 const WATCH = "packages/observer/src/watch/watch.test.ts";
+const APPROVER = "packages/observer/src/watch/approvals/approver.test.ts";
 const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
@@ -984,6 +985,54 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       text: "ORDER BY due_ms LIMIT",
       instead: "ORDER BY claim.rowid LIMIT",
       test: [WATCH, "ahead of a backlog"],
+    },
+    {
+      name: "watch-approves-a-listing",
+      rule: "an approval needs receipts",
+      module: "observer/src/watch/approvals/receipt-verifier.ts",
+      text: "composeSource(settings,",
+      instead: 'composeSource({ ...settings, listsInsteadOf: "oversized" },',
+      test: [APPROVER, "earns no approval"],
+    },
+    {
+      name: "watch-approves-a-forgery",
+      rule: "a refuted hold is not approved",
+      module: "observer/src/watch/approvals/receipt-verifier.ts",
+      text: 'evidence.kind !== "verified"',
+      instead: "false",
+      test: [APPROVER, "a refuted hold pauses"],
+    },
+    {
+      name: "watch-forgets-a-hold-early",
+      rule: "a hold is kept until its closure is final",
+      module: "observer/src/watch/approvals/approver.ts",
+      text: "finalizedBlock >= earlier.block",
+      instead: "true",
+      test: [APPROVER, "until its closure is final"],
+    },
+    {
+      name: "watch-approves-only-once",
+      rule: "a lost approval is sent again",
+      module: "observer/src/watch/approvals/limits.ts",
+      text: "approved: 4",
+      instead: "approved: 0",
+      test: [APPROVER, "lost by a change of guardians"],
+    },
+    {
+      name: "watch-approves-without-budget",
+      rule: "approvals keep to their gas budget",
+      module: "observer/src/watch/approvals/batch-scheduler.ts",
+      text: "this.#gasLeft -=",
+      instead: "void",
+      test: [APPROVER, "wait for the gas budget"],
+    },
+    {
+      name: "watch-ignores-full-approval",
+      rule: "an overdue hold with enough approvals pauses",
+      module: "observer/src/watch/guard-witness.ts",
+      text: ".length < required",
+      instead: ".length <= required",
+      test: [APPROVER, "only once it has enough approvals"],
     },
     {
       name: "watch-counts-downtime",

@@ -5,6 +5,7 @@ import {
   type WatchConnections,
   type WatchedSettings,
 } from "@quorate/observer/internal";
+import { spareGuardianAdvice, whyTooFew } from "../../commands/payments/approval-count.ts";
 import { type DoctorCheck, type Probe, probe, verdicts } from "../check.ts";
 
 /** The threshold of the charter in force. Null for a watch without a node. */
@@ -45,12 +46,8 @@ export function checkApprovalRule(
       ),
     ];
   const safety = compareWithThreshold(rule, threshold);
-  if (rule.required < rule.guardians.length) return [safety];
-  const spare = verdicts("spare guardian").warn(
-    "a hold needs every guardian, so large payments wait while any one watch is down",
-    "have the owner add a guardian with `quorate guard set-guardians`. It needs no node: see watch.standalone",
-  );
-  return [safety, spare];
+  const advice = spareGuardianAdvice(rule.required, rule.guardians.length);
+  return advice === null ? [safety] : [safety, verdicts("spare guardian").warn(advice)];
 }
 
 function compareWithThreshold(
@@ -63,11 +60,11 @@ function compareWithThreshold(
     return ok(`${detail}. Only a trustee's doctor compares that with the threshold`);
   if (!threshold.ok)
     return skip(`${detail}, but the cluster's threshold is unknown: ${threshold.problem}`);
-  if (required > threshold.value)
-    return ok(`${detail}, which is more than the threshold of ${threshold.value}`);
+  const risk = whyTooFew(required, threshold.value);
+  if (risk === null) return ok(`${detail}, which is more than the threshold of ${threshold.value}`);
   const first = guardians.length > threshold.value ? "" : "add guardians, and then ";
   return warn(
-    `${detail}, so a thief with the machines of ${threshold.value} trustees can both forge and approve a payment`,
+    risk,
     `have the owner ${first}run \`quorate guard set-approvals ${threshold.value + 1}\``,
   );
 }
