@@ -177,7 +177,7 @@ export const FOLDERS: Readonly<Record<string, Readonly<Record<string, readonly s
   engine: ENGINE_FOLDERS,
   ordering: ORDERING_FOLDERS,
   "chain-evm": CHAIN_FOLDERS,
-  deposits: { pause: ["rules"], rules: [], source: [], guard: ["rules"] },
+  deposits: { rules: [], source: [], guard: ["rules"], pause: ["rules"] },
   // The watch distrusts the cluster, so it shares no code with the voter.
   observer: { funds: [], routes: [], voting: [], watch: [], report: ["funds", "watch"] },
 };

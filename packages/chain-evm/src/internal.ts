@@ -90,7 +90,7 @@ export {
 } from "./guard/guard-reader.ts";
 export { safeBatchFileOf } from "./guard/safe-batch.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
-export { DeadlineError, withDeadline } from "./rpc/deadline.ts";
+export { withDeadline } from "./rpc/deadline.ts";
 export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
 export { type ArgumentFilter, argumentFilterOf, isKept } from "./source/argument-filter.ts";

@@ -64,6 +64,11 @@ interface Vacancy {
   readonly isContested: boolean;
 }
 
+interface WaitOptions extends AbortOptions {
+  /** No poll begins after this time. A running poll is finished, or slow endpoints would never get the call. */
+  readonly waitMs?: number;
+}
+
 type OnEnding = (ending: Ending) => void;
 
 /** Pools drop transactions, so the same bytes go out again at least this often, in ms. */
@@ -204,16 +209,21 @@ export class CallSender {
   }
 
   /**
-   * Sends one call until it is in a block, or the contract refuses it. After a rejection, call it
-   * again: it resumes the transaction that is under way. Don't mix it with `send`.
+   * Sends one call until it is in a block, or the contract refuses it. After a rejection or
+   * `unmined`, call it again: it resumes the transaction that is under way. Don't mix it with `send`.
    * @param onProblem is told of `problem` at each poll while there is one
    */
   async sendUntilMined(
     call: Call,
-    options: AbortOptions,
+    { waitMs = Number.POSITIVE_INFINITY, ...options }: WaitOptions,
     onProblem?: (problem: string) => void,
-  ): Promise<{ readonly kind: "mined"; readonly receipt: ChainReceipt } | Refusal> {
-    for (;;) {
+  ): Promise<
+    | { readonly kind: "mined"; readonly receipt: ChainReceipt }
+    | { readonly kind: "unmined" }
+    | Refusal
+  > {
+    const startMs = this.#clock.monotonicMs();
+    while (this.#msSince(startMs) < waitMs) {
       const endings: Ending[] = [];
       await this.tend((ending) => endings.push(ending), options);
       const ending = endings.find((one) => isSameCall(call, one.call));
@@ -227,6 +237,7 @@ export class CallSender {
       if (problem !== null) onProblem?.(problem);
       await this.#clock.sleep(POLL_MS, options);
     }
+    return { kind: "unmined" };
   }
 
   /** The slots of unused nonces, lowest first. */

@@ -46,6 +46,8 @@ export class Channel {
   /** Why its last turn failed, if no retry is likely to cure that. */
   refusal: string | null = null;
   wasTried = false;
+  /** How many of its turns ran out of time. */
+  timeouts = 0;
 
   constructor(target: PauseTarget, dependencies: PauseDependencies) {
     this.target = target;

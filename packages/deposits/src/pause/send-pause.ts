@@ -21,11 +21,12 @@ import {
   type PauseTarget,
 } from "./channel.ts";
 
-/** How long one channel is tried before the next, in ms. */
+/** How long one channel is tried before the next, in ms. Each timeout adds as much, for slow endpoints. */
 const TURN_MS = 15_000;
 /** How long slower endpoints are waited for once one has shown the guard, in ms. */
 const GRACE_MS = 2_000;
 const RETRY_MS = 1_000;
+const UNMINED = "the pause is in no block yet";
 
 export interface PauseRequest {
   readonly target: PauseTarget;
@@ -148,11 +149,16 @@ class Pausing {
   async #takeTurn(channel: Channel): Promise<void> {
     if (channel instanceof Endpoint && channel.state !== "paying") return;
     const signer = await this.#request.signer();
-    const send = (signal: AbortSignal): Promise<void> =>
-      this.#send(channel, signer, AbortSignal.any([signal, this.#signal]));
     // A sole endpoint needs no turns.
-    if (this.#endpoints.length === 1) return await send(this.#signal);
-    await withDeadline(send, { clock: this.#clock, timeoutMs: TURN_MS, signals: [] });
+    if (this.#endpoints.length === 1) return await this.#send(channel, signer, this.#signal);
+    await withDeadline(
+      (turn) => this.#send(channel, signer, AbortSignal.any([turn, this.#signal])),
+      {
+        clock: this.#clock,
+        timeoutMs: TURN_MS * (1 + channel.timeouts),
+        signals: [],
+      },
+    );
   }
 
   async #send(channel: Channel, signer: ChainSigner, signal: AbortSignal): Promise<void> {
@@ -169,6 +175,7 @@ class Pausing {
         this.#tell(text),
       );
       if (sent.kind === "refused") channel.refusal = sent.reason;
+      else if (sent.kind === "unmined") this.#tell(UNMINED);
       else if (sent.receipt.status !== "success")
         channel.refusal = `${sent.receipt.hash} has reverted`;
       else
@@ -177,13 +184,14 @@ class Pausing {
           block: Number(sent.receipt.blockNumber),
         });
     } catch (error) {
-      if (signal.aborted) this.#tell(channel.sender.problem ?? "the pause is in no block yet");
+      if (signal.aborted) this.#tell(channel.sender.problem ?? UNMINED);
       else if (isPermanent(error)) channel.refusal = messageOf(error);
       else this.#tell(messageOf(error));
     }
     this.#lastProblem = channel.refusal ?? this.#lastProblem;
     this.#hasSent ||= channel.sender.oldest !== null;
     channel.wasTried = true;
+    if (signal.aborted) channel.timeouts++;
   }
 
   async #concludePaused(): Promise<Paused> {

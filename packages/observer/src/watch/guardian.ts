@@ -1,14 +1,13 @@
+import { addAbortListener } from "node:events";
 import { openKey } from "@quorate/chain-evm";
 import {
   approvalPolicy,
   type Call,
   CallSender,
-  DeadlineError,
   guardCalls,
   GUARDIAN_GAS,
   pausePolicy,
   type Reserve,
-  withDeadline,
 } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
 import {
@@ -83,7 +82,10 @@ class KeyGuardian implements ApprovingGuardian {
   readonly #pauseCall: Call;
   readonly #pauser: CallSender;
   readonly #approvals: ApprovalSender;
-  readonly #deadline: { readonly clock: Clock; readonly timeoutMs: number };
+  readonly #clock: Clock;
+  /** How long a pause or an approval waits for a block. */
+  readonly #waitMs: number;
+  #nonceFailingSinceMs: number | null = null;
 
   constructor(
     settings: WatchSettings,
@@ -97,8 +99,8 @@ class KeyGuardian implements ApprovingGuardian {
     this.address = signer.address;
     this.#guard = consumer;
     this.#account = guardianAccountOf(chainId, signer.address, clock);
-    // A slow signer or endpoint must get its full time, or nothing would ever be sent.
-    this.#deadline = { clock, timeoutMs: WATCH_LIMITS.pauseWaitMs + 3 * timeoutMs };
+    this.#clock = clock;
+    this.#waitMs = WATCH_LIMITS.pauseWaitMs + 3 * timeoutMs;
 
     const feeCapWei = weiOfGwei(settings.feeCapGwei);
     const sending = { rpcUrls, chainId, timeoutMs, signer, feeCapWei, leastTipGwei };
@@ -125,10 +127,12 @@ class KeyGuardian implements ApprovingGuardian {
     let isMined = false;
     this.#account.beginPause();
     try {
-      const sent = await withDeadline(
-        (limited) => this.#pauser.sendUntilMined(this.#pauseCall, { signal: limited }),
-        { ...this.#deadline, signals: [signal] },
-      );
+      const sent = await this.#pauser.sendUntilMined(this.#pauseCall, {
+        signal,
+        waitMs: this.#waitMs,
+      });
+      if (sent.kind === "unmined")
+        return { kind: "failed", problem: this.#pauser.problem ?? "it is in no block yet" };
       if (sent.kind === "refused") return { kind: "refused", problem: sent.reason };
       isMined = true;
       const { hash, status } = sent.receipt;
@@ -136,8 +140,7 @@ class KeyGuardian implements ApprovingGuardian {
       return { kind: "refused", problem: `transaction ${hash} has reverted` };
     } catch (error) {
       signal.throwIfAborted();
-      if (!(error instanceof DeadlineError)) return { kind: "failed", problem: outageOf(error) };
-      return { kind: "failed", problem: this.#pauser.problem ?? "it is in no block yet" };
+      return { kind: "failed", problem: outageOf(error) };
     } finally {
       this.#account.endPause(this.#guard, { isMined });
     }
@@ -152,9 +155,7 @@ class KeyGuardian implements ApprovingGuardian {
       if (aboveCap !== null) return aboveCap;
       if (balanceWei < costWei)
         return `${this.address} has ${balanceWei} wei, and a pause may need ${costWei}. Fund it`;
-      // A pause needs a plausible nonce too.
-      await this.#pauser.readCount({ signal });
-      return null;
+      return await this.#probeNonce(signal);
     } catch (error) {
       return outageOf(error);
     }
@@ -163,21 +164,30 @@ class KeyGuardian implements ApprovingGuardian {
   async approve(logHashes: readonly Hex[], signal: AbortSignal): Promise<ApprovalOutcome> {
     const untilPause = this.#account.approvalSignal();
     if (untilPause === null) return { kind: "pending" };
+    // `AbortSignal.any` would pile up listeners on these long-lived signals.
+    const stop = new AbortController();
+    using listeners = new DisposableStack();
+    for (const one of [signal, untilPause])
+      listeners.use(addAbortListener(one, () => stop.abort()));
     try {
-      return await withDeadline((limited) => this.#approvals.send(logHashes, { signal: limited }), {
-        ...this.#deadline,
-        signals: [signal, untilPause],
-      });
+      return await this.#approvals.send(logHashes, this.#waitMs, { signal: stop.signal });
     } catch (error) {
       signal.throwIfAborted();
       if (untilPause.aborted) return { kind: "pending" };
-      const problem = error instanceof DeadlineError ? this.#approvals.problem : outageOf(error);
-      return problem === null ? { kind: "pending" } : { kind: "failed", problem };
+      return { kind: "failed", problem: outageOf(error) };
     }
   }
 
   probeApproval(signal: AbortSignal): Promise<string | null> {
     return this.#approvals.probe({ signal }).catch(outageOf);
+  }
+
+  /** A pause needs a plausible nonce. It outlasts a briefly false one, so only a lasting failure is reported. */
+  async #probeNonce(signal: AbortSignal): Promise<string | null> {
+    const problem = await this.#pauser.readCount({ signal }).then(() => null, outageOf);
+    const nowMs = this.#clock.monotonicMs();
+    this.#nonceFailingSinceMs = problem === null ? null : (this.#nonceFailingSinceMs ?? nowMs);
+    return nowMs - (this.#nonceFailingSinceMs ?? nowMs) >= WATCH_LIMITS.lapseMs ? problem : null;
   }
 
   async #readReserve(options: AbortOptions): Promise<Reserve> {

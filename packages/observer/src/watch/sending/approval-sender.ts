@@ -54,15 +54,15 @@ export class ApprovalSender {
     this.#deps = dependencies;
   }
 
-  /** Why the batch under way is not mined. Null if no obstacle is known. */
-  get problem(): string | null {
-    return this.#deps.sender.problem;
-  }
-
-  /** Resumes the batch under way, or sends the first of these hashes. It waits for a block until it is aborted. */
-  async send(logHashes: readonly Hex[], options: AbortOptions): Promise<ApprovalOutcome> {
+  /** Resumes the batch under way, or sends the first of these hashes. No poll begins after `waitMs`. */
+  async send(
+    logHashes: readonly Hex[],
+    waitMs: number,
+    options: AbortOptions,
+  ): Promise<ApprovalOutcome> {
     const { sender, clock } = this.#deps;
-    while (logHashes.length > 0 || this.#isBusy()) {
+    const untilMs = clock.monotonicMs() + waitMs;
+    while ((logHashes.length > 0 || this.#isBusy()) && clock.monotonicMs() < untilMs) {
       const receipt = await this.#tend(options);
       if (receipt !== null) return this.#outcomeOf(receipt);
       // A foreign transaction on the next nonce may be a pause.
@@ -72,7 +72,8 @@ export class ApprovalSender {
       if (problem !== null) return problem;
       await clock.sleep(POLL_MS, options);
     }
-    return { kind: "pending" };
+    const { problem } = sender;
+    return problem === null ? { kind: "pending" } : { kind: "failed", problem };
   }
 
   /** Why the account can't send one approval. Null if it can. */

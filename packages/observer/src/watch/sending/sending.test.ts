@@ -153,12 +153,18 @@ describe("a pause", () => {
       chain.lies = { eth_getTransactionCount: toHex(nonce) };
       const { problem } = await within(1_000, guardian.pause(signal));
       expect(problem).toMatch(/127.0.0.1:1.*eth_getTransactionCount/);
-      expect(await guardian.probe(signal)).toBe(problem);
       chain.lies = {};
       expect(await within(2_000, guardian.pause(signal))).toMatchObject({ kind: "paused" });
       expect(sent).toHaveLength(1);
     },
   );
+
+  test("is reported as impossible once the nonce has been implausible for two minutes", async () => {
+    const { guardian, clock } = world({ lies: { eth_getTransactionCount: toHex(1e9) } });
+    expect(await guardian.probe(signal)).toBeNull();
+    await clock.advance(120_000);
+    expect(await guardian.probe(signal)).toContain("implausible nonce");
+  });
 
   test("leaves a false nonce as soon as the count is right, without empty transfers", async () => {
     const { guardian, within, chain, clock, sent } = world({
