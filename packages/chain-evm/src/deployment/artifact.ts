@@ -13,6 +13,7 @@ export interface Artifact {
   /** The creation code, without the constructor's arguments. */
   readonly bytecode: Hex;
   readonly isGuard: boolean;
+  readonly isApprovalGuard: boolean;
   /** The names of its functions that take a log and an attempt. */
   readonly presenters: readonly string[];
 }
@@ -65,7 +66,8 @@ function checked({ name, abi, code }: Compiled, path: string): Result<Artifact, 
     .filter(({ inputs }) => inputs.map(({ type }) => type).join() === "tuple,uint256")
     .map((one) => one.name);
   const isGuard = has(abi, "firstSourceBlock") && has(abi, "sourceEvent");
-  return ok({ name, abi, bytecode: `0x${code}`, isGuard, presenters });
+  const isApprovalGuard = isGuard && has(abi, "approvalsRequired");
+  return ok({ name, abi, bytecode: `0x${code}`, isGuard, isApprovalGuard, presenters });
 }
 
 const functionsOf = (abi: Abi): readonly AbiFunction[] =>

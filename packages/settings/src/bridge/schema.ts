@@ -106,10 +106,7 @@ function problemsOf(issue: z.core.$ZodIssue): readonly BridgeProblem[] {
   if (issue.code === "unrecognized_keys")
     return issue.keys.map((key) => ({
       path: [...issue.path, key].join("."),
-      message:
-        key === "rpcUrls"
-          ? "does not belong in a public file: each party names its own, with --rpc and --source-rpc"
-          : `is no key of a bridge file${didYouMean(key, keysAt(issue.path))}`,
+      message: whyUnknown(key, issue.path),
     }));
   if (issue.code !== "invalid_type") return [{ path, message: issue.message }];
   if (issue.input === undefined) return [{ path, message: "is missing" }];
@@ -117,6 +114,14 @@ function problemsOf(issue: z.core.$ZodIssue): readonly BridgeProblem[] {
   const expected =
     issue.expected === "record" ? "an object of names and values" : EXPECTED[issue.expected];
   return [{ path, message: `must be ${expected ?? issue.expected}` }];
+}
+
+function whyUnknown(key: string, group: readonly PropertyKey[]): string {
+  if (key === "rpcUrls")
+    return "does not belong in a public file: each party names its own, with --rpc and --source-rpc";
+  if (key.startsWith("approval"))
+    return "is not a key of a bridge file: write the number of approvals as arguments.approvalsRequired";
+  return `is no key of a bridge file${didYouMean(key, keysAt(group))}`;
 }
 
 function keysAt(path: readonly PropertyKey[]): readonly string[] {

@@ -2,11 +2,15 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "no
 import { text } from "node:stream/consumers";
 import { DEPOSIT_EVENT, payoutAbi } from "@quorate/chain-evm";
 import {
+  approvalGuardAbi,
+  approvalPayoutAbi,
+  approvalPayoutBytecode,
   guardAbi,
   guardedPayoutAbi,
   guardedPayoutBytecode,
   payoutBytecode,
 } from "@quorate/chain-evm/internal";
+import { eventTopicOf } from "@quorate/chain-evm/source";
 import { startAnvil } from "@quorate/devkit";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
@@ -253,6 +257,19 @@ describe("with a deployed guard", () => {
     expect(existsSync(home("observer.json"))).toBe(false);
   });
 
+  test("check says what a basic guard lacks, and fails if the file promises approvals", async () => {
+    expect(await done("bridge", "check", file, ...ENDPOINTS)).toMatch(
+      /guard +warn +it is a basic guard/,
+    );
+    const promising = save("promising.json", {
+      ...readJson(file),
+      arguments: { approvalsRequired: 1 },
+    });
+    expect(await configure(promising)).toMatchObject(
+      failure(2, "arguments.approvalsRequired: the contract is a basic guard"),
+    );
+  });
+
   test("a trustee gets a watch and its own endpoints, and a repeat never widens its route", async () => {
     const { deployment, source, ...rest } = readJson(file);
     const where = { to: guardian };
@@ -332,5 +349,101 @@ describe("with a deployed guard", () => {
     const balance = checks.find(({ name }) => name === "guard balance");
     expect(balance.level).toBe("warn");
     expect(JSON.stringify(balance)).toMatch(/rule out a theft .*, and fund/);
+  });
+});
+
+describe("an approval guard", () => {
+  let artifact;
+  let emil;
+  /** The cluster's threshold is 3. */
+  function withGuardians(count, more = {}) {
+    const others = chain.accounts.slice(1, count).map(({ address }, n) => [`other-${n}`, address]);
+    const guardians = { emil, ...Object.fromEntries(others) };
+    return { ...written, guard: { ...written.guard, guardians }, ...more };
+  }
+  const requiring = (approvalsRequired) => withGuardians(4, { arguments: { approvalsRequired } });
+  const check = (file, ...more) => quorate("bridge", "check", file, ...ENDPOINTS, ...more);
+  beforeAll(async () => {
+    const abi = [...guardAbi, ...approvalGuardAbi, ...approvalPayoutAbi];
+    artifact = ["--artifact", save("Approval.json", { abi, bytecode: approvalPayoutBytecode })];
+    emil = await done("bridge", "key", scratch("emil/guardian.key"));
+  });
+
+  test("is refused before any transaction if k is unsafe or impossible", async () => {
+    const { deploy, sent } = await newPayer();
+    const { guard } = withGuardians(4);
+    for (const [bridge, words, ...flags] of [
+      [
+        requiring(3),
+        /arguments.approvalsRequired: k = 3 .* t = 3.* all funds.* --allow-few-approvals/,
+      ],
+      [withGuardians(4, { arguments: { approvalsRequired_: "2" } }), /k = 2 .* t = 3/],
+      [requiring(3), /the charter in force has 3/, "--threshold", "2"],
+      [requiring(0), /at least 1/, "--allow-few-approvals"],
+      [requiring("four"), /whole number/],
+      [withGuardians(3), /k = 4 needs as many guardians, but guard.guardians has 3/],
+      [{ ...written, guard: { ...guard, owner: emil } }, /guard.owner: is also a guardian/],
+      [{ ...written, guard: { ...guard, approvals: 4 } }, /as arguments.approvalsRequired/],
+    ]) {
+      const file = save("unsafe.json", bridge);
+      expect(await deploy(file, ...artifact, ...flags)).toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(words),
+      });
+      expect(readJson(file)).toEqual(bridge);
+    }
+    expect(await sent()).toBe(0);
+  });
+
+  test("needs --threshold once the first charter is no longer in force", async () => {
+    const { deploy } = await newPayer();
+    const inForce = eventTopicOf("inForce()").value.slice(0, 10);
+    const advanced = await serve(async (request, response) => {
+      const body = await text(request);
+      const answer = JSON.parse(await forward(body));
+      if (body.includes(`"${inForce}"`)) answer.result = `0x${"02".repeat(96)}`;
+      response.end(JSON.stringify(answer));
+    });
+    const plan = (bridge, ...more) =>
+      deploy(save("later.json", bridge), ...artifact, "--rpc", advanced, "--dry-run", ...more);
+    for (const bridge of [withGuardians(5), requiring(4)])
+      expect(await plan(bridge)).toMatchObject(failure(2, "Give --threshold"));
+    expect((await plan(withGuardians(5), "--threshold", "4")).stderr).toMatch(
+      /approvalsRequired +5/,
+    );
+  });
+
+  test("gets k = t + 1, which check compares with the file", async () => {
+    const file = save("default.json", withGuardians(4));
+    const { stderr } = await (await newPayer()).deploy(file, ...artifact);
+    expect(stderr).toMatch(/Add one more guardian[^]*fund guardian emil: .* an approval/);
+    expect(readJson(file).arguments).toEqual({ approvalsRequired: 4 });
+    await fund(emil);
+    expect(await check(file)).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/approvalsRequired +ok +4[^]*not checked/),
+    });
+    for (const changed of [{ approvalsRequired: 5 }, {}])
+      expect(
+        await check(save("other-k.json", { ...readJson(file), arguments: changed })),
+      ).toMatchObject({ code: 1, stdout: expect.stringContaining("the contract has 4") });
+  });
+
+  test("takes a low k with the override, and check warns of it", async () => {
+    const file = await deployed("low.json", requiring(3), ...artifact, "--allow-few-approvals");
+    const { stdout } = await check(file, "--threshold", "3");
+    expect(stdout).toMatch(/warn +k = 3 is not above[^]*set-approvals 4/);
+    expect(stdout).not.toContain("one more guardian");
+  });
+
+  test("gives a guardian a watch without a node, but not in a trustee's directory", async () => {
+    const file = await deployed("spare.json", withGuardians(5), ...artifact);
+    const words = ["bridge", "configure", "watch", file, ...ENDPOINTS, "--dir"];
+    const config = readJson(await done(...words, scratch("emil")));
+    expect(config).not.toHaveProperty("node");
+    expect(config.routes).toMatchObject([{ watch: { standalone: true, keyFile: "guardian.key" } }]);
+    expect(await quorate(...words, scratch("prod/trustee-1"))).toMatchObject(
+      failure(2, "would not vote"),
+    );
   });
 });

@@ -1,5 +1,7 @@
 import { command, group } from "../../command.ts";
 import { reportChecks } from "../../doctor/report.ts";
+import { THRESHOLD } from "../payments/approval-count.ts";
+import { adviseOnApprovals, presentThreshold } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { FILE, placeOf, readBridgeFile } from "./bridge-file.ts";
 import { CLUSTER, openCluster } from "./cluster-of-bridge.ts";
@@ -11,10 +13,12 @@ import { key } from "./key.ts";
 
 const check = command({
   about: "compare the chains with the bridge file, and list the accounts that lack funds",
-  inputs: { path: FILE, ...ENDPOINTS, cluster: CLUSTER },
+  inputs: { path: FILE, ...ENDPOINTS, cluster: CLUSTER, threshold: THRESHOLD },
   examples: ["quorate bridge check --source-rpc https://a.example --rpc https://x.example"],
   notes: `It compares the contract's views, not its code. With --cluster it also checks the trustees'
-accounts. Exit code 1 if anything differs, or an account can't pay for one call.`,
+accounts. With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
+It does not ask the watches: see docs/operate/bridge.md before you fund a guard.
+Exit code 1 if anything differs, or an account can't pay for one call.`,
   run: async (given, out) => {
     const file = readBridgeFile(given.path);
     const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
@@ -23,11 +27,13 @@ accounts. Exit code 1 if anything differs, or an account can't pay for one call.
     const compared = [...(await checkPlan(access)), ...(await checkDeployment(access))];
     const accounts = [...guardiansOf(file.bridge), ...(cluster?.payers ?? [])];
     const funds = [...(await checkGuardFunds(access)), ...(await checkAccounts(access, accounts))];
-    const placed = compared.map((one) =>
+    const isSame = compared.every(({ level }) => level !== "fail");
+    const threshold = await presentThreshold(chains, cluster, given.threshold);
+    const risks = isSame ? adviseOnApprovals(file.bridge, threshold) : [];
+    const placed = [...compared, ...risks].map((one) =>
       out.json ? one : { ...one, name: placeOf(file, one.name) },
     );
     const exitCode = reportChecks([...placed, ...funds], out);
-    const isSame = compared.every(({ level }) => level !== "fail");
     if (!out.json)
       tellNext(out, isSame ? funds : [], [
         isSame

@@ -19,6 +19,7 @@ import { check, type DoctorCheck, notChecked, probe, verdicts } from "../../doct
 import type { Output } from "../../terminal.ts";
 import { durationOf } from "../payments/words.ts";
 import { addressOfWord, checkMailboxFilter, readPath } from "./adapter-path.ts";
+import { APPROVALS_ARGUMENT, compareApprovals } from "./approvals.ts";
 import type { BridgeChains, PlannedAllowance } from "./bridge-chains.ts";
 import { type BridgeFile, placeOf, refusal, type Tree } from "./bridge-file.ts";
 
@@ -220,6 +221,8 @@ async function checkArguments(
         continue;
       }
       const view = bareName(name);
+      // checkGuard compares this argument, also if the file or the contract lacks it.
+      if (view === APPROVALS_ARGUMENT && file.bridge.guard !== undefined) continue;
       const expected = isAddress(value) ? BigInt(value) : integerOf(value);
       const isComparable = expected !== null && expected >= 0n && /^[A-Za-z]\w*$/.test(view);
       const found = isComparable
@@ -240,7 +243,7 @@ async function checkArguments(
 }
 
 async function checkGuard(
-  { chains, allowances }: BridgeAccess,
+  { file, chains, allowances }: BridgeAccess,
   guard: NonNullable<Bridge["guard"]>,
   address: string,
 ): Promise<readonly DoctorCheck[]> {
@@ -248,14 +251,16 @@ async function checkGuard(
   const reader = new GuardReader(address, (_method, params) =>
     read(...(params as Parameters<typeof read>)),
   );
-  const [status, guardians, limits] = await Promise.all([
+  const [status, guardians, limits, required] = await Promise.all([
     reader.status(),
     reader.guardians(),
     reader.allowances(),
+    reader.approvalsRequired(),
   ]);
   const checks = [
     same("guard.owner", status.owner, guard.owner),
     same("guard.delay", durationOf(status.delaySeconds), durationOf(guard.delay)),
+    ...compareApprovals(file.bridge, required),
   ];
   if (status.isPaused)
     checks.push(check("guard", "warn", "it is paused", `see ${COMMAND} guard status`));

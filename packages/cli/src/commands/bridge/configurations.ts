@@ -21,10 +21,14 @@ const groupOf = (json: unknown): Tree => (isRecord(json) ? json : {});
 export const readExistingConfig = (path: string): Tree =>
   existsSync(path) ? readConfig(path) : {};
 
-/** Adds or updates the route of the bridge's name. @param own `keyFile` is null for no watch. @throws CliError */
+/**
+ * Adds or updates the route of the bridge's name.
+ * @param own `keyFile` is null for no watch, and `node` is null for a watch without a node
+ * @throws CliError
+ */
 export function observerConfig(
   file: BridgeFile,
-  own: Own & { readonly node: NodeSettings; readonly keyFile: string | null },
+  own: Own & { readonly node: NodeSettings | null; readonly keyFile: string | null },
   before: Tree,
 ): Tree {
   const { name, destination, deployment } = file.bridge;
@@ -56,6 +60,7 @@ export function observerConfig(
     rpcUrls: own.rpc,
     startBlock: deployment?.block,
     keyFile: own.keyFile,
+    standalone: own.node === null ? true : undefined,
     ...defined({ quiet, leastTipGwei, mints: file.bridge.guard?.mints }),
   };
   const route = {
@@ -66,7 +71,7 @@ export function observerConfig(
     watch: own.keyFile === null ? undefined : watch,
   };
   return {
-    node: { url: urlOf(own.node.api), tokenFile: "vote.token" },
+    ...(own.node && { node: { url: urlOf(own.node.api), tokenFile: "vote.token" } }),
     ...withApiPort(before, own),
     routes:
       old === undefined ? [...routes, route] : routes.map((one) => (one === old ? route : one)),

@@ -31,6 +31,10 @@ const apiPortOr = (usual: number): ReturnType<typeof flag<number>> =>
 
 const OBSERVER_PORT = 7_801;
 const RELAY_PORT = 7_901;
+const IF_NO_GUARDIAN = ". If you are no guardian, add --without-watch";
+
+const verifyWatchStep = (config: string): string =>
+  `verify the watch, and tell the guard's owner the result: ${COMMAND} doctor --config ${shellWord(config)}`;
 
 const observer = command({
   about: "write a trustee's observer.json, with its watch; a second bridge becomes a second route",
@@ -59,7 +63,7 @@ command when the bridge file changes: settings that you have added stay.`,
     refuseCharterKeys(file, trustee);
     const keyFile = given.key ?? join(directory, "guardian.key");
     const isWatched = file.bridge.guard !== undefined && !given.isUnwatched;
-    const guardian = isWatched ? [await guardianWith(keyFile, file)] : [];
+    const guardian = isWatched ? [await guardianWith(keyFile, file, IF_NO_GUARDIAN)] : [];
     const access = await verify(file, given, out);
 
     const config = join(directory, "observer.json");
@@ -92,6 +96,56 @@ command when the bridge file changes: settings that you have added stay.`,
       `compare the cluster's charter with another trustee: ${node.charter}`,
       `${COMMAND} node --config ${shellWord(nodeFile)}`,
       `${COMMAND} observe --config ${shellWord(config)}`,
+      ...(isWatched ? [verifyWatchStep(config)] : []),
+    ]);
+  },
+});
+
+const watch = command({
+  about:
+    "write observer.json for a guardian that is not a trustee, and runs a watch without a node",
+  inputs: {
+    path: FILE,
+    directory: flagOr(".", "--dir <dir>", "the guardian's directory"),
+    ...ENDPOINTS,
+    key: flag("--key <file>", "the guardian's key; else guardian.key in that directory"),
+    apiPort: apiPortOr(OBSERVER_PORT),
+  },
+  examples: [
+    "quorate bridge configure watch --dir emil \\",
+    "  --source-rpc https://a.example,https://b.example,https://c.example \\",
+    "  --rpc https://x.example,https://y.example,https://z.example",
+  ],
+  notes: `The key comes from \`quorate bridge key\`, and its address must be in the file's "guard.guardians".
+This watch approves and pauses, but does not vote or report to a node, so monitor it separately.`,
+  run: async (given, out) => {
+    const { directory } = given;
+    const file = readBridgeFile(given.path);
+    if (file.bridge.guard === undefined)
+      throw refusal(file, [{ path: "guard", message: "is missing, and only a guard has a watch" }]);
+    const config = join(directory, "observer.json");
+    const before = readExistingConfig(config);
+    if ("node" in before || existsSync(join(directory, "node.json")))
+      throw usageError(
+        `${directory} is a trustee's directory, and a watch without a node would not vote. Use ${COMMAND} bridge configure observer, or another --dir`,
+      );
+    const keyFile = given.key ?? join(directory, "guardian.key");
+    const guardian = await guardianWith(keyFile, file, "");
+    const access = await verify(file, given, out);
+
+    const own = { ...given, warn: out.warn, node: null, keyFile: nameFrom(directory, keyFile) };
+    const written = observerConfig(file, own, { api: { port: OBSERVER_PORT }, ...before });
+    await writeConfig(config, written, (draft) => loadRoutes({ file: draft, env: {} }));
+    if (given.sourceRpc.length < 3)
+      out.warn(
+        "name three source endpoints of different providers: with fewer, one can stop or deceive your watch",
+      );
+
+    const funds = await checkAccounts(access, [guardian]);
+    out.answer({ config, route: file.bridge.name, unfunded: unfunded(funds) }, config);
+    tellNext(out, funds, [
+      `${COMMAND} observe --config ${shellWord(config)}`,
+      verifyWatchStep(config),
     ]);
   },
 });
@@ -136,7 +190,7 @@ const relay = command({
   },
 });
 
-export const configure = group({ observer, relay }, (self) => {
+export const configure = group({ observer, watch, relay }, (self) => {
   self.description("write a party's configuration from the bridge file");
 });
 
@@ -177,8 +231,11 @@ async function addressOfOwn(keyFile: string, otherwise: string): Promise<EvmAddr
   );
 }
 
-async function guardianWith(keyFile: string, file: BridgeFile): Promise<Account> {
-  const otherwise = ". If you are no guardian, add --without-watch";
+async function guardianWith(
+  keyFile: string,
+  file: BridgeFile,
+  otherwise: string,
+): Promise<Account> {
   const address = await addressOfOwn(keyFile, otherwise);
   const found = guardiansOf(file.bridge).find((guardian) => guardian.address === address);
   if (found !== undefined) return found;

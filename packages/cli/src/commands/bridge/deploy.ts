@@ -17,6 +17,8 @@ import { COMMAND } from "../../command-name.ts";
 import { CliError, must } from "../../failure.ts";
 import type { Output } from "../../terminal.ts";
 import { shortDeadlineWarning } from "../cluster/bridge-needs.ts";
+import { ALLOW_FEW_APPROVALS, THRESHOLD } from "../payments/approval-count.ts";
+import { checkPlannedApprovals, presentThreshold, withDefaultApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
   type BridgeFile,
@@ -26,7 +28,7 @@ import {
   saveBridgeFile,
   withGroups,
 } from "./bridge-file.ts";
-import { CLUSTER, openCluster } from "./cluster-of-bridge.ts";
+import { type BridgeCluster, CLUSTER, openCluster } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { describePlan, prepareCreation } from "./creation-plan.ts";
 import {
@@ -48,6 +50,8 @@ const INPUTS = {
   dryRun: toggle("--dry-run", "check all and print the address, but send and write nothing"),
   isSourceFuture: toggle("--future-source", "the source contract is deployed later"),
   isAnother: toggle("--another", "deploy although this key has deployed a consumer for the route"),
+  threshold: THRESHOLD,
+  allowsFewApprovals: ALLOW_FEW_APPROVALS,
 };
 type Given = ValuesOf<typeof INPUTS>;
 
@@ -63,7 +67,8 @@ export const deploy = command({
   ],
   notes: `It adds "cluster" and "deployment" to the file before it sends. After a crash, repeat it with the
 same key: it never deploys twice. The constructor's parameters are filled by name, from the file and
-its "arguments".`,
+its "arguments". For an approval guard, "arguments.approvalsRequired" defaults to the cluster's
+threshold plus one. --threshold is needed only without --cluster, or after a change of charter.`,
   run,
 });
 
@@ -83,7 +88,7 @@ async function run(given: Given, out: Output): Promise<void> {
 
   const isThere = await isDeployed(planned);
   if (isThere) out.note("it was deployed already");
-  const access = isThere ? planned : await create(planned, creator, given, out);
+  const access = isThere ? planned : await create(planned, cluster, creator, given, out);
   if (access === null) return;
   insistOn(await checkDeployment(access), access.file, out);
   const isUnsaved =
@@ -112,14 +117,20 @@ async function isDeployed({ file, chains }: BridgeAccess): Promise<boolean> {
 
 /** The nonce is in the file before it is signed, and a nonce makes one contract. @returns null in a dry run */
 async function create(
-  access: BridgeAccess,
+  planned: BridgeAccess,
+  cluster: BridgeCluster | null,
   creator: ContractCreator,
   given: Given,
   out: Output,
 ): Promise<BridgeAccess | null> {
-  const { file, chains } = access;
+  const { chains } = planned;
   const artifact = must(loadArtifact(given.artifact, given.contract));
-  insistOn(await checkPlan(access, given.isSourceFuture), file, out);
+  const threshold = await presentThreshold(chains, cluster, given.threshold);
+  const file = withDefaultApprovals(planned.file, artifact, threshold);
+  const access = { ...planned, file };
+  const allowsFew = given.allowsFewApprovals === true;
+  const approvals = checkPlannedApprovals(file.bridge, artifact, threshold, allowsFew);
+  insistOn([...(await checkPlan(access, given.isSourceFuture)), ...approvals], file, out);
   const { data, costWei } = await prepareCreation(access, artifact, creator);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };

@@ -2,6 +2,7 @@
 
 import {
   costOfCall,
+  GUARDIAN_GAS,
   NATIVE_ASSET,
   NATIVE_UNIT,
   readTokenBalance,
@@ -10,16 +11,20 @@ import {
 import { formatAmount } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";
 import type { Bridge } from "@quorate/settings/internal";
+import { COMMAND } from "../../command-name.ts";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
 import type { Output } from "../../terminal.ts";
+import { approvalsOf } from "./approvals.ts";
 import type { BridgeAccess } from "./compare.ts";
 
 /** One call of each role, generously: a pause, a delivery with its signatures, and a payment. */
 const CALLS = {
-  guardian: { gas: 100_000n, dataBytes: 4, name: "a pause" },
+  guardian: { gas: GUARDIAN_GAS.pause, dataBytes: 4, name: "a pause" },
   trustee: { gas: 500_000n, dataBytes: 2_000, name: "a delivery" },
   relay: { gas: 500_000n, dataBytes: 400, name: "a payment" },
 } as const;
+
+const APPROVAL = { gas: GUARDIAN_GAS.oneApproval, dataBytes: 100 } as const;
 
 export interface Account {
   readonly role: keyof typeof CALLS;
@@ -36,18 +41,33 @@ export const guardiansOf = ({ guard }: Bridge): readonly Account[] =>
 
 export const inCoins = (wei: bigint): string => formatAmount(wei, NATIVE_UNIT);
 
+/** A watch approves only with the funds that exceed its reserve for a pause. */
+async function minimumBalanceOf(
+  { file, chains }: BridgeAccess,
+  role: Account["role"],
+): Promise<{ readonly costWei: bigint; readonly purpose: string }> {
+  const costWei = await costOfCall(chains.sending, CALLS[role], toolDependencies());
+  const approves = role === "guardian" && approvalsOf(file.bridge) !== null;
+  if (!approves) return { costWei, purpose: CALLS[role].name };
+  const approvalWei = await costOfCall(chains.sending, APPROVAL, toolDependencies());
+  return {
+    costWei: approvalWei + GUARDIAN_GAS.reservedPauses * costWei,
+    purpose: "each hold costs an approval. The first one and the reserve for a pause",
+  };
+}
+
 /** Fails for each account that can't pay for one call at today's price. */
 export async function checkAccounts(
-  { chains }: BridgeAccess,
+  access: BridgeAccess,
   accounts: readonly Account[],
 ): Promise<readonly DoctorCheck[]> {
   const checks: DoctorCheck[] = [];
   for (const [role, some] of Map.groupBy(accounts, (account) => account.role)) {
-    const costWei = await costOfCall(chains.sending, CALLS[role], toolDependencies());
+    const { costWei, purpose } = await minimumBalanceOf(access, role);
     for (const { name, address } of some) {
-      const wei = await chains.destination.balanceWei(address, {});
+      const wei = await access.chains.destination.balanceWei(address, {});
       const detail = `${withChecksum(address)} has ${inCoins(wei)}`;
-      const advice = `${CALLS[role].name} may need ${inCoins(costWei)} now, and far more in a rush`;
+      const advice = `${purpose} may need ${inCoins(costWei)} now, and far more in a rush`;
       checks.push(
         wei >= costWei
           ? check(`${role} ${name}`, "ok", detail)
@@ -57,6 +77,8 @@ export async function checkAccounts(
   }
   return checks;
 }
+
+const BEFORE_FUNDING = `it pays nothing. Before you fund it, each guardian must verify its watch with ${COMMAND} doctor. If it mints, set guard.mints`;
 
 /** Only a warning, because the owner funds the guard after its check. */
 export async function checkGuardFunds({
@@ -74,7 +96,7 @@ export async function checkGuardFunds({
     if (balance === null) return [];
     const detail = `${withChecksum(guard)} has ${formatAmount(balance, unit)}`;
     if (balance > 0n) return [check("the guard", "ok", detail)];
-    return [check("the guard", "warn", detail, "it pays nothing. If it mints, set guard.mints")];
+    return [check("the guard", "warn", detail, BEFORE_FUNDING)];
   });
   return (await Promise.all(checks)).flat();
 }

@@ -1,0 +1,148 @@
+// Chooses and checks k, the number of approvals that a bridge's guard requires.
+// The file has k among the constructor's arguments, where release 0.4.0 can read and compare it too.
+
+import { type Artifact, bareName, integerOf, readWords } from "@quorate/chain-evm/internal";
+import type { Bridge } from "@quorate/settings/internal";
+import { COMMAND } from "../../command-name.ts";
+import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
+import { usageError } from "../../failure.ts";
+import { OVERRIDE_ADVICE, spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
+import type { BridgeChains } from "./bridge-chains.ts";
+import { type BridgeFile, withGroups } from "./bridge-file.ts";
+import type { BridgeCluster } from "./cluster-of-bridge.ts";
+
+/** The name of both the constructor's parameter and the guard's view. */
+export const APPROVALS_ARGUMENT = "approvalsRequired";
+const KEY = `arguments.${APPROVALS_ARGUMENT}`;
+
+const UNKNOWN_THRESHOLD = `the cluster's present threshold is unknown, and k must exceed it. Give --threshold, as ${COMMAND} trustee list shows it`;
+
+export const BASIC_GUARD: DoctorCheck = check(
+  "guard",
+  "warn",
+  "it is a basic guard, which pays each hold after the delay unless a watch pauses it in time. It lacks approvals, withdraw and settle",
+  "prefer a contract that inherits QuorateApprovalGuard, as in docs/operate/bridge.md",
+);
+
+const writtenApprovals = (bridge: Bridge): unknown =>
+  Object.entries(bridge.arguments).find(([name]) => bareName(name) === APPROVALS_ARGUMENT)?.[1];
+
+/** The file's k. Null if the file has none, or if it is not a whole number. */
+export function approvalsOf(bridge: Bridge): number | null {
+  const required = integerOf(writtenApprovals(bridge));
+  return required === null ? null : Number(required);
+}
+
+/**
+ * A cluster's directory has only the first charter, so its threshold is used only while the recorder
+ * has that charter in force.
+ * @param given the value of `--threshold`
+ * @returns null if the threshold is unknown
+ * @throws CliError if the two disagree
+ */
+export async function presentThreshold(
+  chains: BridgeChains,
+  cluster: BridgeCluster | null,
+  given: number | undefined,
+): Promise<number | null> {
+  if (cluster === null) return given ?? null;
+  const [, inForce] = await readWords(chains.at(cluster.chain.contractAddress), "inForce");
+  const { fingerprint, threshold } = cluster.charter;
+  if (inForce !== BigInt(fingerprint)) return given ?? null;
+  if (given !== undefined && given !== threshold)
+    throw usageError(
+      `--threshold is ${given}, but the charter in force has ${threshold}: leave out --threshold`,
+    );
+  return threshold;
+}
+
+/** Adds k = t + 1 to a file that leaves k open. */
+export function withDefaultApprovals(
+  file: BridgeFile,
+  artifact: Artifact,
+  threshold: number | null,
+): BridgeFile {
+  const isOpen = takesApprovals(artifact) && writtenApprovals(file.bridge) === undefined;
+  if (!isOpen || threshold === null) return file;
+  return withGroups(file, {
+    arguments: { ...file.bridge.arguments, [APPROVALS_ARGUMENT]: threshold + 1 },
+  });
+}
+
+function takesApprovals({ abi, isApprovalGuard }: Artifact): boolean {
+  const parameters = abi.find((item) => item.type === "constructor")?.inputs ?? [];
+  return (
+    isApprovalGuard && parameters.some(({ name = "" }) => bareName(name) === APPROVALS_ARGUMENT)
+  );
+}
+
+/** Judges k before a deployment. @param allowsFew makes an unsafe or unverified k a warning */
+export function checkPlannedApprovals(
+  bridge: Bridge,
+  artifact: Artifact,
+  threshold: number | null,
+  allowsFew: boolean,
+): readonly DoctorCheck[] {
+  const { guard } = bridge;
+  if (guard === undefined || !artifact.isGuard) return [];
+  if (!artifact.isApprovalGuard) return [BASIC_GUARD];
+  const guardians = Object.values<string>(guard.guardians);
+  if (guardians.includes(guard.owner))
+    return [
+      check("guard.owner", "fail", "is also a guardian, but the owner must not approve holds"),
+    ];
+  const { fail, warn } = verdicts(KEY);
+  if (!takesApprovals(artifact))
+    return [
+      fail(
+        `${artifact.name}'s constructor has no parameter of this name, so k cannot be checked before the deployment. Add the parameter`,
+      ),
+    ];
+  if (writtenApprovals(bridge) === undefined) return [fail(UNKNOWN_THRESHOLD)];
+  const required = approvalsOf(bridge);
+  if (required === null || required < 1) return [fail("must be a whole number of at least 1")];
+  if (required > guardians.length)
+    return [
+      fail(
+        `k = ${required} needs as many guardians, but guard.guardians has ${guardians.length}. Add guardians, which need no node: see ${COMMAND} bridge configure watch --help`,
+      ),
+    ];
+  const risk = threshold === null ? UNKNOWN_THRESHOLD : whyTooFew(required, threshold);
+  if (risk === null) return checkSpareGuardian(bridge, required);
+  if (allowsFew) return [warn(risk), ...checkSpareGuardian(bridge, required)];
+  const remedy = threshold === null ? "" : ` Set it to at least ${threshold + 1}.`;
+  return [fail(`${risk}.${remedy} ${OVERRIDE_ADVICE}`)];
+}
+
+/** Compares the contract's k with the file's. @param found null for a basic guard */
+export function compareApprovals(bridge: Bridge, found: number | null): readonly DoctorCheck[] {
+  const { ok, fail } = verdicts(KEY);
+  const expected = approvalsOf(bridge);
+  if (found === expected) return found === null ? [] : [ok(String(found))];
+  const contract = found === null ? "is a basic guard without approvals" : `has ${found}`;
+  return [fail(`the contract ${contract}, and the file has ${expected ?? "none"}`)];
+}
+
+/** Says what a deployed guard that agrees with the file still risks. */
+export function adviseOnApprovals(
+  bridge: Bridge,
+  threshold: number | null,
+): readonly DoctorCheck[] {
+  if (bridge.guard === undefined) return [];
+  const required = approvalsOf(bridge);
+  if (required === null) return [BASIC_GUARD];
+  const { skip, warn } = verdicts(KEY);
+  const spare = checkSpareGuardian(bridge, required);
+  if (threshold === null) return [skip(UNKNOWN_THRESHOLD), ...spare];
+  const risk = whyTooFew(required, threshold);
+  if (risk === null) return spare;
+  return [
+    warn(risk, `the owner raises it with ${COMMAND} guard set-approvals ${threshold + 1}`),
+    ...spare,
+  ];
+}
+
+function checkSpareGuardian({ guard }: Bridge, required: number): readonly DoctorCheck[] {
+  const advice = spareGuardianAdvice(required, Object.keys(guard?.guardians ?? {}).length);
+  return advice === null ? [] : [check("guard.guardians", "warn", advice)];
+}
