@@ -20,6 +20,7 @@ test("a watch pauses a guard during a theft, and a relay pays each honest deposi
     depositedWei: ether(3),
     paidWei: ether(3),
     pauses: 1,
+    forgedHold: { approvals: 4, refusal: "MissingApprovals" },
     reported: [
       expect.stringMatching(
         /^PaymentRefuted: .* trustee-5 says: the (payment|hold) .* 0x0{63}[12] /,

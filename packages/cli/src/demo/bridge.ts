@@ -1,38 +1,26 @@
 import { join } from "node:path";
 import {
   attemptIdOf,
-  type Bridge,
-  deployBridge,
   FIRST_ATTEMPT,
   logHashOf,
   logKeyOf,
   type ObservedLog,
 } from "@quorate/chain-evm";
 import { assert } from "@quorate/core";
-import {
-  type AnvilServer,
-  askRpc,
-  type LoggedProcess,
-  startAnvil,
-  startTogether,
-  waitReady,
-} from "@quorate/devkit";
+import { startAnvil } from "@quorate/devkit";
 import type { LocalCluster } from "@quorate/localcluster";
 import { CliError } from "../failure.ts";
-import { SOURCE_CONFIRMATIONS, startObserver } from "./observers.ts";
+import { SOURCE_CONFIRMATIONS } from "./observers.ts";
 import type { ScenarioResult, Theatre } from "./play.ts";
 import { playAll } from "./play-all.ts";
-import { startRelay } from "./relay.ts";
 import { type ClusterNeeds, type Scenario, type Stage, TRUSTEES } from "./scenarios.ts";
+import { ETHER, GuardedStage, TERMS } from "./theft/guarded-stage.ts";
 
-const ETHER = 10n ** 18n;
+/** It exceeds the guard's allowance, so the payment needs the delay and the guardians' approvals. */
 const AMOUNT_WEI = 25n * ETHER;
-/** Enough for several payments, so that only the spent key can stop a second one. */
-const FUNDS_WEI = 100n * ETHER;
 /** It begins with no ether and pays no gas, so its balance is exactly what the bridge paid. */
 const RECIPIENT = `0x${"a11ce".repeat(8)}`;
 const SOURCE_CHAIN_ID = 1_337;
-const RELAY_TIMEOUT_MS = 120_000;
 
 const NEEDS: ClusterNeeds = {
   name: "bridge",
@@ -68,43 +56,21 @@ export async function playBridge(
   const cluster = await build(NEEDS);
   const logFile = join(cluster.directory, "source-chain.log");
   const source = await startAnvil({ chainId: SOURCE_CHAIN_ID, logFile, signal });
-  const bridge = await deployBridge({
-    source: accountOn(source, 1),
-    destination: accountOn(servers.anvil, 2),
-    recorder: cluster.recorder.address,
-    clusterId: cluster.clusterId,
-    fundsWei: FUNDS_WEI,
-  });
+  const chains = { source, destination: servers.anvil };
+  const guarded = await GuardedStage.deploy(chains, cluster, signal, "approval");
+  const { bridge } = guarded;
   const { sourceChainId, destinationChainId, source: vault, consumer: payout } = bridge.route;
   say(style.dim(`vault ${vault} on chain ${sourceChainId}`));
   say(style.dim(`payout contract ${payout} on chain ${destinationChainId}`));
 
-  say(style.dim("waiting for each trustee's observer"));
-  await finalize(source, signal);
-  const starts = cluster.nodes.map(
-    (node) => (either: AbortSignal) => startObserver(node, bridge.route, source.rpcUrl, either),
-  );
-  const observers = await startTogether<LoggedProcess[]>(starts, { signal });
+  say(style.dim("waiting for each trustee's observer and watch"));
+  await guarded.observe(cluster, "all");
 
   const log = await bridge.deposit(RECIPIENT, AMOUNT_WEI);
-  const relayUntilPaid = async (): Promise<void> => {
-    const relay = await startRelay({
-      directory: cluster.directory,
-      route: bridge.route,
-      sourceUrl: source.rpcUrl,
-      destinationUrl: servers.anvil.rpcUrl,
-      privateKey: accountOn(servers.anvil, 3).privateKey,
-      function: "pay",
-    });
-    const isPaid = async (): Promise<boolean> => (await bridge.balanceWei(RECIPIENT)) > 0n;
-    await waitReady(relay, isPaid, { name: "relay", timeoutMs: RELAY_TIMEOUT_MS, signal });
-    await relay.stop();
-  };
-  const finalizeSource = (): Promise<void> => finalize(source, signal);
-  const scenario = scenarioOf(bridge, log, cluster, { finalizeSource, relayUntilPaid });
+  const scenario = scenarioOf(guarded, log, cluster);
   const [result] = await playAll([scenario], async () => cluster, theatre);
   assert(result !== undefined, "each scenario has a result");
-  await Promise.all(observers.map((observer) => observer.stop()));
+  await guarded.stopObservers();
   return {
     ...result,
     bridge: {
@@ -115,17 +81,13 @@ export async function playBridge(
       recipient: RECIPIENT,
       depositedWei: String(BigInt(log.data)),
       paidWei: String(await bridge.balanceWei(RECIPIENT)),
-      payments: (await bridge.payments()).length,
+      payments: (await bridge.events()).filter(({ kind }) => kind === "paid").length,
     },
   };
 }
 
-function scenarioOf(
-  bridge: Bridge,
-  log: ObservedLog,
-  cluster: LocalCluster,
-  steps: Readonly<Record<"finalizeSource" | "relayUntilPaid", () => Promise<void>>>,
-): Scenario {
+function scenarioOf(guarded: GuardedStage, log: ObservedLog, cluster: LocalCluster): Scenario {
+  const { bridge } = guarded;
   const txId = attemptIdOf(logKeyOf(bridge.route, log), FIRST_ATTEMPT);
   const hash = logHashOf(bridge.route, log);
   const value = String(BigInt(hash));
@@ -136,8 +98,8 @@ function scenarioOf(
 
   const act = async (stage: Stage): Promise<void> => {
     const claim = async (what: string, payload: ObservedLog, expected: string): Promise<void> => {
-      const outcome = await bridge.pay(payload, FIRST_ATTEMPT);
-      const told = outcome.kind === "paid" ? "paid" : `refused, ${outcome.error}`;
+      const outcome = await bridge.present(payload, FIRST_ATTEMPT);
+      const told = outcome.kind === "done" ? "accepted" : `refused, ${outcome.error}`;
       stage.say(`${what}: ${told}`);
       if (told !== expected) throw new CliError(`${what} must be ${expected}, but is ${told}`);
     };
@@ -145,14 +107,23 @@ function scenarioOf(
     stage.say(`its id is   ${txId}`);
     stage.say(`its hash is ${hash}`);
     await claim("a claim before the vote", log, "refused, NotRecorded");
-    await steps.finalizeSource();
+    await guarded.finalize();
     stage.say(`${SOURCE_CONFIRMATIONS} more blocks make the deposit final, and the observers vote`);
     for (const { nodeId } of cluster.nodes) await stage.recorded(nodeId);
     await stage.reached("CONFIRMED");
     await claim("a claim of 50 ether", doubled, "refused, WrongValue");
     stage.say("`quorate relay --follow` starts, with a key of its own and no token");
-    await steps.relayUntilPaid();
-    stage.say("the relay has found the deposit and its record, and has presented it: paid");
+    const relay = await guarded.startRelay(cluster.directory);
+    await guarded.untilState(log, "held");
+    stage.say(
+      `the relay presents the deposit. It exceeds the allowance of ${TERMS.allowanceWei / ETHER} ether: held`,
+    );
+    await guarded.untilApproved(log);
+    stage.say("each trustee's watch finds the deposit on the source chain, and approves the hold");
+    await guarded.pass(TERMS.delaySeconds);
+    await guarded.untilState(log, "paid");
+    await relay.stop();
+    stage.say(`${TERMS.delaySeconds / 60} minutes pass, and the relay presents it again: paid`);
     await claim("a second claim of 25 ether", log, "refused, AlreadySpent");
     const balanceWei = await bridge.balanceWei(RECIPIENT);
     if (balanceWei !== AMOUNT_WEI)
@@ -176,20 +147,4 @@ function scenarioOf(
     },
     act,
   };
-}
-
-/** The source chain mines only on demand, so the story decides when a block becomes final. */
-async function finalize({ rpcUrl }: AnvilServer, signal: AbortSignal): Promise<void> {
-  const answer = await askRpc(rpcUrl, "anvil_mine", [SOURCE_CONFIRMATIONS], signal);
-  if (answer === null || "error" in answer)
-    throw new CliError(`the source chain at ${rpcUrl} mined no blocks: ${JSON.stringify(answer)}`);
-}
-
-function accountOn(
-  { rpcUrl, accounts }: AnvilServer,
-  index: number,
-): { rpcUrl: string; privateKey: string } {
-  const account = accounts[index];
-  assert(account !== undefined, "Anvil has ten accounts");
-  return { rpcUrl, privateKey: account.privateKey };
 }

@@ -13,8 +13,6 @@ export interface DemoRelay {
   readonly destinationUrl: string;
   /** Of a funded account that nothing else uses. */
   readonly privateKey: string;
-  /** For a consumer that is no guard. */
-  readonly function?: string;
 }
 
 const POLL_MS = 250;
@@ -37,7 +35,6 @@ export async function startRelay(relay: DemoRelay): Promise<LoggedProcess> {
       rpcUrls: [relay.destinationUrl],
       chainId: route.destinationChainId,
       consumer: route.consumer,
-      function: relay.function,
       finality: 1,
       pollMs: POLL_MS,
     },

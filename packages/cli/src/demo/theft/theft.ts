@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { FIRST_ATTEMPT, type ObservedLog } from "@quorate/chain-evm";
+import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
 import { startAnvil } from "@quorate/devkit";
 import type { LocalCluster } from "@quorate/localcluster";
 import { CliError } from "../../failure.ts";
@@ -25,6 +25,8 @@ export interface TheftResult {
   readonly depositedWei: string;
   readonly paidWei: string;
   readonly pauses: number;
+  /** How many guardians approved the large forgery, and the guard's answer to it after the delay. */
+  readonly forgedHold: { readonly approvals: number; readonly refusal: string };
   /** What `status` said during the theft, at a trustee without a watch. */
   readonly reported: readonly string[];
 }
@@ -37,7 +39,8 @@ const needsOf = (name: string): ClusterNeeds => ({
 });
 
 /**
- * Plays a theft with four of five keys, its end by the fifth trustee's watch, and the recovery.
+ * Runs a theft with all keys of four of five trustees while no watch runs, the pause by the fifth
+ * trustee's watch, and the recovery.
  * The caller's playground stops the second chain, and whatever a failure leaves running.
  * @throws CliError if a step does not end as it must
  */
@@ -58,12 +61,14 @@ export async function playTheft(
   const robbed = await build(needsOf("robbed"));
   const logFile = join(robbed.directory, "source-chain.log");
   const source = await startAnvil({ chainId: SOURCE_CHAIN_ID, logFile, signal });
-  const stage = await GuardedStage.deploy({ source, destination: servers.anvil }, robbed, signal);
+  const chains = { source, destination: servers.anvil };
+  const stage = await GuardedStage.deploy(chains, robbed, signal, "approval");
   const { bridge } = stage;
   const [relay] = await Promise.all([stage.startRelay(robbed.directory), stage.observe(robbed)]);
   tell(
     `the guard has ${TERMS.fundsWei / ETHER} ether. It pays up to ${TERMS.allowanceWei / ETHER} an hour at once, and holds more for ${TERMS.delaySeconds / 60} minutes`,
   );
+  tell("each trustee has a guardian key, and a hold needs the approval of all five");
   const first = await bridge.deposit(ALICE, AMOUNTS.alice * ETHER);
   await stage.finalize();
   await stage.untilState(first, "paid");
@@ -71,7 +76,8 @@ export async function playTheft(
     `Alice deposits ${AMOUNTS.alice} ether. The trustees record that, and the relay presents it`,
   );
 
-  act("2. Four of five keys forge deposits");
+  act("2. Thieves take four trustees' machines, and no watch runs");
+  await stage.stopObservers();
   const thieves = new Thieves(stage, robbed);
   const present = async (log: ObservedLog, expected: string): Promise<void> => {
     const what = `an invented deposit of ${BigInt(log.data) / ETHER} ether`;
@@ -83,10 +89,17 @@ export async function playTheft(
   tell("the recorder takes two results that have four signatures and no vote");
   await present(small, "paid");
   await present(large, "held");
+  await thieves.approve([large]);
+  const approvers = await bridge.guard.approversOf(logHashOf(bridge.route, large));
+  expect("its approvals by stolen guardian keys", String(approvers.length), "4");
+  await stage.pass(TERMS.delaySeconds);
+  const refusal = await thieves.present(large, FIRST_ATTEMPT);
+  expect(`the same deposit, ${TERMS.delaySeconds / 60} minutes later`, refusal, "MissingApprovals");
 
-  act("3. The fifth trustee pauses");
-  await stage.pass(TERMS.marginSeconds + 1);
-  tell("a minute passes. The source's final block is now later than the payment, and lacks it");
+  act("3. The fifth trustee's watch returns, and pauses");
+  tell("without a pause, the thieves could take the allowance again as it refills");
+  waitFor("the observers");
+  await stage.observe(robbed);
   await stage.untilPaused();
   tell("the watch in trustee-5's observer has paused the guard");
   const reported = (await stage.untilReported(robbed)).map((one) => `${one.alert}: ${one.cause}`);
@@ -101,13 +114,14 @@ export async function playTheft(
   waitFor("a cluster with new keys");
   const successor = await build(needsOf("successor"));
   await stage.move(successor);
+  await stage.replaceGuardians(successor);
   await stage.resume();
-  tell(`the owner announces the move, waits ${TERMS.delaySeconds / 60} minutes, moves and resumes`);
+  tell("after announcements and the delay, the owner moves, replaces the guardians and resumes");
   await present(large, "NotRecorded");
 
   act("5. The honest deposits are paid");
   waitFor("the new observers, which read the source from its first block");
-  await stage.observe(successor);
+  await stage.observe(successor, "all");
   await stage.untilState(second, "paid");
   const [alice, bob, lostWei] = await Promise.all([
     bridge.balanceWei(ALICE),
@@ -127,6 +141,7 @@ export async function playTheft(
     depositedWei: String(BigInt(first.data) + BigInt(second.data)),
     paidWei: String(alice + bob),
     pauses: (await bridge.events()).filter(({ kind }) => kind === "paused").length,
+    forgedHold: { approvals: approvers.length, refusal },
     reported,
   };
 }
