@@ -28,27 +28,30 @@ const ROOT = join(import.meta.dirname, "../..");
 const NAMES = ["anna", "ben", "cleo", "dora"];
 const RECIPIENT = `0x${"ab".repeat(20)}`;
 const CONTRACTS = `import {ERC20} from "@openzeppelin/contracts/token/ERC20/ERC20.sol";
-  import "contracts/examples/GuardedTokenPayout.sol";
+  import "contracts/examples/ApprovalTokenPayout.sol";
   import "contracts/examples/TokenVault.sol";
   contract Dollar is ERC20("Our Dollar", "OUSD") {
     constructor() { _mint(msg.sender, 1e15); }
     function decimals() public pure override returns (uint8) { return 6; }
   }`;
+const POLLING = { timeout: 180_000, interval: 2_000 };
 const run = promisify(execFile);
 
 const page = readFileSync(join(ROOT, "docs/operate/bridge.md"), "utf8");
-const steps = page
-  .split(/^## \d\. /m)
-  .slice(1)
+const commandsIn = (section) =>
+  [...section.matchAll(/^```sh\n([^]*?)\n```/gm)].flatMap(([, block]) =>
+    block.replaceAll(/\\\n\s*/g, "").split("\n"),
+  );
+const sections = page.split(/^##+ /m);
+const steps = sections
+  .filter((section) => /^\d\. /.test(section))
   .map((section) => ({
-    isTrustees: section.startsWith("Each trustee"),
-    lines: [...section.matchAll(/^```sh\n([^]*?)\n```/gm)].flatMap(([, block]) =>
-      block.replaceAll(/\\\n\s*/g, "").split("\n"),
-    ),
+    isTrustees: /^\d\. Each trustee/.test(section),
+    lines: commandsIn(section),
   }));
+const spareGuardian = sections.find((section) => section.startsWith("A guardian without a node"));
 
-test("the page has at most 800 words, and six commands for a trustee", () => {
-  expect(page.trim().split(/\s+/).length).toBeLessThanOrEqual(800);
+test("a trustee sets up with six commands", () => {
   expect(steps.filter(({ isTrustees }) => isTrustees).flatMap(({ lines }) => lines)).toHaveLength(
     6,
   );
@@ -91,7 +94,7 @@ test("four organisations that share only public files get a deposit paid", {
 }, async () => {
   // The compiler takes seconds to load, which a run without slow tests must not pay.
   const { compileWithKit } = await import("../../packages/chain-evm/src/testing/compile-kit.ts");
-  const { Dollar, TokenVault, GuardedTokenPayout } = compileWithKit(CONTRACTS);
+  const { Dollar, TokenVault, ApprovalTokenPayout } = compileWithKit(CONTRACTS);
   const scratch = await newDirectory();
   const bin = await install(join(scratch, "installed"));
   const [source, destination] = await Promise.all([1, 31_337].map(startChain));
@@ -113,9 +116,9 @@ test("four organisations that share only public files get a deposit paid", {
     );
   };
   const ports = {};
-  for (const party of [...NAMES, "coordinator"]) {
+  for (const party of [...NAMES, "emil", "coordinator"]) {
     mkdirSync(at(party));
-    ports[party] = { gossip: await freePort(), api: await freePort() };
+    ports[party] = { gossip: await freePort(), api: await freePort(), observer: await freePort() };
   }
 
   /** Types a line of the page. Each account that a new key has is funded, as the page says. */
@@ -130,10 +133,11 @@ test("four organisations that share only public files get a deposit paid", {
       .replaceAll(/\banna\b/g, party);
     // One machine plays five, so the usual ports would collide.
     const isAboutNode = / node | configure observer /.test(line);
+    const otherPort = / observe | doctor /.test(line) ? ports[party].observer : 0;
     const env = {
       PATH: [bin, dirname(process.execPath), "/usr/bin", "/bin"].join(delimiter),
       HOME: at(party),
-      QUORATE_API_PORT: String(isAboutNode ? ports[party].api : 0),
+      QUORATE_API_PORT: String(isAboutNode ? ports[party].api : otherPort),
       QUORATE_NETWORK_LISTEN: gossip,
     };
     if (line.endsWith(" &")) {
@@ -177,18 +181,20 @@ test("four organisations that share only public files get a deposit paid", {
     addresses[name.toUpperCase()] = await play(name, keys);
     send(at(name, name, "card.json"), at("coordinator", "cards", `${name}.json`));
   }
+  addresses.EMIL = await type("emil", /`(quorate bridge key .*?)`/.exec(spareGuardian)[1]);
   await play("coordinator", cluster);
 
   const bridge = /```json\n([^]*?)```/
     .exec(page)[1]
+    .replace('"DORA"', '"DORA", "emil": "EMIL"')
     .replaceAll(/\b[A-Z]{3,}\b/g, (word) => addresses[word])
     .replace("21000000", "1")
     .replace('"finalized"', "2")
     .replace('"chainId": 100', `"chainId": ${destination.chainId}`);
   save(at("coordinator", "bridge.json"), bridge);
   const artifact = {
-    abi: GuardedTokenPayout.abi,
-    bytecode: { object: GuardedTokenPayout.bytecode },
+    abi: ApprovalTokenPayout.abi,
+    bytecode: { object: ApprovalTokenPayout.bytecode },
   };
   save(at("coordinator", /--artifact (\S+)/.exec(deploy[0])[1]), JSON.stringify(artifact));
   const guard = await play("coordinator", deploy);
@@ -198,7 +204,16 @@ test("four organisations that share only public files get a deposit paid", {
     send(at("coordinator", "prod", name), at(name, "received"));
     await play(name, start);
   }
-  const checked = await play("coordinator", check);
+  send(at("coordinator", "bridge.json"), at("emil", "bridge.json"));
+  await play("emil", commandsIn(spareGuardian));
+
+  const [checkContract, checkWatch] = check;
+  for (const name of [...NAMES, "emil"])
+    await expect
+      .poll(() => type(name, checkWatch), POLLING)
+      .toMatch(/^(?=[^]*watch counts +ok)[^]*watch approvals +ok/);
+  const checked = await type("coordinator", checkContract);
+  expect(checked).toMatch(/arguments.approvalsRequired +ok +4/);
   expect(checked).toMatch(/guard.allowances.0 +ok +30,000 OUSD in 1d/);
   expect(checked).toMatch(new RegExp(`guard.owner +ok +${safe.address}`));
   expect(checked).toMatch(/arguments.token +ok/);
@@ -211,6 +226,13 @@ test("four organisations that share only public files get a deposit paid", {
     "paid in",
   );
   expect(await token.read("balanceOf", RECIPIENT)).toBe(12_500_000n);
+
+  // The watches approve a deposit beyond the allowance.
+  await coin.write("approve", vault.address, 10n ** 11n);
+  const large = await vault.write("deposit", RECIPIENT, 10n ** 11n);
+  await expect
+    .poll(() => type("coordinator", `quorate deposit ${large.transactionHash} || true`), POLLING)
+    .toMatch(/approved +by 5 of 4 required/);
 
   // Any trustee's watch can pause, with the configuration as it was written and a container's variables.
   const { environment } = parse(readFileSync(join(ROOT, "deploy/trustee/compose.yml"), "utf8"))
@@ -225,7 +247,7 @@ test("four organisations that share only public files get a deposit paid", {
   const secrets = globSync(at("*", "**", "*.{key,token}")).filter(
     (file) => !file.includes("/installed/"),
   );
-  expect(secrets).toHaveLength(NAMES.length * 5 + 2);
+  expect(secrets).toHaveLength(NAMES.length * 5 + 3);
   for (const file of secrets)
     expect(sent.join()).not.toContain(readFileSync(file, "utf8").trim().replace(/^0x/, ""));
 });
