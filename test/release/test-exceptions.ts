@@ -3,5 +3,12 @@
  * is no break. Each is named "FILE > TEST". Only those of the last release are read.
  */
 export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly string[]>>> = {
-  "0.4.0": {},
+  "0.4.0": {
+    "An ambiguous vote row is refused, as in 0.3.0, unless `--as-written` is given. These tests have rows that can't be told from shifted ones.":
+      [
+        'packages/files/src/votes/csv-rows.test.ts > "id,first, last,value,ref\\na,Jo, Doe,1,1500\\n" is one vote',
+        'packages/files/src/votes/csv-rows.test.ts > "id,value,branch\\na,25,000\\nb,40,0012\\n" is taken as written, because nothing else in it suggests a shift',
+        "packages/files/src/votes/csv-rows.test.ts > finds a round number behind many right rows that look alike",
+      ],
+  },
 };
