@@ -95,12 +95,13 @@ export const TYPE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
     "0.2.0 @quorate/testkit TallyClient.repairIndex is now required",
   ],
 
-  "One release lacks the member, and another uses it. It has the type `any`, so both compile.": [
-    "0.2.0 @quorate/ports ReputationRow.absences is now optional",
-    "0.3.0 @quorate/api NodeClient.consumer is now optional",
-    "0.3.0 @quorate/api NodeClient.reportRoutes is now optional",
-    "0.3.0 @quorate/api NodeClient.votes is now optional",
-  ],
+  "One release lacks the member, and another uses it. It is optional and `any`, so plain uses compile. A callback on its result needs the exact type, which the upgrade page names.":
+    [
+      "0.2.0 @quorate/ports ReputationRow.absences is now optional",
+      "0.3.0 @quorate/api NodeClient.consumer is now optional",
+      "0.3.0 @quorate/api NodeClient.reportRoutes is now optional",
+      "0.3.0 @quorate/api NodeClient.votes is now optional",
+    ],
 
   "One release's implementations lack the member. The upgrade page says how to call it.": [
     "0.1.0 @quorate/engine Recorder.failingSinceMs is now optional",

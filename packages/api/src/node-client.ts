@@ -17,11 +17,14 @@ const RETRY_MS = 120_000;
 /** A stream of events is opened anew after so long, for a dead connection looks like a quiet one. */
 const LISTEN_MS = 45_000;
 
+/** The client that `createNodeClient` returns. Later releases may add methods to it. */
+export type ExactNodeClient = ReturnType<typeof createNodeClient>;
+
 /**
- * What a program needs of a client, and what its own wrapper must have. `createNodeClient` returns
- * one with exact types for all methods.
+ * The type to implement in your own wrapper of a client. The newer methods are optional and untyped
+ * here, so use `ExactNodeClient` to call them.
  */
-export type NodeClient = Omit<ReturnType<typeof createNodeClient>, LaterMethod> & {
+export type NodeClient = Omit<ExactNodeClient, LaterMethod> & {
   // oxlint-disable-next-line typescript/no-explicit-any -- no other type is both optional and callable
   [Name in LaterMethod]?: any;
 };
