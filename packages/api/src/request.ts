@@ -158,7 +158,7 @@ async function exchange(server: Server, path: string, call: Call) {
     const response = await fetchApi(server, path, {
       body,
       prefer,
-      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+      signal: signal === undefined ? timeout : anyOf([signal, timeout]),
     });
     return { response, body: isStream(response) ? "" : await response.text() };
   } catch (cause) {
@@ -167,6 +167,19 @@ async function exchange(server: Server, path: string, call: Call) {
     const message = `no ${server.kind} answers at ${server.url}: ${reasonOf(cause)}${advice}`;
     throw new ApiError("UNREACHABLE", message, { cause });
   }
+}
+
+/** `AbortSignal.any`, which Node lacks before 20.3. There the listeners remain until a signal aborts. */
+function anyOf(signals: AbortSignal[]): AbortSignal {
+  if (typeof AbortSignal.any === "function") return AbortSignal.any(signals);
+  const controller = new AbortController();
+  const abort = (): void => {
+    for (const signal of signals) signal.removeEventListener("abort", abort);
+    controller.abort(signals.find(({ aborted }) => aborted)?.reason);
+  };
+  for (const signal of signals) signal.addEventListener("abort", abort);
+  if (signals.some(({ aborted }) => aborted)) abort();
+  return controller.signal;
 }
 
 const isStream = ({ headers }: Response) => headers.get("content-type") === EVENT_STREAM;

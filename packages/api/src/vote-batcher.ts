@@ -45,14 +45,16 @@ export class VoteBatcher {
   /** Sends the vote once. @throws ApiError, or the reason of the signal */
   async cast(ballot: Ballot, { signal }: CallOptions): Promise<Taken> {
     signal?.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<Taken>();
-    const waiting = { ballot, resolve, reject };
-    const abort = (): void => {
-      this.#waiting.delete(waiting);
-      reject(signal?.reason);
-    };
+    let abort = (): void => {};
+    const promise = new Promise<Taken>((resolve, reject) => {
+      const waiting = { ballot, resolve, reject };
+      this.#waiting.add(waiting);
+      abort = () => {
+        this.#waiting.delete(waiting);
+        reject(signal?.reason);
+      };
+    });
     signal?.addEventListener("abort", abort);
-    this.#waiting.add(waiting);
     this.#flushSoon();
     return await promise.finally(() => signal?.removeEventListener("abort", abort));
   }
@@ -72,7 +74,8 @@ export class VoteBatcher {
   #takeBatch(): readonly Waiting[] {
     const batch: Waiting[] = [];
     let bytes = ENVELOPE_BYTES;
-    for (const waiting of this.#waiting.values().take(API_LIMITS.votesPerFrameMax)) {
+    for (const waiting of this.#waiting) {
+      if (batch.length === API_LIMITS.votesPerFrameMax) break;
       bytes += new TextEncoder().encode(`${JSON.stringify(waiting.ballot)},`).length;
       if (batch.length > 0 && bytes > NODE_API.routes.voteBatch.bodyBytesMax) break;
       this.#waiting.delete(waiting);
