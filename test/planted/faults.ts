@@ -14,6 +14,7 @@ const LOG_SIMULATION = "test/log-simulation/log-simulation.test.ts";
 const POWER_CUT = "test/lib/power-cut.test.ts";
 const WATCH = "packages/observer/src/watch/watch.test.ts";
 const APPROVER = "packages/observer/src/watch/approvals/approver.test.ts";
+const WATCH_OMISSIONS = "packages/observer/src/watch/omissions/omissions.test.ts";
 const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
@@ -868,8 +869,8 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "watch-keeps-replaced-events",
       rule: "a transaction is read again after a reorg",
       module: "observer/src/watch/chain-follower.ts",
-      text: "DELETE FROM found WHERE block > ?",
-      instead: "DELETE FROM found WHERE 0 AND block > ?",
+      text: 'this.#forget("block > ?", mark.block);',
+      instead: "",
       test: [WATCH, "may run a transaction that was read again"],
     },
     {
@@ -908,7 +909,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "watch-stalled-node",
       rule: "a watch whose endpoints stand still is blind",
       module: "observer/src/watch/duties.ts",
-      text: "stalls.isCurrent ? 0 : Infinity",
+      text: "stalls.isCurrent ? 0 : lapseMs",
       instead: "0",
       test: [WATCH_SIMULATION, "blind behind a stalled endpoint"],
     },
@@ -1049,6 +1050,38 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       text: 'wasCrowdedOut ? "waited" : beganMs',
       instead: "beganMs",
       test: [WATCH, "wait for their turns"],
+    },
+    {
+      name: "watch-believes-first-view",
+      rule: "a quorum must agree on the guard's views",
+      module: "observer/src/watch/guard-witness.ts",
+      text: "[agreed] = panel.agreeing(answers)",
+      instead: "[agreed] = answers",
+      test: [WATCH, "the first to say that the guard is paused"],
+    },
+    {
+      name: "watch-never-rereads-guard",
+      rule: "the guard's blocks are listed a second time",
+      module: "observer/src/watch/watch.ts",
+      text: "recheckMs: WATCH_LIMITS.recheckMs",
+      instead: "recheckMs: 0",
+      test: [WATCH_OMISSIONS, "is found by the second listing"],
+    },
+    {
+      name: "watch-audits-at-its-polls",
+      rule: "the guard's audit keeps up with its chain",
+      module: "observer/src/watch/omissions/recent-blocks.ts",
+      text: "audit(signal, progress.auditFrom)",
+      instead: "audit(signal)",
+      test: [WATCH_OMISSIONS, "however many blocks a poll brings"],
+    },
+    {
+      name: "watch-ignores-the-count",
+      rule: "blocks are read again if the guard counts more events",
+      module: "observer/src/watch/omissions/count-check.ts",
+      text: "follower.reread(from, block);",
+      instead: "",
+      test: [WATCH_OMISSIONS, "missing from a known transaction"],
     },
     {
       name: "watch-drowns-in-a-flood",

@@ -76,6 +76,7 @@ export {
 } from "./guard/guard-calls.ts";
 export {
   type GuardEvent,
+  guardFilter,
   NOTICE_TOPICS,
   PAYMENT_TOPICS,
   type PaymentEvent,
@@ -89,10 +90,12 @@ export {
   type HoldTimes,
 } from "./guard/guard-reader.ts";
 export { safeBatchFileOf } from "./guard/safe-batch.ts";
+export { entriesOf } from "./logs/log-shapes.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
 export { withDeadline } from "./rpc/deadline.ts";
 export { isPrunedHistory, outlastingLag, RpcFailure } from "./rpc/json-rpc.ts";
 export { agreeing, majorityOf } from "./rpc/quorum.ts";
+export { readData } from "./rpc/rpc-shapes.ts";
 export { type ArgumentFilter, argumentFilterOf, isKept } from "./source/argument-filter.ts";
 export { type LoggedTransfer, loggedTransferOf } from "./source/logged-transfer.ts";
 export type { SourceHeader, SourceReceipt } from "./source/source-shapes.ts";

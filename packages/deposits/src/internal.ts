@@ -44,6 +44,12 @@ export { FinalitySpread } from "./source/finality-spread.ts";
 export { findTransaction, type FoundTransaction } from "./source/find-transaction.ts";
 export { RouteScope, SCOPE_TABLE } from "./source/route-scope.ts";
 export { type DriverOptions, ScanDriver } from "./source/scan-driver.ts";
-export { type Cursor, SCAN_TABLES, ScanState, URGENT } from "./source/scan-state.ts";
+export {
+  type Cursor,
+  LEAD_QUEUE_INDEX,
+  SCAN_TABLES,
+  ScanState,
+  URGENT,
+} from "./source/scan-state.ts";
 export { Scanner, type TransactionSink, type VerifiedTransaction } from "./source/scanner.ts";
 export { type Step, tasksOf } from "./steps.ts";

@@ -9,6 +9,7 @@ export {
   type WatchConnections,
   type WatchedSettings,
 } from "./watch/compose-watch.ts";
+export { judgeStartBlock } from "./watch/omissions/start-check.ts";
 export { delayProblem } from "./watch/delay.ts";
 export { obstacleToPause, openGuardian } from "./watch/guardian.ts";
 export { watchCounters, watchGauges, watchStateGauges } from "./watch/metrics.ts";

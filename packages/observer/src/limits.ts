@@ -34,6 +34,17 @@ export const WATCH_LIMITS = {
   idleLookMs: 30_000,
   /** The destination's blocks are read again after so many ms: an index may lag behind the newest block. */
   recheckMs: 30_000,
+  /**
+   * The guard's blocks that are audited at the pace of their chain: those before the head at the start,
+   * and the maximum. At four blocks a second they cover two minutes, and an hour.
+   */
+  recentBlocks: { atStart: 512, max: 16_384 },
+  /** The longest wait for the third listing of the guard's blocks, in ms. `recentBlocks.max` covers two such waits. */
+  thirdListingMsMax: 1_800_000,
+  /** Known transactions whose receipts are read again when the guard's count differs. It bounds the cost of each attempt. */
+  rereadTransactionsMax: 256,
+  /** The longest pause between two such attempts, and between two checks of `watch.startBlock`, in ms. */
+  retryMsMax: 900_000,
   /** Places that a reorg can lead back to. After a deeper one the chain is read from its start. */
   marksMax: 1_024,
   /** After so many ms of waiting for a pause's block, the watch makes sure that it is still needed. */

@@ -1,7 +1,9 @@
 import type { DatabaseSync } from "node:sqlite";
 import {
   type Cursor,
+  LEAD_QUEUE_INDEX,
   RouteScope,
+  SCAN_LIMITS,
   SCAN_TABLES,
   ScanState,
   SCOPE_TABLE,
@@ -46,7 +48,7 @@ const FORMAT: SqliteFormat = {
      ) STRICT;
      CREATE INDEX open_event ON event (block) WHERE open = 1;`,
   ],
-  additions: [RECEIPT_TABLES, SCAN_TABLES, SCOPE_TABLE],
+  additions: [RECEIPT_TABLES, SCAN_TABLES, SCOPE_TABLE, LEAD_QUEUE_INDEX],
   remedies: {
     locked:
       "another process uses it. For a further event, add a route to that observer. Else stop it first",
@@ -289,6 +291,13 @@ export class ObserverState {
 
   setAttempt(key: Hex, attempt: number): void {
     this.#database.prepare("UPDATE event SET attempt = ? WHERE key = ?").run(attempt, key);
+  }
+
+  /** Corrects the times of open events that were found while the wall clock was ahead. */
+  clampEventTimes(nowMs: number): void {
+    this.#database
+      .prepare("UPDATE event SET seen_ms = ? WHERE open = 1 AND seen_ms > ?")
+      .run(nowMs, nowMs + SCAN_LIMITS.storedAheadMsMax);
   }
 
   closeEvent(key: Hex): void {

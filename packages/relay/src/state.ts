@@ -1,6 +1,12 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { ObservedLog } from "@quorate/chain-evm";
-import { RouteScope, SCAN_TABLES, ScanState, SCOPE_TABLE } from "@quorate/deposits/internal";
+import {
+  LEAD_QUEUE_INDEX,
+  RouteScope,
+  SCAN_TABLES,
+  ScanState,
+  SCOPE_TABLE,
+} from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import type { Entry, Stage } from "./entry.ts";
@@ -27,6 +33,7 @@ const FORMAT: SqliteFormat = {
     SCAN_TABLES,
     SCOPE_TABLE,
     "CREATE TABLE costly_gas (hour INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT",
+    LEAD_QUEUE_INDEX,
   ],
   remedies: {
     locked: "another relay uses it. Each needs its own stateFile and its own key",

@@ -12,6 +12,7 @@ import { majorityOf, pairOf } from "../rpc/quorum.ts";
 import {
   type Heights,
   highestOf,
+  isOneAhead,
   isStandstill,
   reachedBy,
   STALL_MS,
@@ -111,8 +112,12 @@ export class HeadReader {
     const problems = stalled.map(
       (place) => `${nameOf(place)} of ${section}.rpcUrls is stalled at block ${heights[place]}`,
     );
-    if (stalled.some((place) => heights[place] !== top))
-      problems.push(`${nameOf(heights.indexOf(top))} has block ${top}`);
+    if (stalled.some((place) => heights[place] !== top)) {
+      const suspicion = isOneAhead(this.quorum, heights, { stalled, standstillMs })
+        ? ", which no other endpoint confirms, so it may be the faulty one instead"
+        : "";
+      problems.push(`${nameOf(heights.indexOf(top))} has block ${top}${suspicion}`);
+    }
     if (standstillMs > 0) {
       const advice =
         stalled.length > 0 ? "" : `. If the chain makes no empty blocks, ${IF_QUIET[section]}`;

@@ -5,7 +5,7 @@ import {
   HeadReader,
   type Section,
 } from "./head-reader.ts";
-import { StallHistory } from "./stall-rules.ts";
+import { isOneAhead, StallHistory } from "./stall-rules.ts";
 
 export interface StallGauges {
   readonly stalled: Gauge<"chain" | "endpoint">;
@@ -51,6 +51,7 @@ export class StallMonitor {
   #standstillSeconds = 0;
   #isQuorumStalled = false;
   #isCurrent = true;
+  #isDisputed = false;
 
   constructor(section: Section, options: HeadOptions, dependencies: MonitorDependencies) {
     this.#label = dependencies.label ?? section;
@@ -70,9 +71,14 @@ export class StallMonitor {
     return this.#isQuorumStalled;
   }
 
-  /** Some endpoint has had this block for a minute, so a reader with an earlier one is behind. */
+  /** The chain is quiet, and the only sign that the quorum is stalled is a single endpoint's later block. */
+  get isDisputed(): boolean {
+    return this.#isDisputed;
+  }
+
+  /** Some endpoint has had this block for a minute, so a reader with an earlier one is behind. -1 in a dispute. */
   get overdueBlock(): number {
-    return this.#history.overdueBlock;
+    return this.#isDisputed ? -1 : this.#history.overdueBlock;
   }
 
   /** False in a standstill. On a quiet chain that takes an endpoint with a later block. */
@@ -91,6 +97,7 @@ export class StallMonitor {
     const keepingUp = heights.filter((height) => height !== null).length - found.stalled.length;
     this.#isQuorumStalled = found.stalled.length > 0 && keepingUp < this.#heads.quorum;
     this.#isCurrent = found.standstillMs === 0 || (this.#isQuiet && !this.#isQuorumStalled);
+    this.#isDisputed = this.#isQuiet && isOneAhead(this.#heads.quorum, heights, found);
     gauges.standstillSeconds.set({ chain }, this.#standstillSeconds);
     for (const place of heights.keys())
       gauges.stalled.set(

@@ -28,6 +28,12 @@ export function reachedBy(quorum: number, heights: Heights): number | null {
   return heights.filter((one) => one !== null).toSorted((a, b) => b - a)[quorum - 1] ?? null;
 }
 
+/** Whether a single endpoint is ahead of a whole quorum. Either side may be the faulty one. */
+export function isOneAhead(quorum: number, heights: Heights, { stalled }: Stalls): boolean {
+  const answers = heights.filter((height) => height !== null).length;
+  return stalled.length >= Math.max(2, quorum) && answers - stalled.length <= 1;
+}
+
 export const isStandstill = (stoodMs: number, usualGapMs: number): boolean =>
   stoodMs >= Math.max(STANDSTILL.leastMs, STANDSTILL.gaps * usualGapMs);
 

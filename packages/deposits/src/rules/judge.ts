@@ -36,6 +36,8 @@ export interface Circumstances {
   readonly inVainMs: number;
   /** A quorum of the source's endpoints answers other requests. */
   readonly isSourceUp: boolean;
+  /** The watch has not yet read the source up to the head that it saw at its start. */
+  readonly isCatchingUp: boolean;
 }
 
 export type Judgement =
@@ -64,7 +66,7 @@ export function evidenceOn(
     invented: `its receipt in block ${block} has no log at that ordinal`,
     displacing: `its receipt in block ${block} has the log ${logHashes[claim.ordinal]} there`,
     replayed: `its block ${block} is before the guard's firstSourceBlock`,
-    late: `its block ${block} is after source.endBlock ${endBlock}`,
+    late: `block ${block} is after source.endBlock ${endBlock}: trustees' ends may differ`,
   };
   return { kind: "refuted", why: why[verdict] };
 }
@@ -93,8 +95,10 @@ export function judge(
 
 function holdOverdueInMs(
   { sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number },
-  { nowMs, inVainMs }: Circumstances,
+  { nowMs, seenMs, inVainMs, isCatchingUp }: Circumstances,
 ): number {
+  // Endpoints forget old transactions' hashes, so only the reading of its block may verify an old hold.
+  if (isCatchingUp && untilMs <= seenMs) return (untilMs - sinceMs) / 2 - inVainMs;
   const usualMs = patienceMsOf(untilMs - sinceMs);
   const isNearMaturity = nowMs < untilMs && untilMs - nowMs <= usualMs;
   const patienceMs = isNearMaturity ? Math.min(usualMs, PATIENCE_MS.nearMaturity) : usualMs;

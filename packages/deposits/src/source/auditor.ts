@@ -13,6 +13,8 @@ export interface AuditorDependencies {
   readonly state: ScanState;
   readonly health: Health;
   readonly clock: Clock;
+  /** The setting that paces `run`, for the advice of the check `audit`. */
+  readonly pollSetting: string;
   /** Called with each transaction whose receipt has a log that the source's filter keeps. */
   readonly onLeads: (leads: readonly Lead[]) => void;
 }
@@ -25,8 +27,8 @@ type Calls<Result> = AsyncGenerator<void, Result>;
  * the cursor has passed, newest first, and the receipts if the bloom admits the event. One endpoint
  * is enough for that, because the audit only finds leads.
  *
- * It makes no more calls than it is granted. So a fast chain or saturated blooms make it fall
- * behind, which the check `audit` reports, and never raise the number of calls.
+ * `run` makes no more calls than it is granted. So a fast chain or saturated blooms make it fall
+ * behind, which the check `audit` reports. A reader that must keep up also calls `catchUp`.
  */
 export class Auditor {
   readonly #deps: AuditorDependencies;
@@ -45,34 +47,70 @@ export class Auditor {
     this.#granted = Math.min(this.#granted + calls, SCAN_LIMITS.auditCallsSavedMax);
   }
 
-  /** Makes the calls that it has been granted. It saves none while no block waits. */
+  /** Makes granted calls for a limited time, because polls may grant them faster than it can make them. It saves none while no block waits. */
   async run(signal: AbortSignal): Promise<void> {
     const { state, clock } = this.#deps;
-    while (this.#granted > 0) {
+    const untilMs = clock.monotonicMs() + SCAN_LIMITS.auditStepMs;
+    while (this.#granted > 0 && clock.monotonicMs() < untilMs) {
       if (this.#work !== null) this.#granted -= 1;
       else {
         const block = state.nextUnaudited(clock.monotonicMs());
         if (block === null) this.#granted = 0;
-        else this.#work = this.#auditBlock(block, signal);
+        else this.#work = this.#auditBlock(block, this.#turn++, Infinity, signal);
       }
       if ((await this.#work?.next())?.done) this.#work = null;
     }
     this.#report();
   }
 
-  /** The endpoints take turns, and stand in for one that fails. */
-  async *#auditBlock(block: number, signal: AbortSignal): Calls<void> {
+  /**
+   * Audits the blocks from `from` on for a limited time, with as many calls as they need. Each parallel
+   * reader keeps to one endpoint, so a slow endpoint gets few blocks.
+   */
+  async catchUp(from: number, signal: AbortSignal): Promise<void> {
+    const { source, state, clock } = this.#deps;
+    const { auditReaders, auditStepMs, recentBlockMsMax } = SCAN_LIMITS;
+    const beganMs = clock.monotonicMs();
+    const blocks = [
+      ...state.dueAudits("untried", from, beganMs),
+      ...state.dueAudits("failed", from, beganMs),
+    ];
+    const read = async (turn: number): Promise<void> => {
+      while (clock.monotonicMs() < beganMs + auditStepMs) {
+        const block = blocks.shift();
+        if (block === undefined) return;
+        const calls = this.#auditBlock(block, turn, recentBlockMsMax, signal);
+        while ((await calls.next()).done !== true);
+      }
+    };
+    const readers = Math.min(
+      Math.ceil(blocks.length / auditReaders.blocksEach),
+      auditReaders.perEndpointMax * source.panel.endpoints.length,
+    );
+    await Promise.all(Array.from({ length: readers }, () => read(this.#turn++)));
+  }
+
+  /** `turn` chooses the first endpoint. The others stand in if it fails, or needs more than `timeoutMs`. */
+  async *#auditBlock(
+    block: number,
+    turn: number,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Calls<void> {
     const { source, state, clock } = this.#deps;
     const endpoints = source.endpointsAt(block, "prompt");
-    const start = this.#turn++ % Math.max(1, endpoints.length);
+    const start = turn % Math.max(1, endpoints.length);
     const problems: string[] = [];
     for (const endpoint of [...endpoints.slice(start), ...endpoints.slice(0, start)]) {
-      const { receipts, problem } = yield* readReceipts(endpoint, block, signal);
+      const untilMs = clock.monotonicMs() + timeoutMs;
+      const isLate = (): boolean => clock.monotonicMs() >= untilMs;
+      const { receipts, problem } = yield* readReceipts(endpoint, block, isLate, signal);
+      const finders = [source.panel.nameOf(endpoint)];
       const withEvent = receipts.filter(({ logs }) =>
         logs.some((log) => isKept(log, source.filter)),
       );
       this.#deps.onLeads(
-        withEvent.map(({ transactionHash }) => ({ block, transactionHash, listings: {} })),
+        withEvent.map(({ transactionHash }) => ({ block, transactionHash, listings: {}, finders })),
       );
       if (problem === null) return state.endAudit(block, null);
       problems.push(`${source.panel.nameOf(endpoint)}: ${problem}`);
@@ -84,7 +122,7 @@ export class Auditor {
   }
 
   #report(): void {
-    const { state, clock, health } = this.#deps;
+    const { state, clock, health, pollSetting } = this.#deps;
     const { blocks, failed } = state.unaudited();
     const nowMs = clock.monotonicMs();
     if (blocks === 0) this.#caughtUpMs = nowMs;
@@ -94,7 +132,7 @@ export class Auditor {
     if (failed !== undefined)
       problem = `blocks ${failed.first} to ${failed.last} may have omitted logs, and no endpoint serves their receipts: ${failed.problem}`;
     else if (isBehind)
-      problem = `${blocks} blocks are known only from eth_getLogs so far. If this number keeps growing, lower source.pollMs, which paces the audit`;
+      problem = `${blocks} blocks are known only from eth_getLogs so far. If this number keeps growing, lower ${pollSetting}, which paces the audit`;
     health.report("audit", problem);
   }
 }
@@ -103,6 +141,7 @@ export class Auditor {
 async function* readReceipts(
   endpoint: LogEndpoint,
   block: number,
+  isLate: () => boolean,
   signal: AbortSignal,
 ): Calls<{ readonly receipts: readonly SourceReceipt[]; readonly problem: string | null }> {
   const found = new Map<Hex, SourceReceipt>();
@@ -119,6 +158,7 @@ async function* readReceipts(
         if (receipt.blockHash === hash) found.set(receipt.transactionHash, receipt);
     }
     for (const missing of transactions.filter((one) => !found.has(one))) {
+      if (isLate()) throw new Error("it serves the receipts too slowly");
       yield;
       const receipt = await endpoint.receipt(missing, { signal, header });
       if (receipt?.blockHash === hash) found.set(missing, receipt);

@@ -18,7 +18,8 @@ export type Verdict =
   | { readonly kind: "included"; readonly blockHash: Hex; readonly logs: readonly SourceLog[] }
   /** The block's list of transactions lacks it. Its receipt may name another block. */
   | { readonly kind: "absent"; readonly blockHash: Hex; readonly movedTo: number | null }
-  | { readonly kind: "doubt"; readonly problem: string };
+  /** `isDenied` if a quorum says that the block lacks the transaction, and another endpoint has a receipt. */
+  | { readonly kind: "doubt"; readonly problem: string; readonly isDenied?: boolean };
 
 export interface Ruling {
   readonly lead: Lead;
@@ -66,8 +67,12 @@ export async function verifyBlock(
     logsOf(verdict).filter((log) => isKept(log, filter));
   const all = new Map(leads.map((lead) => [lead.transactionHash, lead]));
   for (const [transactionHash, said] of answers.flatMap(({ value }) => [...value]))
-    if (keptOf(said).length > 0 && !all.has(transactionHash))
-      all.set(transactionHash, { block, transactionHash, listings: {} });
+    if (keptOf(said).length > 0 && !all.has(transactionHash)) {
+      const finders = about(transactionHash, answers)
+        .filter(({ value }) => keptOf(value).length > 0)
+        .map(({ endpoint }) => panel.nameOf(endpoint));
+      all.set(transactionHash, { block, transactionHash, listings: {}, finders });
+    }
   return Array.from(all.values(), (lead) => {
     const said = about(lead.transactionHash, answers);
     const verdict = decide(panel, said);
@@ -133,7 +138,7 @@ function decide(panel: Panel, said: readonly Answer<Verdict>[]): Verdict {
   if (agreed !== undefined && (hasReceipt(agreed) || !said.some(({ value }) => hasReceipt(value))))
     return agreed;
   const told = said.map(({ endpoint, value }) => `${panel.nameOf(endpoint)}: ${summaryOf(value)}`);
-  return doubt(told.toSorted().join("; "));
+  return { kind: "doubt", problem: told.toSorted().join("; "), isDenied: agreed !== undefined };
 }
 
 const hasReceipt = (verdict: Verdict): boolean =>

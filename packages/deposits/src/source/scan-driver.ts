@@ -42,6 +42,10 @@ export class ScanDriver {
     return this.#scanner.silentMs;
   }
 
+  get hasReachedFirstHead(): boolean {
+    return this.#scanner.hasReachedFirstHead;
+  }
+
   async read(signal: AbortSignal): Promise<number> {
     const { health } = this.#deps;
     const whyFull = this.#policy.whyFull?.() ?? null;
@@ -61,8 +65,13 @@ export class ScanDriver {
     return isBehind || hasRecheck || leads === "more" ? 0 : this.#pollMs;
   }
 
-  async audit(signal: AbortSignal): Promise<number> {
-    await this.#scanner.audit(signal);
+  /** See `Scanner.relist`. Call it between two steps of `read`. */
+  relist(from: number, last: number, signal: AbortSignal): Promise<number> {
+    return this.#scanner.relist(from, last, signal);
+  }
+
+  async audit(signal: AbortSignal, recentFrom?: number): Promise<number> {
+    await this.#scanner.audit(signal, recentFrom);
     return this.#pollMs;
   }
 

@@ -2,7 +2,7 @@ import type { DatabaseSync, StatementSync } from "node:sqlite";
 import type { Hex } from "@quorate/ports";
 import { atomically } from "@quorate/sqlite";
 import { SCAN_LIMITS } from "../limits.ts";
-import type { Lead } from "./lead.ts";
+import { type Lead, queueOf } from "./lead.ts";
 
 /** One of the `additions` of each file with a `ScanState`. Release 0.3.0 made these tables without a mark. */
 export const SCAN_TABLES = `
@@ -19,6 +19,12 @@ export const SCAN_TABLES = `
   CREATE TABLE IF NOT EXISTS unaudited (
     first INTEGER NOT NULL, last INTEGER PRIMARY KEY, due_ms REAL NOT NULL, problem TEXT
   ) STRICT;`;
+
+/** A lead's queue is stored inside `listings`, because earlier releases can't insert into a table with another column. */
+const QUEUE = "coalesce(listings ->> 'queue', '[]')";
+
+/** Another of those `additions`. */
+export const LEAD_QUEUE_INDEX = `CREATE INDEX queued_lead ON lead (${QUEUE}, due_ms, block, transaction_hash)`;
 
 /** The `dueMs` of a lead that goes before all others, and before the next range. */
 export const URGENT = -1;
@@ -119,23 +125,44 @@ export class ScanState {
     this.#run("DELETE FROM lead WHERE block > ?", last);
   }
 
-  /** A lead that is open already stays as it is. */
+  /** A lead that is open already keeps its times, and gains the new finders. */
   addLeads(leads: readonly OpenLead[]): void {
-    const insert = this.#prepare("INSERT OR IGNORE INTO lead VALUES (?, ?, ?, ?, ?, ?, ?, ?)");
-    for (const { block, transactionHash, listings, isRecovered, ...wait } of leads) {
-      const place = [block, transactionHash, JSON.stringify(listings), Number(isRecovered)];
-      insert.run(...place, wait.seenMs, wait.dueMs, wait.failures, wait.problem);
+    const insert = this.#prepare("INSERT OR REPLACE INTO lead VALUES (?, ?, ?, ?, ?, ?, ?, ?)");
+    for (const lead of leads) {
+      const place = [lead.block, lead.transactionHash];
+      const [kept = lead] = this.#leads("WHERE block = ? AND transaction_hash = ?", ...place);
+      const finders = [...new Set([kept, lead].flatMap((one) => one.finders ?? []))];
+      const queue = finders.length === 0 ? undefined : queueOf({ ...lead, finders });
+      const listings = JSON.stringify({ ...kept.listings, queue });
+      const { isRecovered, seenMs, dueMs, failures, problem } = kept;
+      insert.run(...place, listings, Number(isRecovered), seenMs, dueMs, failures, problem);
     }
   }
 
-  /** The leads up to the cursor that are due, the longest due first. */
+  /** The leads up to the cursor that are due. Urgent leads come first, and then the queues take turns. */
   dueLeads(nowMs: number, limit: number): readonly OpenLead[] {
-    return this.#leads(
-      `INDEXED BY due_lead WHERE due_ms <= ? AND block <= (SELECT block FROM cursor)
-       ORDER BY due_ms, block, transaction_hash LIMIT ?`,
-      nowMs,
-      limit,
-    );
+    const due = `due_ms <= ? AND block <= (SELECT block FROM cursor)
+      ORDER BY due_ms, block, transaction_hash LIMIT ?`;
+    const urgent = this.#leads(`INDEXED BY due_lead WHERE ${due}`, URGENT, limit);
+    const others = this.#queues()
+      .flatMap((queue) => {
+        const clause = `WHERE ${QUEUE} = ? AND due_ms > ? AND ${due}`;
+        const leads = this.#leads(clause, queue, URGENT, nowMs, limit - urgent.length);
+        return leads.map((lead, turn) => ({ lead, turn }));
+      })
+      .sort((a, b) => a.turn - b.turn || a.lead.dueMs - b.lead.dueMs);
+    return [...urgent, ...others.map(({ lead }) => lead)].slice(0, limit);
+  }
+
+  /** Drops the leads of a queue, except urgent ones. @returns their number */
+  dropQueue(queue: string): number {
+    return this.#run(`DELETE FROM lead WHERE ${QUEUE} = ? AND due_ms > ?`, queue, URGENT);
+  }
+
+  /** Corrects the times of leads that were found while the wall clock was ahead. */
+  clampLeadTimes(nowMs: number): void {
+    const latestMs = nowMs + SCAN_LIMITS.storedAheadMsMax;
+    this.#run("UPDATE lead SET seen_ms = ? WHERE seen_ms > ?", Math.floor(nowMs), latestMs);
   }
 
   postponeLead({ block, transactionHash }: Lead, problem: string, dueMs: number): void {
@@ -178,6 +205,22 @@ export class ScanState {
     );
   }
 
+  /** The newest blocks from `from` on whose first audit, or whose retry, is due. */
+  dueAudits(kind: "untried" | "failed", from: number, nowMs: number): readonly number[] {
+    const limit = SCAN_LIMITS.recentAuditBlocks[kind];
+    const spans = this.#all<Span>(
+      `SELECT max(first, ?1) AS first, last, problem FROM unaudited
+       WHERE last >= ?1 AND due_ms <= ?2 AND (problem IS NULL) = ?3 ORDER BY due_ms, last DESC`,
+      from,
+      nowMs,
+      Number(kind === "untried"),
+    );
+    const blocks: number[] = [];
+    for (const { first, last } of spans)
+      for (let block = last; block >= first && blocks.length < limit; block--) blocks.push(block);
+    return blocks;
+  }
+
   /** How many blocks await their audit, and the newest span at which it has failed. */
   unaudited(): { readonly blocks: number; readonly failed: Span | undefined } {
     const [failed] = this.#all<Span>(
@@ -186,23 +229,39 @@ export class ScanState {
     return { blocks: this.#figure("SELECT sum(last - first + 1) FROM unaudited") ?? 0, failed };
   }
 
-  /** How many blocks await their first audit. */
-  untriedBlocks(): number {
-    return this.#figure("SELECT sum(last - first + 1) FROM unaudited WHERE problem IS NULL") ?? 0;
+  /** How many blocks of a range await their first audit. */
+  untriedBlocks(from = 0, last = Number.MAX_SAFE_INTEGER): number {
+    const select = `SELECT sum(min(last, ?2) - max(first, ?1) + 1) FROM unaudited
+      WHERE problem IS NULL AND min(last, ?2) >= max(first, ?1)`;
+    return this.#figure(select, from, last) ?? 0;
   }
 
   /** Takes a block out of its span. After a failure it waits in a span of failed blocks. */
   endAudit(block: number, failure: { problem: string; dueMs: number } | null): void {
+    // A reorg may have moved the cursor back during the audit.
+    if (block > this.cursor().block) return;
     atomically(this.#database, () => {
-      this.#run(
-        "INSERT INTO unaudited SELECT first, ?1 - 1, due_ms, problem FROM unaudited WHERE first < ?1 AND last >= ?1",
-        block,
-      );
-      this.#run("DELETE FROM unaudited WHERE last = ?", block);
-      this.#run("UPDATE unaudited SET first = ?1 + 1 WHERE first <= ?1 AND last > ?1", block);
+      this.#cutOutOfSpans(block, block);
       if (failure !== null)
         this.#addSpan({ first: block, last: block, problem: failure.problem }, failure.dueMs);
     });
+  }
+
+  /** Makes blocks that the cursor has passed await their audit again. */
+  auditAgain(first: number, last: number): void {
+    atomically(this.#database, () => {
+      this.#cutOutOfSpans(first, last);
+      this.#addSpan({ first, last, problem: null }, 0);
+    });
+  }
+
+  #cutOutOfSpans(first: number, last: number): void {
+    this.#run(
+      "INSERT INTO unaudited SELECT first, ?1 - 1, due_ms, problem FROM unaudited WHERE first < ?1 AND last >= ?1",
+      first,
+    );
+    this.#run("DELETE FROM unaudited WHERE last BETWEEN ? AND ?", first, last);
+    this.#run("UPDATE unaudited SET first = ?1 + 1 WHERE first <= ?1 AND last > ?1", last);
   }
 
   #endSpansAt(block: number): void {
@@ -237,18 +296,29 @@ export class ScanState {
     );
   }
 
-  #leads(clause: string, ...values: readonly number[]): readonly OpenLead[] {
+  /** The queues that have leads. Each costs one step in the index, however long it is. */
+  #queues(): readonly string[] {
+    const select = `SELECT ${QUEUE} AS queue FROM lead WHERE ${QUEUE} > ? ORDER BY ${QUEUE} LIMIT 1`;
+    const queues: string[] = [];
+    for (;;) {
+      const [next] = this.#all<{ queue: string }>(select, queues.at(-1) ?? "");
+      if (next === undefined) return queues;
+      queues.push(next.queue);
+    }
+  }
+
+  #leads(clause: string, ...values: readonly (string | number)[]): readonly OpenLead[] {
     type Row = Omit<OpenLead, "listings" | "isRecovered"> & { listings: string; recovered: number };
     const rows = this.#all<Row>(
       `SELECT block, transaction_hash AS transactionHash, listings, recovered, seen_ms AS seenMs,
               due_ms AS dueMs, failures, problem FROM lead ${clause}`,
       ...values,
     );
-    return rows.map(({ listings, recovered, ...rest }) => ({
-      ...rest,
-      listings: JSON.parse(listings) as Lead["listings"],
-      isRecovered: recovered === 1,
-    }));
+    return rows.map(({ recovered, ...row }) => {
+      const { queue = "[]", ...listings } = JSON.parse(row.listings) as Lead["listings"];
+      const finders = JSON.parse(queue) as string[];
+      return { ...row, listings, finders, isRecovered: recovered === 1 };
+    });
   }
 
   #prepare(sql: string): StatementSync {
@@ -257,7 +327,7 @@ export class ScanState {
     return statement;
   }
 
-  #all<Row>(sql: string, ...values: readonly number[]): readonly Row[] {
+  #all<Row>(sql: string, ...values: readonly (string | number)[]): readonly Row[] {
     const rows: unknown = this.#prepare(sql).all(...values);
     return rows as Row[];
   }

@@ -6,8 +6,8 @@ import type { Health } from "../health.ts";
 import { SCAN_LIMITS } from "../limits.ts";
 import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
-import { type Lead, witnessesOf } from "./lead.ts";
-import { logsOf, type Ruling } from "./receipts.ts";
+import { type Lead, queueOf, witnessesOf } from "./lead.ts";
+import { logsOf, type Ruling, type Verdict } from "./receipts.ts";
 import type { RouteScope } from "./route-scope.ts";
 import { type Cursor, type OpenLead, type ScanState, URGENT } from "./scan-state.ts";
 
@@ -16,6 +16,13 @@ export interface ScannerOptions {
   readonly startBlock: number;
   /** The least time between a block's two readings, in ms. With 0 there is no second one. */
   readonly recheckMs: number;
+  /** The name of the setting that paces the polls, if it is not `source.pollMs`. */
+  readonly pollSetting?: string;
+  /**
+   * Closes a lead that a quorum's block lacks, although another endpoint has its receipt. A watch sets
+   * this, because thieves may own that endpoint. Other readers leave such a lead in doubt.
+   */
+  readonly closesDeniedLeads?: boolean;
 }
 
 /** What the receipts of a quorum say of a transaction at a final block. */
@@ -64,6 +71,9 @@ export class Scanner {
   readonly #options: ScannerOptions;
   readonly #deps: ScannerDependencies;
   readonly #auditor: Auditor;
+  /** For each queue of a minority of the endpoints, the false leads in the present backlog. */
+  readonly #falseLeads = new Map<string, number>();
+  #lowestFinal = Infinity;
   #caughtUpMs: number;
   #answeredMs: number;
   #progressLoggedMs: number;
@@ -76,6 +86,7 @@ export class Scanner {
     this.#deps = dependencies;
     this.#auditor = new Auditor({
       ...dependencies,
+      pollSetting: options.pollSetting ?? "source.pollMs",
       onLeads: (leads) => state.addLeads(this.#open(leads, { isRecovered: true })),
     });
     const nowMs = clock.monotonicMs();
@@ -94,6 +105,11 @@ export class Scanner {
     return this.#deps.clock.monotonicMs() - this.#answeredMs;
   }
 
+  /** Whether the cursor has reached the final block that it saw at its start, or a lower one seen since. */
+  get hasReachedFirstHead(): boolean {
+    return this.#deps.state.cursor().block >= this.#lowestFinal;
+  }
+
   /** Finds the leads of one range of new blocks. @returns whether more blocks wait @throws Doubt */
   async scan(signal: AbortSignal): Promise<boolean> {
     const { source, state, scope, clock } = this.#deps;
@@ -101,6 +117,7 @@ export class Scanner {
     if (cursor.isReorged) throw reorgDoubt(cursor);
     const final = Math.min(await source.finalBlock(signal), scope?.endBlock ?? Infinity);
     this.#answeredMs = clock.monotonicMs();
+    this.#lowestFinal = Math.min(this.#lowestFinal, final);
     // One call of the audit for each endpoint's poll, so that it never doubles the calls.
     this.#auditor.grant(source.panel.endpoints.length);
     if (final > cursor.block) {
@@ -129,7 +146,7 @@ export class Scanner {
 
   /** Reads one range for the second time, if one is due. Call it after `scan`. @returns whether more are due */
   async recheck(signal: AbortSignal): Promise<boolean> {
-    const { source, state, clock } = this.#deps;
+    const { state, clock } = this.#deps;
     const { recheckMs } = this.#options;
     if (recheckMs === 0 || clock.monotonicMs() < this.#mark.atMs + recheckMs) return false;
     const cursor = state.cursor();
@@ -137,23 +154,40 @@ export class Scanner {
       this.#mark = { block: cursor.block, atMs: clock.monotonicMs() };
       return false;
     }
-    const range = { from: cursor.rechecked + 1, last: this.#mark.block };
-    const { block, leads } = await source.survey(range, "all", signal);
-    state.advance({ ...cursor, rechecked: block }, this.#open(leads, { isRecovered: true }));
+    const rechecked = await this.relist(cursor.rechecked + 1, this.#mark.block, signal);
+    state.setCursor({ ...cursor, rechecked });
     return true;
   }
 
-  /** Audits as many blocks as the polls of `scan` have paid for. It may run beside the other methods. */
-  async audit(signal: AbortSignal): Promise<void> {
-    if (!this.#deps.state.cursor().isReorged) await this.#auditor.run(signal);
+  /**
+   * Lists one range of blocks that the cursor has passed. Call it after `scan`.
+   * @returns the last block that it has listed @throws Doubt
+   */
+  async relist(from: number, last: number, signal: AbortSignal): Promise<number> {
+    const { source, state } = this.#deps;
+    const { block, leads } = await source.survey({ from, last }, "all", signal);
+    state.advance(state.cursor(), this.#open(leads, { isRecovered: true }));
+    return block;
+  }
+
+  /**
+   * Audits as many blocks as the polls of `scan` have paid for. It may run beside the other methods.
+   * @param recentFrom the blocks from this one on are audited first, however many calls that takes
+   */
+  async audit(signal: AbortSignal, recentFrom?: number): Promise<void> {
+    if (this.#deps.state.cursor().isReorged) return;
+    if (recentFrom !== undefined) await this.#auditor.catchUp(recentFrom, signal);
+    await this.#auditor.run(signal);
   }
 
   /** Reads the receipts of some due leads. Call it after `scan`. */
   async verify(signal: AbortSignal): Promise<Backlog> {
-    const { state, health } = this.#deps;
+    const { state, health, clock } = this.#deps;
+    state.clampLeadTimes(clock.nowMs());
     let backlog: Backlog = state.cursor().isReorged ? "done" : "more";
     for (let pages = 0; backlog === "more" && pages < SCAN_LIMITS.leadPagesMax; pages++)
       backlog = await this.#verifyPage(signal);
+    if (backlog === "done") this.#falseLeads.clear();
     const { count, first } = state.doubts();
     health.report(
       "receipts",
@@ -172,6 +206,7 @@ export class Scanner {
         ruling,
         due.find((one) => one === ruling.lead),
       );
+    this.#dropFloods(rulings);
     if (due.length < SCAN_LIMITS.leadsAtOnce) return "done";
     return rulings.some(({ verdict }) => verdict.kind !== "doubt") ? "more" : "refused";
   }
@@ -181,6 +216,13 @@ export class Scanner {
     const { state, sink, clock } = this.#deps;
     const isRecovered = open?.isRecovered ?? false;
     const { block, transactionHash } = lead;
+    if (this.#isDenied(verdict)) {
+      this.#blameFinders(
+        lead,
+        `it names ${transactionHash}, which a quorum's block ${block} lacks`,
+      );
+      return state.closeLead(lead);
+    }
     if (verdict.kind === "doubt") {
       const { min, max } = SCAN_LIMITS.doubtRetryMs;
       if (open === undefined) state.addLeads(this.#open([lead], { isRecovered }));
@@ -196,10 +238,42 @@ export class Scanner {
     if (movedTo === null)
       sink.accept({ block, transactionHash, logs: logsOf(verdict), isRecovered });
     else if (movedTo >= this.#options.startBlock)
-      state.addLeads(
-        this.#open([{ block: movedTo, transactionHash, listings: {} }], { isRecovered }),
-      );
+      state.addLeads(this.#open([{ ...lead, block: movedTo, listings: {} }], { isRecovered }));
     state.closeLead(lead);
+  }
+
+  #isDenied(verdict: Verdict): boolean {
+    const { closesDeniedLeads = false } = this.#options;
+    return closesDeniedLeads && verdict.kind === "doubt" && verdict.isDenied === true;
+  }
+
+  /**
+   * An endpoint can invent leads faster than they can be disproved, so its queue is dropped after many
+   * false ones. A lead that another endpoint has found too is in another queue.
+   */
+  #dropFloods(rulings: readonly Ruling[]): void {
+    const { source, state } = this.#deps;
+    for (const { lead, verdict } of rulings) {
+      const finders = lead.finders?.length ?? 0;
+      const isOfMinority = finders > 0 && finders < source.panel.quorum;
+      const isFalse = isDisproved({ lead, verdict }) || this.#isDenied(verdict);
+      if (!isOfMinority || !isFalse) continue;
+      const queue = queueOf(lead);
+      const count = (this.#falseLeads.get(queue) ?? 0) + 1;
+      this.#falseLeads.set(queue, count);
+      const dropped = count < SCAN_LIMITS.falseLeadsMax ? 0 : state.dropQueue(queue);
+      if (dropped > 0)
+        this.#blameFinders(
+          lead,
+          `it has named ${count} events that the chain lacks, so ${dropped} more are ignored. Replace it`,
+        );
+    }
+  }
+
+  #blameFinders({ finders = [] }: Lead, problem: string): void {
+    const { panel } = this.#deps.source;
+    for (const endpoint of panel.endpoints)
+      if (finders.includes(panel.nameOf(endpoint))) panel.blame(endpoint, "contradicted", problem);
   }
 
   /** Leads that a quorum has listed are urgent. So one endpoint's inventions delay no true log. */
@@ -225,6 +299,12 @@ export class Scanner {
     this.#progressLoggedMs = nowMs;
     this.#deps.logger.info("catching up", { block, final });
   }
+}
+
+/** Each transaction of a block that can't be listed is a lead, so only a listed one is expected to have logs. */
+function isDisproved({ lead, verdict }: Ruling): boolean {
+  if (verdict.kind === "included") return verdict.logs.length === 0 && witnessesOf(lead) > 0;
+  return verdict.kind === "absent";
 }
 
 function reorgDoubt({ block }: Cursor): Doubt {

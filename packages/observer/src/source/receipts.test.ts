@@ -142,6 +142,43 @@ test("endpoints whose block lacks a transaction do not overrule its receipt", as
   expect(check("receipts")).toContain("its block lacks the transaction");
 });
 
+test("a log that another endpoint has found too outlasts the dropping of a flood", async () => {
+  const { work, node, endpoints, state } = await stageWith({ serve: () => [] }, [other]);
+  const [faulty, sound] = ["a faulty endpoint", "a sound one"];
+  const waiting = {
+    listings: {},
+    isRecovered: false,
+    seenMs: 0,
+    dueMs: 0,
+    failures: 0,
+    problem: null,
+  };
+  const leadOf = ({ blockNumber, transactionHash }, finder) => ({
+    ...waiting,
+    block: blockNumber,
+    transactionHash,
+    finders: [finder],
+  });
+  const flood = Array.from({ length: 1_000 }, (_, at) => rawLog(4, 100 + at));
+  state().scan.addLeads([...flood, other].map((log) => leadOf(log, faulty)));
+  state().scan.addLeads([leadOf(other, sound)]);
+  await work();
+  expect([node.votes, state().scan.oldestLeadMs()]).toEqual([[voteOn(other)], null]);
+  expect(count(endpoints[0], "eth_getTransactionReceipt")).toBeLessThan(flood.length / 4);
+});
+
+test("an event that was found while the clock was ahead ages from the clock's return on", async () => {
+  const { work, connections, metric, restart } = await setStage([other]);
+  for (const jumpMs of [3_600_000, -3_600_000]) {
+    connections().clock.jump(jumpMs);
+    await work();
+  }
+  await work(30_000);
+  restart();
+  await work(30_000);
+  expect(metric("oldest_open_seconds")).toBe(60);
+});
+
 test("a system transaction that only its block's receipts have gets its vote", async () => {
   const { work, node, endpoints } = await stageWith(
     { serveBlock: (block) => ({ ...block, transactions: [] }) },

@@ -51,6 +51,7 @@ const addressList = (addresses: readonly string[]): string =>
 /** A guard's events and views on a scripted chain whose `final` is its newest block. */
 export class ScriptedGuard {
   readonly chain: ScriptedChain;
+  deployedAtBlock = 0;
   firstSourceBlock = 0;
   delaySeconds = 86_400;
   /** Null makes it a basic guard. */
@@ -166,7 +167,7 @@ export class ScriptedGuard {
       ...this.#approvalViews(argument, block),
       "guardians()": () => addressList(this.guardians),
       "firstSourceBlock()": () => word(this.firstSourceBlock),
-      "deployedAtBlock()": () => word(0),
+      "deployedAtBlock()": () => word(this.deployedAtBlock),
       "sourceChainId()": () => word(ROUTE.sourceChainId),
       "source()": () => `0x${VAULT.slice(2).padStart(64, "0")}`,
       "sourceEvent()": () => TOPIC,

@@ -1,5 +1,6 @@
 import type { TransactionView } from "@quorate/api";
 import { attemptIdOf } from "@quorate/chain-evm";
+import { SCAN_LIMITS } from "@quorate/deposits/internal";
 import type { Clock } from "@quorate/ports";
 import { OBSERVER_LIMITS } from "../limits.ts";
 import type { OpenEvent, SourceEvent } from "../state.ts";
@@ -8,6 +9,7 @@ import type { IdStanding } from "./standing.ts";
 /** An open event, with what is known of its present attempt. */
 export interface Entry extends OpenEvent {
   attempt: number;
+  seenMs: number;
   /** `unread` until the attempt has been looked up. */
   phase: IdStanding["kind"] | "unread";
   /** These three are times of the monotonic clock. */
@@ -64,6 +66,15 @@ export class Agenda {
         isClear: false,
         hold: null,
       });
+  }
+
+  /** Corrects the times of events that were found while the wall clock was ahead. @returns whether there were any */
+  clampTimes(nowMs: number): boolean {
+    const ahead = this.entries().filter(
+      ({ seenMs }) => seenMs > nowMs + SCAN_LIMITS.storedAheadMsMax,
+    );
+    for (const entry of ahead) entry.seenMs = nowMs;
+    return ahead.length > 0;
   }
 
   remove({ key }: SourceEvent): void {

@@ -49,7 +49,9 @@ export class Voter {
 
   /** Looks up the events that are due, and casts their votes. @throws ApiError, ObserverError */
   async round(signal: AbortSignal): Promise<void> {
-    const { agenda, state } = this.#deps;
+    const { agenda, state, clock } = this.#deps;
+    const nowMs = Math.floor(clock.nowMs());
+    if (agenda.clampTimes(nowMs)) state.clampEventTimes(nowMs);
     const status = await this.#refreshStatus(signal);
     if (state.cursor().isReorged) return;
     const room = agenda.room(status.rules.deadlineMs);

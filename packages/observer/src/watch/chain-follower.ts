@@ -5,6 +5,7 @@ import {
   type DriverOptions,
   type FinalTransaction,
   type Health,
+  isDoubt,
   SCAN_LIMITS,
   ScanDriver,
   ScanState,
@@ -27,7 +28,12 @@ export interface FollowerDependencies extends WatchedChain {
   readonly database: DatabaseSync;
   /** Gets each transaction with logs, inside the commit that stores it. @returns their hashes */
   readonly take: (transaction: VerifiedTransaction) => readonly Hex[];
+  /** Called after a reorg, with the block to which the cursor has returned. */
+  readonly onRewind?: (block: number) => void;
 }
+
+/** Why blocks are listed again. It is also the name of the check that shows a failure. */
+type Relisting = "third listing" | "rereading";
 
 type Mark = Pick<Cursor, "block" | "hash" | "timeMs">;
 
@@ -41,6 +47,9 @@ export class ChainFollower {
   readonly #deps: FollowerDependencies;
   readonly #state: ScanState;
   readonly #scanner: ScanDriver;
+  readonly #relistings = new Map<Relisting, { from: number; readonly last: number }>();
+  /** The number of hashes in the table `found`. Null until it is needed. */
+  #hashCount: number | null = null;
   #readUntilMs = 0;
   #scans = 0;
   #hasCaughtUp = false;
@@ -68,7 +77,11 @@ export class ChainFollower {
       },
       rewind: (): void => this.#goBack(),
     };
-    this.#scanner = new ScanDriver(options, policy, { ...dependencies, state: this.#state, sink });
+    this.#scanner = new ScanDriver({ ...options, closesDeniedLeads: true }, policy, {
+      ...dependencies,
+      state: this.#state,
+      sink,
+    });
   }
 
   get lagSeconds(): number {
@@ -82,6 +95,15 @@ export class ChainFollower {
   /** Whether it has once been level with its endpoints since the start. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp;
+  }
+
+  /** Whether it has read up to the head that it saw at its start. */
+  get hasReachedFirstHead(): boolean {
+    return this.#scanner.hasReachedFirstHead;
+  }
+
+  get cursor(): Cursor {
+    return this.#state.cursor();
   }
 
   /** For how long a block that fails its audit has held `readUntilMs` back, beyond the usual wait. */
@@ -122,19 +144,64 @@ export class ChainFollower {
     return this.#state.blocksOfLeads(transactionHash);
   }
 
+  /** How many hashes `take` has returned for the blocks up to this recent one. */
+  hashesUpTo(block: number): number {
+    this.#hashCount ??= this.#countHashes("block >= ?", 0);
+    return this.#hashCount - this.#countHashes("block > ?", block);
+  }
+
+  /** How many blocks of a range await their first audit. */
+  untriedBlocks(from: number, last: number): number {
+    return this.#state.untriedBlocks(from, last);
+  }
+
+  /** Has `read` list blocks again that the cursor has passed, one range at each poll. */
+  relist(reason: Relisting, from: number, last: number): void {
+    this.#relistings.set(reason, { from: Math.max(from, this.#options.startBlock), last });
+  }
+
+  endRelisting(reason: Relisting): void {
+    if (this.#relistings.delete(reason)) this.#deps.health.report(reason, null);
+  }
+
+  isRelisting(reason: Relisting): boolean {
+    return this.#relistings.has(reason);
+  }
+
+  /**
+   * Lists and audits passed blocks again, while new blocks are still followed. It also forgets their
+   * newest transactions, which may be of a replaced block, or known only from a partial listing.
+   */
+  reread(from: number, last: number): void {
+    this.#forget(
+      `transaction_hash IN (SELECT transaction_hash FROM found
+         WHERE block BETWEEN ? AND ? ORDER BY block DESC LIMIT ?)`,
+      from,
+      last,
+      WATCH_LIMITS.rereadTransactionsMax,
+    );
+    // An audit that began anew each time would never reach the oldest blocks.
+    if (this.untriedBlocks(from, last) === 0) this.#state.auditAgain(from, last);
+    this.relist("rereading", from, last);
+  }
+
   async read(signal: AbortSignal): Promise<number> {
     const scans = this.#scans;
     const pauseMs = await this.#scanner.read(signal);
-    this.#hasCaughtUp ||= pauseMs > 0 && this.#scans > scans;
+    const hasScanned = this.#scans > scans;
+    this.#hasCaughtUp ||= hasScanned && pauseMs > 0 && this.hasReachedFirstHead;
+    if (hasScanned) await this.#continueRelistings(signal);
     return pauseMs;
   }
 
   /**
    * One step of the audit. While that keeps up, blocks count as read only after it: the endpoints
-   * may have omitted a log, or pruned it without an error. @returns the pause before the next, in ms
+   * may have omitted a log, or pruned it without an error.
+   * @param recentFrom the first block that is audited at the pace of the chain
+   * @returns the pause before the next, in ms
    */
-  async audit(signal: AbortSignal): Promise<number> {
-    await this.#scanner.audit(signal);
+  async audit(signal: AbortSignal, recentFrom?: number): Promise<number> {
+    await this.#scanner.audit(signal, recentFrom);
     const nowMs = this.#deps.clock.monotonicMs();
     const untried = this.#state.untriedBlocks();
     if (untried === 0) this.#auditedMs = nowMs;
@@ -148,6 +215,28 @@ export class ChainFollower {
       this.#releasedMs = nowMs;
     }
     return this.#options.pollMs;
+  }
+
+  async #continueRelistings(signal: AbortSignal): Promise<void> {
+    for (const [reason, range] of this.#relistings) {
+      const last = Math.min(range.last, this.cursor.block);
+      await this.#deps.health.attempt(reason, isDoubt, async () => {
+        if (range.from <= last)
+          range.from = 1 + (await this.#scanner.relist(range.from, last, signal));
+      });
+      if (range.from > last) this.endRelisting(reason);
+    }
+  }
+
+  #countHashes(condition: string, ...values: readonly (string | number)[]): number {
+    const select = `SELECT total(json_array_length(log_hashes)) AS count FROM found WHERE ${condition}`;
+    return Number(this.#deps.database.prepare(select).get(...values)?.["count"]);
+  }
+
+  /** Deletes the found transactions that meet an SQL condition. */
+  #forget(condition: string, ...values: readonly (string | number)[]): void {
+    if (this.#hashCount !== null) this.#hashCount -= this.#countHashes(condition, ...values);
+    this.#deps.database.prepare(`DELETE FROM found WHERE ${condition}`).run(...values);
   }
 
   #hasFoundAfter(block: number): boolean {
@@ -182,11 +271,12 @@ export class ChainFollower {
     const mark = (row as Mark | undefined) ?? start;
     atomically(database, () => {
       database.prepare("DELETE FROM mark WHERE block > ?").run(mark.block);
-      database.prepare("DELETE FROM found WHERE block > ?").run(mark.block);
+      this.#forget("block > ?", mark.block);
       this.#state.moveTo(mark.block + 1);
       this.#state.setCursor({ ...this.#state.cursor(), ...mark, isReorged: false });
     });
     this.#readUntilMs = 0;
+    this.#deps.onRewind?.(mark.block);
     logger.info("a block is replaced, and the watch reads again", {
       replaced,
       fromBlock: mark.block + 1,
@@ -198,9 +288,12 @@ export class ChainFollower {
     const { transactionHash, block, logs } = transaction;
     if (logs.length === 0) return;
     atomically(database, () => {
+      const hashes = take(transaction);
+      this.#forget("transaction_hash = ?", transactionHash);
       database
-        .prepare("INSERT OR REPLACE INTO found VALUES (?, ?, ?)")
-        .run(transactionHash, block, JSON.stringify(take(transaction)));
+        .prepare("INSERT INTO found VALUES (?, ?, ?)")
+        .run(transactionHash, block, JSON.stringify(hashes));
+      if (this.#hashCount !== null) this.#hashCount += hashes.length;
     });
   }
 }

@@ -18,6 +18,8 @@ export interface JudgeDependencies extends WatchConnections {
   readonly witness: SourceWitness;
   /** Whether the guard's events have once been read to the end. */
   readonly hasAllClaims: () => boolean;
+  /** Whether the source has yet to be read up to the head that it had at the start. */
+  readonly isCatchingUp: () => boolean;
   /** A block of the destination that some endpoint has had for a minute. */
   readonly overdueBlock: () => number;
   /** False also while the kind of guard is unknown. */
@@ -35,6 +37,7 @@ interface Round {
   /** When the source was asked, by the monotonic clock. `waited` if the requests had no turn. */
   readonly askedMs: number | "waited";
   readonly isSourceUp: boolean;
+  readonly isCatchingUp: boolean;
 }
 
 /** An unbroken series of rounds in which some claim could not be judged, by the monotonic clock. */
@@ -120,6 +123,8 @@ export class ClaimJudge {
   async judgeDue(signal: AbortSignal): Promise<number> {
     const { clock, counters, health } = this.#deps;
     const hasAllClaims = this.#deps.hasAllClaims();
+    const isCatchingUp = this.#deps.isCatchingUp();
+    if (this.#look !== null) this.#claims.clampAges(this.#nowMs(this.#look));
     const { claims, hasMore } = this.#claims.due(this.#share);
     const beganMs = clock.monotonicMs();
     const { examined, isSourceUp, wasCrowdedOut } = await this.#deps.witness.examine(
@@ -137,7 +142,12 @@ export class ClaimJudge {
     try {
       if (open.length > 0 || isLookDue) {
         const look = await this.#lookAtGuard(signal);
-        const round: Round = { look, askedMs: wasCrowdedOut ? "waited" : beganMs, isSourceUp };
+        const round: Round = {
+          look,
+          askedMs: wasCrowdedOut ? "waited" : beganMs,
+          isSourceUp,
+          isCatchingUp,
+        };
         const hasCause = await this.#judgeAndPause(open, round, signal);
         // A theft may leave thousands of claims, and under a pause none of them is urgent.
         if (look.isPaused || hasCause) isHurried = false;
@@ -201,10 +211,10 @@ export class ClaimJudge {
   /** Judges one claim, and notes that. @returns null unless it demands a pause */
   async #judge(
     examined: { readonly claim: OpenClaim; readonly evidence: Evidence },
-    { look, askedMs, isSourceUp }: Round,
+    { look, askedMs, isSourceUp, isCatchingUp }: Round,
     signal: AbortSignal,
   ): Promise<Cause | null> {
-    const { guard, clock, logger } = this.#deps;
+    const { guard, logger } = this.#deps;
     const { claim } = examined;
     let standing: Standing;
     try {
@@ -227,15 +237,16 @@ export class ClaimJudge {
       : examined.evidence;
     // An outage of the whole source pauses only for a hold, and also counts only towards that.
     const isInVain = standing.kind === "held" || (standing.kind === "paid" && isSourceUp);
+    const nowMs = this.#nowMs(look);
     let judgement = judge(evidence, standing, {
-      // A chain that makes blocks only on demand shows an old time, and a hold matures all the same.
-      nowMs: Math.max(look.timeMs, clock.nowMs()),
+      nowMs,
       resumedAtMs: look.resumedAtMs,
       delayMs: look.delayMs,
       marginMs: this.#settings.marginMs,
-      seenMs: claim.seenMs,
+      seenMs: this.#claims.clampSeenMs(claim, nowMs),
       inVainMs: this.#claims.countInVain(claim, isInVain ? askedMs : null),
       isSourceUp,
+      isCatchingUp,
     });
     const isHeld = standing.kind === "held";
     if (judgement.kind === "overdue" && isHeld && (await this.#lacksApprovals(claim, look, signal)))
@@ -261,6 +272,11 @@ export class ClaimJudge {
       this.#noteHindrance(`its approvals cannot be read: ${error.message}`);
       return true;
     }
+  }
+
+  /** A chain that makes blocks only on demand shows an old time, and a hold matures all the same. */
+  #nowMs(look: GuardLook): number {
+    return Math.max(look.timeMs, this.#deps.clock.nowMs());
   }
 
   async #pause(cause: Cause, { isArmed }: GuardLook, signal: AbortSignal): Promise<void> {

@@ -22,6 +22,10 @@ const { lapseMs, behindMsMax } = WATCH_LIMITS;
 export const problemOf = (health: Health, name: string): string | undefined =>
   health.checks().find((check) => check.name === name && !check.ok)?.detail;
 
+/** One endpoint that contradicts a quorum makes the watch unhealthy, but must not raise a critical alert. */
+const blindAfterStallMs = (stalls: StallMonitor): number =>
+  stalls.isDisputed ? Infinity : lapseMs;
+
 /** A quorum must answer and be current, and the follower must keep up with it. */
 export function dutiesOnChain(
   chain: "source" | "destination",
@@ -38,8 +42,8 @@ export function dutiesOnChain(
     {
       reason: chain,
       detail: problemOf(health, "heads") ?? "",
-      lateMs: stalls.isCurrent ? 0 : Infinity,
-      blindAfterMs: lapseMs,
+      lateMs: stalls.isCurrent ? 0 : lapseMs,
+      blindAfterMs: blindAfterStallMs(stalls),
     },
     {
       reason: "behind",
@@ -88,6 +92,6 @@ export function dutyToBeCurrent(
     reason: "destination",
     detail: `the newest block of a quorum of watch.rpcUrls is ${Math.round(ageMs / 1_000)} s old. ${advice}`,
     lateMs: isOld ? ageMs : 0,
-    blindAfterMs: lapseMs,
+    blindAfterMs: blindAfterStallMs(stalls),
   };
 }

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from "node:sqlite";
 import { describeGuardCall, readNotice } from "@quorate/chain-evm/internal";
-import type { VerifiedTransaction } from "@quorate/deposits/internal";
+import { SCAN_LIMITS, type VerifiedTransaction } from "@quorate/deposits/internal";
 import type { Clock, Hex } from "@quorate/ports";
 import { WATCH_LIMITS } from "../limits.ts";
 import type { Announcement } from "./watch-state.ts";
@@ -43,6 +43,15 @@ export class NoticeBook {
       )
       .get();
     return (row?.["account"] ?? null) as Hex | null;
+  }
+
+  /** Makes the announcements due whose times were stored while the wall clock was ahead. */
+  clampTimes(): void {
+    this.#database
+      .prepare(
+        "UPDATE announcement SET read_ms = 0, open_ms = min(open_ms, ?1) WHERE max(read_ms, open_ms) > ?1 + ?2",
+      )
+      .run(this.#nowMs(), SCAN_LIMITS.storedAheadMsMax);
   }
 
   /** The announcements whose state was read longest ago, if that is due again. */

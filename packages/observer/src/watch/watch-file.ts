@@ -1,5 +1,5 @@
 import type { DatabaseSync } from "node:sqlite";
-import { SCAN_TABLES } from "@quorate/deposits/internal";
+import { LEAD_QUEUE_INDEX, SCAN_TABLES } from "@quorate/deposits/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 
 /** Only the guard's file has claims, holds, pauses and announcements. */
@@ -40,6 +40,7 @@ const FORMAT: SqliteFormat = {
        approvers TEXT, late_ms REAL, closed_block INTEGER, closed_hash TEXT
      ) STRICT;
      CREATE INDEX due_hold ON hold (stage, due_ms);`,
+    LEAD_QUEUE_INDEX,
   ],
   remedies: {
     locked: "another observer uses it. Stop that one first",

@@ -101,7 +101,10 @@ describe("a final receipt", () => {
       stage.guard.mine({ kind: "paid", claim: claimOn(log) });
       await stage.step();
       expect(stage.pauses).toBe(pauses);
-      if (pauses > 0) expect(stage.check("refuted")).toContain("after source.endBlock 1");
+      if (pauses > 0)
+        expect(stage.check("refuted")).toContain(
+          "after source.endBlock 1: trustees' ends may differ",
+        );
     },
   );
 
@@ -410,6 +413,189 @@ describe("the time that a claim is asked for in vain", () => {
     expect(stage.clock.monotonicMs()).toBeGreaterThan(DELAY_MS);
     expect(stage.pauses).toBe(0);
     expect(stage.running.watch.state().lapses).not.toEqual([]);
+  });
+});
+
+test("a step of the audit ends, although polls grant calls faster than a slow endpoint answers", async () => {
+  const stage = setUp();
+  Object.assign(stage.source, { final: 5_000, others: 1, isSaturated: true });
+  const { "reading the source": read, "auditing the source": audit } = stage.running.watch.steps();
+  while ((await read(signal)) === 0);
+  stage.sourceProviders[0].delayMs = (method) => (method === "eth_getBlockReceipts" ? 6_000 : 0);
+  let hasEnded = false;
+  const step = audit(signal).then(() => (hasEnded = true));
+  for (let polls = 0; polls < 10; polls++) {
+    await read(signal);
+    await stage.clock.advance(2_000);
+  }
+  const hadEnded = hasEnded;
+  await inSimulatedTime(stage.clock, () => step);
+  expect(hadEnded).toBe(true);
+});
+
+describe("a hold that had matured before a new watch saw it", () => {
+  const DELAY_STEPS = 16;
+  /** The endpoints find receipts only by their block. The watch reads `blocks` in each step. */
+  async function setUpOldHold(claim, blocks) {
+    const stage = setUp([rawLog(55, 1)]);
+    stage.source.final = 60;
+    stage.source.timeOf = () => 1;
+    stage.settings.source.rangeBlocksMax = blocks / 2;
+    for (const one of stage.sourceProviders)
+      one.serveReceipt = (own) => (one.calls.at(-1) === "eth_getBlockReceipts" ? own : null);
+    stage.guard.delaySeconds = (DELAY_STEPS * STEP_MS) / 1_000;
+    stage.guard.mine({ kind: "held", claim });
+    await stage.clock.advance(2 * DELAY_STEPS * STEP_MS);
+    return stage;
+  }
+
+  test.each([
+    ["is verified once its block is read", claimOn(rawLog(55, 1)), 8, 7, 0],
+    ["pauses once the source is read without it", INVENTED, 10, 6, 1],
+    ["pauses after half of the delay, if the reading takes longer", INVENTED, 2, 8, 1],
+  ])("%s", async (_, claim, blocks, waitingSteps, pauses) => {
+    const stage = await setUpOldHold(claim, blocks);
+    await stage.step(waitingSteps);
+    expect([stage.pauses, stage.running.watch.state().lapses]).toMatchObject([
+      0,
+      [{ reason: "behind" }],
+    ]);
+    await stage.step(2);
+    expect([stage.pauses, stage.running.watch.figures().unverified]).toEqual([pauses, pauses]);
+  });
+
+  test("pauses at once if it is refuted", async () => {
+    const stage = await setUpOldHold(SWAPPED, 2);
+    for (const one of stage.sourceProviders) one.serveReceipt = (own) => own;
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+});
+
+describe("one faulty endpoint of the guard's three", () => {
+  const HEALTHY = { lapses: [], isBlind: false };
+  /** The first endpoint lists these events, which the chain lacks, in the next block. */
+  function invent(stage, count, hasReceipts) {
+    const blockNumber = stage.guard.mine();
+    const logs = Array.from({ length: count }, () =>
+      stage.guard.eventOf("held", INVENTED, blockNumber),
+    );
+    const [faulty] = stage.guardProviders;
+    faulty.serve = () => logs;
+    faulty.serveReceipt = (own, transactionHash) => {
+      const log = hasReceipts && logs.find((one) => one.transactionHash === transactionHash);
+      return log
+        ? { transactionHash, blockNumber, blockHash: word(blockNumber), logs: [log] }
+        : own;
+    };
+  }
+
+  test("is not believed when it is the first to say that the guard is paused", async () => {
+    const stage = setUp();
+    stage.guardProviders[0].serveCall = () => word(1);
+    for (const one of stage.guardProviders.slice(1)) one.delayMs = () => 1;
+    stage.guard.mine({ kind: "held", claim: SWAPPED });
+    await stage.step();
+    expect(stage.pauses).toBe(1);
+  });
+
+  test.each([
+    [1, true],
+    [3_000, true],
+    [3_000, false],
+  ])(
+    "leaves the watch healthy when it invents %i events (with receipts: %s)",
+    async (count, hasReceipts) => {
+      const stage = setUp();
+      invent(stage, count, hasReceipts);
+      await stage.step(8);
+      expect([stage.pauses, stage.running.watch.state()]).toMatchObject([0, HEALTHY]);
+    },
+  );
+
+  test("delays no event with its inventions, although only one other endpoint lists that", async () => {
+    const stage = setUp();
+    invent(stage, 1_000, false);
+    stage.guardProviders[1].serve = () => [];
+    stage.guard.mine({ kind: "held", claim: SWAPPED });
+    const { "reading the guard": read, judging } = stage.running.watch.steps();
+    await inSimulatedTime(stage.clock, () => read(signal).then(() => judging(signal)));
+    expect(stage.pauses).toBe(1);
+  });
+
+  test("is named, and does not blind the watch, when it is ahead on a quiet chain", async () => {
+    const stage = setUp();
+    stage.settings.watch.quiet = true;
+    await stage.step();
+    stage.guard.mine = () => 0;
+    stage.guardProviders[2].finalAhead = 1_000;
+    await stage.step(10);
+    expect(stage.running.watch.state()).toMatchObject({
+      isBlind: false,
+      lapses: [{ detail: expect.stringMatching(/endpoint 3 \S+ has block 1001, .* faulty/) }],
+    });
+    stage.guardProviders[2].finalAhead = 0;
+    await stage.step();
+    expect(stage.running.watch.state()).toMatchObject(HEALTHY);
+  });
+});
+
+describe("after the wall clock has been wrong for a moment", () => {
+  const JUMP_MS = 8 * 3_600_000;
+  async function pollDuringJump(stage, jumpMs = JUMP_MS) {
+    stage.clock.jump(jumpMs);
+    await inSimulatedTime(stage.clock, async () => {
+      for (const step of Object.values(stage.running.watch.steps())) await step(signal);
+    });
+    stage.clock.jump(-jumpMs);
+  }
+  function setUpIdleSource() {
+    const stage = setUp();
+    stage.source.timeOf = () => 1;
+    stage.guard.delaySeconds = (6 * STEP_MS) / 1_000;
+    stage.guard.mine({ kind: "paid", claim: INVENTED });
+    return stage;
+  }
+
+  test.each([false, true])(
+    "a payment that was first seen then is overdue in time (restart: %s)",
+    async (restarts) => {
+      const stage = setUpIdleSource();
+      await pollDuringJump(stage);
+      if (restarts) stage.stop();
+      await stage.step(4);
+      expect(stage.pauses).toBe(1);
+      expect(stage.running.watch.figures().oldestUnverifiedSeconds).toBeGreaterThanOrEqual(60);
+    },
+  );
+
+  test("an old payment does not pass for a new one, if the clock was behind", async () => {
+    const stage = setUpIdleSource();
+    await stage.clock.advance(20 * STEP_MS);
+    await stage.step();
+    await stage.clock.advance(STEP_MS);
+    await pollDuringJump(stage, -JUMP_MS);
+    await stage.step(4);
+    expect(stage.pauses).toBe(0);
+  });
+
+  test("an event that has awaited its receipt since then makes the watch unhealthy", async () => {
+    const stage = setUpIdleSource();
+    for (const one of stage.guardProviders) one.serveReceipt = () => null;
+    await pollDuringJump(stage);
+    await stage.step(8);
+    expect(stage.running.watch.state().lapses[0].detail).toContain("await their receipts");
+  });
+
+  test("an announcement that was read then is read again", async () => {
+    const stage = setUp();
+    const call = guardCalls.setDelay(60);
+    stage.guard.mine({ kind: "announced", call });
+    await pollDuringJump(stage);
+    expect(stage.running.watch.state().announcements).toHaveLength(1);
+    stage.guard.mine({ kind: "revoked", call });
+    await stage.step(2);
+    expect(stage.running.watch.state().announcements).toEqual([]);
   });
 });
 

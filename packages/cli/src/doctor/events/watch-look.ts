@@ -5,6 +5,7 @@ import type { Environment } from "@quorate/deposits/internal";
 import {
   composeWatch,
   delayProblem,
+  judgeStartBlock,
   obstacleToPause,
   openGuardian,
   readOwnGuard,
@@ -54,6 +55,7 @@ export async function lookAtWatch(
     look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
     await checkGuardian(connections),
     ...(await checkApprovals({ ...settings, watch }, connections, threshold)),
+    ...(await checkStartBlock(watch, connections)),
     ...(await checkDelay(look.delayMs, watch, connections)),
     ...(watch.mints === true ? [] : await checkGuardBalance(chain, destination.consumer)),
   ];
@@ -100,6 +102,17 @@ async function checkGuardian({ guard, guardian }: WatchConnections): Promise<Doc
   if (!obstacle.ok) return skip(obstacle.problem);
   if (obstacle.value !== null) return fail(obstacle.value);
   return ok(`${guardian.address} is armed, and can pay for a pause`);
+}
+
+/** Empty if the watch begins at the guard's deployment, or before it. */
+async function checkStartBlock(
+  { startBlock }: WatchSettings,
+  connections: WatchConnections,
+): Promise<readonly DoctorCheck[]> {
+  const { warn, skip } = verdicts("watch start block");
+  const verdict = await probe((signal) => judgeStartBlock(startBlock, connections, signal));
+  if (!verdict.ok) return [skip(verdict.problem)];
+  return verdict.value.problem === null ? [] : [warn(verdict.value.problem)];
 }
 
 /** Empty unless the delay is too short. Other checks name an endpoint that does not answer. */

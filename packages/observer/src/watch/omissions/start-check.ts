@@ -1,0 +1,115 @@
+import { entriesOf, guardFilter, readData } from "@quorate/chain-evm/internal";
+import type { LogEndpoint } from "@quorate/chain-evm/source";
+import { backoffMs } from "@quorate/core";
+import { isDoubt } from "@quorate/deposits/internal";
+import type { AbortOptions } from "@quorate/ports";
+import { WATCH_LIMITS } from "../../limits.ts";
+import type { WatchConnections } from "../compose-watch.ts";
+import type { Duty } from "../watch-state.ts";
+
+/** How `watch.startBlock` relates to the block of the guard's deployment. */
+export type StartVerdict =
+  | { readonly kind: "complete"; readonly problem: null }
+  | { readonly kind: "late" | "unknown"; readonly problem: string };
+
+/** A question about a guard at one block of one endpoint. */
+type Probe = (
+  endpoint: LogEndpoint,
+  guard: string,
+  block: string,
+  options: AbortOptions,
+) => Promise<boolean>;
+
+/** The constructor emits `OwnerSet`. */
+const setsOwner: Probe = async (endpoint, guard, block, options) => {
+  const filter = { ...guardFilter(guard, { kinds: ["owned"] }), fromBlock: block, toBlock: block };
+  const logs = await endpoint.request("eth_getLogs", [filter], options);
+  return entriesOf(logs, filter).length > 0;
+};
+
+const hasCode: Probe = async (endpoint, guard, block, options) => {
+  const code = await endpoint.request("eth_getCode", [guard, block], options);
+  return readData(code, "code") !== "0x";
+};
+
+/**
+ * Finds out whether a watch begins after its guard's deployment, and so misses the holds in between.
+ * On some rollups `deployedAtBlock` is a number of the parent chain, so it only says where to look for
+ * the constructor's log. Code before the start block is proof too, but needs an archive node.
+ * @throws Doubt
+ */
+export async function judgeStartBlock(
+  startBlock: number,
+  { guard, route }: WatchConnections,
+  signal: AbortSignal,
+): Promise<StartVerdict> {
+  const complete = { kind: "complete", problem: null } as const;
+  if (startBlock === 0) return complete;
+  const late = (advice: string): StartVerdict => ({
+    kind: "late",
+    problem: `watch.startBlock ${startBlock} is after the guard's deployment, so earlier holds are not checked. Set it to ${advice}, and restart the observer`,
+  });
+  /** Null if no quorum can tell. An endpoint is not blamed for lacking old blocks. */
+  const ask = async (probe: Probe, block: number): Promise<boolean | null> => {
+    const at = `0x${block.toString(16)}`;
+    try {
+      return await guard.readAgreed(
+        block,
+        (_, endpoint, options) => probe(endpoint, route.consumer, at, options).catch(() => null),
+        signal,
+      );
+    } catch (error) {
+      if (isDoubt(error)) return null;
+      throw error;
+    }
+  };
+  const named = (await guard.origin(signal))?.deployedAtBlock;
+  if (named !== undefined && (await ask(setsOwner, named)) === true)
+    return named < startBlock ? late(String(named)) : complete;
+  const hadCode = await ask(hasCode, startBlock - 1);
+  if (hadCode === true) return late("the block of the deployment");
+  if (hadCode === false || (await ask(setsOwner, startBlock)) === true) return complete;
+  return {
+    kind: "unknown",
+    problem: `the endpoints do not show the guard's deployment. Make sure that watch.startBlock ${startBlock} is not after it, because earlier holds are not checked`,
+  };
+}
+
+/** Repeats `judgeStartBlock` ever more rarely, so that neither an outage nor a false answer lasts. */
+export class StartCheck {
+  readonly #startBlock: number;
+  readonly #connections: WatchConnections;
+  /** The last verdict other than `unknown`. */
+  #known: StartVerdict | null = null;
+  #checks = 0;
+
+  constructor(startBlock: number, connections: WatchConnections) {
+    this.#startBlock = startBlock;
+    this.#connections = connections;
+  }
+
+  duty(): Duty {
+    return {
+      reason: "behind",
+      detail: this.#known?.problem ?? "",
+      lateMs: 0,
+      isLapsed: this.#known?.kind === "late",
+      blindAfterMs: Infinity,
+    };
+  }
+
+  /** @returns the pause before the next check, in ms */
+  async check(signal: AbortSignal): Promise<number> {
+    const { idleLookMs, retryMsMax } = WATCH_LIMITS;
+    try {
+      const verdict = await judgeStartBlock(this.#startBlock, this.#connections, signal);
+      if (verdict.kind !== "unknown") this.#known = verdict;
+      this.#connections.health.report("start block", (this.#known ?? verdict).problem);
+    } catch (error) {
+      if (!isDoubt(error)) throw error;
+      // The check `guard` reports an outage.
+      return idleLookMs;
+    }
+    return backoffMs(this.#checks++, idleLookMs, retryMsMax);
+  }
+}
