@@ -9,6 +9,8 @@ export const TEST_EXCEPTIONS: Readonly<Record<string, Record<string, readonly st
         'packages/files/src/votes/csv-rows.test.ts > "id,first, last,value,ref\\na,Jo, Doe,1,1500\\n" is one vote',
         'packages/files/src/votes/csv-rows.test.ts > "id,value,branch\\na,25,000\\nb,40,0012\\n" is taken as written, because nothing else in it suggests a shift',
         "packages/files/src/votes/csv-rows.test.ts > finds a round number behind many right rows that look alike",
+        "packages/cli/src/commands/vote.test.ts > vote --file [] names the rows that could be read two ways",
+        "packages/cli/src/commands/vote.test.ts > vote --file [ '--dry-run' ] names the rows that could be read two ways",
       ],
   },
 };

@@ -13,10 +13,10 @@ interface Split {
   readonly at: number;
   readonly text: string;
   /**
-   * `number`: 1,500. `padded`: 1,050. `phrase`: Doe, Jo. `words`: Doe,Jo, which is also how most
-   * correct rows look.
+   * `number`: 1,500. `padded`: 1,050. `long`: 1,500.00 or 1,250,000. `phrase`: Doe, Jo.
+   * `words`: Doe,Jo, which is also how most correct rows look.
    */
-  readonly form: "number" | "padded" | "phrase" | "words";
+  readonly form: "number" | "padded" | "long" | "phrase" | "words";
 }
 
 /** The rows that have a split of the same form in the same column. They share one verdict. */
@@ -28,11 +28,13 @@ interface Suspects {
 }
 
 const GROUPED_NUMBER = /^[1-9]\d{0,2},\d{3}(?:\.\d+)?$/;
+const GROUP = /^\d{3}(?:\.\d+)?$/;
 const NUMBER = /^-?(?:\d+(?:\.\d+)?|0x[\da-f]+)$/i;
 const LETTER = /\p{L}/u;
 /** A column's name is used only if no unambiguous row fills that column. */
 const NAME_OF_NUMBERS =
   /amount|block|code|cost|(?<!ac)count|fee|gas|hours|index|nonce|number|price|qty|quantity|rate|tax|total|weight/i;
+const NAME_OF_ACCOUNTS = /account[\s_-]?(?:id|no|nr|num)?\.?$/i;
 const NAME_OF_INVOICES = /invoice/i;
 
 /**
@@ -124,10 +126,10 @@ export class ShiftedCells {
 
   #splitAt(at: number, cells: readonly string[], raw: string): Split | null {
     const { delimiter, valueAt } = this.#header;
-    const [first = "", second = ""] = cells.slice(at, at + 2);
+    const [first = "", second = "", third = ""] = cells.slice(at, at + 3);
     const text = `${first}${delimiter}${second}`;
     if (GROUPED_NUMBER.test(text)) {
-      const form = second.startsWith("0") ? "padded" : "number";
+      const form = formOfNumber(second, third);
       return raw.includes(text) ? { at, text, form } : null;
     }
     if (at === valueAt || !LETTER.test(first) || second === "") return null;
@@ -144,6 +146,7 @@ export class ShiftedCells {
     // A leading zero is usual after a thousands separator, and rare in a number of its own.
     if (at === valueAt && form === "padded") return true;
     if (this.#holdsNumbers(spilledInto)) return false;
+    if (form === "number" && this.#holdsShortAccounts(spilledInto)) return false;
     // Two words are suspect only if the second is in a column of numbers.
     return form !== "words" || this.#holdsNumbers(at + 1);
   }
@@ -153,12 +156,23 @@ export class ShiftedCells {
     return balance === undefined ? NAME_OF_NUMBERS.test(this.#header.names[at] ?? "") : balance > 0;
   }
 
+  /** An account may be a number or a name, so one unambiguous row outweighs the column's name. */
+  #holdsShortAccounts(at: number): boolean {
+    const hasUnambiguousRow = this.#numberBalance.length > 0;
+    return !hasUnambiguousRow && NAME_OF_ACCOUNTS.test(this.#header.names[at] ?? "");
+  }
+
   /** A shifted row would interrupt the sequence. */
   #holdsConsecutiveInvoices(at: number): boolean {
     const { names, valueAt } = this.#header;
     const isConsecutive = at === valueAt + 1 && this.#isNeighbourConsecutive === true;
     return isConsecutive && NAME_OF_INVOICES.test(names[at] ?? "");
   }
+}
+
+function formOfNumber(group: string, nextCell: string): Split["form"] {
+  if (group.startsWith("0")) return "padded";
+  return group.includes(".") || GROUP.test(nextCell) ? "long" : "number";
 }
 
 function adviceOn({ text, form }: Split, value: string): string {
