@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FIRST_ATTEMPT, logHashOf, type ObservedLog } from "@quorate/chain-evm";
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal";
+import type { GuardedBridge } from "@quorate/chain-evm/internal";
 import { pad } from "viem";
 import { CURRENT, type Release } from "../../../release/lib/releases.ts";
 import { type RelayProcess, startRelay } from "../bridge/relay-process.ts";
@@ -74,7 +74,9 @@ class GuardedRoute {
     const { old, stage, cluster } = drill;
     const [payer, guardian, owner] = cluster.servers.anvil.accounts.slice(-3);
     const { anvil, options } = await startSource(drill);
-    const bridge = await deployGuardedBridge({
+    // A deployed guard is never upgraded, so it has the old release's bytecode.
+    const { deployGuardedBridge } = await old.load("chain-evm/src/internal.ts");
+    const bridge: GuardedBridge = await deployGuardedBridge({
       ...options,
       owner: owner.address,
       guardians: [guardian.address],
