@@ -11,11 +11,11 @@ import {
 } from "@quorate/chain-evm";
 import { encodeAdvance, guardCalls } from "@quorate/chain-evm/internal";
 import { makeCharter, unwrap } from "@quorate/core";
-import { type AnvilServer, startAnvil } from "@quorate/devkit";
 import { ETHER, GuardedStage, TERMS } from "../../../packages/cli/src/demo/theft/guarded-stage.ts";
 import { Thieves } from "../../../packages/cli/src/demo/theft/thieves.ts";
 import { makeEvmKey } from "../../../packages/provision/src/index.ts";
-import { type Cluster, withChain } from "../lib/cluster/cluster.ts";
+import { startChain, startCluster } from "../lib/bridge/own-chains.ts";
+import type { Cluster } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
 import type { Scenario, ScenarioContext } from "../lib/scenario.ts";
 
@@ -290,22 +290,4 @@ class Theft {
     if (found !== expected)
       this.problems.push(`${what}: ${String(found)}, not ${String(expected)}`);
   }
-}
-
-async function startChain(context: ScenarioContext, name: string, options): Promise<AnvilServer> {
-  const logFile = join(context.directory, `${name}.log`);
-  const anvil = await startAnvil({ ...options, logFile, signal: context.signal });
-  context.atEnd(() => anvil.stop());
-  return anvil;
-}
-
-async function startCluster(context: ScenarioContext, chain: AnvilServer): Promise<Cluster> {
-  return await context.cluster({
-    servers: withChain(await context.servers(), chain),
-    threshold: 4,
-    valueBits: 256,
-    confirmations: 1,
-    protocol: { settleMs: 200 },
-    stepsDirectory: null,
-  });
 }

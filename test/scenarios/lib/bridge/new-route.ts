@@ -16,11 +16,22 @@ export async function editConfig(
   await writeFile(configFile, JSON.stringify(edit(config), null, 2));
 }
 
-/** Deploys a funded guard of the stage's cluster, which holds no payment. @returns its address */
+interface GuardTerms {
+  readonly source: string;
+  readonly firstSourceBlock: number;
+  /** By default only the owner. */
+  readonly guardians?: readonly string[];
+  /** By default all its funds, so that it holds no payment. */
+  readonly allowanceWei?: bigint;
+  /** For the constructor of an approval guard. */
+  readonly approvalsRequired?: number;
+}
+
+/** Deploys a funded guard of the stage's cluster. @returns its address */
 export async function deployGuard(
   { cluster, bridge, destination, until }: RelayStage,
   contract: { readonly abi: Abi; readonly bytecode: Hex },
-  origin: { readonly source: string; readonly firstSourceBlock: number },
+  { guardians, allowanceWei = FUNDS_WEI, approvalsRequired, ...origin }: GuardTerms,
 ): Promise<string> {
   const [owner] = (await destination.call("eth_accounts")).slice(-1);
   const settings = {
@@ -29,11 +40,12 @@ export async function deployGuard(
     clusterId: cluster.clusterId,
     sourceChainId: bridge.route.sourceChainId,
     owner,
-    guardians: [owner],
+    guardians: guardians ?? [owner],
     delaySeconds: 5,
-    allowances: [{ asset: `0x${"00".repeat(20)}`, capacity: FUNDS_WEI, refillSeconds: 86_400 }],
+    allowances: [{ asset: `0x${"00".repeat(20)}`, capacity: allowanceWei, refillSeconds: 86_400 }],
   };
-  const data = encodeDeployData({ ...contract, args: [settings] });
+  const args = approvalsRequired === undefined ? [settings] : [settings, approvalsRequired];
+  const data = encodeDeployData({ ...contract, args });
   const value = quantity(FUNDS_WEI);
   const hash = await destination.call("eth_sendTransaction", { from: owner, data, value });
   const receipt = () => destination.call("eth_getTransactionReceipt", hash);

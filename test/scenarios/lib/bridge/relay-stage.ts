@@ -1,7 +1,8 @@
 import { join } from "node:path";
-import { deployGuardedBridge, type GuardedBridge } from "@quorate/chain-evm/internal";
+import type { GuardedBridge } from "@quorate/chain-evm/internal";
 import { assert } from "@quorate/core";
 import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
+import { CURRENT, type Release } from "../../../release/lib/releases.ts";
 import { type Cluster, withChain } from "../cluster/cluster.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { type ObserverProcess, startObserver } from "./observer-process.ts";
@@ -26,10 +27,14 @@ export interface RelayStage {
   readonly until: (what: string, holds: () => boolean | Promise<boolean>) => Promise<void>;
 }
 
-/** Two chains of its own, four trustees with t = 3 and their observers, a guard, and two relays that race. */
+/**
+ * Two chains of its own, four trustees with t = 3 and their observers, a guard, and two relays that race.
+ * @param release the version of the guard's bytecode and of the relays
+ */
 export async function setRelayStage(
   context: ScenarioContext,
   allowanceWei: bigint,
+  release: Release = CURRENT,
 ): Promise<RelayStage> {
   const { directory, signal } = context;
   const startChain = async (name: string, chainId: number): Promise<AnvilServer> => {
@@ -51,7 +56,10 @@ export async function setRelayStage(
     nodeSettings: { consensus: { turnMs: 10_000 } },
     stepsDirectory: null,
   });
-  const bridge = await deployGuardedBridge({
+  const { deployGuardedBridge } = await release.load(
+    "chain-evm/src/guard/deploy-guarded-bridge.ts",
+  );
+  const bridge: GuardedBridge = await deployGuardedBridge({
     source: accountOn(from, 9),
     destination: accountOn(to, 9),
     recorder: cluster.recorder.address,
@@ -80,6 +88,7 @@ export async function setRelayStage(
       sourceUrls: [from.rpcUrl],
       destinationUrls: [to.rpcUrl],
       privateKey,
+      release,
       settings: {
         destination: { finality: CONFIRMATIONS },
         sender: { dailyGasMax: 10 ** 10 },
