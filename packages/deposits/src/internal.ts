@@ -23,7 +23,7 @@ export { safeStartBlocks } from "./rules/start-block.ts";
 export { type CheckVerdict, oldClaimsAmong, repeatableClaimsAmong } from "./rules/theft.ts";
 export {
   type Claim,
-  claimsAmong,
+  paymentsAmong,
   type ClaimVerdict,
   type FinalTransaction,
   verdictOn,

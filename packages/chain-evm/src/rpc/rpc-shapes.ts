@@ -19,6 +19,8 @@ const QUANTITY = /^0x0*[0-9a-f]{1,64}$/;
 const LOGS_MAX = 200_000;
 // As seconds this is the year 5138, and as milliseconds 1973.
 const SECONDS_MAX = 10n ** 11n;
+// A chain with a block every millisecond reaches this height after 34 years.
+const HEIGHT_MAX = 2 ** 40;
 const UNITS_A_SECOND = [1n, 10n ** 3n, 10n ** 6n, 10n ** 9n];
 
 const bad = (what: string): RpcFailure => malformed(`has a bad ${what}`);
@@ -42,7 +44,7 @@ export function readQuantity(value: unknown, what: string): bigint {
 /** A block's number, for a reader that counts with it and stores it. */
 export function readHeight(value: unknown, what: string): number {
   const height = Number(readQuantity(value, what));
-  if (!Number.isSafeInteger(height)) throw bad(what);
+  if (height > HEIGHT_MAX) throw bad(what);
   return height;
 }
 
@@ -114,7 +116,7 @@ export function readReceipt(value: unknown, hash: Hex, contract: Hex | null) {
   return {
     hash,
     status: readStatus(value["status"], logs.length),
-    blockNumber: readQuantity(value["blockNumber"], "receipt blockNumber"),
+    blockNumber: BigInt(readHeight(value["blockNumber"], "receipt blockNumber")),
     blockHash: readBytes(value["blockHash"], 32, "receipt blockHash"),
     gasUsed: readQuantity(value["gasUsed"], "receipt gasUsed"),
     logs: logs.map(readEvent),

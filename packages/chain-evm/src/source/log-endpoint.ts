@@ -17,6 +17,7 @@ import {
 import { isOversized } from "../rpc/rpc-errors.ts";
 import { quantity, readBytes, readData, readHeight } from "../rpc/rpc-shapes.ts";
 import type { ArgumentFilter } from "./argument-filter.ts";
+import { HeadBounds } from "./head-bounds.ts";
 import {
   type EventFilter,
   filterOf,
@@ -93,6 +94,7 @@ export class LogEndpoint {
   readonly #call: RpcCall;
   readonly #clock: Clock;
   readonly #span: BlockSpan;
+  readonly #bounds: HeadBounds;
   #blockReceiptsAtMs = Number.NEGATIVE_INFINITY;
   #isVerified = false;
 
@@ -105,6 +107,7 @@ export class LogEndpoint {
     this.crowdedOut = rpc.crowdedOut;
     this.#call = rpc.call;
     this.#clock = dependencies.clock;
+    this.#bounds = new HeadBounds(dependencies.clock);
     this.#options = options;
     this.#wholeEvent = wholeEventOf(options);
     this.#span = new BlockSpan(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
@@ -120,9 +123,9 @@ export class LogEndpoint {
     await this.verify(options);
     const { finality } = this.#options;
     if (finality.kind === "confirmations")
-      return Number((await this.block("latest", options)).number) - finality.blocks;
+      return (await this.#poll("latest", options)) - finality.blocks;
     try {
-      return Number((await this.block(finality.kind, options)).number);
+      return await this.#poll(finality.kind, options);
     } catch (error) {
       if (!isRefusal(error) || isAboutRate(error)) throw error;
       const advice = `If the chain has no tag ${finality.kind}, set source.finality to a number of confirmations`;
@@ -141,6 +144,7 @@ export class LogEndpoint {
   async header(block: number, options: AbortOptions): Promise<SourceHeader> {
     await this.verify(options);
     const header = readHeader(await blockUpTo(this.#callWith(options), block), this.#options);
+    await this.#bounds.checkTime(this.#callWith(options), header.timeMs);
     return header.block === block
       ? header
       : { ...header, block, transactions: [], mayHaveEvent: false };
@@ -248,11 +252,18 @@ export class LogEndpoint {
     return await this.#call(method, params, options);
   }
 
+  async #poll(tag: "latest" | "safe" | "finalized", options: AbortOptions): Promise<number> {
+    const block = await this.block(tag, options);
+    this.#bounds.notePoll(block);
+    return Number(block.number);
+  }
+
   async #readReceipt(transactionHash: Hex, options: AbortOptions): Promise<SourceReceipt | null> {
     const answer = await receiptByHash(this.#callWith(options), transactionHash);
     const receipt = readSourceReceipt(answer, this.#wholeEvent);
     if (receipt !== null && receipt.transactionHash !== transactionHash)
       throw malformed("is another transaction's receipt");
+    if (receipt !== null) await this.#bounds.checkHeight(this.#callWith(options), receipt.block, "receipt blockNumber");
     return receipt;
   }
 
@@ -266,6 +277,7 @@ export class LogEndpoint {
       ? { block: header.block, blockHash: header.hash }
       : await this.#placeOf(transactionHash, options);
     if (place === null) return null;
+    await this.#bounds.checkHeight(this.#callWith(options), place.block, "transaction blockNumber");
     const range = { from: place.block, to: place.block };
     const entries = await requestLogs(this.#callWith(options), filterOf(this.#wholeEvent), range);
     const listed = readListedLogs(entries, this.#wholeEvent, range, false);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { judge } from "./judge.ts";
 import { isRaise, paymentsToUnspend } from "./owner.ts";
 import { stageOf } from "./stage.ts";
-import { claimsAmong, verdictOn } from "./verdict.ts";
+import { paymentsAmong, verdictOn } from "./verdict.ts";
 
 const HOLD = { kind: "held", untilMs: 5, isMatured: false };
 
@@ -27,14 +27,11 @@ test.each([
   expect(verdictOn({ ordinal, logHash }, { block, logHashes: ["0xa", "0xb"] }, 7)).toBe(verdict);
 });
 
-test("a move ends earlier holds, and only the payments that it unspends", () => {
+test("a move ends only the payments that it unspends", () => {
   const event = (kind, key) => ({ kind, key, logHash: key });
   const before = [event("paid", "a"), event("paid", "b"), event("held", "c")];
   const move = [event("unspent", "a"), event("moved")];
-  expect(claimsAmong([...before, ...move, event("held", "d")])).toEqual({
-    paid: [event("paid", "b")],
-    held: [event("held", "d")],
-  });
+  expect(paymentsAmong([...before, ...move, event("held", "d")])).toEqual([event("paid", "b")]);
 });
 
 test("a move unspends only the KEY of a payment that displaces a true log", () => {

@@ -44,20 +44,14 @@ export function verdictOn(
 }
 
 /**
- * The payments whose KEY is still spent, and the holds that no move has made void. The guard's views
- * say whether such a hold is still open.
- * @param events in the chain's order, with the kinds `paid` and `unspent`, or `held` and `moved`
+ * The payments whose KEY is still spent.
+ * @param events in the chain's order, with the kinds `paid` and `unspent`
  */
-export function claimsAmong(
-  events: readonly GuardEvent[],
-): Record<"paid" | "held", PaymentEvent[]> {
+export function paymentsAmong(events: readonly GuardEvent[]): PaymentEvent[] {
   const payments = new Map<Hex, PaymentEvent>();
-  const holds = new Map<Hex, PaymentEvent>();
   for (const event of events) {
     if (event.kind === "paid") payments.set(event.key, event);
     if (event.kind === "unspent") payments.delete(event.key);
-    if (event.kind === "held") holds.set(event.logHash, event);
-    if (event.kind === "moved") holds.clear();
   }
-  return { paid: [...payments.values()], held: [...holds.values()] };
+  return [...payments.values()];
 }

@@ -2,7 +2,7 @@ import { logHashOf } from "@quorate/chain-evm";
 import type { AssetUnit, GuardEvent, PaymentEvent } from "@quorate/chain-evm/internal";
 import {
   type CheckVerdict,
-  claimsAmong,
+  paymentsAmong,
   Doubt,
   findTransaction,
   formatAmount,
@@ -94,7 +94,7 @@ export async function compareWithSource(
   const incomplete = stall ?? omission ?? (isOfPresentCluster ? lateStart : null);
   const firstRecorder = await firstRecorderOf(events, access, out);
   const isOld = oldClaimsAmong(events, firstRecorder);
-  const { paid } = claimsAmong(events);
+  const paid = paymentsAmong(events);
   const claims = isOfPresentCluster
     ? repeatableClaimsAmong(events, firstRecorder)
     : [...paid, ...(await openHoldsAmong(events, access))];

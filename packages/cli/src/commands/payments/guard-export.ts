@@ -1,6 +1,6 @@
 import type { PaymentEvent } from "@quorate/chain-evm/internal";
 import {
-  claimsAmong,
+  paymentsAmong,
   decimalOf,
   type FinalLog,
   readDeposits,
@@ -130,7 +130,7 @@ async function openBook(
   const { events } = await searchEvents(access, { kinds, fromBlock }, out);
   const byHash = (claims: readonly PaymentEvent[]): ReadonlyMap<Hex, PaymentEvent> =>
     new Map(claims.map((claim) => [claim.logHash, claim]));
-  const payments = byHash(claimsAmong(events).paid);
+  const payments = byHash(paymentsAmong(events));
   const holds = byHash(await openHoldsAmong(events, access));
   const unlisted = new Set(payments.keys());
 
