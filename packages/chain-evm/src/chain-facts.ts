@@ -12,7 +12,7 @@ import { callAt, type ContractAt } from "./consumer/consumer-views.ts";
 import { NATIVE_ASSET } from "./guard/guard-calls.ts";
 import { NO_CAP_WEI, type PayerOptions, SENDING } from "./payer.ts";
 import { toEvmAddress } from "./rpc/hex.ts";
-import { quantity, readQuantity } from "./rpc/rpc-shapes.ts";
+import { quantity, readHeight } from "./rpc/rpc-shapes.ts";
 
 /** In EIP-55's letter case, by which a mistyped digit is noticed. */
 export const withChecksum = (address: string): string => getAddress(address);
@@ -24,11 +24,9 @@ export function hasCode({ pool }: AgreedChain, address: string, block?: number):
 
 /** As one endpoint says. Unlike `AgreedChain.head`, it works on a source chain without EIP-1559. */
 export async function newestBlockNumber({ pool }: AgreedChain): Promise<number> {
-  const read = await pool.read(
-    async (call) => readQuantity(await call("eth_blockNumber", []), "block number"),
-    {},
+  return await pool.read(async (call) =>
+    readHeight(await call("eth_blockNumber", []), "block number"),
   );
-  return Number(read);
 }
 
 /** What a view without parameters returns. Empty if there is none. */

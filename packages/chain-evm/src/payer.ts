@@ -77,7 +77,7 @@ export async function sendCall(
 export const chainOf = (
   { rpcUrls, chainId }: Pick<PayerOptions, "rpcUrls" | "chainId">,
   dependencies: PoolDependencies,
-): AgreedChain => new AgreedChain({ rpcUrls, chainId, ...SENDING }, dependencies);
+): AgreedChain => new AgreedChain({ rpcUrls, chainId, ...SENDING }, dependencies, "pair");
 
 /** As `sendCall`. @returns also the contract that the call has made, if any */
 export async function pay(

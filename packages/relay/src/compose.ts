@@ -59,7 +59,7 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
       { ...environment, health, counters },
     ),
     route: routeOf(settings),
-    chain: new AgreedChain(destination, environment),
+    chain: new AgreedChain(destination, environment, "pair"),
     sender: new CallSender(sending, environment),
     payer: signer.address,
     probeSigner: probe,

@@ -36,7 +36,7 @@ export class Account {
   constructor(address: Hex, options: AccountOptions, dependencies: PoolDependencies) {
     const { feeCapWei, loneCapWei, leastTipGwei = 0 } = options;
     this.address = address;
-    this.chain = new AgreedChain(options, dependencies);
+    this.chain = new AgreedChain(options, dependencies, "pair");
     this.pool = this.chain.pool;
     this.#minPriorityFeeWei = BigInt(Math.round(1e9 * leastTipGwei));
     this.#feeCapWei = feeCapWei;

@@ -30,11 +30,7 @@ const UNHEALTHY_MS = 10_000;
 export class AgreedChain {
   readonly pool: EndpointPool;
 
-  constructor(
-    options: AgreedChainOptions,
-    dependencies: PoolDependencies,
-    quorum: Quorum = "pair",
-  ) {
+  constructor(options: AgreedChainOptions, dependencies: PoolDependencies, quorum: Quorum) {
     this.pool = new EndpointPool({ ...options, unhealthyMs: UNHEALTHY_MS }, dependencies, quorum);
   }
 

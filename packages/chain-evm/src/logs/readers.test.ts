@@ -28,6 +28,7 @@ const READERS = {
     const { pool } = new AgreedChain(
       { rpcUrls: [url], chainId: 1_337, timeoutMs: 60_000 },
       parts(),
+      "pair",
     );
     const search = { what: "logs", filter: { address: CONTRACT }, from: 0, to: HEAD };
     const pages = await Array.fromAsync(searchLogs(pool, { ...search, decode: (logs) => logs }));

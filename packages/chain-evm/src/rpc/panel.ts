@@ -2,7 +2,7 @@ import { assert } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
 import { gather } from "./gather.ts";
 import { agreeing, type Quorum, sizeOfQuorum } from "./quorum.ts";
-import { answersOf, describeReplies, type Reply } from "./replies.ts";
+import { answersOf, describeReplies, failuresOf, type Reply } from "./replies.ts";
 
 /** `failed`: the endpoint gave no usable answer. `contradicted`: a quorum gave a different answer. */
 export type FaultKind = "failed" | "contradicted";
@@ -160,7 +160,9 @@ export class Panel<Endpoint extends { readonly label: string }> {
   requireQuorum(replies: readonly Reply<unknown>[]): void {
     const count = answersOf(replies).length;
     if (count >= this.quorum) return;
-    const failures = describeReplies(replies.filter(({ kind }) => kind === "failure"));
+    const failures = failuresOf(replies)
+      .map(({ from, error }) => `${this.nameOf(this.endpointAt(from))}: ${error.message}`)
+      .join("; ");
     const message = `${count} of the ${this.quorum} needed endpoints answer: ${failures}`;
     throw this.#errorOf(message, replies);
   }

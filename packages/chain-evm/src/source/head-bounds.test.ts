@@ -11,7 +11,11 @@ const TIME = 1_900_000_000;
 /** A sole endpoint. `lies` changes its blocks and receipts, by the request's first parameter. */
 async function stage(lies) {
   const chain = listingChain({ head: 20, logs: [recordIn(5, 1)] });
-  const changed = (method) => (request) => ({ ...chain[method](request), timestamp: TIME, ...lies.get(request.params[0]) });
+  const changed = (method) => (request) => ({
+    ...chain[method](request),
+    timestamp: TIME,
+    ...lies.get(request.params[0]),
+  });
   const methods = ["eth_getBlockByNumber", "eth_getTransactionReceipt"];
   const { url } = await serve(Object.fromEntries(methods.map((one) => [one, changed(one)])), chain);
   // The local clock is years behind the chain, which must not fail any read.

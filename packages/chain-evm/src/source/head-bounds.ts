@@ -28,7 +28,11 @@ export class HeadBounds {
 
   /** @throws RpcFailure */
   async checkHeight(call: RpcCall, height: number, field: string): Promise<void> {
-    await this.#check(call, `${field} ${height}`, ({ number }) => height <= Number(number) + MARGIN.blocks);
+    await this.#check(
+      call,
+      `${field} ${height}`,
+      ({ number }) => height <= Number(number) + MARGIN.blocks,
+    );
   }
 
   /** @throws RpcFailure */
@@ -38,7 +42,11 @@ export class HeadBounds {
     const value = `block timestamp ${timeMs / 1_000}`;
     if (timeMs > Math.max(nowMs, CLOCK_MS_MIN) + FUTURE_MS_MAX)
       throw malformed(`has the implausible ${value}, which is over ten years ahead`);
-    await this.#check(call, value, (head) => timeMs <= 1_000 * Number(head.timestampSeconds) + MARGIN.ms);
+    await this.#check(
+      call,
+      value,
+      (head) => timeMs <= 1_000 * Number(head.timestampSeconds) + MARGIN.ms,
+    );
   }
 
   async #check(call: RpcCall, value: string, isWithin: (head: BlockRef) => boolean): Promise<void> {
@@ -46,6 +54,8 @@ export class HeadBounds {
     if (this.#polled === null || isWithin(this.#polled)) return;
     const head = await requireBlock(call, "latest");
     if (!isWithin(head))
-      throw malformed(`has the implausible ${value}, which is beyond its newest block ${head.number}`);
+      throw malformed(
+        `has the implausible ${value}, which is beyond its newest block ${head.number}`,
+      );
   }
 }

@@ -263,7 +263,8 @@ export class LogEndpoint {
     const receipt = readSourceReceipt(answer, this.#wholeEvent);
     if (receipt !== null && receipt.transactionHash !== transactionHash)
       throw malformed("is another transaction's receipt");
-    if (receipt !== null) await this.#bounds.checkHeight(this.#callWith(options), receipt.block, "receipt blockNumber");
+    if (receipt !== null)
+      await this.#bounds.checkHeight(this.#callWith(options), receipt.block, "receipt blockNumber");
     return receipt;
   }
 

@@ -1,14 +1,9 @@
 import type { AbortOptions, BlockRef, Clock } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
-import {
-  createRpcEndpoint,
-  nullOn,
-  type RpcEndpoint,
-  RpcFailure,
-  withOptions,
-} from "../rpc/json-rpc.ts";
-import { majorityOf, pairOf } from "../rpc/quorum.ts";
+import { createRpcEndpoint, type RpcEndpoint, RpcFailure, withOptions } from "../rpc/json-rpc.ts";
+import { Panel } from "../rpc/panel.ts";
 import {
   type Heights,
   highestOf,
@@ -32,11 +27,11 @@ export interface HeadOptions {
 
 /** Where such settings stand in a configuration, and the quorum by which their chain is read by default. */
 const QUORUM_OF_SECTION = {
-  source: majorityOf,
-  watch: majorityOf,
-  destination: pairOf,
-  chain: pairOf,
-};
+  source: "majority",
+  watch: "majority",
+  destination: "pair",
+  chain: "pair",
+} as const;
 
 export type Section = keyof typeof QUORUM_OF_SECTION;
 
@@ -62,21 +57,27 @@ export class HeadReader {
   readonly #section: Section;
   readonly #options: HeadOptions;
   readonly #clock: Clock;
-  readonly #endpoints: readonly RpcEndpoint[];
+  readonly #panel: Panel<RpcEndpoint>;
   /** The endpoints that are known to serve the right chain. */
   readonly #verified = new Set<RpcEndpoint>();
 
   constructor(section: Section, options: HeadOptions, dependencies: HeadDependencies) {
     const { rpcUrls, timeoutMs } = options;
-    this.quorum = options.quorum ?? QUORUM_OF_SECTION[section](rpcUrls.length);
+    const endpoints = distinctEndpoints(rpcUrls).map((url) =>
+      createRpcEndpoint({ url, timeoutMs }, dependencies),
+    );
+    this.#panel = new Panel(endpoints, options.quorum ?? QUORUM_OF_SECTION[section], {
+      clock: dependencies.clock,
+      classify: (error) => (error instanceof RpcFailure ? "fault" : "bug"),
+    });
+    this.quorum = this.#panel.quorum;
     this.#section = section;
     this.#options = options;
     this.#clock = dependencies.clock;
-    this.#endpoints = rpcUrls.map((url) => createRpcEndpoint({ url, timeoutMs }, dependencies));
   }
 
   async heights(options: AbortOptions): Promise<Heights> {
-    const heads = this.#endpoints.map((_, place) => this.#block(place, "latest", options));
+    const heads = this.#panel.endpoints.map((_, place) => this.#block(place, "latest", options));
     return (await Promise.all(heads)).map((head) => (head === null ? null : Number(head.number)));
   }
 
@@ -107,8 +108,7 @@ export class HeadReader {
   describe(heights: Heights, { stalled, standstillMs }: Stalls): string | null {
     const section = this.#section;
     const top = highestOf(heights);
-    const nameOf = (place: number): string =>
-      `endpoint ${place + 1} (${this.#endpoints[place]?.label})`;
+    const nameOf = (place: number): string => this.#panel.nameOf(this.#panel.endpointAt(place));
     const problems = stalled.map(
       (place) => `${nameOf(place)} of ${section}.rpcUrls is stalled at block ${heights[place]}`,
     );
@@ -152,13 +152,15 @@ export class HeadReader {
     at: number | "latest",
     options: AbortOptions,
   ): Promise<BlockRef | null> {
-    const endpoint = this.#endpoints[place];
-    if (endpoint === undefined) return null;
-    const call = withOptions(endpoint.call, options);
-    if (!this.#verified.has(endpoint)) {
-      if ((await chainIdOf(call).catch(nullOn(RpcFailure))) !== this.#options.chainId) return null;
-      this.#verified.add(endpoint);
-    }
-    return await requireBlock(call, at).catch(nullOn(RpcFailure));
+    const read = async (endpoint: RpcEndpoint): Promise<BlockRef | null> => {
+      const call = withOptions(endpoint.call, options);
+      if (!this.#verified.has(endpoint)) {
+        if ((await chainIdOf(call)) !== this.#options.chainId) return null;
+        this.#verified.add(endpoint);
+      }
+      return await requireBlock(call, at);
+    };
+    const reply = await this.#panel.askOne(this.#panel.endpointAt(place), read, options);
+    return reply.kind === "answer" ? reply.value : null;
   }
 }

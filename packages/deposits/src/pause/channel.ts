@@ -142,4 +142,4 @@ export const describeMissingGuard = ({ chainId, consumer }: PauseTarget): string
   `chain ${chainId} has no QuorateGuard at ${consumer}: check the address and the endpoints. A QuorateLogConsumer has no limit and no pause`;
 
 const chainOf = (target: PauseTarget, dependencies: PauseDependencies): AgreedChain =>
-  new AgreedChain({ ...target, rank: "pause" }, outlastingLag(dependencies));
+  new AgreedChain({ ...target, rank: "pause" }, outlastingLag(dependencies), "pair");

@@ -9,6 +9,7 @@ import {
   withDeadline,
 } from "@quorate/chain-evm/internal";
 import type { ChainSigner, Clock } from "@quorate/ports";
+import { distinctEndpoints } from "@quorate/ports/internal";
 import { weiOfGwei } from "@quorate/settings";
 import { messageOf } from "../errors.ts";
 import { isPauseShown } from "../rules/pause.ts";
@@ -83,7 +84,7 @@ class Pausing {
     this.#clock = dependencies.clock;
     this.#signal = signal;
     this.#agreed = new Channel(target, dependencies);
-    this.#endpoints = [...new Set(target.rpcUrls)].map(
+    this.#endpoints = distinctEndpoints(target.rpcUrls).map(
       (url) => new Endpoint({ ...target, rpcUrls: [url] }, isChainIdGuessed, dependencies),
     );
   }

@@ -53,7 +53,11 @@ const TIMEOUT_MS = 10_000;
 const CAPACITY_MAX = 2n ** 128n - 1n;
 
 const chainAt = (rpcUrls: readonly string[], chainId: number): AgreedChain =>
-  new AgreedChain({ rpcUrls, chainId, timeoutMs: TIMEOUT_MS }, outlastingLag(toolDependencies()));
+  new AgreedChain(
+    { rpcUrls, chainId, timeoutMs: TIMEOUT_MS },
+    outlastingLag(toolDependencies()),
+    "pair",
+  );
 
 /** Asks each endpoint, since it may go into a configuration. @throws CliError if one serves another chain */
 export async function openChains(

@@ -72,7 +72,7 @@ async function checkDestination(
   connections: Connections,
 ): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts(`destination ${hostOf(url)}`);
-  const chain = new AgreedChain({ ...destination, rpcUrls: [url] }, connections);
+  const chain = new AgreedChain({ ...destination, rpcUrls: [url] }, connections, 1);
   const final = await probe((signal) => chain.finalBlock(destination.finality, { signal }));
   if (!final.ok) return fail(final.problem, "see destination.rpcUrls and destination.chainId");
   if (final.value !== null) return ok(`its final block is ${final.value.number}`);

@@ -49,7 +49,11 @@ export async function lookAtWatch(
   if (!guard.ok) return [...endpoints, fail(guard.problem)];
   const { firstSourceBlock, look } = guard.value;
   const detail = `it pays from source block ${firstSourceBlock} on`;
-  const chain = new AgreedChain({ ...watch, chainId: destination.chainId }, connections);
+  const chain = new AgreedChain(
+    { ...watch, chainId: destination.chainId },
+    connections,
+    watch.quorum ?? "majority",
+  );
   return [
     ...endpoints,
     look.isPaused ? warn("it is paused", "see `quorate guard status`") : ok(detail),
