@@ -13,7 +13,7 @@ export { type Call, simulate } from "./calls/simulate.ts";
 export { readAgreed } from "./client/agreement.ts";
 export { DevNode } from "./client/dev-node.ts";
 export { LogProbe } from "./client/log-probe.ts";
-export { type Answer, ENDPOINT_GRACE_MS, Panel } from "./rpc/panel.ts";
+export { type Answer, ENDPOINT_GRACE_MS, Panel, type Question } from "./rpc/panel.ts";
 export { attemptsToSearch, firstAttempts, lookPauseMs } from "./consumer/attempts.ts";
 export {
   ConsumerAt,

@@ -149,7 +149,7 @@ export class Panel<Endpoint extends { readonly label: string }> {
   }
 
   /** The answers that a quorum gives alike. Empty if there is no such quorum. */
-  agreeing<T, Given extends { readonly value: T } = Answer<Endpoint, T>>(
+  agreeing<T, Given extends { readonly value: T }>(
     answers: readonly (Given & { readonly value: T })[],
     partOf?: (value: T) => unknown,
   ): readonly Given[] {

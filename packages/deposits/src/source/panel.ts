@@ -1,11 +1,30 @@
-import { type Answer as AnswerOf, Panel as PanelOf } from "@quorate/chain-evm/internal";
+import {
+  type Answer as AnswerOf,
+  Panel as PanelOf,
+  type Question,
+} from "@quorate/chain-evm/internal";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
 import type { Clock, Counter } from "@quorate/ports";
 import { Doubt } from "../errors.ts";
 import type { Health } from "../health.ts";
 
-export type Panel = PanelOf<LogEndpoint>;
 export type Answer<T> = AnswerOf<LogEndpoint, T>;
+
+/** The part of the shared client that scanners use. The observer's `Connections` has released this shape. */
+export interface Panel {
+  readonly endpoints: readonly LogEndpoint[];
+  readonly quorum: number;
+  /** The answers of at least a quorum. @throws Doubt */
+  ask<T>(
+    endpoints: readonly LogEndpoint[],
+    question: Question<LogEndpoint, T>,
+    signal: AbortSignal,
+  ): Promise<readonly Answer<T>[]>;
+  agreeing<T>(answers: readonly Answer<T>[], partOf?: (value: T) => unknown): readonly Answer<T>[];
+  blame(endpoint: LogEndpoint, kind: "failed" | "contradicted", problem: string): void;
+  clear(endpoint: LogEndpoint): void;
+  nameOf(endpoint: LogEndpoint): string;
+}
 
 export interface PanelDependencies {
   readonly clock: Clock;

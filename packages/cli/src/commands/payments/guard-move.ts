@@ -14,6 +14,7 @@ import { timeoutSeconds } from "../../duration-flags.ts";
 import { CliError, messageOf, must } from "../../failure.ts";
 import { parsedBy } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
+import { whyTooFew } from "./approval-count.ts";
 import { compareWithSource, renderCheck } from "./guard-check.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
 import { announced, type OwnerCall } from "./owner-calls.ts";
@@ -94,7 +95,7 @@ in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
 
 /** A recorder stores only its charters' fingerprints, and a guard would take any cluster id. */
 async function checkCluster(
-  { history, status }: GuardAccess,
+  { history, status, block }: GuardAccess,
   next: {
     readonly recorder: Hex;
     readonly clusterId: string;
@@ -121,6 +122,9 @@ async function checkCluster(
     throw new CliError(`the recorder ${recorder} does not have the charter of ${next.charter}`);
   if (charter.clusterId !== clusterId)
     throw new CliError(`the recorder's cluster is ${charter.clusterId}, and not ${clusterId}`);
+  const required = await history.guard.approvalsRequired(block);
+  const risk = required === null ? null : whyTooFew(required, charter.threshold);
+  if (risk !== null) out.warn(`${risk}. Raise k with \`quorate guard set-approvals\``);
 }
 
 /** A search that breaks off still gives a safe block, so it never keeps the call from the owner. */

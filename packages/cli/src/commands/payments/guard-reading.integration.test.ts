@@ -1,11 +1,12 @@
 import { text } from "node:stream/consumers";
 import { deployGuardedBridge, guardCalls, PAYMENT_TOPICS } from "@quorate/chain-evm/internal";
+import { charterToJson } from "@quorate/core";
 import { askRpc } from "@quorate/devkit";
 import { describe, expect, test } from "vitest";
 import { startBridgeChains } from "../../testing/bridge-stage.ts";
 import { failure, serve } from "../../testing/fixtures.ts";
 
-const { destination, owner, mine, skipDelay, save, deployCluster, stage } =
+const { cluster, destination, owner, mine, skipDelay, save, deployCluster, stage } =
   await startBridgeChains();
 
 const DEPLOYED_AT_BLOCK = "0x9a454b99";
@@ -152,6 +153,16 @@ describe("an approval guard", () => {
       code: 0,
       stderr: expect.stringContaining("not compared with the guard's count"),
     });
+  });
+
+  test("warns of a move to a cluster whose threshold reaches its approvals", async () => {
+    const bridge = await approvalStage();
+    const charter = save(
+      "charter.json",
+      charterToJson({ charter: cluster.charter, signatures: [] }),
+    );
+    const flags = ["--recorder", cluster.recorder, "--cluster-id", "first", "--charter", charter];
+    expect((await bridge.ask("guard", "move", ...flags)).stderr).toContain("k = 2 is not above");
   });
 
   test("has a settled deposit treated as paid, also if a forgery had displaced it", async () => {

@@ -16,6 +16,7 @@ import {
 import { type EvmAddress, isRecord, parseEvmAddress } from "@quorate/core";
 import {
   composeSource,
+  describeMissingGuard,
   filterOf,
   Health,
   mismatchesOf,
@@ -221,11 +222,6 @@ const lacksSource = ({ sourceChainId }: GuardOrigin): CliError =>
     `it needs endpoints of the source chain ${sourceChainId}: give --source-rpc or --config`,
   );
 
-export const noGuardAt = ({ chainId, consumer }: Destination): CliError =>
-  new CliError(
-    `chain ${chainId} has no QuorateGuard at ${consumer}: check the address and the endpoints. A QuorateLogConsumer has no limit and no pause`,
-  );
-
 /** From a configuration, or else from the guard's views. @throws CliError, ChainError */
 export async function findRoute(given: Given): Promise<RoutePlace> {
   if (given.guard === undefined) return configuredRoute(given);
@@ -255,7 +251,7 @@ export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAcce
   const block = Number(head.number);
   const history = new ConsumerHistory(chain, destination.consumer, block, {});
   const origin = await history.guard.origin(block);
-  if (origin === null) throw noGuardAt(destination);
+  if (origin === null) throw new CliError(describeMissingGuard(destination));
   return {
     destination,
     route: place.route ?? routeOfViews(origin, destination, given.sourceRpc),
