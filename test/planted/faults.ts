@@ -1017,7 +1017,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       module: "observer/src/watch/approvals/limits.ts",
       text: "approved: 4",
       instead: "approved: 0",
-      test: [APPROVER, "lost by a change of guardians"],
+      test: [APPROVER, "is sent again, also after a restart"],
     },
     {
       name: "watch-approves-without-budget",
