@@ -17,8 +17,8 @@ import type { Output } from "../../terminal.ts";
 import { whyTooFew } from "./approval-count.ts";
 import { compareWithSource, renderCheck } from "./guard-check.ts";
 import { FROM_BLOCK, pacedNotes } from "./guard-events.ts";
-import { announced, type OwnerCall } from "./owner-calls.ts";
-import { printCalls, SAFE } from "./print-calls.ts";
+import { announced, type OwnerCall } from "./owner/owner-calls.ts";
+import { printCalls, SAFE } from "./owner/print-calls.ts";
 import {
   GUARD,
   type GuardAccess,

@@ -12,8 +12,8 @@ import { CliError, exitCodeIf, messageOf, usageError } from "../../failure.ts";
 import { httpUrl, parsedBy, wholeNumber } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
 import { forEachRoute } from "./each-route.ts";
-import { atOnce } from "./owner-calls.ts";
-import { printCalls, SAFE } from "./print-calls.ts";
+import { atOnce } from "./owner/owner-calls.ts";
+import { printCalls, SAFE } from "./owner/print-calls.ts";
 import {
   GUARD,
   type GuardAccess,

@@ -6,17 +6,17 @@ import { argument, group, required, toggle } from "../../command.ts";
 import { CliError } from "../../failure.ts";
 import type { Output } from "../../terminal.ts";
 import { readApprovalRule } from "./approvals.ts";
-import { setApprovals, setGuardians } from "./guard-approvals.ts";
+import { setApprovals, setGuardians } from "./owner/guard-approvals.ts";
 import { check, compareWithSource, renderCheck } from "./guard-check.ts";
 import { FROM_BLOCK } from "./guard-events.ts";
 import { exportDeposits } from "./guard-export.ts";
 import { move } from "./guard-move.ts";
 import { pause } from "./guard-pause.ts";
-import { settle } from "./guard-settle.ts";
+import { settle } from "./owner/guard-settle.ts";
 import { status } from "./guard-status.ts";
-import { withdraw } from "./guard-withdraw.ts";
-import { announced, atOnce } from "./owner-calls.ts";
-import { printing } from "./print-calls.ts";
+import { withdraw } from "./owner/guard-withdraw.ts";
+import { announced, atOnce } from "./owner/owner-calls.ts";
+import { printing } from "./owner/print-calls.ts";
 import { type GuardAccess, SOURCE } from "./route-access.ts";
 import {
   address,

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { safeBatchFileOf } from "@quorate/chain-evm/internal";
-import { CliError, codeOf } from "../../failure.ts";
-import { jsonDocument } from "../../terminal.ts";
+import { CliError, codeOf } from "../../../failure.ts";
+import { jsonDocument } from "../../../terminal.ts";
 import type { OwnerCall } from "./owner-calls.ts";
 
 export interface SafeFile {

@@ -2,10 +2,10 @@
 
 import { guardCalls } from "@quorate/chain-evm/internal";
 import type { Hex } from "@quorate/ports";
-import { argument, toggle } from "../../command.ts";
-import { CliError, usageError } from "../../failure.ts";
-import { wholeNumber } from "../../options.ts";
-import type { Output } from "../../terminal.ts";
+import { argument, toggle } from "../../../command.ts";
+import { CliError, usageError } from "../../../failure.ts";
+import { wholeNumber } from "../../../options.ts";
+import type { Output } from "../../../terminal.ts";
 import {
   ALLOW_FEW_APPROVALS,
   GUARDIANS_MAX,
@@ -13,13 +13,13 @@ import {
   spareGuardianAdvice,
   THRESHOLD,
   whyTooFew,
-} from "./approval-count.ts";
-import { requireApprovalGuard } from "./approvals.ts";
-import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "./guard-events.ts";
+} from "../approval-count.ts";
+import { requireApprovalGuard } from "../approvals.ts";
+import { FROM_BLOCK, inTurns, openHoldsAmong, searchEvents } from "../guard-events.ts";
 import { announced, atOnce } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
-import type { GuardAccess } from "./route-access.ts";
-import { addresses } from "./words.ts";
+import type { GuardAccess } from "../route-access.ts";
+import { addresses } from "../words.ts";
 
 const PAUSE_ADVICE =
   "if guardian keys may be stolen, keep the guard paused from before you lower k until you have replaced them. Otherwise they can release a forgery between the two calls";

@@ -1,8 +1,8 @@
-import { command, type Definition, flag, type ValuesOf } from "../../command.ts";
-import { fields } from "../../render/table.ts";
-import type { Output } from "../../terminal.ts";
+import { command, type Definition, flag, type ValuesOf } from "../../../command.ts";
+import { fields } from "../../../render/table.ts";
+import type { Output } from "../../../terminal.ts";
 import type { OwnerCall } from "./owner-calls.ts";
-import { GUARD, type GuardAccess, openGuard } from "./route-access.ts";
+import { GUARD, type GuardAccess, openGuard } from "../route-access.ts";
 import { writeSafeFiles } from "./safe-files.ts";
 
 export const SAFE = flag(

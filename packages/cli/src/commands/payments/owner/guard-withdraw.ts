@@ -1,11 +1,11 @@
 import { guardCalls } from "@quorate/chain-evm/internal";
 import { formatAmount } from "@quorate/deposits/internal";
-import { required } from "../../command.ts";
-import { CliError, usageError } from "../../failure.ts";
-import { requireApprovalGuard } from "./approvals.ts";
+import { required } from "../../../command.ts";
+import { CliError, usageError } from "../../../failure.ts";
+import { requireApprovalGuard } from "../approvals.ts";
 import { announced } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
-import { address, amountFrom, amountText, ASSET, assetOf } from "./words.ts";
+import { address, amountFrom, amountText, ASSET, assetOf } from "../words.ts";
 
 export const withdraw = printing(
   "moves funds out of the guard",

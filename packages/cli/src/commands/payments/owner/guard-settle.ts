@@ -8,10 +8,10 @@ import {
   routeOf,
 } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
-import { argument, flag } from "../../command.ts";
-import { CliError, usageError } from "../../failure.ts";
-import { wholeNumber } from "../../options.ts";
-import { requireApprovalGuard } from "./approvals.ts";
+import { argument, flag } from "../../../command.ts";
+import { CliError, usageError } from "../../../failure.ts";
+import { wholeNumber } from "../../../options.ts";
+import { requireApprovalGuard } from "../approvals.ts";
 import { announced } from "./owner-calls.ts";
 import { printing } from "./print-calls.ts";
 import {
@@ -20,8 +20,8 @@ import {
   type RoutePlace,
   SOURCE,
   transferIn,
-} from "./route-access.ts";
-import { hashOf } from "./words.ts";
+} from "../route-access.ts";
+import { hashOf } from "../words.ts";
 
 export const settle = printing(
   "marks a deposit as paid outside the bridge",

@@ -2,8 +2,8 @@
 
 import { callHashOf, describeGuardCall, guardCalls } from "@quorate/chain-evm/internal";
 import type { Hex } from "@quorate/ports";
-import type { GuardAccess } from "./route-access.ts";
-import { durationOf, timeOf } from "./words.ts";
+import type { GuardAccess } from "../route-access.ts";
+import { durationOf, timeOf } from "../words.ts";
 
 export interface OwnerCall {
   /** In words. */
