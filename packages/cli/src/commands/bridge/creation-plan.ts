@@ -37,9 +37,11 @@ export async function prepareCreation(
       data.error.map(({ name, message }) => ({ path: `arguments.${name}`, message })),
     );
   const { costWei, runtimeCode } = await creator.rehearse(data.value).catch((cause: unknown) => {
-    if (!(cause instanceof ChainError) || cause.retryable) throw cause;
+    // An endpoint's refusal of the size can look like a transient failure.
+    const sizeAdvice = sizeAdviceOn(data.value);
+    if (!(cause instanceof ChainError) || (cause.retryable && sizeAdvice === "")) throw cause;
     throw new CliError(
-      `${artifact.name} can't be deployed, and nothing was sent: ${cause.message}${sizeAdviceOn(data.value)}`,
+      `${artifact.name} can't be deployed, and nothing was sent: ${cause.message}${sizeAdvice}`,
       { cause },
     );
   });
