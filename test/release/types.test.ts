@@ -10,9 +10,12 @@ import { TYPE_EXCEPTIONS } from "./type-exceptions.ts";
 /** Two packages of a made-up release, as they were released and as they are today. */
 const PLANTED = {
   released: {
+    "base/internal": `export interface Inner { a: number }`,
     base: `export interface Moved { a: number } export interface Imported { a: number }`,
     planted: `
       import type { Imported } from "base";
+      import type { Inner } from "base/internal";
+      export interface Outer { inner: Inner }
       export type { Imported };
       export type { Moved } from "base";
       export interface Grown { a(): void }
@@ -29,8 +32,11 @@ const PLANTED = {
       export declare const GONE = 1;`,
   },
   today: {
+    "base/internal": `export interface Inner { a?: number }`,
     base: `export interface Moved { a: number } export interface Imported { a: number }`,
     planted: `
+      import type { Inner } from "base/internal";
+      export interface Outer { inner: Inner }
       export interface Imported { a: number; b: number }
       export interface Moved { a: number; b: number }
       export interface Grown { a(): void; b(): void; c(): void }
@@ -105,6 +111,7 @@ test("each planted break is named by its member, and nothing else", () => {
     "Imported.b is new and required",
     "Kind loses a case",
     "Moved.b is new and required",
+    "Outer.inner.a is now optional",
     "Service(0).b is new and required",
     "Shrunk.b is gone",
     "Twice.a is now optional",

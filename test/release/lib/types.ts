@@ -8,7 +8,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { declarationFile, type Declarations, statementsOf, TSC } from "./declarations.ts";
 import { isInternal } from "./exports.ts";
 import { CURRENT } from "./releases.ts";
@@ -46,11 +46,11 @@ export function brokenPromises(
   const probeAt = new Map<string, Probe & { readonly version: string }>();
   for (const [version, declarations] of Object.entries(released)) {
     const exported = exportedBy(declarations);
-    for (const [path, text] of Object.entries(declarations.files))
-      files[releasedPath(version, path)] = rewrite(
-        text,
-        exported.filter((one) => one.path === path),
-      );
+    for (const [path, text] of Object.entries(declarations.files)) {
+      const own = exported.filter((one) => one.path === path);
+      const pinned = withReleasedInternals(rewrite(text, own), version, path, declarations);
+      files[releasedPath(version, path)] = pinned;
+    }
     const probes = exported.flatMap((one) => probesOf(one, `./${releasedPath(version, one.path)}`));
     // With the suffix the compiler prints the texts, and not the name of their type.
     const lines = probes.map(({ differences }) => `none(a<\`\${${differences}};\`>());`);
@@ -75,6 +75,23 @@ const under = (folder: string, files: Declarations["files"]) =>
 /** Beside today's files of the package, where it finds the same libraries. */
 const releasedPath = (version: string, path: string): string =>
   join("packages", path.replace("/dist/", `/${version}/`));
+
+/**
+ * Points a released file's imports of internal entries to that release's files. A public type may
+ * contain an internal one, which would otherwise be compared with itself.
+ */
+function withReleasedInternals(
+  text: string,
+  version: string,
+  path: string,
+  { entries }: Declarations,
+): string {
+  return text.replaceAll(/(?<=(?:from |import\()")[^".][^"]*/g, (entry) => {
+    if (!isInternal(entry)) return entry;
+    const target = releasedPath(version, entries[entry]).replace(/\.d\.ts$/, ".js");
+    return `./${relative(dirname(releasedPath(version, path)), target)}`;
+  });
+}
 
 /**
  * Each exported declaration with its file. An entry answers for what it takes from another package
