@@ -16,6 +16,7 @@ const WATCH = "packages/observer/src/watch/watch.test.ts";
 const APPROVER = "packages/observer/src/watch/approvals/approver.test.ts";
 const WATCH_OMISSIONS = "packages/observer/src/watch/omissions/omissions.test.ts";
 const WATCH_SIMULATION = "test/watch-simulation/watch-simulation.test.ts";
+const GUARDIAN_SENDING = "packages/observer/src/watch/sending/sending.test.ts";
 const COSIGNER = "packages/engine/src/trustee/outcomes/cosigner.test.ts";
 const TRUSTEE_NODE = "packages/engine/src/trustee-node.test.ts";
 const RELAY = "packages/relay/src/relay.integration.test.ts";
@@ -954,6 +955,63 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       text: "unlessFailed(known.simulate(...asked))",
       instead: "known.simulate(...asked)",
       test: [WATCH_SIMULATION, "whatever waits in the pool"],
+    },
+    {
+      name: "watch-believes-any-estimate",
+      rule: "no implausible gas limit is signed",
+      module: "chain-evm/src/calls/gas-rules.ts",
+      text: "return withinBounds(await readLimits(account, call, options), minimumOf(call));",
+      instead:
+        'const ask = async (rpc) => BigInt(await rpc("eth_estimateGas", [transactionOf(account.address, call)])); const all = await gatherEstimates(account.pool, ask, options); return { kind: "passes", gasNeeded: minimumOf(call), gasLimit: 2n * middleOf(all, "higher") };',
+      test: [WATCH_SIMULATION, "estimates a billion gas"],
+    },
+    {
+      name: "watch-keeps-a-refused-limit",
+      rule: "gas is estimated again after a refusal",
+      module: "chain-evm/src/calls/gas-rules.ts",
+      text: "const minimum = minimumOf(call);",
+      instead: "return gasLimit;",
+      test: [WATCH_SIMULATION, "an estimate that it could not pay for"],
+    },
+    {
+      name: "watch-believes-any-nonce",
+      rule: "no implausible nonce is signed",
+      module: "chain-evm/src/calls/plausible.ts",
+      text: "count > NONCE_MAX",
+      instead: "false",
+      test: [WATCH_SIMULATION, "a nonce of a billion"],
+    },
+    {
+      name: "watch-fills-a-false-gap",
+      rule: "a pause gives up a false nonce",
+      module: "chain-evm/src/calls/policies.ts",
+      text: "nonces: PREEMPTING_NONCES",
+      instead: "nonces: EXCLUSIVE_NONCES",
+      test: [WATCH_SIMULATION, "a nonce that was a little too high"],
+    },
+    {
+      name: "watch-trusts-a-late-index",
+      rule: "a lagging log index hides no hold",
+      module: "observer/src/watch/omissions/recent-blocks.ts",
+      text: "!follower.hasCaughtUp",
+      instead: "true",
+      test: [WATCH_SIMULATION, "a lagging log index hides"],
+    },
+    {
+      name: "approval-spends-the-reserve",
+      rule: "an approval leaves the reserve for a pause",
+      module: "chain-evm/src/calls/fee-rules.ts",
+      text: " - reserve.wei",
+      instead: "",
+      test: [GUARDIAN_SENDING, "do not spend the reserve on higher offers"],
+    },
+    {
+      name: "pause-ignores-the-approval",
+      rule: "a pause outbids a pending approval at once",
+      module: "chain-evm/src/calls/fee-rules.ts",
+      text: "rivalOffer(nonce) ?? (isContested ? market : null)",
+      instead: "null",
+      test: [GUARDIAN_SENDING, "replaces a pending approval of"],
     },
     {
       name: "watch-outbids-its-balance",

@@ -1,8 +1,7 @@
-// The two chains as they truly are, with the guard's pool of transactions.
+// The two chains as they truly are.
 
 import { numberLogs } from "@quorate/chain-evm";
 import type { SeededRandom, SimClock } from "@quorate/testkit";
-import { keccak256, parseTransaction } from "viem";
 import {
   drawLogs,
   type RawLog,
@@ -10,15 +9,17 @@ import {
   type ScriptedChain,
   word,
 } from "../../packages/deposits/src/testing/entry.ts";
-import { ScriptedGuard } from "../../packages/observer/src/testing/scripted-guard.ts";
+import {
+  type GuardAction,
+  ScriptedGuard,
+} from "../../packages/observer/src/testing/scripted-guard.ts";
 import { claimOn } from "../../packages/observer/src/testing/watch-stage.ts";
 import type { Plan } from "./plan.ts";
+import { Pool } from "./pool.ts";
 
 export const GAP_MS = { source: 30_000, destination: 6_000 };
 export const FIRST_SOURCE_BLOCK = 2;
-export const GWEI = 10n ** 9n;
-/** The base fee, and the tip that the fee history shows. */
-export const MARKET = { baseFee: GWEI, tip: GWEI / 10n };
+const FAST_GAP_MS = 250;
 
 /** True deposits that no relay presents: one that is excluded, one whose KEY is free, and a pending one. */
 export const EXCLUDED = rawLog(1, 500);
@@ -27,11 +28,24 @@ export const NEVER_FINAL = rawLog(100_000, 502);
 /** The chain has no such log. */
 export const INVENTED = rawLog(3, 777);
 
-interface Pooled {
-  readonly hash: `0x${string}`;
-  readonly nonce: number;
-  readonly maxFee: bigint;
-  readonly tip: bigint;
+/** Several of its blocks may share a second, as on a rollup. */
+class FastGuard extends ScriptedGuard {
+  readonly #nowMs: () => number;
+  readonly #seconds: number[] = [];
+
+  constructor(nowMs: () => number) {
+    super(nowMs);
+    this.#nowMs = nowMs;
+  }
+
+  override mine(...actions: readonly GuardAction[]): number {
+    this.#seconds[this.chain.final + 1] = Math.floor(this.#nowMs() / 1_000);
+    return super.mine(...actions);
+  }
+
+  override timeOf(block: number): number {
+    return this.#seconds[block] ?? super.timeOf(block);
+  }
 }
 
 export class Chains {
@@ -39,30 +53,32 @@ export class Chains {
   readonly guard: ScriptedGuard;
   /** The true deposits that relays present. */
   readonly deposits: readonly RawLog[];
-  /** No block takes a lower tip. */
-  leastTip = 0n;
-  /** Called with the guardian whose transaction has paused the guard. */
-  onPause: (guardian: string) => void = () => {};
+  readonly pool: Pool;
+  /** The endpoints of the guard's chain list no log of a later block. */
+  lastIndexedBlock = Infinity;
+  readonly #trueHashes: ReadonlySet<string>;
   readonly #plan: Plan;
   readonly #clock: SimClock;
   readonly #random: SeededRandom;
-  readonly #pool = new Map<string, Pooled>();
   #unpresented: readonly (RawLog & { readonly ordinal: number })[];
 
   constructor(plan: Plan, clock: SimClock, random: SeededRandom) {
     this.#plan = plan;
     this.#clock = clock;
     this.#random = random;
+    const { oldBlocks = 0, isFast = false } = plan;
+    const first = 3 + oldBlocks;
     // The drawn blocks end in the first minutes of the watches. A block is final one gap after its time.
-    const last = 3 + Math.floor((plan.historyMs + plan.theftAtMs) / GAP_MS.source);
+    const last = first + Math.floor((plan.historyMs + plan.theftAtMs) / GAP_MS.source);
     this.deposits = drawLogs(random).map((log) => ({
       ...log,
-      blockNumber: 3 + (log.blockNumber % (last - 2)),
+      blockNumber: first + (log.blockNumber % (last - first + 1)),
     }));
     this.#unpresented = numberLogs(this.deposits);
+    this.#trueHashes = new Set(this.#unpresented.map((log) => claimOn(log, log.ordinal).logHash));
     const startMs = clock.nowMs();
     this.source = {
-      final: 3,
+      final: first,
       fork: 0,
       logs: [
         EXCLUDED,
@@ -71,10 +87,15 @@ export class Chains {
         NEVER_FINAL,
       ],
       others: 1,
-      isSaturated: false,
-      timeOf: (block) => (startMs + (block - 4) * GAP_MS.source) / 1_000,
+      isSaturated: oldBlocks > 0,
+      timeOf: (block) => (startMs + (block - first - 1) * GAP_MS.source) / 1_000,
     };
-    this.guard = new ScriptedGuard(() => clock.nowMs());
+    const gapMs = isFast ? FAST_GAP_MS : GAP_MS.destination;
+    let agoMs = oldBlocks * gapMs;
+    this.guard = new (isFast ? FastGuard : ScriptedGuard)(() => clock.nowMs() - agoMs);
+    for (; agoMs > 0; agoMs -= gapMs) this.guard.mine();
+    this.pool = new Pool(this.guard, clock, this.#trueHashes);
+    if (plan.approvals !== undefined) this.guard.approvalsRequired = 1;
     this.guard.firstSourceBlock = FIRST_SOURCE_BLOCK;
     this.guard.delaySeconds = plan.delayMs / 1_000;
     this.#present();
@@ -82,56 +103,30 @@ export class Chains {
       if (!plan.source.startsWith("idle") || this.source.final < last) this.source.final++;
       this.#present();
     });
-    if (plan.destination !== "quiet") this.#every(GAP_MS.destination, () => this.guard.mine());
+    if (plan.destination !== "quiet") this.#every(gapMs, () => this.guard.mine());
   }
 
-  /** Replaces the newest blocks. The new chain has their transactions, apart from the pauses. */
+  /** Replaces the newest blocks. The new chain has their transactions, apart from those of the watches. */
   reorg(): void {
     const { guard } = this;
     const undone = guard.reorg(Math.max(1, guard.chain.final - this.#random.below(3)));
-    guard.mine(...undone.filter(({ kind }) => kind !== "paused" && kind !== "reverted"));
+    guard.mine(...undone.filter((action) => !("sent" in action)));
   }
 
-  countOf(account: string, at: string): number {
-    const upTo = at.startsWith("0x") ? Number(at) : Infinity;
-    const mined = this.guard.actions.filter(
-      (one) => "sent" in one && one.sent !== undefined && one.by === account && one.block <= upTo,
+  /** The log index of the guard's chain stops for a while. Headers and receipts stay true. */
+  stallIndex(ms: number): void {
+    this.lastIndexedBlock = this.guard.chain.final;
+    this.#clock.schedule(ms, () => (this.lastIndexedBlock = Infinity));
+  }
+
+  /** Whether a hold of a true deposit lacks this guardian's approval. */
+  awaitsApprovalOf(guardian: string): boolean {
+    return this.guard.actions.some(
+      (one) =>
+        one.kind === "held" &&
+        this.#trueHashes.has(one.claim.logHash) &&
+        !this.guard.approversOf(one.claim.logHash).includes(guardian),
     );
-    return mined.length + Number(at === "pending" && this.#pool.has(account));
-  }
-
-  /** What a node does with a guardian's transaction. It throws geth's words. @returns its hash */
-  take(raw: `0x${string}`, from: string, balance: bigint): string {
-    const {
-      nonce = 0,
-      gas = 0n,
-      maxFeePerGas = 0n,
-      maxPriorityFeePerGas = 0n,
-      data,
-    } = parseTransaction(raw);
-    const sent = { hash: keccak256(raw), nonce, maxFee: maxFeePerGas, tip: maxPriorityFeePerGas };
-    const pooled = this.#pool.get(from);
-    if (data === undefined) throw new Error("a pause must never be cancelled");
-    if (pooled?.hash === sent.hash) throw new Error("already known");
-    if (nonce < this.countOf(from, "latest")) throw new Error("nonce too low");
-    if (gas * sent.maxFee > balance) throw new Error("insufficient funds for gas * price + value");
-    if (pooled && (10n * sent.tip < 11n * pooled.tip || 10n * sent.maxFee < 11n * pooled.maxFee))
-      throw new Error("replacement transaction underpriced");
-    this.#pool.set(from, sent);
-    // Sooner than a real block, which saves the sender's polls.
-    this.#clock.schedule(200, () => this.#include(from));
-    return sent.hash;
-  }
-
-  #include(by: string): void {
-    const { guard } = this;
-    const pooled = this.#pool.get(by);
-    if (pooled === undefined || pooled.nonce !== this.countOf(by, "latest")) return;
-    if (pooled.tip < this.leastTip || pooled.maxFee < MARKET.baseFee + this.leastTip) return;
-    this.#pool.delete(by);
-    const passes = !guard.isPaused && guard.isArmed(by);
-    guard.mine({ kind: passes ? "paused" : "reverted", by, sent: pooled.hash });
-    if (passes) this.onPause(by);
   }
 
   /** An honest relay. Other trustees' endpoints may call a block final before a watch's do. */

@@ -1,4 +1,4 @@
-// One watch's endpoints of both chains: the provider model, with outages, rate limits and a pool.
+// One watch's endpoints of both chains: the provider model, with outages, rate limits and lies.
 
 import type { SeededRandom, SimClock } from "@quorate/testkit";
 import {
@@ -9,8 +9,18 @@ import {
 } from "../../packages/deposits/src/testing/entry.ts";
 import { ROUTE } from "../../packages/observer/src/testing/stage.ts";
 import { claimOn } from "../../packages/observer/src/testing/watch-stage.ts";
-import { type Chains, INVENTED, MARKET, UNPAID } from "./chains.ts";
-import type { ChainName, Outage, Plan, WatchPlan } from "./plan.ts";
+import { type Chains, INVENTED, UNPAID } from "./chains.ts";
+import { falsify } from "./falsify.ts";
+import {
+  type ChainName,
+  isWithin,
+  type Lie,
+  type Outage,
+  type Plan,
+  type Slowness,
+  type WatchPlan,
+} from "./plan.ts";
+import { BLOCK_GAS, MARKET, PAUSE } from "./pool.ts";
 
 const hex = (figure: bigint | number): string => `0x${figure.toString(16)}`;
 const refuse = (words: string): never => {
@@ -21,6 +31,8 @@ interface Endpoint {
   readonly chain: ChainName;
   readonly provider: Provider;
   readonly outages: readonly Outage[];
+  readonly lie: Lie | null;
+  readonly slowness: Slowness | null;
   isThieves: boolean;
   /** The block at which it stands in a stall. */
   stalledAt: number | null;
@@ -38,6 +50,8 @@ export interface Setting {
 export class Endpoints {
   /** The provider model's faults that were drawn. */
   readonly faults: readonly string[] = [];
+  /** The fields that its lie has falsified so far. */
+  readonly falsified = new Set<string>();
   readonly #setting: Setting;
   readonly #own: WatchPlan;
   readonly #guardian: { readonly address: string; readonly balance: bigint };
@@ -57,7 +71,19 @@ export class Endpoints {
           (one) => one.chain === chain && place >= own.endpoints[chain] - one.endpoints,
         );
         const rate = { second: 0, served: 0 };
-        const endpoint = { chain, provider, outages, rate, isThieves: false, stalledAt: null };
+        const lie = own.lie?.chain === chain && place === 0 ? own.lie : null;
+        const isLast = place === own.endpoints[chain] - 1;
+        const slowness = own.slowness?.chain === chain && isLast ? own.slowness : null;
+        const endpoint = {
+          chain,
+          provider,
+          outages,
+          lie,
+          slowness,
+          rate,
+          isThieves: false,
+          stalledAt: null,
+        };
         // Nothing connects to these: `post` takes each request in the process.
         this.#byUrl.set(`http://127.0.0.1:${1 + this.#byUrl.size}/`, endpoint);
       }
@@ -86,14 +112,15 @@ export class Endpoints {
     const kinds = (endpoint: Endpoint) => this.#outagesOf(endpoint).map(({ kind }) => kind);
     if (lacksQuorum((one) => kinds(one).some((kind) => kind !== "stall"))) return "down";
     if (lacksQuorum((one) => kinds(one).length > 0)) return "stalled";
-    return lacksQuorum((one) => kinds(one).length > 0 || one.isThieves) ? "lies" : null;
+    return lacksQuorum((one) => kinds(one).length > 0 || this.#isLying(one)) ? "lies" : null;
   }
 
   /** Whether a sound endpoint of the guard's chain has a block that the stalled ones lack. */
   showsStall(): boolean {
     const { final } = this.#setting.chains.guard.chain;
     const all = this.#of("destination");
-    const isSound = (one: Endpoint): boolean => !one.isThieves && this.#outagesOf(one).length === 0;
+    const isSound = (one: Endpoint): boolean =>
+      !this.#isLying(one) && this.#outagesOf(one).length === 0;
     const lacksNewest = (one: Endpoint): boolean => (one.stalledAt ?? final) < final;
     return all.some(isSound) && 2 * all.filter(lacksNewest).length >= all.length;
   }
@@ -120,12 +147,13 @@ export class Endpoints {
   }
 
   readonly post = async (url: string, request: { body: string; signal: AbortSignal }) => {
-    const { clock, chains } = this.#setting;
+    const { clock } = this.#setting;
     const endpoint = this.#byUrl.get(new URL(url).href) as Endpoint;
-    const { provider } = endpoint;
-    const { id, method, params } = JSON.parse(request.body);
+    const { provider, slowness, lie } = endpoint;
+    const { id, method } = JSON.parse(request.body);
     const kinds = this.#outagesOf(endpoint).map(({ kind }) => kind);
-    const delayMs = kinds.includes("silence") ? 60_000 : provider.delayMs(method);
+    const slowMs = slowness !== null && (slowness.method ?? method) === method ? slowness.ms : 0;
+    const delayMs = kinds.includes("silence") ? 60_000 : Math.max(slowMs, provider.delayMs(method));
     if (delayMs > 0) await clock.sleep(delayMs, request);
     const answer = (status: number, text: string) => ({
       status,
@@ -135,21 +163,35 @@ export class Endpoints {
     if (kinds.includes("errors")) return answer(503, "service unavailable");
     if (kinds.includes("429") || this.#exceedsRate(endpoint))
       return answer(429, "too many requests");
+    const text = this.#reply(endpoint, request.body, kinds.includes("stall"));
+    if (lie === null || lie.method !== method || !isWithin(lie, this.#elapsedMs()))
+      return answer(200, text);
+    const truth = JSON.parse(text).result;
+    if (truth === undefined) return answer(200, text);
+    const { field, result } = falsify(truth, lie.choice, lie.distortion);
+    this.falsified.add(field);
+    return answer(200, JSON.stringify({ id, result }));
+  };
+
+  #reply(endpoint: Endpoint, body: string, isStalled: boolean): string {
+    const { chains } = this.#setting;
+    const { provider } = endpoint;
+    const { id, method, params } = JSON.parse(body);
     const chain = endpoint.chain === "source" ? chains.source : chains.guard.chain;
-    endpoint.stalledAt = kinds.includes("stall") ? (endpoint.stalledAt ?? chain.final) : null;
+    endpoint.stalledAt = isStalled ? (endpoint.stalledAt ?? chain.final) : null;
     try {
       const result = this.#answerItself(endpoint, method, params);
-      if (result !== undefined) return answer(200, JSON.stringify({ id, result }));
+      if (result !== undefined) return JSON.stringify({ id, result });
     } catch (error) {
       const { message } = error as Error;
-      return answer(200, JSON.stringify({ id, error: { code: -32_000, message } }));
+      return JSON.stringify({ id, error: { code: -32_000, message } });
     }
     const { finalAhead } = provider;
     if (endpoint.stalledAt !== null) provider.finalAhead = endpoint.stalledAt - chain.final;
-    const text = provider.reply(request.body);
+    const text = provider.reply(body);
     provider.finalAhead = finalAhead;
-    return answer(200, text);
-  };
+    return text;
+  }
 
   /** What the provider model lacks. Undefined for all other requests. */
   #answerItself(endpoint: Endpoint, method: string, params: readonly never[]): unknown {
@@ -157,11 +199,18 @@ export class Endpoints {
     const { address, balance } = this.#guardian;
     const [first, second] = params as readonly unknown[];
     if (endpoint.chain === "source") return undefined;
+    const mayPause = (): boolean => !chains.guard.isPaused && chains.guard.isArmed(address);
     switch (method) {
+      case "eth_syncing":
+        return false;
+      case "eth_gasPrice":
+        return hex(MARKET.baseFee + MARKET.tip);
+      case "eth_maxPriorityFeePerGas":
+        return hex(MARKET.tip);
       case "eth_getBalance":
         return hex(endpoint.isThieves ? 0 : balance);
       case "eth_getTransactionCount":
-        return hex(chains.countOf(address, String(second)));
+        return hex(chains.pool.countOf(address, String(second)));
       case "eth_feeHistory":
         return {
           baseFeePerGas: [hex(MARKET.baseFee)],
@@ -170,15 +219,17 @@ export class Endpoints {
         };
       case "eth_estimateGas": {
         const isPreempted = plan.pool === "a pause that is never mined";
-        const passes = !chains.guard.isPaused && chains.guard.isArmed(address);
-        return passes && !isPreempted && !endpoint.isThieves
-          ? hex(50_000)
-          : refuse("execution reverted");
+        const passes =
+          Object(first).data === PAUSE
+            ? mayPause() && !isPreempted
+            : !chains.guard.strangers.has(address);
+        return passes && !endpoint.isThieves ? hex(50_000) : refuse("execution reverted");
       }
       case "eth_sendRawTransaction":
         if (endpoint.isThieves || endpoint.stalledAt !== null) return refuse("already known");
-        return chains.take(first as `0x${string}`, address, balance);
+        return chains.pool.take(first as `0x${string}`, address, balance);
       case "eth_call":
+        if (Object(first).data === PAUSE) return mayPause() ? "0x" : refuse("execution reverted");
         return Object(first).to === ROUTE.consumer ? undefined : "0x";
       default:
         return undefined;
@@ -209,11 +260,17 @@ export class Endpoints {
   }
 
   #guardProvider(): Provider {
-    const { guard } = this.#setting.chains;
+    const { chains } = this.#setting;
+    const { guard } = chains;
     const provider = new Provider(guard.chain);
+    provider.serve = (logs) => logs.filter((log) => log.blockNumber <= chains.lastIndexedBlock);
     provider.chainId = ROUTE.destinationChainId;
     provider.serveCall = (data, block) => guard.view(data, Number.isNaN(block) ? Infinity : block);
-    provider.serveBlock = (block) => ({ ...block, baseFeePerGas: hex(MARKET.baseFee) });
+    provider.serveBlock = (block) => ({
+      ...block,
+      baseFeePerGas: hex(MARKET.baseFee),
+      gasLimit: hex(BLOCK_GAS),
+    });
     provider.serveReceipt = (own, hash) => {
       if (own === null || own.blockNumber > guard.chain.final) return null;
       const hasReverted = guard.actions.some((one) => one.kind === "reverted" && one.sent === hash);
@@ -227,8 +284,15 @@ export class Endpoints {
   }
 
   #outagesOf({ outages }: Endpoint): readonly Outage[] {
-    const ms = this.#setting.clock.monotonicMs() - this.#startMs;
-    return outages.filter(({ atMs, forMs }) => ms >= atMs && ms < atMs + forMs);
+    return outages.filter((outage) => isWithin(outage, this.#elapsedMs()));
+  }
+
+  #isLying({ isThieves, lie }: Endpoint): boolean {
+    return isThieves || (lie !== null && isWithin(lie, this.#elapsedMs()));
+  }
+
+  #elapsedMs(): number {
+    return this.#setting.clock.monotonicMs() - this.#startMs;
   }
 
   #exceedsRate(endpoint: Endpoint): boolean {

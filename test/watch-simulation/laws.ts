@@ -2,8 +2,8 @@
 
 import type { WatchState } from "../../packages/observer/src/watch/watch-state.ts";
 import { GAP_MS } from "./chains.ts";
-import type { ChainName, Plan } from "./plan.ts";
-import { MARGIN_MS, POLL_MS, type Trustee } from "./trustee.ts";
+import type { ChainName, Plan, WatchPlan } from "./plan.ts";
+import { POLL_MS, type Trustee } from "./trustee.ts";
 
 export const TICK_MS = 5_000;
 const MINUTE = 60_000;
@@ -11,16 +11,26 @@ const MINUTE = 60_000;
 const REACTION_MS = 3 * POLL_MS;
 /** After an outage or a restart a watch may wait so long for its next try. */
 const RETRY_MS = 30_000 + POLL_MS;
+/** Requests that follow one another from a claim to its pause, or from a hold to its approval. */
+const REQUESTS_IN_A_ROW = 25;
 const CHAINS = ["source", "destination"] as const;
 
 export class BrokenLaw extends Error {}
 
+const slownessMs = ({ slowness }: WatchPlan): number => REQUESTS_IN_A_ROW * (slowness?.ms ?? 0);
+
 /** How long a forgery may stand while this watch counts and nothing interrupts it. */
-export function windowMs(plan: Plan, { plan: own, endpoints }: Trustee): number {
+export function windowMs(plan: Plan, { plan: own, endpoints, marginMs }: Trustee): number {
   const isSlowed = own.rateMax !== null || endpoints.faults.length > 0;
   // Five raises outbid the thieves, and one may wait for a fresh round.
-  const pauseMs = (plan.pool === "thieves outbid it" ? 75_000 : 0) + (isSlowed ? MINUTE : 0);
-  const halfMs = plan.delayMs / 2;
+  const biddingMs = plan.pool === "thieves outbid it" ? 75_000 + 2 * slownessMs(own) : 0;
+  // An event that the index hid is found by the audit, or else by the third listing.
+  const hiddenMs = plan.indexLagMs === undefined ? 0 : plan.delayMs / 2;
+  const pauseMs = biddingMs + hiddenMs + slownessMs(own) + (isSlowed ? MINUTE : 0);
+  // A hold without approvals can't be paid, so it needs a pause only once it is refuted.
+  const isOnlyHeld =
+    plan.loot === "a hold" || (plan.loot === "both" && plan.forgery.includes("firstSourceBlock"));
+  const halfMs = isOnlyHeld && plan.approvals === "honest guardians" ? Infinity : plan.delayMs / 2;
   const isReceiptRead = /too large|amount|ordinal|firstSourceBlock/.test(plan.forgery);
   if (isReceiptRead && endpoints.faults.length === 0) return REACTION_MS + pauseMs;
   // An absence waits for the audit, which only three endpoints keep up with at this pace of polls.
@@ -29,9 +39,11 @@ export function windowMs(plan: Plan, { plan: own, endpoints }: Trustee): number 
     own.endpoints.source === 3 &&
     plan.historyMs <= 2 * MINUTE &&
     !isSlowed &&
+    plan.oldBlocks === undefined &&
+    own.lie?.chain !== "source" &&
     own.outages.length + own.restarts.length === 0;
   const isAbsent = /invented|pruned/.test(plan.forgery) && isAudited;
-  const absenceMs = 2 * GAP_MS.source + MARGIN_MS + POLL_MS + RETRY_MS;
+  const absenceMs = 2 * GAP_MS.source + marginMs + POLL_MS + RETRY_MS;
   return Math.min(halfMs, isAbsent ? absenceMs : Infinity) + REACTION_MS + pauseMs;
 }
 
@@ -70,6 +82,19 @@ export class Referee {
     );
   }
 
+  /** It has the funds to approve, and endpoints that serve the source's receipts. */
+  get mustApprove(): boolean {
+    const { plan: own, endpoints } = this.trustee;
+    return own.guardian === "rich" && endpoints.faults.length === 0 && !this.isOut;
+  }
+
+  /** Law 7, for a true hold that has lacked this watch's approval for at least `waitedMs`. */
+  checkMissingApproval(waitedMs: number): void {
+    const boundMs = 4 * MINUTE + slownessMs(this.trustee.plan);
+    if (Math.min(waitedMs, this.#calmMs) > boundMs)
+      throw new BrokenLaw(`a true hold is not approved after ${boundMs} ms without an outage`);
+  }
+
   /** @param isRobbed a forgery stands, and the guard is not paused */
   tick(isRobbed: boolean, forged: ReadonlySet<string>): void {
     const state = this.trustee.state();
@@ -84,7 +109,10 @@ export class Referee {
     if (state?.isPaused === null) this.#lostMs.source = 0;
     const isStallShown = this.#losses.destination === "stalled" && endpoints.showsStall();
     this.#stallShownMs = isStallShown ? this.#stallShownMs + TICK_MS : 0;
-    const isWhole = state !== null && CHAINS.every((chain) => this.#losses[chain] === null);
+    const isWhole =
+      state !== null &&
+      this.trustee.clockErrorMs === 0 &&
+      CHAINS.every((chain) => this.#losses[chain] === null);
     this.#calmMs = isWhole ? this.#calmMs + TICK_MS : 0;
     if (state !== null) {
       this.#upMs += TICK_MS;
@@ -92,7 +120,10 @@ export class Referee {
       if (this.#losses.source !== null || mayBeUnreadable) this.#impairedMs += TICK_MS;
       this.#checkWord(state, forged);
     }
-    if (isRobbed) this.#checkBound(isWhole && state.lapses.length === 0);
+    // Law 4: a guardian with funds and working endpoints is not excused by reporting a failed pause.
+    const isFunded = this.trustee.plan.guardian !== "poor" && endpoints.faults.length === 0;
+    const isLiable = isWhole && state.lapses.every(({ reason }) => reason === "funds" && isFunded);
+    if (isRobbed) this.#checkBound(isLiable);
   }
 
   /** A restart, or a reorg that takes the forgery to a later block. */
@@ -149,12 +180,14 @@ export class Referee {
     if (lapses.length === 0 && this.#stallShownMs > 2 * MINUTE + RETRY_MS + POLL_MS)
       throw new BrokenLaw(`a watch counts ${this.#stallShownMs} ms behind one of its endpoints`);
     const canPause = !/poor|unarmed/.test(own.guardian);
-    if (!canPause && lapses.length === 0)
+    const isMisled = own.lie?.chain === "destination" && /Balance|feeHistory/.test(own.lie.method);
+    if (!canPause && !isMisled && lapses.length === 0)
       throw new BrokenLaw(`a watch counts that is ${own.guardian}`);
     const isSound =
       canPause &&
       endpoints.faults.length === 0 &&
       own.rateMax === null &&
+      own.slowness === undefined &&
       this.#plan.source !== "idle";
     // During a theft a guardian is spent, and thieves can make a quiet chain look stalled.
     if (

@@ -1,6 +1,7 @@
 // What happens in one seed. All of it is drawn before the first request, so a test can fix a part.
 
 import type { SeededRandom } from "@quorate/testkit";
+import { type Distortion, DISTORTIONS } from "./falsify.ts";
 
 export type ChainName = "source" | "destination";
 
@@ -25,20 +26,65 @@ export const SOURCE_TRAITS = [
   "one block that can't be listed",
 ] as const;
 
-export interface Outage {
+export interface Outage extends Span {
   readonly chain: ChainName;
   readonly kind: "errors" | "429" | "silence" | "stall";
   /** So many of the chain's endpoints, counted from the last. */
   readonly endpoints: number;
-  /** After the watch's first start. */
-  readonly atMs: number;
-  readonly forMs: number;
 }
 
 export interface Restart {
   readonly atMs: number;
   readonly downMs: number;
   readonly lost: readonly ("source" | "guard")[];
+}
+
+/** A span of time after the watch's first start. */
+export interface Span {
+  readonly atMs: number;
+  readonly forMs: number;
+}
+
+export const isWithin = ({ atMs, forMs }: Span, ms: number): boolean =>
+  ms >= atMs && ms < atMs + forMs;
+
+/** A method that stands here twice has many fields. */
+const READING_METHODS = [
+  "eth_chainId",
+  "eth_getBlockByNumber",
+  "eth_getBlockByNumber",
+  "eth_getBlockByNumber",
+  "eth_getLogs",
+  "eth_getLogs",
+  "eth_getTransactionReceipt",
+  "eth_getTransactionReceipt",
+  "eth_getBlockReceipts",
+  "eth_getTransactionByHash",
+  "eth_getCode",
+];
+const SENDING_METHODS = [
+  "eth_estimateGas",
+  "eth_getTransactionCount",
+  "eth_feeHistory",
+  "eth_getBalance",
+  "eth_sendRawTransaction",
+];
+
+/** The first endpoint of a chain falsifies one field in its answers to one method. */
+export interface Lie extends Span {
+  readonly chain: ChainName;
+  readonly method: string;
+  /** Selects the field. See `falsify`. */
+  readonly choice: number;
+  readonly distortion: Distortion;
+}
+
+/** The last endpoint of a chain is honest, but slow. */
+export interface Slowness {
+  readonly chain: ChainName;
+  /** Null for all methods. */
+  readonly method: string | null;
+  readonly ms: number;
 }
 
 export interface WatchPlan {
@@ -52,6 +98,12 @@ export interface WatchPlan {
   readonly guardian: "rich" | "just funded" | "poor" | "unarmed";
   readonly outages: readonly Outage[];
   readonly restarts: readonly Restart[];
+  readonly lie?: Lie;
+  readonly slowness?: Slowness;
+  /** Its wall clock is wrong for a while. */
+  readonly clockJump?: Span & { readonly byMs: number };
+  /** Otherwise it polls rarely and has a short margin, which makes a seed quicker. */
+  readonly hasDefaultSettings?: boolean;
 }
 
 export interface Plan {
@@ -68,6 +120,14 @@ export interface Plan {
   /** What keeps a pause at the market's price out of a block. */
   readonly pool: "nothing" | "a pause that is never mined" | "thieves outbid it";
   readonly watches: readonly WatchPlan[];
+  /** The guard's chain makes four blocks a second, unless it is quiet. */
+  readonly isFast?: boolean;
+  /** Both chains have this many blocks before the first deposit, and the source's blooms are full. */
+  readonly oldBlocks?: number;
+  /** From the theft on, no endpoint of the guard's chain indexes new logs for this long. */
+  readonly indexLagMs?: number;
+  /** Makes the guard an approval guard that needs one approval. The thieves may have a guardian's key. */
+  readonly approvals?: "honest guardians" | "a stolen guardian";
 }
 
 const SECOND = 1_000;
@@ -77,6 +137,10 @@ const oneOf = <const T>(random: SeededRandom, items: readonly T[]): T =>
   items[random.below(items.length)] as T;
 
 const several = <T>(count: number, draw: () => T): T[] => Array.from({ length: count }, draw);
+
+/** Undefined, except once in `times`. */
+const sometimes = <T>(random: SeededRandom, times: number, draw: () => T): T | undefined =>
+  random.below(times) === 0 ? draw() : undefined;
 
 export function drawPlan(random: SeededRandom): Plan {
   const delayMs = SECOND * oneOf(random, [240, 240, 240, 480]);
@@ -94,6 +158,12 @@ export function drawPlan(random: SeededRandom): Plan {
         ? "nothing"
         : oneOf(random, ["a pause that is never mined", "thieves outbid it"]),
     watches: several(oneOf(random, [1, 1, 1, 1, 1, 2]), () => drawWatch(random, theftAtMs)),
+    isFast: random.below(8) === 0,
+    oldBlocks: sometimes(random, 8, () => oneOf(random, [500, 20_000])),
+    indexLagMs: sometimes(random, 6, () => SECOND * oneOf(random, [20, 90])),
+    approvals: sometimes(random, 3, () =>
+      oneOf(random, ["honest guardians", "honest guardians", "a stolen guardian"]),
+    ),
   };
 }
 
@@ -116,6 +186,33 @@ function drawWatch(random: SeededRandom, theftAtMs: number): WatchPlan {
     downMs: SECOND * oneOf(random, [0, 10, 70]),
     lost: oneOf(random, [[], [], ["source"], ["guard"], ["source", "guard"]]),
   });
+  const span = (): Span => ({
+    atMs: oneOf(random, [0, theftAtMs, theftAtMs, moment()]),
+    forMs: SECOND * oneOf(random, [5, 20, 20, 45, Infinity, Infinity]),
+  });
+  const lie = (): Lie => {
+    // A sole endpoint is trusted for what its chain holds, so it lies only to the sender.
+    const chain = endpoints.source > 1 && random.below(3) === 0 ? "source" : "destination";
+    const isToSender =
+      chain === "destination" && (endpoints.destination === 1 || random.below(3) === 0);
+    const reading =
+      chain === "source"
+        ? READING_METHODS
+        : [...READING_METHODS, "eth_call", "eth_call", "eth_syncing"];
+    const method = oneOf(random, isToSender ? SENDING_METHODS : reading);
+    return {
+      ...span(),
+      chain,
+      method,
+      choice: random.below(10_000),
+      distortion: oneOf(random, DISTORTIONS),
+    };
+  };
+  const slowness = (): Slowness => ({
+    chain: oneOf(random, ["source", "destination"]),
+    method: oneOf(random, [null, null, "eth_getLogs", "eth_getBlockReceipts", "eth_estimateGas"]),
+    ms: oneOf(random, [300, 2_000, 6_000]),
+  });
   return {
     endpoints,
     isFaulty: random.below(4) === 0,
@@ -127,5 +224,12 @@ function drawWatch(random: SeededRandom, theftAtMs: number): WatchPlan {
         : oneOf(random, ["poor", "unarmed"]),
     outages: several(oneOf(random, [0, 0, 1, 1, 2]), outage),
     restarts: several(oneOf(random, [0, 0, 1]), restart),
+    lie: random.below(3) === 0 ? undefined : lie(),
+    slowness: sometimes(random, 5, slowness),
+    clockJump: sometimes(random, 8, () => ({
+      ...span(),
+      byMs: SECOND * oneOf(random, [-28_800, -90, 90, 28_800]),
+    })),
+    hasDefaultSettings: random.below(8) === 0,
   };
 }

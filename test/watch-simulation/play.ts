@@ -5,19 +5,31 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { callHashOf, guardCalls } from "@quorate/chain-evm/internal";
 import { prng, SimClock } from "@quorate/testkit";
-import { Chains, forge, GWEI } from "./chains.ts";
+import { Chains, forge } from "./chains.ts";
 import { BrokenLaw, Referee, TICK_MS } from "./laws.ts";
 import { drawPlan, type Plan } from "./plan.ts";
+import { GWEI } from "./pool.ts";
 import { POLL_MS, Trustee } from "./trustee.ts";
 
 const OWNER = `0x${"0e".repeat(20)}`;
+const STOLEN_GUARDIAN = `0x${"57".repeat(20)}`;
 const ANNOUNCED = guardCalls.setDelay(1);
 /** So often the thieves take what the allowance has refilled. */
 const DRAIN_MS = 60_000;
 /** The owner ends a false alarm after so long. */
 const OWNER_MS = 20_000;
+/** A seed waits this long for approvals. It outlasts most outages that end at all. */
+const APPROVALS_MS = 360_000;
 
-type Event = "stopped theft" | "counted" | "blind" | "false alarm" | "recovery";
+type Event =
+  | "stopped theft"
+  | "counted"
+  | "blind"
+  | "false alarm"
+  | "recovery"
+  | "lie"
+  | "approval"
+  | "replaced approval";
 
 export interface Outcome {
   /** The law that it breaks, with the plan and the watches' logs. Null if all hold. */
@@ -61,7 +73,8 @@ class Play {
     this.#random = prng(seed);
     this.#plan = { ...drawPlan(this.#random), ...fixed };
     this.#chains = new Chains(this.#plan, this.#clock, this.#random);
-    this.#chains.onPause = (by) => this.#pausers.push(by);
+    this.#chains.pool.onPause = (by) => this.#pausers.push(by);
+    this.#chains.guard.guardians = [STOLEN_GUARDIAN];
   }
 
   async run(directory: string): Promise<void> {
@@ -76,6 +89,10 @@ class Play {
     await this.#liveHonestly(plan.theftAtMs);
     const pauser = await this.#steal();
     if (pauser !== null && this.#random.below(3) === 0) await this.#recover(pauser);
+    if (plan.approvals !== undefined) await this.#awaitApprovals();
+    if (this.#chains.pool.hasReplacedApproval) this.events.add("replaced approval");
+    if (this.#referees.some(({ trustee }) => trustee.endpoints.falsified.size > 0))
+      this.events.add("lie");
     if (this.#referees.some(({ hasCounted }) => hasCounted)) this.events.add("counted");
     if (this.#referees.some(({ hasSaidBlind }) => hasSaidBlind)) this.events.add("blind");
   }
@@ -87,6 +104,7 @@ class Play {
   story(): string {
     const trustees = this.#referees.map(({ trustee }) => ({
       faults: trustee.endpoints.faults,
+      falsified: [...trustee.endpoints.falsified],
       ...trustee.state(),
     }));
     const plain = (_: string, value: unknown): unknown => (value === Infinity ? "ever" : value);
@@ -115,16 +133,19 @@ class Play {
   /** @returns the referee of the watch that has stopped the theft, if one has */
   async #steal(): Promise<Referee | null> {
     const { guard } = this.#chains;
-    const { loot, pool, delayMs, forgery } = this.#plan;
+    const { loot, pool, delayMs, forgery, indexLagMs, approvals } = this.#plan;
     this.#log("the theft begins");
     for (const { trustee } of this.#referees)
       if (trustee.plan.isInfiltrated) trustee.endpoints.handToThieves();
-    if (pool === "thieves outbid it") this.#chains.leastTip = 3n * GWEI;
+    if (pool === "thieves outbid it") this.#chains.pool.leastTip = 3n * GWEI;
+    if (indexLagMs !== undefined) this.#chains.stallIndex(indexLagMs);
     const present = (kind: "paid" | "held"): void => {
       const claim = forge(forgery, this.#forged.size);
       if (this.#forged.has(claim.logHash)) return;
       this.#forged.set(claim.logHash, { kind, claim });
       guard.mine({ kind, claim });
+      if (kind === "held" && approvals === "a stolen guardian")
+        guard.mine({ kind: "approved", by: STOLEN_GUARDIAN, logHashes: [claim.logHash] });
     };
     if (loot !== "payments") present("held");
     // By then each window has passed.
@@ -145,9 +166,11 @@ class Play {
   async #recover(pauser: Referee): Promise<void> {
     const { guard } = this.#chains;
     const { trustee } = pauser;
-    const { outages, restarts, rateMax } = trustee.plan;
-    const isUndisturbed = outages.length + restarts.length + trustee.endpoints.faults.length === 0;
-    this.#chains.leastTip = 0n;
+    const { outages, restarts, rateMax, lie, slowness, clockJump } = trustee.plan;
+    const isUndisturbed =
+      outages.length + restarts.length + trustee.endpoints.faults.length === 0 &&
+      (lie ?? slowness ?? clockJump ?? this.#plan.indexLagMs) === undefined;
+    this.#chains.pool.endBidding();
     this.#hasReorgs = false;
     guard.mine({ kind: "announced", call: ANNOUNCED });
     for (let ms = 0; ms < 3 * POLL_MS; ms += TICK_MS) await this.#tick(false);
@@ -166,10 +189,29 @@ class Play {
     this.events.add("recovery");
   }
 
+  /** Each watch that is able approves every true hold, also after a change of guardians has voided its approvals. */
+  async #awaitApprovals(): Promise<void> {
+    const chains = this.#chains;
+    chains.pool.endBidding();
+    this.#hasReorgs = false;
+    if (this.#random.below(2) === 0) chains.guard.mine({ kind: "guardiansSet" });
+    for (let ms = 0; ms < APPROVALS_MS; ms += TICK_MS) {
+      const awaited = this.#referees.filter(
+        ({ mustApprove, trustee }) => mustApprove && chains.awaitsApprovalOf(trustee.address),
+      );
+      if (awaited.length === 0) break;
+      for (const referee of awaited) referee.checkMissingApproval(ms);
+      await this.#tick(false);
+    }
+    if (chains.guard.actions.some((one) => one.kind === "approved" && one.sent !== undefined))
+      this.events.add("approval");
+  }
+
   async #tick(isTheft: boolean): Promise<void> {
     await this.#clock.advance(TICK_MS);
     this.#ms += TICK_MS;
-    const { guard } = this.#chains;
+    const { guard, pool } = this.#chains;
+    if (pool.brokenLaw !== null) throw new BrokenLaw(pool.brokenLaw);
     // One reorg in a minute or so, and one of every other pause.
     const isReorgDue = this.#random.below(guard.isPaused && isTheft ? 2 : 12) === 0;
     if (this.#plan.destination === "reorgs" && this.#hasReorgs && isReorgDue) {

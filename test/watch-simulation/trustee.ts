@@ -10,12 +10,12 @@ import { ROUTE } from "../../packages/observer/src/testing/stage.ts";
 import { watchFileOf } from "../../packages/observer/src/watch/watch-file.ts";
 import { WatchRunner } from "../../packages/observer/src/watch/watch-runner.ts";
 import type { WatchState } from "../../packages/observer/src/watch/watch-state.ts";
-import { GWEI } from "./chains.ts";
 import { Endpoints, type Setting } from "./endpoints.ts";
-import type { Restart, WatchPlan } from "./plan.ts";
+import { isWithin, type Restart, type WatchPlan } from "./plan.ts";
+import { GWEI } from "./pool.ts";
 
 export const POLL_MS = 15_000;
-export const MARGIN_MS = 10_000;
+const MARGIN_MS = 10_000;
 
 const KEYS = [word(7), word(8)];
 const ADDRESSES = KEYS.map((key) => privateKeyToAddress(key).toLowerCase());
@@ -39,10 +39,13 @@ export class Trustee {
     this.#log = (line) => log(`watch ${place + 1}: ${line}`);
     const balance = 100_000n * GWEI * GAS_PRICES[this.plan.guardian];
     this.endpoints = new Endpoints(setting, this.plan, { address: this.address, balance });
-    if (this.plan.guardian === "unarmed") setting.chains.guard.strangers.add(this.address);
+    const { guard } = setting.chains;
+    if (this.plan.guardian === "unarmed") guard.strangers.add(this.address);
+    else guard.guardians = [...guard.guardians, this.address];
     const keyFile = join(directory, `${place}.key`);
     writeFileSync(keyFile, KEYS[place] as string, { mode: 0o600 });
-    const both = { pollMs: POLL_MS, startBlock: 0 };
+    const { hasDefaultSettings } = this.plan;
+    const both = { pollMs: hasDefaultSettings ? undefined : POLL_MS, startBlock: 0 };
     this.#settings = observerSchema.parse({
       source: {
         ...both,
@@ -52,18 +55,32 @@ export class Trustee {
         rpcUrls: this.endpoints.urlsOf("source"),
         quiet: plan.source === "idle, and declared quiet",
         // It is the voter's, and may lie past deposits that the guard still pays.
-        startBlock: 50,
+        // A watch approves no deposit before it.
+        startBlock: plan.approvals === undefined ? 50 : 0,
       },
       destination: { chainId: ROUTE.destinationChainId, consumer: ROUTE.consumer },
       watch: {
         ...both,
         rpcUrls: this.endpoints.urlsOf("destination"),
         quiet: plan.destination === "quiet",
-        marginMs: MARGIN_MS,
+        marginMs: hasDefaultSettings ? undefined : MARGIN_MS,
         keyFile,
       },
       stateFile: join(directory, `${place}.db`),
     });
+  }
+
+  get marginMs(): number {
+    return this.#settings.watch.marginMs;
+  }
+
+  /** How far its wall clock is ahead at present. */
+  get clockErrorMs(): number {
+    const { clock, plan } = this.#setting;
+    const jump = this.plan.clockJump;
+    return jump !== undefined && isWithin(jump, clock.monotonicMs() - plan.historyMs)
+      ? jump.byMs
+      : 0;
   }
 
   /** Null while its process is down. */
@@ -76,7 +93,7 @@ export class Trustee {
     const bootMs = clock.monotonicMs();
     // Each process has a monotonic clock of its own, and with it new budgets of requests.
     const own = {
-      nowMs: () => clock.nowMs(),
+      nowMs: () => clock.nowMs() + this.clockErrorMs,
       monotonicMs: () => clock.monotonicMs() - bootMs,
       sleep: clock.sleep.bind(clock),
       schedule: clock.schedule.bind(clock),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Plan, WatchPlan } from "./plan.ts";
+import type { Lie, Plan, WatchPlan } from "./plan.ts";
 import { playWatch } from "./play.ts";
 
 // QUORATE_PROPERTY_SEED=1234 plays the few seeds from that one on.
@@ -27,7 +27,7 @@ test(`${SEEDS.many} seeds keep them, and each law has its cases`, {
   const tally = await playSeeds(SEEDS.many);
   console.log(tally);
   expect(tally.counted).toBeGreaterThan(SEEDS.many / 2);
-  for (const event of ["blind", "false alarm", "recovery"])
+  for (const event of ["blind", "false alarm", "recovery", "lie", "approval", "replaced approval"])
     expect(tally[event], event).toBeGreaterThan(0);
 });
 
@@ -40,6 +40,10 @@ const CALM: Omit<Plan, "watches"> = {
   source: "sound",
   destination: "sound",
   pool: "nothing",
+  isFast: false,
+  oldBlocks: undefined,
+  indexLagMs: undefined,
+  approvals: undefined,
 };
 const SOUND: WatchPlan = {
   endpoints: { source: 1, destination: 1 },
@@ -63,6 +67,14 @@ async function eventsOf(plan: Partial<Plan>, watch: Partial<WatchPlan> = {}): Pr
 
 describe("a watch that counts stops a theft", () => {
   const WRONG_AMOUNT = { forgery: "another amount" } as const;
+  const lie = (method: string, distortion: Lie["distortion"], atMs = CALM.theftAtMs): Lie => ({
+    chain: "destination",
+    method,
+    distortion,
+    choice: 0,
+    atMs,
+    forMs: 50_000,
+  });
 
   test.each<[string, Partial<Plan>, Partial<WatchPlan>?]>([
     [
@@ -78,11 +90,54 @@ describe("a watch that counts stops a theft", () => {
     ["on an idle source", { source: "idle, and declared quiet" }],
     ["whatever waits in the pool", { ...WRONG_AMOUNT, pool: "a pause that is never mined" }],
     ["with all of its guardian's money", { ...WRONG_AMOUNT, pool: "thieves outbid it" }],
+    [
+      "when one endpoint estimates a billion gas, and another is slow",
+      WRONG_AMOUNT,
+      {
+        endpoints: { source: 1, destination: 3 },
+        lie: lie("eth_estimateGas", "a billion more"),
+        slowness: { chain: "destination", method: "eth_estimateGas", ms: 2_000 },
+      },
+    ],
+    [
+      "after an estimate that it could not pay for",
+      WRONG_AMOUNT,
+      { lie: lie("eth_estimateGas", "a hundredfold") },
+    ],
+    [
+      "after a nonce of a billion",
+      WRONG_AMOUNT,
+      { lie: lie("eth_getTransactionCount", "a billion more", 0) },
+    ],
+    [
+      "after a nonce that was a little too high",
+      WRONG_AMOUNT,
+      { lie: lie("eth_getTransactionCount", "a few more") },
+    ],
+    [
+      "that a lagging log index hides on a fast chain",
+      { ...WRONG_AMOUNT, loot: "a hold", isFast: true, indexLagMs: 90_000, historyMs: 5_000 },
+    ],
   ])("%s", async (_, plan, watch) => {
-    expect(await eventsOf(plan, watch)).toEqual(
-      expect.arrayContaining(["counted", "stopped theft"]),
-    );
+    // A watch that is lied to may pause before the simulator holds it liable.
+    const expected = [watch?.lie === undefined ? "counted" : "lie", "stopped theft"];
+    expect(await eventsOf(plan, watch)).toEqual(expect.arrayContaining(expected));
   });
+});
+
+test("a watch pauses through an endpoint that takes 8 s for each request", async () => {
+  const slowness = { chain: "destination", method: null, ms: 8_000 } as const;
+  const plan = { forgery: "another amount", theftAtMs: 90_000 } as const;
+  expect(await eventsOf(plan, { slowness })).toContain("stopped theft");
+});
+
+test("a watch approves the true holds, and not the forged one", async () => {
+  const plan = {
+    approvals: "honest guardians",
+    loot: "a hold",
+    forgery: "another amount",
+  } as const;
+  expect(await eventsOf(plan, { guardian: "rich" })).toContain("approval");
 });
 
 test.each([
