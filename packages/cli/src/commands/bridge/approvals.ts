@@ -1,15 +1,12 @@
 // Chooses and checks k, the number of approvals that a bridge's guard requires.
 // The file has k among the constructor's arguments, where release 0.4.0 can read and compare it too.
 
-import { type Artifact, bareName, integerOf, readWords } from "@quorate/chain-evm/internal";
+import { type Artifact, bareName, integerOf } from "@quorate/chain-evm/internal";
 import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../command-name.ts";
 import { check, type DoctorCheck, verdicts } from "../../doctor/check.ts";
-import { usageError } from "../../failure.ts";
 import { OVERRIDE_ADVICE, spareGuardianAdvice, whyTooFew } from "../payments/approval-count.ts";
-import type { BridgeChains } from "./bridge-chains.ts";
 import { type BridgeFile, withGroups } from "./bridge-file.ts";
-import type { BridgeCluster } from "./cluster-of-bridge.ts";
 
 /** The name of both the constructor's parameter and the guard's view. */
 export const APPROVALS_ARGUMENT = "approvalsRequired";
@@ -31,29 +28,6 @@ const writtenApprovals = (bridge: Bridge): unknown =>
 export function approvalsOf(bridge: Bridge): number | null {
   const required = integerOf(writtenApprovals(bridge));
   return required === null ? null : Number(required);
-}
-
-/**
- * A cluster's directory has only the first charter, so its threshold is used only while the recorder
- * has that charter in force.
- * @param given the value of `--threshold`
- * @returns null if the threshold is unknown
- * @throws CliError if the two disagree
- */
-export async function presentThreshold(
-  chains: BridgeChains,
-  cluster: BridgeCluster | null,
-  given: number | undefined,
-): Promise<number | null> {
-  if (cluster === null) return given ?? null;
-  const [, inForce] = await readWords(chains.at(cluster.chain.contractAddress), "inForce");
-  const { fingerprint, threshold } = cluster.charter;
-  if (inForce !== BigInt(fingerprint)) return given ?? null;
-  if (given !== undefined && given !== threshold)
-    throw usageError(
-      `--threshold is ${given}, but the charter in force has ${threshold}: leave out --threshold`,
-    );
-  return threshold;
 }
 
 /** Adds k = t + 1 to a file that leaves k open. */
@@ -104,7 +78,7 @@ export function checkPlannedApprovals(
   if (required > guardians.length)
     return [
       fail(
-        `k = ${required} needs as many guardians, but guard.guardians has ${guardians.length}. Add guardians, which need no node: see ${COMMAND} bridge configure watch --help`,
+        `k = ${required} needs as many guardians, but guard.guardians has ${guardians.length}. Add guardians, which need no node: see ${COMMAND} bridge configure watch`,
       ),
     ];
   const risk = threshold === null ? UNKNOWN_THRESHOLD : whyTooFew(required, threshold);

@@ -1,10 +1,10 @@
 import { command, group } from "../../command.ts";
 import { reportChecks } from "../../doctor/report.ts";
 import { THRESHOLD } from "../payments/approval-count.ts";
-import { adviseOnApprovals, presentThreshold } from "./approvals.ts";
+import { adviseOnApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { FILE, placeOf, readBridgeFile } from "./bridge-file.ts";
-import { CLUSTER, openCluster } from "./cluster-of-bridge.ts";
+import { CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { checkDeployment, checkPlan } from "./compare.ts";
 import { configure } from "./configure.ts";
 import { deploy } from "./deploy.ts";

@@ -1,9 +1,11 @@
+import { readWords } from "@quorate/chain-evm/internal";
 import { type Charter, valueBitsOf } from "@quorate/core";
 import type { BridgeProblem } from "@quorate/settings/internal";
 import { flag } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
 import { usageError } from "../../failure.ts";
 import { directoryOf, openClusterDirectory } from "../cluster/cluster-directory.ts";
+import type { BridgeChains } from "./bridge-chains.ts";
 import { type BridgeFile, refusal } from "./bridge-file.ts";
 import type { Account } from "./funds.ts";
 
@@ -40,6 +42,29 @@ export async function openCluster(directory: string, file: BridgeFile): Promise<
   refuseCharterKeys(file, trustees);
   const { clusterId, chain } = settings;
   return { clusterId, chain, charter, payers: configs.has("submitter") ? [] : trustees };
+}
+
+/**
+ * A cluster's directory has only the first charter, so its threshold is used only while the recorder
+ * has that charter in force.
+ * @param given the value of `--threshold`
+ * @returns null if the threshold is unknown
+ * @throws CliError if the two disagree
+ */
+export async function presentThreshold(
+  chains: BridgeChains,
+  cluster: BridgeCluster | null,
+  given: number | undefined,
+): Promise<number | null> {
+  if (cluster === null) return given ?? null;
+  const [, inForce] = await readWords(chains.at(cluster.chain.contractAddress), "inForce");
+  const { fingerprint, threshold } = cluster.charter;
+  if (inForce !== BigInt(fingerprint)) return given ?? null;
+  if (given !== undefined && given !== threshold)
+    throw usageError(
+      `--threshold is ${given}, but the charter in force has ${threshold}: leave out --threshold`,
+    );
+  return threshold;
 }
 
 /** @param origin names where the facts are from. @throws CliError */

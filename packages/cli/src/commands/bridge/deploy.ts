@@ -18,7 +18,7 @@ import { CliError, must } from "../../failure.ts";
 import type { Output } from "../../terminal.ts";
 import { shortDeadlineWarning } from "../cluster/bridge-needs.ts";
 import { ALLOW_FEW_APPROVALS, THRESHOLD } from "../payments/approval-count.ts";
-import { checkPlannedApprovals, presentThreshold, withDefaultApprovals } from "./approvals.ts";
+import { checkPlannedApprovals, withDefaultApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
   type BridgeFile,
@@ -28,7 +28,7 @@ import {
   saveBridgeFile,
   withGroups,
 } from "./bridge-file.ts";
-import { type BridgeCluster, CLUSTER, openCluster } from "./cluster-of-bridge.ts";
+import { type BridgeCluster, CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
 import { describePlan, prepareCreation } from "./creation-plan.ts";
 import {

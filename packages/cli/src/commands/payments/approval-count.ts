@@ -29,5 +29,5 @@ export function whyTooFew(required: number, threshold: number): string | null {
 /** Null if holds can be approved while one guardian is offline. */
 export function spareGuardianAdvice(required: number, guardians: number): string | null {
   if (required !== guardians) return null;
-  return `a hold needs the approval of every guardian, so large payments wait while any watch is down. Add one more guardian, which needs no node: see ${COMMAND} bridge configure watch --help`;
+  return `a hold needs the approval of every guardian, so large payments wait while any watch is down. Add one more guardian, which needs no node: see ${COMMAND} bridge configure watch`;
 }
