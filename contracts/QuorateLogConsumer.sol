@@ -35,7 +35,11 @@ abstract contract QuorateLogConsumer {
     /// @dev KEY is spent and not the id, so two recorded attempts of one log have one effect.
     /// @param selector The first topic of the event that the caller is about to decode.
     /// @param attempt Any attempt that has a result.
-    function _consume(bytes32 selector, Quorate.Log memory log, uint256 attempt) internal returns (bytes32 key) {
+    function _consume(bytes32 selector, Quorate.Log memory log, uint256 attempt)
+        internal
+        virtual
+        returns (bytes32 key)
+    {
         if (log.topics.length == 0 || log.topics[0] != selector) revert WrongEvent(selector);
         Quorate.Route memory route = Quorate.Route(sourceChainId, source, block.chainid, address(this));
         key = Quorate.logKeyOf(route, log);

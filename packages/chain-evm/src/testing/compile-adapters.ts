@@ -9,6 +9,7 @@ export const compileAdapters = () =>
     import "contracts/adapters/QuorateDvnSource.sol";
     import "contracts/adapters/QuorateGateway.sol";
     import "contracts/adapters/QuorateIsm.sol";
+    import "contracts/adapters/QuorateRepeatableDvn.sol";
     import "@openzeppelin/contracts/crosschain/CrosschainLinked.sol";
     import "@openzeppelin/contracts/token/ERC20/extensions/ERC20Crosschain.sol";
 
