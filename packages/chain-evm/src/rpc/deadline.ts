@@ -12,7 +12,7 @@ export class DeadlineError extends Error {
  * (`AbortSignal.any` over a signal that lives as long as the process would gather them).
  */
 export async function withDeadline<T>(
-  work: (signal: AbortSignal) => Promise<T>,
+  work: (signal: AbortSignal, restartTimeout: () => void) => Promise<T>,
   parameters: {
     readonly clock: Clock;
     readonly timeoutMs: number;
@@ -28,6 +28,10 @@ export async function withDeadline<T>(
   }
   const { clock, timeoutMs } = parameters;
   const expire = () => controller.abort(new DeadlineError(`no answer within ${timeoutMs} ms`));
-  undo.defer(clock.schedule(timeoutMs, expire));
-  return await work(controller.signal);
+  let cancel = clock.schedule(timeoutMs, expire);
+  undo.defer(() => cancel());
+  return await work(controller.signal, () => {
+    cancel();
+    cancel = clock.schedule(timeoutMs, expire);
+  });
 }

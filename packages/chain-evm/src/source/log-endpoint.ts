@@ -18,6 +18,7 @@ import { isOversized } from "../rpc/rpc-errors.ts";
 import { quantity, readBytes, readData, readHeight } from "../rpc/rpc-shapes.ts";
 import type { ArgumentFilter } from "./argument-filter.ts";
 import { HeadBounds } from "./head-bounds.ts";
+import { receiptReaderOf } from "./receipt-stream.ts";
 import {
   type EventFilter,
   filterOf,
@@ -46,8 +47,8 @@ export interface LogEndpointOptions {
   /** The most blocks in one `eth_getLogs`. */
   readonly rangeBlocksMax: number;
   /**
-   * For which receipts the transaction's listed logs stand in: those too large to read, which any
-   * sender can make, or all that fail. A listing may omit logs, so a voter never sets this.
+   * For which receipts the transaction's listed logs stand in: those too large for the provider or
+   * the timeout, or all that fail. A listing may omit logs, so a voter never sets this.
    */
   readonly listsInsteadOf?: "oversized" | "failed" | undefined;
   readonly rank?: Rank | undefined;
@@ -75,7 +76,7 @@ interface ListOptions extends AbortOptions {
 const RANGE_BLOCKS_FIRST = 10;
 /** Pages of one range. It bounds the memory of a range that turns out to be dense. */
 const PAGES_MAX = 64;
-/** A single block can't be split, and 20,000 logs of one block fit in this. */
+/** A single block can't be split, and 20,000 logs of one block fit in this. Receipts have their own limits. */
 const RESPONSE_BYTES_MAX = 16 * 1_048_576;
 /** An endpoint that has failed at `eth_getBlockReceipts` is not asked for it during so many ms. */
 const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
@@ -99,8 +100,13 @@ export class LogEndpoint {
   #isVerified = false;
 
   constructor(options: LogEndpointOptions, dependencies: { readonly clock: Clock }) {
+    this.#wholeEvent = wholeEventOf(options);
+    // A watch must not wait for a slow receipt, and has the listing to fall back on.
+    const isPatient = options.listsInsteadOf === undefined;
+    const reader = receiptReaderOf(filterOf(this.#wholeEvent), isPatient);
+    const bodyReaders = { eth_getTransactionReceipt: reader, eth_getBlockReceipts: reader };
     const rpc = createRpcEndpoint(
-      { ...options, responseBytesMax: RESPONSE_BYTES_MAX },
+      { ...options, responseBytesMax: RESPONSE_BYTES_MAX, bodyReaders },
       dependencies,
     );
     this.label = rpc.label;
@@ -109,7 +115,6 @@ export class LogEndpoint {
     this.#clock = dependencies.clock;
     this.#bounds = new HeadBounds(dependencies.clock);
     this.#options = options;
-    this.#wholeEvent = wholeEventOf(options);
     this.#span = new BlockSpan(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
   }
 

@@ -1,0 +1,162 @@
+// Any sender can pad its transaction with logs: 60 million gas buy a receipt of about 60 MB. So the
+// logs are parsed one at a time as they arrive, and only those of the wanted event are kept.
+
+import { isRecord } from "@quorate/core";
+import { type Fields, type LogFilter, matches } from "../logs/log-shapes.ts";
+import { type BodyReader, malformed, RpcFailure } from "../rpc/json-rpc.ts";
+
+const MIB = 1_048_576;
+
+export const RECEIPT_LIMITS = {
+  /** The whole answer. A unit of gas buys about one byte, so this covers 500 million gas. */
+  bytesMax: 512 * MIB,
+  /** Lists and logs in one answer. It bounds the work for tiny ones, which no chain produces. */
+  piecesMax: 2_000_000,
+  /** One log, and also all text outside the logs. The cost of memory keeps a log of 60 million gas below 8 MB. */
+  pieceBytesMax: 16 * MIB,
+  /** The wanted logs together. 60 million gas buy at most 80,000, which take 21 MB. */
+  keptBytesMax: 32 * MIB,
+  /** An answer is large from this size on. A patient reader restarts its timeout after each such amount. */
+  largeBytes: 8 * MIB,
+  /** It does so at most this often, so that an endless answer can't hold a reader for long. */
+  restartsMax: 7,
+} as const;
+
+const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] =
+  Buffer.from('"\\,[]{}');
+
+/**
+ * Reads an answer with one receipt or several, and returns it without the logs that the filter rejects.
+ * @param isPatient whether a large answer gets more time while it keeps arriving
+ */
+export function receiptReaderOf(filter: LogFilter, isPatient: boolean): BodyReader {
+  const { bytesMax, largeBytes, restartsMax } = RECEIPT_LIMITS;
+  return async (body, restartTimeout) => {
+    const splitter = new LogSplitter(filter);
+    let sizeBytes = 0;
+    let restarts = 0;
+    try {
+      for await (const chunk of body) {
+        sizeBytes += chunk.byteLength;
+        if (sizeBytes > bytesMax) throw malformed(`is longer than ${bytesMax} bytes`);
+        splitter.write(chunk);
+        const earned = isPatient ? Math.min(restartsMax, Math.floor(sizeBytes / largeBytes)) : 0;
+        if (earned > restarts) restartTimeout();
+        restarts = earned;
+      }
+    } catch (error) {
+      if (error instanceof RpcFailure || sizeBytes < largeBytes) throw error;
+      const advice = "raise timeoutMs, or use another endpoint";
+      throw malformed(`is too large to arrive in time, or was cut off: ${advice}`, error);
+    }
+    return splitter.end();
+  };
+}
+
+/**
+ * Cuts JSON text at the entries of each list named "logs". It only tracks strings and nesting:
+ * `JSON.parse` validates each entry here, and the remaining text later.
+ */
+class LogSplitter {
+  readonly #filter: LogFilter;
+  readonly #decoder = new TextDecoder();
+  #output = "";
+  /** The text since the last cut. */
+  #piece = "";
+  #pieces = 0;
+  #outsideBytes = 0;
+  #keptBytes = 0;
+  #isInString = false;
+  #isEscaped = false;
+  /** Null outside a list of logs. `depth` is the nesting within the current entry. */
+  #list: { depth: number; entries: number } | null = null;
+
+  constructor(filter: LogFilter) {
+    this.#filter = filter;
+  }
+
+  write(chunk: Uint8Array): void {
+    let start = 0;
+    for (let at = 0; at < chunk.length; at++) {
+      const byte = chunk[at];
+      if (!this.#advance(byte)) continue;
+      this.#append(chunk.subarray(start, at + 1));
+      start = at + 1;
+      this.#cut();
+    }
+    this.#append(chunk.subarray(start));
+  }
+
+  end(): string {
+    return this.#output + this.#piece + this.#decoder.decode();
+  }
+
+  /** @returns whether this byte ends a piece: it opens a list outside the logs, or follows a log */
+  #advance(byte: number | undefined): boolean {
+    const list = this.#list;
+    if (this.#isEscaped) this.#isEscaped = false;
+    else if (byte === QUOTE) this.#isInString = !this.#isInString;
+    else if (this.#isInString) this.#isEscaped = byte === BACKSLASH;
+    else if (list === null) return byte === OPEN_LIST;
+    else if (byte === OPEN_LIST || byte === OPEN_OBJECT) list.depth++;
+    else if (list.depth === 0) return byte === COMMA || byte === CLOSE_LIST;
+    else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) list.depth--;
+    return false;
+  }
+
+  #append(bytes: Uint8Array): void {
+    const { pieceBytesMax } = RECEIPT_LIMITS;
+    this.#piece += this.#decoder.decode(bytes, { stream: true });
+    if (this.#list === null) this.#outsideBytes += bytes.length;
+    if (Math.max(this.#outsideBytes, this.#piece.length) > pieceBytesMax)
+      throw malformed(`has a part that is longer than ${pieceBytesMax} bytes`);
+  }
+
+  #cut(): void {
+    const piece = this.#piece;
+    this.#piece = "";
+    if (++this.#pieces > RECEIPT_LIMITS.piecesMax)
+      throw malformed(`is too large: it has over ${RECEIPT_LIMITS.piecesMax} lists and logs`);
+    if (this.#list === null) {
+      this.#output += piece;
+      if (/"logs"\s*:\s*\[$/.test(piece)) this.#list = { depth: 0, entries: 0 };
+      return;
+    }
+    const isFirst = this.#list.entries++ === 0;
+    const isEmptyList = isFirst && piece.trim() === "]";
+    if (!isEmptyList) this.#addEntry(piece.slice(0, -1), isFirst);
+    if (piece.endsWith("]")) {
+      this.#output += "]";
+      this.#list = null;
+    }
+  }
+
+  #addEntry(text: string, isFirst: boolean): void {
+    const { keptBytesMax } = RECEIPT_LIMITS;
+    const entry = parseEntry(text);
+    if (!isRecord(entry) || !matches(entry, this.#filter)) {
+      // The list must not become empty: with a bloom that admits the event, that means pruned logs.
+      if (isFirst) this.#output += "null";
+      return;
+    }
+    const kept = JSON.stringify(neededFieldsOf(entry));
+    this.#keptBytes += kept.length;
+    if (this.#keptBytes > keptBytesMax)
+      throw malformed(`has logs of the event that are longer than ${keptBytesMax} bytes`);
+    this.#output += isFirst ? kept : `,${kept}`;
+  }
+}
+
+function parseEntry(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw malformed("is not JSON-RPC", error);
+  }
+}
+
+/** The receipt itself names the log's block. */
+function neededFieldsOf(log: Fields): Fields {
+  const { address, topics, data, transactionHash, logIndex, removed } = log;
+  return { address, topics, data, transactionHash, logIndex, removed };
+}
