@@ -168,6 +168,7 @@ const CHAIN_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   // A cluster's chain: it reads the recorder through the client.
   records: ["rpc", "logs", "recorder", "client"],
   calls: ["rpc", "signer", "stalls", "consumer", "client"],
+  adapters: ["rpc", "logs", "consumer", "client", "calls"],
   bridge: ["rpc", "signer", "consumer"],
   guard: ["rpc", "logs", "consumer", "client", "calls", "bridge"],
 };

@@ -19,3 +19,12 @@ groups:
           summary: "The relay {{ $labels.instance }} does not pay some deposits: {{ $labels.cause }}"
           description: "No deposit is lost, and any relay can pay it later. Read the failing checks at the relay's /ready, and its log."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PaymentsDelayed"
+      - alert: ChannelBlocked
+        expr: relay_channel_blocked_seconds > 900
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The LayerZero channel of the relay {{ $labels.instance }} has a gap in its nonces, or can't be read"
+          description: "One unverified packet blocks all later ones. The check channel at the relay's /ready names its nonce. Do not remove the adapter."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChannelBlocked"

@@ -27,3 +27,13 @@ tests:
       - { series: 'relay_open_logs{instance="a",stage="refused"}', values: '1x60' }
     promql_expr_test:
       - { expr: 'ALERTS{alertname="PaymentsDelayed"}', eval_time: 12m, exp_samples: [] }
+  - name: 'fires for a nonce that stays missing, and stays quiet once it is verified'
+    interval: 1m
+    input_series:
+      - { series: 'relay_channel_blocked_seconds{instance="a"}', values: '0+60x20 0x10' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="ChannelBlocked"}', eval_time: 14m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="ChannelBlocked", alertstate="firing"})
+        eval_time: 19m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="ChannelBlocked"}', eval_time: 23m, exp_samples: [] }

@@ -1,16 +1,17 @@
 // What the set-up of a bridge asks of a chain. Each function may reject with a ChainError.
 
-import type { Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/ports";
 import { getAddress, toFunctionSelector } from "viem";
 import type { AgreedChain } from "./calls/agreed-chain.ts";
 import { CallSender } from "./calls/call-sender.ts";
 import { commandPolicy } from "./calls/policies.ts";
-import { readAgreed } from "./client/agreement.ts";
+import { middleOf, readAgreed, readSeveral } from "./client/agreement.ts";
 import { codeAt } from "./client/chain-reads.ts";
-import type { PoolDependencies } from "./client/endpoint-pool.ts";
+import type { PoolDependencies, Work } from "./client/endpoint-pool.ts";
 import { callAt, type ContractAt } from "./consumer/consumer-views.ts";
 import { NATIVE_ASSET } from "./guard/guard-calls.ts";
 import { NO_CAP_WEI, type PayerOptions, SENDING } from "./payer.ts";
+import { requireBlock } from "./rpc/common-reads.ts";
 import { toEvmAddress } from "./rpc/hex.ts";
 import { quantity, readHeight } from "./rpc/rpc-shapes.ts";
 
@@ -27,6 +28,18 @@ export async function newestBlockNumber({ pool }: AgreedChain): Promise<number> 
   return await pool.read(async (call) =>
     readHeight(await call("eth_blockNumber", []), "block number"),
   );
+}
+
+/** The number of blocks that follow the finalized block now, by the endpoints' median. */
+export async function finalizedDepth(
+  { pool }: AgreedChain,
+  options: AbortOptions,
+): Promise<number> {
+  const read: Work<bigint> = async (call) => {
+    const finalized = await requireBlock(call, "finalized");
+    return (await requireBlock(call, "latest")).number - finalized.number;
+  };
+  return Number(middleOf(await readSeveral(pool, read, options)));
 }
 
 /** What a view without parameters returns. Empty if there is none. */

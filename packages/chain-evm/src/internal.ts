@@ -1,5 +1,14 @@
 // For Quorate's own packages. These names are no offer, and may change in any release.
 
+export type { Adapter, Delivery, DeliveryState } from "./adapters/adapter.ts";
+export {
+  findLayerZeroEndpoint,
+  type LayerZeroChannel,
+  openChannel,
+} from "./adapters/layerzero-channel.ts";
+export { JOB_EVENT, JOB_TOPIC, openAdapter } from "./adapters/open-adapter.ts";
+export { findAttestation } from "./adapters/recent-events.ts";
+export { callView, contractAt } from "./adapters/views.ts";
 export { payoutBytecode } from "./bridge/bridge.generated.ts";
 export { openWallet } from "./bridge/wallet.ts";
 export { AgreedChain } from "./calls/agreed-chain.ts";
@@ -36,9 +45,10 @@ export {
   passesChecksum,
   readConsumer,
 } from "./consumer/read-consumer.ts";
-export { type Artifact, loadArtifact } from "./deployment/artifact.ts";
+export { type Artifact, loadArtifact, loadDvnSourceArtifact } from "./deployment/artifact.ts";
 export {
   costOfCall,
+  finalizedDepth,
   hasCode,
   newestBlockNumber,
   readWord,

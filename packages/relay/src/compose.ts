@@ -25,6 +25,8 @@ export interface Connections extends Environment, SourceConnection {
   readonly route: Route;
   /** The destination. */
   readonly chain: AgreedChain;
+  /** The source chain's state. Its logs are read through `source`. */
+  readonly sourceChain: AgreedChain;
   readonly sender: CallSender;
   readonly payer: EvmAddress;
   /** Asks a remote signer whether it serves the payer. @throws SignerError */
@@ -60,6 +62,11 @@ export function composeRelay(settings: RelaySettings, environment: Environment):
     ),
     route: routeOf(settings),
     chain: new AgreedChain(destination, environment, "pair"),
+    sourceChain: new AgreedChain(
+      settings.source,
+      environment,
+      settings.source.quorum ?? "majority",
+    ),
     sender: new CallSender(sending, environment),
     payer: signer.address,
     probeSigner: probe,

@@ -13,7 +13,7 @@ import type { Hex } from "@quorate/ports";
  * - `refused`: its simulation reverts, or needs too much gas. It is sent once the simulation passes.
  * - `parked`: its transaction has failed on the chain, or it is costly and such payments have had their
  *   share of the day's gas. It is not sent for a long time.
- * - `displaced`: a guard has paid its KEY for another log. It is paid if a move makes the KEY unspent.
+ * - `displaced`: the consumer has spent its KEY on another log. A guard pays it if a move makes the KEY unspent.
  */
 export const STAGES = [
   "new",

@@ -22,6 +22,12 @@ export const RELAY_LIMITS = {
   parkMsMax: 30 * 86_400_000,
   /** The least default of `sender.usualGasMax`: nearly twice what a guard's payment to a new account uses. */
   usualGasMin: 250_000,
+  /** The nonces of a LayerZero channel are compared this often, in ms. That takes one call on each chain. */
+  channelPollMs: 30_000,
+  /** A final packet may stay unverified for this many ms before `/ready` names it. It needs three transactions. */
+  channelGraceMs: 300_000,
+  /** Attempts that are read to see whether a forged log has spent a KEY. They fit one call. */
+  displacementAttempts: 32,
   /** Longest pause after failures, in ms. */
   retryMsMax: 15_000,
 } as const;

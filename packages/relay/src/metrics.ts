@@ -12,6 +12,7 @@ export interface RelayGauges {
   readonly openLogs: Gauge<"stage">;
   readonly oldestSeconds: Gauge<"stage">;
   readonly unapprovedHolds: Gauge;
+  readonly channelBlockedSeconds: Gauge;
   readonly blocked: Gauge;
   readonly dailyGasRatio: Gauge;
   readonly balanceWei: Gauge;
@@ -57,6 +58,10 @@ export function relayGauges(factory: MetricsFactory): RelayGauges {
     unapprovedHolds: factory.gauge({
       name: "relay_unapproved_holds",
       help: "Holds that have passed their delay, and wait for the approvals of guardians.",
+    }),
+    channelBlockedSeconds: factory.gauge({
+      name: "relay_channel_blocked_seconds",
+      help: "How long a LayerZero channel has waited for the same final packet, or has been unreadable. 0 on other routes.",
     }),
     blocked: factory.gauge({
       name: "relay_blocked",

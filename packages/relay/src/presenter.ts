@@ -1,8 +1,10 @@
 import {
+  type Adapter,
   attemptsToSearch,
   type Call,
   type ConsumerFacts,
   type Ending,
+  openAdapter,
 } from "@quorate/chain-evm/internal";
 import { type AbortOptions, ChainError } from "@quorate/ports";
 import type { RelaySettings } from "@quorate/settings/internal";
@@ -21,6 +23,8 @@ export interface PresenterDependencies extends Connections {
   readonly onStep: (entry: Entry, finding: Finding) => void;
   /** The attempts to read at one look. By default they grow with the log's wait. */
   readonly attemptsOf?: (entry: Entry) => readonly number[];
+  /** As in `ExaminerDependencies`. */
+  readonly repeats?: boolean | undefined;
 }
 
 interface Sent {
@@ -49,6 +53,7 @@ export class Presenter {
   /** Logs whose nonce is used. They stay in the stage `sent` until they have been examined. */
   readonly #ended = new Map<Entry, Outcome>();
   #facts: ConsumerFacts | null = null;
+  #adapter: Adapter | null = null;
   #terms = "";
   /** The gas limit of a payment that the day's gas had no room for. */
   #withheldGas: bigint | null = null;
@@ -79,11 +84,12 @@ export class Presenter {
     const { chain, sender, state, clock } = this.#deps;
     this.#followClock();
     this.#facts ??= await verifyConsumer(this.#settings, this.#deps, options);
+    this.#adapter ??= await openAdapter(chain, this.#deps.route, this.#deps.topic, options);
     await sender.tend((ending) => this.#noteEnding(ending), options);
     const head = await chain.head(options);
     const { attemptsOf = (entry) => attemptsToSearch(clock.nowMs() - entry.seenMs, entry.looks) } =
       this.#deps;
-    const at = { facts: this.#facts, head };
+    const at = { facts: this.#facts, adapter: this.#adapter, head };
     const examiner = new Examiner(this.#settings, at, { ...this.#deps, attemptsOf }, options);
     const terms = JSON.stringify(await examiner.consumer.terms());
     // A move, a pause or its end concerns every log.

@@ -24,6 +24,8 @@ export interface TransactionRequest {
   readonly transactionHash: Hex;
   /** How many attempts of each log are searched. */
   readonly attemptsMax: number;
+  /** Whether to present a log that has been presented before. */
+  readonly repeats?: boolean | undefined;
   readonly onProgress: (report: LogReport) => void;
   readonly signal: AbortSignal;
 }
@@ -42,7 +44,7 @@ export async function relayTransaction(
   request: TransactionRequest,
 ): Promise<readonly LogReport[]> {
   const { route, clock, health, sender } = connections;
-  const { signal } = request;
+  const { signal, repeats } = request;
   const { block, logs } = await finalLogsOf(settings, connections, request);
   const keyed = logs.map((log) => ({ ...log, key: logKeyOf(route, log) }));
   const reports = new Map<Hex, LogReport>();
@@ -64,7 +66,7 @@ export async function relayTransaction(
     state.add(keyed, block, clock.nowMs());
     const atOnce = { ...settings, sender: { ...settings.sender, standbyMs: 0 } };
     const attemptsOf = (): readonly number[] => firstAttempts(request.attemptsMax);
-    const presenter = new Presenter(atOnce, { ...connections, state, onStep, attemptsOf });
+    const presenter = new Presenter(atOnce, { ...connections, state, onStep, attemptsOf, repeats });
     for (let badRounds = 0; ; await clock.sleep(settings.destination.pollMs, { signal })) {
       const offer = sender.oldest?.hash;
       const problem = await presenter.round({ signal }).then(

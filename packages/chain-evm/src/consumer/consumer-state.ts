@@ -111,6 +111,24 @@ export class ConsumerAt {
 
   /** The first of these attempts whose result is the log's hash, in the recorder that the consumer reads. */
   async findAttempt(log: ObservedLog, attempts: readonly number[]): Promise<number | null> {
+    const results = await this.#resultsOf(log, attempts);
+    return attempts[results.indexOf(BigInt(logHashOf(this.facts.route, log)))] ?? null;
+  }
+
+  /**
+   * Whether these attempts have recorded other content under the log's KEY, and never its own. A consumer
+   * without a guard stores only that a KEY is spent, so this is the sign that a forged log has spent it.
+   */
+  async hasOnlyOtherRecords(log: ObservedLog, attempts: readonly number[]): Promise<boolean> {
+    const results = await this.#resultsOf(log, attempts);
+    const hash = BigInt(logHashOf(this.facts.route, log));
+    return results.some((result) => result !== null) && !results.includes(hash);
+  }
+
+  async #resultsOf(
+    log: ObservedLog,
+    attempts: readonly number[],
+  ): Promise<readonly (bigint | null)[]> {
     const { route } = this.facts;
     const rpc = {
       request: ({ params }: { readonly params: Parameters<ReadContract> }) =>
@@ -119,8 +137,7 @@ export class ConsumerAt {
     const cluster: Cluster = { ...(await this.terms()), rpc };
     const key = logKeyOf(route, log);
     const ids = attempts.map((attempt) => attemptIdOf(key, attempt));
-    const results = await resultsOf(cluster, ids, this.#at.block);
-    return attempts[results.indexOf(BigInt(logHashOf(route, log)))] ?? null;
+    return await resultsOf(cluster, ids, this.#at.block);
   }
 
   async #readTerms(): Promise<Terms> {

@@ -36,10 +36,12 @@ const KINDS =
  * @param name is needed only if the file has several consumers
  */
 export function loadArtifact(path: string, name?: string): Result<Artifact, string> {
-  const read = /\.(bin|abi)$/.test(path) ? readPair(path.slice(0, -4)) : readOutput(path);
+  const read = readCompiled(path);
   if (!read.ok) return read;
   if (read.value.length === 0) return err(`${path} has no compiled contract. ${KINDS}`);
   const consumers = read.value.filter(({ abi }) => CONSUMER_VIEWS.every((view) => has(abi, view)));
+  if (consumers.length === 0 && read.value.some(isDvnSource))
+    return err(`${path} has the source half of a DVN: to deploy it, add --send-library`);
   const deployable = consumers.filter(({ code }) => code !== "");
   if (deployable.length === 0)
     return err(
@@ -56,6 +58,21 @@ export function loadArtifact(path: string, name?: string): Result<Artifact, stri
   }
   return checked(chosen, path);
 }
+
+/** Reads `QuorateDvnSource`, which is not a consumer, from the same kinds of files. */
+export function loadDvnSourceArtifact(path: string): Result<Artifact, string> {
+  const read = readCompiled(path);
+  if (!read.ok) return read;
+  const [chosen, another] = read.value.filter(isDvnSource);
+  if (chosen !== undefined && another === undefined) return checked(chosen, path);
+  return err(`with --send-library, ${path} must have exactly one compiled QuorateDvnSource`);
+}
+
+const isDvnSource = ({ abi, code }: Compiled): boolean =>
+  code !== "" && has(abi, "assignJob") && has(abi, "sendLibrary");
+
+const readCompiled = (path: string): Result<readonly Compiled[], string> =>
+  /\.(bin|abi)$/.test(path) ? readPair(path.slice(0, -4)) : readOutput(path);
 
 function checked({ name, abi, code }: Compiled, path: string): Result<Artifact, string> {
   if (code.includes("__"))

@@ -24,7 +24,8 @@ const WORDS: Readonly<Record<LogReport["stage"], string>> = {
   paused: "paused: it waits until the guard's owner resumes",
   refused: "refused",
   parked: "parked",
-  displaced: "displaced: the guard has paid its KEY for a log with other content. Tell its owner",
+  displaced:
+    "displaced: the consumer has spent its KEY on a log with other content. Tell its owner",
   paid: "paid",
   excluded: "excluded",
 };
@@ -36,6 +37,7 @@ const relay = command({
       "the hash of a transaction on the source chain, whose logs are to be paid",
     ),
     follows: toggle("--follow", "pay every recorded log, until stopped"),
+    repeats: toggle("--again", "with a hash: have a QuorateRepeatableDvn verify its packets again"),
     config: flag("-c, --config <file>", "the relay's configuration (JSON) [QUORATE_CONFIG]"),
     set: repeated("--set <path=value>", "any setting by its path; repeatable"),
     liftEnd: flag(
@@ -66,10 +68,12 @@ const relay = command({
     "payerKeyFile": "relay.key"
   }
 For a consumer that is no guard, name its function in destination.function.
-docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.`,
-  run: async ({ transactionHash, follows, config, set, liftEnd, attemptsMax }, out) => {
+docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.
+At an adapter, paid means attested: quorate deposit says whether the bridge has delivered it.`,
+  run: async ({ transactionHash, follows, repeats, config, set, liftEnd, attemptsMax }, out) => {
     if ((transactionHash === undefined) === (follows === undefined))
       throw usageError("give either a source transaction's hash or --follow");
+    if (repeats && follows) throw usageError("--again needs a transaction's hash, not --follow");
     const hash =
       transactionHash === undefined ? null : hashOf("transaction's hash")(transactionHash);
     const file = config || (process.env["QUORATE_CONFIG"] ?? null);
@@ -85,7 +89,7 @@ docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid
       (name) => new CliError(`stopped by ${name}. A transaction that was sent may still be mined`),
       async (signal) => {
         if (hash !== null)
-          return await payOne(settings, { hash, attemptsMax, logger, signal }, out);
+          return await payOne(settings, { hash, attemptsMax, repeats, logger, signal }, out);
         await runRelay(settings, { liftEnd, logger, signal });
         return EXIT.ok;
       },
@@ -102,15 +106,21 @@ function attemptCount(text: string): number {
 
 async function payOne(
   settings: RelaySettings,
-  given: { hash: Hex; attemptsMax: number; logger: Logger; signal: AbortSignal },
+  given: {
+    hash: Hex;
+    attemptsMax: number;
+    repeats: boolean | undefined;
+    logger: Logger;
+    signal: AbortSignal;
+  },
   out: Output,
 ): Promise<number> {
-  const { hash: transactionHash, attemptsMax, logger, signal } = given;
+  const { hash: transactionHash, attemptsMax, repeats, logger, signal } = given;
   const environment = { clock: systemClock(), logger, metrics: createMetrics() };
   const onProgress = (report: LogReport): void => {
     if (report.stage === "sent") out.note(lineOf(report));
   };
-  const request = { transactionHash, attemptsMax, onProgress, signal };
+  const request = { transactionHash, attemptsMax, repeats, onProgress, signal };
   const logs = await relayTransaction(settings, composeRelay(settings, environment), request);
   out.answer({ transactionHash, logs }, logs.map(lineOf).join("\n"));
   return exitCodeIf(logs.every(({ stage }) => stage === "paid"));

@@ -1,9 +1,16 @@
 // The one application that an adapter serves, and the filter that must fit it.
 
-import { argumentFilterOf, type ContractAt, readWords } from "@quorate/chain-evm/internal";
+import {
+  argumentFilterOf,
+  bareName,
+  type ContractAt,
+  integerOf,
+  readWords,
+} from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
+import { isRecord } from "@quorate/core";
 import { check, type DoctorCheck } from "../../doctor/check.ts";
-import type { BridgeFile } from "./bridge-file.ts";
+import type { BridgeFile, Tree } from "./bridge-file.ts";
 
 /** `MessagePath.Path`, in its order. */
 const MEMBERS = ["origin", "sender", "destination", "recipient"];
@@ -17,6 +24,24 @@ export async function readPath(consumer: ContractAt): Promise<ReadonlyMap<string
   const words = await readWords(consumer, "path");
   if (words.length !== MEMBERS.length) return new Map();
   return new Map(words.map((word, place) => [MEMBERS[place] ?? "", word]));
+}
+
+/** A constructor's argument, which may be written with or without its underscore. */
+export const argumentNamed = (group: Tree, name: string): unknown =>
+  Object.entries(group).find(([key]) => bareName(key) === name)?.[1];
+
+/** The path in the file's arguments, given whole or member by member. Empty unless it is complete. */
+export function plannedPath({ bridge }: BridgeFile): ReadonlyMap<string, bigint> {
+  const whole = argumentNamed(bridge.arguments, "path");
+  const path = new Map<string, bigint>();
+  for (const member of MEMBERS) {
+    const value = argumentNamed(isRecord(whole) ? whole : bridge.arguments, member);
+    const isAddress = typeof value === "string" && /^0x[0-9a-f]{40}$/i.test(value);
+    const word = isAddress ? BigInt(value) : integerOf(value);
+    if (word === null) return new Map();
+    path.set(member, word);
+  }
+  return path;
 }
 
 /**

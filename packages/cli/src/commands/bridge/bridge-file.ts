@@ -30,19 +30,23 @@ export interface BridgeFile {
   readonly topic: Hex;
 }
 
-/** @throws CliError */
-export function readBridgeFile(path = "bridge.json"): BridgeFile {
+/** @param complete adds keys that the command itself will fill in @throws CliError */
+export function readBridgeFile(path = "bridge.json", complete?: (tree: Tree) => Tree): BridgeFile {
+  return parseBridgeFile(path, readBridgeText(path), complete);
+}
+
+function readBridgeText(path: string): string {
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
   if (!text.ok)
     throw usageError(`${path} ${text.error.why}: docs/operate/bridge.md shows a bridge file`);
-  return parseBridgeFile(path, text.value);
+  return text.value;
 }
 
-function parseBridgeFile(path: string, text: string): BridgeFile {
+function parseBridgeFile(path: string, text: string, complete?: (tree: Tree) => Tree): BridgeFile {
   const json = parseSavedJson(text);
   if (!json.ok) throw usageError(`${path} ${json.error}`);
-  const tree = json.value;
-  if (!isRecord(tree)) throw usageError(`${path} must hold one JSON object`);
+  if (!isRecord(json.value)) throw usageError(`${path} must hold one JSON object`);
+  const tree = complete?.(json.value) ?? json.value;
   const version = versionOf(tree["format"]);
   const supported = versionOf(BRIDGE_FORMAT);
   if (version > supported) throw usageError(newerFormatMessage(path, version, supported));
@@ -114,7 +118,7 @@ export function withGroups(file: BridgeFile, groups: Tree): BridgeFile {
 
 /** Writes it whole or not at all. @throws CliError if the saved file has changed since it was read */
 export async function saveBridgeFile(file: BridgeFile): Promise<BridgeFile> {
-  if (readBridgeFile(file.path).text !== file.text)
+  if (readBridgeText(file.path) !== file.text)
     throw new CliError(
       `${file.path} has changed meanwhile, and nothing was sent: repeat the command`,
     );

@@ -5,19 +5,21 @@ import {
   ContractCreator,
   type Creation,
   hasCode,
+  JOB_TOPIC,
   loadArtifact,
   readConsumerFacts,
   withChecksum,
 } from "@quorate/chain-evm/internal";
-import type { EvmAddress } from "@quorate/core";
-import { ChainError } from "@quorate/ports";
+import { type EvmAddress, parseEvmAddress } from "@quorate/core";
 import { toolDependencies } from "@quorate/provision";
 import { command, flag, required, toggle, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
 import { CliError, must } from "../../failure.ts";
+import { parsedBy } from "../../options.ts";
 import type { Output } from "../../terminal.ts";
 import { shortDeadlineWarning } from "../cluster/bridge-needs.ts";
 import { ALLOW_FEW_APPROVALS, THRESHOLD } from "../payments/approval-count.ts";
+import { checkMailboxFilter, plannedPath } from "./adapter-path.ts";
 import { checkPlannedApprovals, withDefaultApprovals } from "./approvals.ts";
 import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import {
@@ -39,11 +41,20 @@ import {
   tellNext,
   unfunded,
 } from "./funds.ts";
+import { deploySource, INSTALL_DVN } from "./layerzero/deploy-source.ts";
+import { ALLOW_SHALLOW_FINALITY, checkFinalityDepth } from "./layerzero/finality-depth.ts";
+import { NONCES_SEARCHED, sendCreation } from "./send-creation.ts";
 
 const INPUTS = {
   path: FILE,
   artifact: required("--artifact <file>", "the compiled consumer, from Foundry, Hardhat or solc"),
   contract: flag("--contract <name>", "one of several consumers in that file"),
+  sendLibrary: flag(
+    "--send-library <address>",
+    "deploy QuorateDvnSource on the source chain, for this send library of LayerZero",
+    parsedBy(parseEvmAddress),
+  ),
+  allowsShallowFinality: ALLOW_SHALLOW_FINALITY,
   cluster: CLUSTER,
   payWith: required("--pay-with <file>", "private key that pays; a guard gives it no rights"),
   ...ENDPOINTS,
@@ -54,9 +65,6 @@ const INPUTS = {
   allowsFewApprovals: ALLOW_FEW_APPROVALS,
 };
 type Given = ValuesOf<typeof INPUTS>;
-
-/** How many of the payer's last transactions are searched for a deployment that the file has lost. */
-const NONCES_SEARCHED = 32;
 
 export const deploy = command({
   about: "deploy your compiled guard or other consumer as the bridge file says",
@@ -73,6 +81,8 @@ threshold plus one. --threshold is needed only without --cluster, or after a cha
 });
 
 async function run(given: Given, out: Output): Promise<void> {
+  const { sendLibrary } = given;
+  if (sendLibrary !== undefined) return await deploySource({ ...given, sendLibrary }, out);
   let file = readBridgeFile(given.path);
   const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
   if (cluster !== null) {
@@ -106,6 +116,7 @@ async function run(given: Given, out: Output): Promise<void> {
     `publish ${file.path}, and hand each trustee its directory of the cluster`,
     `each trustee: ${COMMAND} bridge configure observer`,
     `each relay: ${COMMAND} bridge configure relay`,
+    ...(file.topic === JOB_TOPIC ? [INSTALL_DVN] : []),
     `the owner, before any money goes in: ${COMMAND} bridge check`,
   ]);
 }
@@ -132,6 +143,8 @@ async function create(
   const approvals = checkPlannedApprovals(file.bridge, artifact, threshold, allowsFew);
   insistOn([...(await checkPlan(access, given.isSourceFuture)), ...approvals], file, out);
   const { data, costWei } = await prepareCreation(access, artifact, creator);
+  const depth = await checkFinalityDepth(file, chains, given.allowsShallowFinality === true);
+  insistOn([...checkMailboxFilter(file, plannedPath(file)), ...depth], file, out);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
   if (resumed === null && !given.isAnother) await refuseSecond(access, creator, creation);
@@ -155,31 +168,8 @@ async function create(
   const deployment = { address, block, payer: withChecksum(creation.payer), nonce: creation.nonce };
   const saved = await saveBridgeFile(withGroups(file, { deployment }));
   out.note(`deploying to chain ${chains.sending.chainId} and waiting for a block…`);
-  await send(creator, creation, data);
+  await sendCreation(creator, creation, data);
   return { ...access, file: saved };
-}
-
-/** Resolves once the endpoints agree that the contract is there. */
-async function send(
-  creator: ContractCreator,
-  creation: Creation,
-  data: `0x${string}`,
-): Promise<void> {
-  const repeat = `Repeat this command with the same key: it deploys nothing twice`;
-  const failure = await creator.send(data, creation.nonce).then(
-    () => null,
-    (error: unknown) => (error instanceof ChainError ? error : Promise.reject(error)),
-  );
-  const { clock } = toolDependencies();
-  // After a failure, an earlier run's transaction may have taken the nonce.
-  for (let looks = failure === null ? 30 : 1; looks > 0; looks--) {
-    if ((await creator.stateOf(creation).catch(() => null)) === "deployed") return;
-    await clock.sleep(1_000, {});
-  }
-  throw new CliError(
-    `${failure?.message ?? "the endpoints do not show the contract yet"}. ${repeat}`,
-    { cause: failure },
-  );
 }
 
 /** What an earlier run has begun. Null if there is none, or its nonce has gone to something else. */

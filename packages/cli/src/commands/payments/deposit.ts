@@ -8,6 +8,7 @@ import { fields } from "../../render/table.ts";
 import { interruptible } from "../../signals.ts";
 import { waitFor } from "../wait-for.ts";
 import { describeApprovals } from "./approvals.ts";
+import { describeDelivery, NEXT_DELIVERY_STEP } from "./delivery-words.ts";
 import {
   type Deposit,
   DepositLookUp,
@@ -36,6 +37,8 @@ const NEXT: Readonly<Record<Stage, string | null>> = {
 };
 
 const NEXT_IF_REFUSED = "it can't be paid while that lasts. A relay tries again every few minutes";
+const NEXT_IF_DISPLACED_WITHOUT_GUARD =
+  "tell the application's owner and the trustees at once, because t keys may be stolen. The consumer must be replaced: see docs/operate/theft.md";
 
 const deposit = command({
   inputs: {
@@ -53,6 +56,10 @@ const deposit = command({
       wholeNumber(1, 999_999),
     ),
     wait: toggle("-w, --wait", "wait until each log is paid"),
+    needsDelivery: toggle(
+      "--delivered",
+      "at an adapter, succeed only once the bridge has delivered each message",
+    ),
     timeout: flagOr(
       1_800,
       "-t, --timeout <duration>",
@@ -72,8 +79,9 @@ The line "pays" has the guard's amount and recipient. Until then "asks" has the 
 A payable log is simulated: if that fails, the line "refused" says why, and in JSON "refusal".
 At an approval guard, the line "approved" names the guardians that a hold waits for: in JSON "approvals".
 A log that the owner has settled has the stage paid in JSON, with "settlement" in place of "payment".
-Exit code 0: each log is paid or has a final settlement, 1: one is not, or the chains can't be read.`,
-  run: async ({ hash, attemptsMax, wait, timeout, ...given }, out) => {
+A message that an adapter has attested has the stage paid in JSON, and "delivery" says whether it has arrived.
+Exit code 0: each log is paid, attested or has a final settlement, 1: one is not, or the chains can't be read.`,
+  run: async ({ hash, attemptsMax, wait, needsDelivery = false, timeout, ...given }, out) => {
     const lookUps = (severalRoutesOf(given) ?? [given.route]).map(
       async (route) => new DepositLookUp(await findRoute({ ...given, route }), attemptsMax),
     );
@@ -84,11 +92,14 @@ Exit code 0: each log is paid or has a final settlement, 1: one is not, or the c
         const read = (): Promise<Deposit> => findAtAnyRoute(lookUps, hash, signal);
         if (!wait) return read();
         const timeoutMs = timeout * 1_000;
+        const progressOf = (reading: Deposit): string | null =>
+          describeProgress(reading) ?? (needsDelivery ? describeUndelivered(reading) : null);
         return waitFor({ read, progressOf, mayPass, pollMs: POLL_MS, timeoutMs }, out);
       },
     );
     out.answer(found, render(found));
-    return exitCodeIf(found.logs.every(isDone));
+    const lacksDelivery = needsDelivery && !found.logs.every(isDelivered);
+    return exitCodeIf(found.logs.every(isDone) && !lacksDelivery);
   },
 });
 
@@ -123,8 +134,22 @@ async function findAtAnyRoute(
 const isDone = ({ stage, settlement }: LogStanding): boolean =>
   stage === "paid" && (settlement === null || settlement.final);
 
-function progressOf({ logs }: Deposit): string | null {
-  const open = logs.find((log) => !isDone(log) && log.stage !== "excluded");
+const isDelivered = ({ delivery }: LogStanding): boolean =>
+  delivery === null || delivery.state === "delivered";
+
+function describeUndelivered({ logs }: Deposit): string | null {
+  for (const { ordinal, stage, delivery } of logs) {
+    if (stage !== "paid" || delivery === null) continue;
+    const isOver = ["delivered", "discarded", "replaced"].includes(delivery.state);
+    if (!isOver) return `log ${ordinal}: ${describeDelivery(delivery)}…`;
+  }
+  return null;
+}
+
+function describeProgress({ logs, isGuard }: Deposit): string | null {
+  // Only a guard's move frees a KEY.
+  const hopeless: readonly Stage[] = isGuard ? ["excluded"] : ["excluded", "displaced"];
+  const open = logs.find((log) => !isDone(log) && !hopeless.includes(log.stage));
   if (open === undefined) return null;
   const refusal = open.refusal === null ? "" : `, but ${open.refusal}`;
   const approvals =
@@ -146,13 +171,19 @@ function render(found: Deposit): string {
       ["  id", log.id] as const,
       amountLineOf(log),
       ["  approved", log.approvals && `by ${describeApprovals(log.approvals)}`] as const,
+      ["  delivery", log.delivery && describeDelivery(log.delivery)] as const,
       ["  refused", log.refusal] as const,
-      ["  next", nextStepOf(log)] as const,
+      ["  next", nextStepOf(log, found.isGuard)] as const,
     ]),
   ]);
 }
 
-function nextStepOf({ stage, refusal, approvals, settlement }: LogStanding): string | null {
+function nextStepOf(
+  { stage, refusal, approvals, settlement, delivery }: LogStanding,
+  isGuard: boolean,
+): string | null {
+  if (stage === "displaced" && !isGuard) return NEXT_IF_DISPLACED_WITHOUT_GUARD;
+  if (stage === "paid" && delivery !== null) return NEXT_DELIVERY_STEP[delivery.state];
   if (settlement !== null) {
     if (!settlement.final)
       return "do not pay it by hand yet: after a reorg, the guard could still pay it";
@@ -179,7 +210,14 @@ function amountLineOf({ payout, logged }: LogStanding): readonly [string, string
   return ["  asks", logged && `${formatAmount(logged.amount, unit)} for ${logged.to}`];
 }
 
-function describeStage({ stage, heldUntil, attempt, payment, settlement }: LogStanding): string {
+function describeStage({
+  stage,
+  heldUntil,
+  attempt,
+  payment,
+  settlement,
+  delivery,
+}: LogStanding): string {
   if (settlement !== null) {
     const settled = describeSettlement(settlement);
     return stage === "paid" ? settled : `displaced: another log with its KEY was ${settled}`;
@@ -188,8 +226,9 @@ function describeStage({ stage, heldUntil, attempt, payment, settlement }: LogSt
     payment === null
       ? "in a transaction that these endpoints can't find: ask an archive node"
       : `in ${payment.transactionHash}, block ${payment.block}${payment.final ? "" : " (not final yet)"}`;
-  if (stage === "paid") return `paid ${where}`;
-  if (stage === "displaced") return `displaced: a forged log with its KEY was paid ${where}`;
+  const verb = delivery === null ? "paid" : "attested";
+  if (stage === "paid") return `${verb} ${where}`;
+  if (stage === "displaced") return `displaced: a forged log with its KEY was ${verb} ${where}`;
   if (stage === "held") return `held until ${heldUntil}`;
   if (stage === "matured") return `matured: its hold ended at ${heldUntil}`;
   if (stage === "paused") return `paused, and ${attempt === null ? "not " : ""}recorded`;

@@ -1,15 +1,19 @@
 import { attemptIdOf, logHashOf, logKeyOf, type ObservedLog } from "@quorate/chain-evm";
 import {
+  type Adapter,
   type AgreedChain,
   type ArgumentFilter,
   type AssetUnit,
   ConsumerAt,
   ConsumerHistory,
+  type Delivery,
   encodePresentation,
+  findAttestation,
   firstAttempts,
   type Inclusion,
   isKept,
   type LoggedTransfer,
+  openAdapter,
   type PaymentEvent,
   readConsumerFacts,
   RpcFailure,
@@ -61,6 +65,8 @@ export interface LogStanding {
   readonly approvals: HoldApprovals | null;
   /** Null unless the owner has settled its KEY. Then the stage is `paid`, or `displaced` for another log. */
   readonly settlement: Settlement | null;
+  /** Null unless the consumer is an adapter without a guard. There the stage `paid` means attested. */
+  readonly delivery: Delivery | null;
 }
 
 /** The guard has paid nothing for a settled log. The owner pays by hand, once the settlement is final. */
@@ -84,6 +90,7 @@ export interface Deposit {
   readonly final: boolean;
   readonly destinationChainId: number;
   readonly consumer: string;
+  readonly isGuard: boolean;
   /** Until the transaction is final, these are one endpoint's word. */
   readonly logs: readonly LogStanding[];
 }
@@ -134,7 +141,9 @@ export class DepositLookUp {
     const logs: LogStanding[] = [];
     const head = Number(number);
     const rule = facts.isGuard ? await readApprovalRule(history.guard, head) : null;
-    const reads = { consumer, history, head, rule, signal };
+    const at = { block: head, signal };
+    const adapter = await openAdapter(this.#chain, facts.route, this.#source.topic, at);
+    const reads = { consumer, adapter, history, head, rule, signal };
     for (const log of kept) {
       const standing =
         found.kind === "final"
@@ -142,7 +151,9 @@ export class DepositLookUp {
           : await this.#earlyStandingOf(log, found.block, reads);
       const refusal = await this.#refusalOf(log, standing, reads);
       const approvals = await approvalsOf(standing, reads);
-      logs.push({ ...standing, refusal, approvals, payout: await payoutOf(standing, reads) });
+      const payout = await payoutOf(standing, reads);
+      const delivery = (await adapter?.deliveryOf(log, at)) ?? null;
+      logs.push({ ...standing, refusal, approvals, payout, delivery });
     }
     return {
       transactionHash,
@@ -151,6 +162,7 @@ export class DepositLookUp {
       final: found.kind === "final",
       destinationChainId: destination.chainId,
       consumer: destination.consumer,
+      isGuard: facts.isGuard,
       logs,
     };
   }
@@ -171,6 +183,7 @@ export class DepositLookUp {
       logged: transferIn(this.#place, log),
       approvals: null,
       settlement: null,
+      delivery: null,
     };
   }
 
@@ -180,10 +193,13 @@ export class DepositLookUp {
     const attempt = await consumer.findAttempt(log, this.#attempts);
     const unseen = this.#unseen(log, "unrecorded");
     const known = { ...unseen, attempt, id: attemptIdOf(unseen.key, attempt ?? 1) };
+    if (stage.kind === "paid" && !consumer.facts.isGuard)
+      return await this.#spentStandingOf(log, known, reads);
     if (stage.kind === "paid" || stage.kind === "displaced") {
       const settlement = await this.#settlementOf(known, reads);
       // A payment of a settled KEY was made for a forged log, and must not be shown as this one's.
-      const payment = settlement === null ? await this.#paymentOf(known.key, log, reads) : null;
+      const paid = settlement === null ? await reads.history.paymentOf(known.key) : null;
+      const payment = await this.#withFinality(paid, reads);
       return { ...known, stage: stage.kind, payment, settlement };
     }
     if (isAfterEnd(block, this.#place.source.endBlock)) return { ...known, stage: "excluded" };
@@ -191,6 +207,34 @@ export class DepositLookUp {
       return { ...known, stage: stage.kind, heldUntil: timeOf(stage.untilMs / 1_000) };
     if (stage.kind !== "open") return { ...known, stage: stage.kind };
     return attempt === null ? known : { ...known, stage: "recorded" };
+  }
+
+  /** A consumer without a guard stores only that a KEY is spent, and not for which content. */
+  async #spentStandingOf(log: ObservedLog, known: LogStanding, reads: Reads): Promise<LogStanding> {
+    const { consumer, adapter, history, head, signal } = reads;
+    const { key, attempt } = known;
+    let isOwn: boolean | null = null;
+    let spending: Inclusion | null = null;
+    if (adapter !== null) {
+      const at = { block: head, signal };
+      isOwn = await adapter.hasAttested(log, at);
+      const isPresentable = adapter.isRepeatable && attempt !== null;
+      if (isOwn === false && isPresentable) return { ...known, stage: "recorded" };
+      const messageId = adapter.messageIdOf(log);
+      const wanted = {
+        address: consumer.facts.route.consumer,
+        key,
+        messageId: isOwn ? messageId : null,
+      };
+      const attestation = await findAttestation(this.#chain, wanted, at);
+      isOwn ??= attestation && attestation.messageId === messageId;
+      spending = attestation?.at ?? null;
+    }
+    isOwn ??= attempt !== null || !(await consumer.hasOnlyOtherRecords(log, this.#attempts));
+    // At a repeatable DVN, the transaction that first spent the KEY may have presented another log.
+    if (adapter?.isRepeatable !== true) spending ??= await history.spendingOf(key, log);
+    const payment = await this.#withFinality(spending, reads);
+    return { ...known, stage: isOwn ? "paid" : "displaced", payment };
   }
 
   /** Without a configuration the route's finality is unknown, and its trustees may have gone ahead. */
@@ -228,11 +272,10 @@ export class DepositLookUp {
     }
   }
 
-  async #paymentOf(key: Hex, log: ObservedLog, reads: Reads): Promise<LogStanding["payment"]> {
-    const { history, signal } = reads;
-    const payment = reads.consumer.facts.isGuard
-      ? await history.paymentOf(key)
-      : await history.spendingOf(key, log);
+  async #withFinality(
+    payment: Inclusion | null,
+    { signal }: Reads,
+  ): Promise<LogStanding["payment"]> {
     if (payment === null) return null;
     const final = await this.#chain.finalBlock(this.#place.destination.finality, { signal });
     return { ...payment, final: final !== null && payment.block <= final.number };
@@ -315,6 +358,7 @@ async function payoutOf(
 /** The destination at one block. */
 interface Reads {
   readonly consumer: ConsumerAt;
+  readonly adapter: Adapter | null;
   readonly history: ConsumerHistory;
   readonly head: number;
   /** Null unless the consumer is an approval guard. */

@@ -8,6 +8,7 @@ import {
 import { hostOf } from "@quorate/core";
 import { type Clock, SILENT } from "@quorate/ports";
 import {
+  CHANNEL_CHECK,
   composeRelay,
   type Connections,
   DELAY_CHECKS,
@@ -62,7 +63,7 @@ export async function lookAtRelay(
 /** Only the running relay knows which payments wait, and why. */
 function checkDelays(checks: readonly Check[]): readonly DoctorCheck[] {
   return checks
-    .filter(({ name, ok }) => !ok && DELAY_CHECKS.some((delay) => delay === name))
+    .filter(({ name, ok }) => !ok && [...DELAY_CHECKS, CHANNEL_CHECK].includes(name))
     .map(({ name, detail }) => check(name, "warn", detail));
 }
 
