@@ -31,4 +31,10 @@ export const SOLIDITY_EXCEPTIONS: readonly SolidityException[] = [
     reason:
       "QuorateApprovalGuard needs internal hooks. Unless they are overridden, they change no behaviour.",
   },
+  {
+    file: "contracts/QuorateLogConsumer.sol",
+    released: "a4ab19376e88688c",
+    accepted: "e2be05f908684569",
+    reason: "QuorateRepeatableDvn overrides _consume, which has only become virtual.",
+  },
 ];

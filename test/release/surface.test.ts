@@ -61,6 +61,7 @@ test("a contract may gain an internal hook, but not a variable or a public funct
   expect(changed.toSorted()).toEqual([
     expect.stringContaining("QuorateDvn has the ABI"),
     expect.stringContaining("QuorateIsm has the storage layout"),
+    expect.stringContaining("QuorateRepeatableDvn has the ABI"),
   ]);
 });
 

@@ -1,5 +1,6 @@
 // What each adapter refuses. The scenarios of the group `adapters` play them in the makers' bridges.
 
+import { memoryLogger, SimClock } from "@quorate/testkit";
 import {
   concat,
   encodeAbiParameters,
@@ -17,6 +18,8 @@ import {
   zeroHash,
 } from "viem";
 import { describe, expect, test } from "vitest";
+import { openAdapter } from "../adapters/open-adapter.ts";
+import { AgreedChain } from "../calls/agreed-chain.ts";
 import { guardCalls } from "../guard/guard-calls.ts";
 import { approvalGuardContract } from "../testing/approval-guard-contract.ts";
 import { compileAdapters } from "../testing/compile-adapters.ts";
@@ -65,7 +68,11 @@ async function deployVerifier(contract, ...args) {
     await recorder.write("setResult", "c", id, BigInt(logHashOf(route, log)));
     return await present(log, attempt);
   };
-  return { ...adapter, present, recordAndPresent, topic: await adapter.read("sourceEvent") };
+  const topic = await adapter.read("sourceEvent");
+  const endpoints = { rpcUrls: [stage.rpcUrl], chainId: 31_337, timeoutMs: 60_000 };
+  const chain = new AgreedChain(endpoints, { clock: new SimClock(), logger: memoryLogger() }, 1);
+  const open = () => openAdapter(chain, route, topic, {});
+  return { ...adapter, present, recordAndPresent, topic, open };
 }
 
 describe("the Hyperlane module", () => {
@@ -100,6 +107,17 @@ describe("the Hyperlane module", () => {
     expect((await ism.recordAndPresent(otherEvent)).error).toBe("WrongEvent");
     expect(await errorOf(slice(messageOf(), 0, 77))).toBe(null);
     expect(await accepts(slice(messageOf(), 0, 77))).toBe(true);
+  });
+
+  test("shows which message has spent a KEY, and no delivery without a Mailbox", async () => {
+    const { ism, dispatchOf } = await deployIsm();
+    const log = dispatchOf(messageOf());
+    const forged = { ...log, data: encode("bytes", concat([messageOf(), "0x00"])) };
+    await ism.recordAndPresent(forged);
+    const adapter = await ism.open();
+    expect(await adapter.hasAttested(log, {})).toBe(false);
+    expect(await adapter.hasAttested(forged, {})).toBe(true);
+    expect((await adapter.deliveryOf(forged, {})).state).toBe("unknown");
   });
 
   test("has the views by which Hyperlane's tools tell it from a test module", async () => {
@@ -175,6 +193,28 @@ describe("the LayerZero verifier", () => {
     const abi = parseAbi(["function verify(bytes, bytes32, uint64)"]);
     expect(calls).toEqual([encodeFunctionData({ abi, args: [HEADER, PAYLOAD_HASH, 20n] })]);
     expect((await dvn.recordAndPresent(log, 2)).error).toBe("AlreadySpent");
+  });
+
+  test("verifies a packet again if it is repeatable, but only by the trustees' record", async () => {
+    const library = await stage.deploy(StandIn);
+    const dvn = await deployVerifier(built.QuorateRepeatableDvn, library.address, PATH, 20n);
+    const dataOf = (hash) => encode("bytes, bytes32, uint64", HEADER, hash, 20n);
+    const log = logOf(dvn.topic, dataOf(PAYLOAD_HASH));
+    const other = { ...log, data: dataOf(zeroHash) };
+    const verifications = ({ receipt }) =>
+      parseEventLogs({ ...StandIn, logs: receipt.logs }).length;
+    expect((await dvn.present(log)).error).toBe("NotRecorded");
+    expect(verifications(await dvn.recordAndPresent(log))).toBe(1);
+    expect(verifications(await dvn.present(log))).toBe(1);
+    expect((await dvn.present(other)).error).toBe("WrongValue");
+    expect((await dvn.present(other, 2)).error).toBe("NotRecorded");
+    expect((await dvn.present({ ...log, topics: [] })).error).toBe("WrongEvent");
+
+    const adapter = await dvn.open();
+    expect(await adapter.hasAttested(log, {})).toBe(true);
+    expect(await adapter.hasAttested(other, {})).toBe(false);
+    expect(verifications(await dvn.recordAndPresent(other, 2))).toBe(1);
+    expect(await adapter.hasAttested(other, {})).toBe(true);
   });
 
   test("can't be deployed with a library that is no contract", async () => {

@@ -9,19 +9,15 @@ const topic = `0x${"7".padStart(64, "0")}`;
 /** A constructor that emits one log with the topic 7, and then 60,000 empty ones for 25 million gas. */
 const FLOOD = "0x60075f5fa161ea605b5f5fa0600190038060085760015ff3";
 
-test("one transaction can make a receipt too large to read, and its listing stands in only on request", async () => {
+test("a receipt that its sender has padded to over 20 MB is read", async () => {
   const from = world.anvil.accounts[7].address;
   const address = getContractAddress({ from, nonce: 0n }).toLowerCase();
-  const endpointWith = (listsInsteadOf) => {
-    const chain = { url: world.anvil.rpcUrl, chainId: world.anvil.chainId, timeoutMs: 60_000 };
-    const events = { address, topic, finality: { kind: "finalized" }, rangeBlocksMax: 10 };
-    return new LogEndpoint({ ...chain, ...events, listsInsteadOf }, { clock: new SimClock() });
-  };
+  const chain = { url: world.anvil.rpcUrl, chainId: world.anvil.chainId, timeoutMs: 60_000 };
+  const events = { address, topic, finality: { kind: "finalized" }, rangeBlocksMax: 10 };
+  const endpoint = new LogEndpoint({ ...chain, ...events }, { clock: new SimClock() });
   const hash = await world.rpc("eth_sendTransaction", { from, data: FLOOD, gas: "0x1900000" });
 
-  const watching = endpointWith("oversized");
   await expect
-    .poll(() => watching.receipt(hash, {}), { timeout: 90_000 })
+    .poll(() => endpoint.receipt(hash, {}), { timeout: 90_000 })
     .toMatchObject({ transactionHash: hash, logs: [{ address, topics: [topic] }] });
-  await expect(endpointWith(undefined).receipt(hash, {})).rejects.toThrow("is longer than");
 }, 180_000);

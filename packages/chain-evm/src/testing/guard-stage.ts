@@ -156,6 +156,7 @@ export async function useGuardStage(abi = []) {
     heir,
     stranger,
     guardians,
+    rpcUrl: anvil.rpcUrl,
     rpc,
     deploy,
     deployRecorder,

@@ -142,6 +142,19 @@ describe("deploy", () => {
         { source: { ...source, finality: 4 }, arguments: { confirmationsMax: 5 } },
         "line 8, source.finality",
       ],
+      [{ arguments: { confirmationsMax: 512 } }, "--allow-shallow-finality"],
+      [
+        {
+          source: { ...source, event: "Dispatch(address,uint32,bytes32,bytes)" },
+          arguments: {
+            origin: chainId,
+            sender: source.address,
+            destination: chainId,
+            recipient: source.address,
+          },
+        },
+        "source.where",
+      ],
     ]) {
       const file = save("wrong.json", { ...written, ...change });
       expect(await deploy(file)).toMatchObject(failure(2, key));

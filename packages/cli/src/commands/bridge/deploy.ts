@@ -142,9 +142,9 @@ async function create(
   const allowsFew = given.allowsFewApprovals === true;
   const approvals = checkPlannedApprovals(file.bridge, artifact, threshold, allowsFew);
   insistOn([...(await checkPlan(access, given.isSourceFuture)), ...approvals], file, out);
-  const { data, costWei } = await prepareCreation(access, artifact, creator);
   const depth = await checkFinalityDepth(file, chains, given.allowsShallowFinality === true);
   insistOn([...checkMailboxFilter(file, plannedPath(file)), ...depth], file, out);
+  const { data, costWei } = await prepareCreation(access, artifact, creator);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
   if (resumed === null && !given.isAnother) await refuseSecond(access, creator, creation);

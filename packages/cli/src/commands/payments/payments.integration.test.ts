@@ -139,6 +139,16 @@ describe("quorate deposit", () => {
     expect(await bridge.ask("guard", "status")).toEqual(failure(1, "has no QuorateGuard"));
   });
 
+  test("does not call a log paid whose KEY a forgery has spent at a QuorateLogConsumer", async () => {
+    const bridge = await stage(deployBridge);
+    const log = await bridge.finalDeposit(1n);
+    await bridge.recordAndPresent({ ...log, data: `${log.data.slice(0, -1)}2` });
+    expect(await bridge.ask("deposit", log.transactionHash, "--wait")).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/displaced: a forged log[^]*must be replaced/),
+    });
+  });
+
   test("says why a hash is no deposit", async () => {
     const bridge = await stage();
     const log = await bridge.finalDeposit(1n);
