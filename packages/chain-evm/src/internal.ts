@@ -100,6 +100,7 @@ export {
   type HoldTimes,
 } from "./guard/guard-reader.ts";
 export { safeBatchFileOf } from "./guard/safe-batch.ts";
+export { requestLogs } from "./logs/list-logs.ts";
 export { entriesOf } from "./logs/log-shapes.ts";
 export { encodeAdvance, encodeDelivery } from "./recorder/recorder-codec.ts";
 export { withDeadline } from "./rpc/deadline.ts";

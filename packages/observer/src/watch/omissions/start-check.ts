@@ -1,4 +1,4 @@
-import { entriesOf, guardFilter, readData } from "@quorate/chain-evm/internal";
+import { entriesOf, guardFilter, readData, requestLogs } from "@quorate/chain-evm/internal";
 import type { LogEndpoint } from "@quorate/chain-evm/source";
 import { backoffMs } from "@quorate/core";
 import { isDoubt } from "@quorate/deposits/internal";
@@ -16,19 +16,21 @@ export type StartVerdict =
 type Probe = (
   endpoint: LogEndpoint,
   guard: string,
-  block: string,
+  block: number,
   options: AbortOptions,
 ) => Promise<boolean>;
 
 /** The constructor emits `OwnerSet`. */
 const setsOwner: Probe = async (endpoint, guard, block, options) => {
-  const filter = { ...guardFilter(guard, { kinds: ["owned"] }), fromBlock: block, toBlock: block };
-  const logs = await endpoint.request("eth_getLogs", [filter], options);
+  const filter = guardFilter(guard, { kinds: ["owned"] });
+  const call = (method: string, params: readonly unknown[]): Promise<unknown> =>
+    endpoint.request(method, params, options);
+  const logs = await requestLogs(call, filter, { from: block, to: block });
   return entriesOf(logs, filter).length > 0;
 };
 
 const hasCode: Probe = async (endpoint, guard, block, options) => {
-  const code = await endpoint.request("eth_getCode", [guard, block], options);
+  const code = await endpoint.request("eth_getCode", [guard, `0x${block.toString(16)}`], options);
   return readData(code, "code") !== "0x";
 };
 
@@ -51,11 +53,10 @@ export async function judgeStartBlock(
   });
   /** Null if no quorum can tell. An endpoint is not blamed for lacking old blocks. */
   const ask = async (probe: Probe, block: number): Promise<boolean | null> => {
-    const at = `0x${block.toString(16)}`;
     try {
       return await guard.readAgreed(
         block,
-        (_, endpoint, options) => probe(endpoint, route.consumer, at, options).catch(() => null),
+        (_, endpoint, options) => probe(endpoint, route.consumer, block, options).catch(() => null),
         signal,
       );
     } catch (error) {
