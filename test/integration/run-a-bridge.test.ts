@@ -211,7 +211,7 @@ test("four organisations that share only public files get a deposit paid", {
   for (const name of [...NAMES, "emil"])
     await expect
       .poll(() => type(name, checkWatch), POLLING)
-      .toMatch(/^(?=[^]*watch counts +ok)[^]*watch approvals +ok/);
+      .toMatch(/^(?=[^]*watch counts +ok)[^]*watch approver +ok/);
   const checked = await type("coordinator", checkContract);
   expect(checked).toMatch(/arguments.approvalsRequired +ok +4/);
   expect(checked).toMatch(/guard.allowances.0 +ok +30,000 OUSD in 1d/);
