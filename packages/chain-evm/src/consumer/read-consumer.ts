@@ -5,6 +5,7 @@ import { Panel } from "../rpc/panel.ts";
 import { createRpcEndpoint, isRefusal, type RpcCall, withOptions } from "../rpc/json-rpc.ts";
 import { isRevert } from "../rpc/rpc-errors.ts";
 import { readData, readQuantity } from "../rpc/rpc-shapes.ts";
+import { isAbsentView } from "./absent-view.ts";
 import { type ReadContract, readViews } from "./consumer-views.ts";
 
 /** What a `QuorateLogConsumer` was deployed with. Addresses are in lower case. */
@@ -93,7 +94,9 @@ export function contractReaderOf(request: RpcCall): ReadContract {
     try {
       return readData(await request("eth_call", [call, block]), "result");
     } catch (error) {
-      if (isRefusal(error) && isRevert(error.rpcCode, error.words)) return "0x";
+      if (!isRefusal(error)) throw error;
+      if (isRevert(error.rpcCode, error.words)) return "0x";
+      if (await isAbsentView(request, call, block)) return "0x";
       throw error;
     }
   };
