@@ -960,7 +960,7 @@ const BY_PART: Record<string, Omit<Fault, "part">[]> = {
       name: "watch-believes-any-estimate",
       rule: "no implausible gas limit is signed",
       module: "chain-evm/src/calls/gas-rules.ts",
-      text: "return withinBounds(await readLimits(account, call, options), minimumOf(call));",
+      text: "return await chooseLimits(account, call, minimumOf(call), options);",
       instead:
         'const ask = async (rpc) => BigInt(await rpc("eth_estimateGas", [transactionOf(account.address, call)])); const all = await gatherEstimates(account.pool, ask, options); return { kind: "passes", gasNeeded: minimumOf(call), gasLimit: 2n * middleOf(all, "higher") };',
       test: [WATCH_SIMULATION, "estimates a billion gas"],

@@ -1,13 +1,14 @@
 // How a sender chooses gas limits, at first and when it signs a call again.
 
 import type { AbortOptions } from "@quorate/ports";
-import { middleOf } from "../client/agreement.ts";
+import { middleOf, readAgreed } from "../client/agreement.ts";
 import type { Work } from "../client/endpoint-pool.ts";
 import { gatherEstimates } from "../client/gas.ts";
 import { max, min } from "../rpc/figures.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
 import { type Account, unlessFailed } from "./account.ts";
 import { plausibleEstimate } from "./plausible.ts";
-import { type Call, type Simulation, simulate, transactionOf } from "./simulate.ts";
+import { type Call, passesAt, type Simulation, simulate, transactionOf } from "./simulate.ts";
 import type { Slot } from "./slot.ts";
 
 export interface GasRule {
@@ -16,7 +17,7 @@ export interface GasRule {
   revise(account: Account, call: Call, slot: Slot, options: AbortOptions): Promise<bigint | null>;
 }
 
-/** One endpoint alone can raise a known gas limit at most by this factor. Rollups charge for data in gas. */
+/** One estimate alone can raise a known gas limit at most by this factor. Rollups charge for data in gas. */
 const UNCONFIRMED_MULTIPLE_MAX = 10n;
 
 /** The endpoints' simulation decides. A call that needs more than `gasMax` is refused. */
@@ -45,7 +46,7 @@ export function simulatedGas(gasMax: bigint | null): GasRule {
 export function knownGas(minimumOf: (call: Call) => bigint): GasRule {
   return {
     async simulate(account, call, options) {
-      return withinBounds(await readLimits(account, call, options), minimumOf(call));
+      return await chooseLimits(account, call, minimumOf(call), options);
     },
     async revise(account, call, slot, options) {
       const { gasLimit } = slot.newest;
@@ -54,6 +55,8 @@ export function knownGas(minimumOf: (call: Call) => bigint): GasRule {
       const estimated = limits === null ? gasLimit : max(minimum, middleOf(limits));
       if (slot.outcome?.kind === "gas-too-low")
         return estimated > gasLimit ? estimated : 2n * gasLimit;
+      // A chain may refuse too little gas in words that no rule knows.
+      if (slot.outcome?.kind === "unknown" && !slot.mayBePooled) return estimated;
       // The estimate that led to the refusal has not changed, so it may be false for good.
       if (slot.isTooCostly && estimated >= gasLimit) return minimum;
       return min(gasLimit, estimated);
@@ -89,9 +92,37 @@ function readLimits(
   return gatherEstimates(pool, read, options);
 }
 
-/** Of two endpoints' limits the lower is `gasNeeded`. The higher is `gasLimit`, as far as one endpoint is believed. */
-function withinBounds(limits: readonly bigint[], minimum: bigint): Simulation {
-  const unconfirmed = min(middleOf(limits, "higher"), UNCONFIRMED_MULTIPLE_MAX * minimum);
-  const gasNeeded = max(minimum, limits.length > 1 ? middleOf(limits) : unconfirmed);
-  return { kind: "passes", gasNeeded, gasLimit: max(gasNeeded, unconfirmed) };
+/**
+ * Of two endpoints' limits the lower is `gasNeeded`, and the higher is `gasLimit` within a bound.
+ * A single limit above that bound is used only if `eth_call` confirms that the bound is too low.
+ */
+async function chooseLimits(
+  account: Account,
+  call: Call,
+  minimum: bigint,
+  options: AbortOptions,
+): Promise<Simulation> {
+  const limits = await readLimits(account, call, options);
+  const estimated = middleOf(limits);
+  const bounded = min(middleOf(limits, "higher"), UNCONFIRMED_MULTIPLE_MAX * minimum);
+  const needsProof = limits.length === 1 && estimated > bounded;
+  const isConfirmed =
+    !needsProof || (await needsHigherLimit(account, call, [bounded, estimated], options));
+  const gasNeeded = max(minimum, isConfirmed ? estimated : bounded);
+  return { kind: "passes", gasNeeded, gasLimit: max(gasNeeded, bounded) };
+}
+
+/** Whether the endpoints agree that the call fails with the lower gas limit, and passes with the higher. */
+async function needsHigherLimit(
+  { pool, address }: Account,
+  call: Call,
+  [lower, higher]: readonly [bigint, bigint],
+  options: AbortOptions,
+): Promise<boolean> {
+  const read: Work<boolean> = async (rpc) => {
+    const passesWith = (gas: bigint): Promise<boolean> =>
+      passesAt(rpc, { ...transactionOf(address, call), gas: quantity(gas) }, "latest");
+    return !(await passesWith(lower)) && (await passesWith(higher));
+  };
+  return (await unlessFailed(readAgreed(pool, "simulation", read, options))) === true;
 }

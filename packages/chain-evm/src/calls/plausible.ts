@@ -14,7 +14,7 @@ const NONCE_MAX = 999_999_999n;
 const GAS_MIN = 1_000n;
 /** An estimate up to this fits a block of any chain, so the block's limit is not read for it. */
 const GAS_UNCHECKED_MAX = 1_000_000n;
-/** Takes the place of the block gas limit if an endpoint's headers lack that field. */
+/** Takes the place of the block gas limit if an endpoint's headers lack that field, or set it to zero. */
 const BLOCK_GAS_ASSUMED = 100_000_000n;
 
 /** One endpoint's transaction count. @throws RpcFailure if it is implausible */
@@ -41,7 +41,8 @@ export async function plausibleEstimate(
   const implausible = `to eth_estimateGas is an implausible gas limit, ${gas}`;
   if (gas < GAS_MIN) throw malformed(implausible);
   if (gas <= GAS_UNCHECKED_MAX) return gas;
-  const blockGas = (await blockGasLimit(rpc)) ?? BLOCK_GAS_ASSUMED;
+  const named = await blockGasLimit(rpc);
+  const blockGas = named === null || named === 0n ? BLOCK_GAS_ASSUMED : named;
   if (gas <= blockGas) return gas;
   throw malformed(`${implausible}: a block holds at most ${blockGas} gas`);
 }

@@ -19,6 +19,9 @@ function world(changes = {}) {
     balance: 10n ** 17n,
     baseFee: GWEI,
     intrinsicGas: 21_000n,
+    executionGas: 25_000n,
+    blockGas: 30e6,
+    lowGasWords: "intrinsic gas too low",
     takes: () => true,
     lies: {},
     pooled: null,
@@ -44,17 +47,19 @@ function world(changes = {}) {
       hash: word(5),
       timestamp: "0x1",
       baseFeePerGas: toHex(chain.baseFee),
-      gasLimit: toHex(30e6),
+      gasLimit: toHex(chain.blockGas),
     }),
     eth_feeHistory: () => ({
       baseFeePerGas: [toHex(chain.baseFee)],
       gasUsedRatio: [1],
       reward: [[toHex(chain.baseFee / 10n)]],
     }),
-    eth_estimateGas: () => toHex(chain.intrinsicGas + 25_000n),
+    eth_estimateGas: () => toHex(chain.intrinsicGas + chain.executionGas),
     eth_getBalance: () => toHex(chain.balance),
-    eth_call: (call) =>
-      isPause(call) && mined.some(isPause) ? refusal("execution reverted") : "0x",
+    eth_call: (call) => {
+      if (call.gas && BigInt(call.gas) < chain.executionGas) return refusal("out of gas");
+      return isPause(call) && mined.some(isPause) ? refusal("execution reverted") : "0x";
+    },
     eth_getTransactionCount: (_, at) =>
       toHex(mined.length + Number(at === "pending" && chain.pooled !== null)),
     eth_getTransactionReceipt: (transactionHash) =>
@@ -75,7 +80,7 @@ function world(changes = {}) {
       sent.push(one);
       if (one.hash === chain.pooled?.hash) return refusal("already known");
       if (one.nonce < mined.length) return refusal("nonce too low");
-      if (one.gas < chain.intrinsicGas) return refusal("intrinsic gas too low");
+      if (one.gas < chain.intrinsicGas) return refusal(chain.lowGasWords);
       if (one.gas * one.maxFeePerGas > chain.balance) return refusal("insufficient funds");
       if (one.nonce > mined.length) return one.hash;
       if (!outbids("maxFeePerGas") || !outbids("maxPriorityFeePerGas"))
@@ -209,6 +214,29 @@ describe("a pause", () => {
     expect(await within(6_000, guardian.pause(signal))).toMatchObject({ kind: "paused" });
     expect(sent).toHaveLength(1);
   });
+});
+
+describe.each([
+  ["execution costs millions of gas", { executionGas: 5_000_000n }],
+  ["headers name a gas limit of zero", { executionGas: 5_000_000n, blockGas: 0 }],
+  ["low gas is refused in unknown words", { intrinsicGas: 5_000_000n, lowGasWords: "no good" }],
+])("with one endpoint of a chain where %s", (_, scale) => {
+  test("a pause gets enough gas", async () => {
+    const { guardian, within, mined } = world(scale);
+    await within(20_000, guardian.pause(signal));
+    expect(mined[0]?.gas).toBeGreaterThan(5_025_000n);
+  });
+
+  test("an approval gets enough gas", async () => {
+    const { approve, mined } = world({ ...scale, balance: 10n ** 18n });
+    for (let round = 0; round < 5 && mined.length === 0; round++) await approve(1);
+    expect(mined[0]?.gas).toBeGreaterThan(5_025_000n);
+  });
+});
+
+test("a guardian's funds are judged by its chain's scale of gas", async () => {
+  const { guardian } = world({ executionGas: 10_000_000n, balance: 9_000_000n * GWEI });
+  expect(await guardian.probe(signal)).toMatch(/fund/i);
 });
 
 describe("approvals", () => {
