@@ -52,19 +52,18 @@ export async function checkCompleteness(
 }
 
 async function checkCount(
-  { history, block }: SearchedGuard,
+  guard: SearchedGuard,
   events: readonly GuardEvent[],
   fromBlock: number,
 ): Promise<Completeness> {
+  const { history, block } = guard;
   const listed = events.filter(({ kind }) => kind === "paid" || kind === "held").length;
   const total = await history.guard.paidAndHeldCount(block);
   if (listed === total) return CONSISTENT;
   const before = Math.min(fromBlock - 1, block);
-  const countBefore = async (): Promise<number> => {
-    const wasDeployed = before >= 0 && (await history.guard.origin(before)) !== null;
-    return wasDeployed ? await history.guard.paidAndHeldCount(before) : 0;
-  };
-  const earlier = await unlessUnavailable(countBefore());
+  const earlier = await readOldState(guard, before, 0, () =>
+    history.guard.paidAndHeldCount(before),
+  );
   if (earlier === null)
     return {
       kind: "unconfirmed",
@@ -106,7 +105,9 @@ async function checkLandmarks(
 
   const before = Math.min(fromBlock - 1, block);
   if (isPaused) {
-    const isSamePause = await unlessUnavailable(wasInPause(history, before, resumedAt));
+    const isSamePause = await readOldState(guard, before, false, () =>
+      wasInPause(history, before, resumedAt),
+    );
     if (isSamePause !== null) return isSamePause ? CONSISTENT : incomplete;
   } else if ((await history.firstBlockOf(origin)) > 0) return CONSISTENT;
   const kinds = isPaused
@@ -127,17 +128,27 @@ async function wasInPause(
   block: number,
   resumedAt: number,
 ): Promise<boolean> {
-  if ((await guard.origin(block)) === null) return false;
   return (await guard.isPaused(block)) && (await guard.resumedAt(block)) === resumedAt;
 }
 
 const logsFrom = (block: number): string =>
   block === 0 ? "the endpoints' logs" : `the endpoints' logs from block ${block} on`;
 
-/** Only archive nodes serve the state of old blocks. */
-function unlessUnavailable<T>(read: Promise<T>): Promise<T | null> {
-  return read.catch((error: unknown) => {
+/** Null if the endpoints lack the block's state, which only archive nodes keep. */
+async function readOldState<T>(
+  { history, origin }: SearchedGuard,
+  block: number,
+  beforeDeployment: T,
+  read: () => Promise<T>,
+): Promise<T | null> {
+  if (block < 0) return beforeDeployment;
+  try {
+    if ((await history.guard.origin(block)) !== null) return await read();
+  } catch (error) {
     if (error instanceof ChainError || error instanceof RpcFailure) return null;
     throw error;
-  });
+  }
+  // Some nodes answer a call on pruned state with a revert, as if the guard had not existed.
+  const deployedAt = await history.firstBlockOf(origin);
+  return deployedAt > 0 && deployedAt <= block ? null : beforeDeployment;
 }
