@@ -192,7 +192,7 @@ function nextStepOf(
   const lacksApprovals = approvals !== null && approvals.missing.length > 0;
   const waitsForApprovals = stage === "held" || refusal?.includes("MissingApprovals(") === true;
   if (lacksApprovals && waitsForApprovals)
-    return "after its delay it is paid once it has enough approvals, or fits the allowance. Each missing guardian can check its watch with `quorate doctor`";
+    return "it waits for approvals. Without them, it is paid after its delay only if it fits the allowance. Each missing guardian can find the cause with `quorate doctor --config observer.json`";
   return refusal === null ? NEXT[stage] : NEXT_IF_REFUSED;
 }
 

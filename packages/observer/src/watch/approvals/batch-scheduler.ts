@@ -42,9 +42,9 @@ export class BatchScheduler {
   /** Sends one batch, or follows up the one under way. @returns the wait before the next, in ms */
   async sendBatch(signal: AbortSignal): Promise<number> {
     const { guardian, clock, counters, logger } = this.#deps;
-    const { batchMax, gasPerItem, openCheckMsMax } = APPROVAL_LIMITS;
+    const { gasPerItem, openCheckMsMax } = APPROVAL_LIMITS;
     this.#refillBudget();
-    const wanted = this.#holds.toApprove(batchMax);
+    const wanted = this.#holds.toApprove(WATCH_LIMITS.approvalsPerBatchMax);
     const batch = wanted.slice(0, Math.max(0, Math.floor(this.#gasLeft / gasPerItem) - 1));
     this.#waitingSinceMs =
       batch.length === 0 ? null : (this.#waitingSinceMs ?? clock.monotonicMs());

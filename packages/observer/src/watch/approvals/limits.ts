@@ -23,8 +23,6 @@ export const APPROVAL_LIMITS = {
   gasPerItem: 30_000,
   /** The default budget. It covers 166 single approvals an hour, or about 320 in full batches. */
   gasPerHour: 10_000_000,
-  /** The guardian puts no more holds into one transaction. */
-  batchMax: 32,
   /** How many waiting holds a report names. */
   listedMax: 5,
 } as const;
