@@ -22,8 +22,9 @@ export const RECEIPT_LIMITS = {
   restartsMax: 7,
 } as const;
 
-const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] =
-  Buffer.from('"\\,[]{}');
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const [COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from(",[]{}");
 
 /**
  * Reads an answer with one receipt or several, and returns it without the logs that the filter rejects.
@@ -76,10 +77,13 @@ class LogSplitter {
   }
 
   write(chunk: Uint8Array): void {
+    const hasEscapes = this.#isEscaped || chunk.includes(BACKSLASH);
     let start = 0;
     for (let at = 0; at < chunk.length; at++) {
-      const byte = chunk[at];
-      if (!this.#advance(byte)) continue;
+      // Most of a receipt is hexadecimal strings, whose end a native search finds faster.
+      if (this.#isInString && !hasEscapes) at = chunk.indexOf(QUOTE, at);
+      if (at === -1) break;
+      if (!this.#advance(chunk[at])) continue;
       this.#append(chunk.subarray(start, at + 1));
       start = at + 1;
       this.#cut();
