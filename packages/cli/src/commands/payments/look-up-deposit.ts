@@ -153,7 +153,9 @@ export class DepositLookUp {
       const approvals = await approvalsOf(standing, reads);
       const payout = await payoutOf(standing, reads);
       const delivery = (await adapter?.deliveryOf(log, at)) ?? null;
-      logs.push({ ...standing, refusal, approvals, payout, delivery });
+      // Hyperlane's sender and domain would be mistaken for a recipient and an amount.
+      const logged = adapter === null ? standing.logged : null;
+      logs.push({ ...standing, refusal, approvals, payout, logged, delivery });
     }
     return {
       transactionHash,
