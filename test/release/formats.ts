@@ -14,6 +14,7 @@ import {
   unmarked,
 } from "./lib/marks.ts";
 import { isSince, type Release, type Tag } from "./lib/releases.ts";
+import { writeRouteHistory } from "./lib/route-history.ts";
 
 export interface StoredFormat {
   /** For the upgrade page, like `note`. */
@@ -143,6 +144,12 @@ export const STORED: readonly StoredFormat[] = [
     ...sqlite("observer.db", `${NODE}/observer.db`, "the observer's state"),
     versions: { "0.2.0": 1 },
     note: ADDITIONS,
+  },
+  {
+    ...sqlite("route-history.db", "made/route-history.db", "the route history"),
+    versions: { "0.5.0": 1 },
+    note: "Older releases ignore it",
+    write: writeRouteHistory,
   },
   {
     ...sqlite("*.watch-source.db", "payments/observer-vault.watch-source.db", "the watch's state"),

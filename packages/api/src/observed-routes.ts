@@ -27,6 +27,12 @@ const routeOptions = z.object({
     .optional()
     .describe("The beginning of `source.where`, then `#` and a hash. Only the hash is compared."),
   hasWatch: flag.optional().describe("Only if the consumer is known to be a guard."),
+  overlap: z
+    .object({ consumer: address, isRefused: flag.describe("True if the route gets no votes.") })
+    .optional()
+    .describe(
+      "Another consumer that takes the same logs, undeclared. Only for the node's own trustee.",
+    ),
 });
 
 /** What an observer tells its node, and a node the other nodes. */

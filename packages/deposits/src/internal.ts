@@ -16,6 +16,14 @@ export {
   type Judgement,
   type Standing,
 } from "./rules/judge.ts";
+export {
+  accumulate,
+  type Coverage,
+  coverageOf,
+  describeOverlap,
+  routeKeyOf,
+  undeclaredOverlaps,
+} from "./rules/overlap.ts";
 export { isRaise, paymentsToUnspend, slipOfAllowance, slipOfDelay } from "./rules/owner.ts";
 export { mismatchesOf, nameOfRoute, routeOf, withIds } from "./rules/route.ts";
 export { isAfterEnd, isExcluded, type LogStage, readStage } from "./rules/stage.ts";

@@ -1,6 +1,8 @@
 // For Quorate's own packages. These names may change in any release.
 export { fundsMetrics } from "./funds/metrics.ts";
 export { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
+export { RouteHistory } from "./routes/route-history.ts";
+export { findServedRoutes } from "./routes/served-routes.ts";
 export { finalityProblem, skippedBlocksProblem, verifyRoute } from "./routes/verify-route.ts";
 export { refuseTwins, runRoutes } from "./run-observer.ts";
 export {

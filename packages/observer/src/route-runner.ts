@@ -1,5 +1,12 @@
+import { dirname } from "node:path";
 import { ApiError, type Check, type createNodeClient } from "@quorate/api";
-import { type Environment, messageOf, nameOfRoute } from "@quorate/deposits/internal";
+import {
+  type Coverage,
+  coverageOf,
+  type Environment,
+  messageOf,
+  nameOfRoute,
+} from "@quorate/deposits/internal";
 import { roleOfToken } from "@quorate/http";
 import { runTasks, type Task, untilAborted } from "@quorate/runtime/internal";
 import type { RouteSettings } from "@quorate/settings/internal";
@@ -11,6 +18,8 @@ import { reportedFilter } from "./report/reported-filter.ts";
 import { explainStateError, ObserverState } from "./state.ts";
 import { readStatus } from "./voting/standing.ts";
 import { deadlineProblem, knownSpreadMs } from "./routes/deadline.ts";
+import { type OverlapProblem, RouteAdmission } from "./routes/route-admission.ts";
+import { RouteHistory } from "./routes/route-history.ts";
 import type { Runner } from "./runner.ts";
 import {
   finalityProblem,
@@ -39,6 +48,8 @@ export class RouteRunner implements Runner {
   readonly #route: RouteSettings;
   readonly #environment: Environment;
   readonly #liftEnd: number | undefined;
+  readonly #admission: RouteAdmission;
+  readonly #history: RouteHistory;
   #fromBlock: number | undefined;
   #endBlock: number | undefined;
   #open: { readonly connections: Connections; readonly state: ObserverState } | null = null;
@@ -50,7 +61,10 @@ export class RouteRunner implements Runner {
     environment: Environment,
     fromBlock?: number,
     liftEnd?: number,
+    admission: RouteAdmission = new RouteAdmission([route.settings.stateFile]),
   ) {
+    this.#admission = admission;
+    this.#history = new RouteHistory(dirname(route.settings.stateFile));
     this.name = route.name;
     this.#route = route;
     this.#environment = environment;
@@ -83,6 +97,7 @@ export class RouteRunner implements Runner {
       const connections = composeConnections(settings, this.#environment);
       if (roleOfToken(connections.node.token ?? "") !== "vote")
         throw new ObserverError(`${settings.node.tokenFile} must hold a token with the role vote`);
+      this.#admission.enrol(coverageOf(settings), this.#history);
       const state = new ObserverState(settings.stateFile, settings.source.startBlock);
       this.#open = { connections, state };
       const { route, topic } = connections;
@@ -93,11 +108,13 @@ export class RouteRunner implements Runner {
         "destination.chainId": route.destinationChainId,
         "destination.consumer": route.consumer,
       });
+      this.#rememberReorg(state);
       const confirmationsMax = state.confirmationsMaxOf(route.consumer);
       const tooWeak = finalityProblem(settings.source.finality, confirmationsMax);
       if (tooWeak !== null) throw new ObserverError(tooWeak);
       state.followStartBlock(connections.logger, state.firstSourceBlockOf(route.consumer) ?? 0);
       this.#followScope(connections, state);
+      this.#admission.applyEnd(this.#coverage(state), this.#history);
     } catch (error) {
       this.#fail(error);
     }
@@ -216,6 +233,8 @@ export class RouteRunner implements Runner {
   ): Promise<RouteVerdict> {
     const { logger, route, topic } = connections;
     this.#followConsumer(connections, state, first);
+    this.#refuseReorgedBlocks(state);
+    await this.#admit(connections, state, first, signal);
     this.#applyFromBlock(state);
     logger.info("observing", {
       ...route,
@@ -234,7 +253,52 @@ export class RouteRunner implements Runner {
     };
     const either = AbortSignal.any([signal, outdated.signal]);
     await runTasks({ ...observer.tasks(), tending }, logger, { signal: either });
+    this.#rememberReorg(state);
     return last;
+  }
+
+  /** The logs that get votes. A guard's first block and a passed end may narrow the settings. */
+  #coverage({ startBlock, scope }: ObserverState): Coverage {
+    return {
+      ...coverageOf(this.#route.settings),
+      startBlock,
+      endBlock: scope.endBlock ?? Infinity,
+    };
+  }
+
+  /**
+   * A vote can't be taken back, so a consumer that is not read yet is treated as a guard.
+   * @throws ObserverError if the route overlaps another
+   */
+  async #admit(
+    connections: Connections,
+    state: ObserverState,
+    verdict: RouteVerdict,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const mayBeGuard = verdict.firstSourceBlock !== null;
+    const refusal = this.#admission.admit(this.#coverage(state), mayBeGuard, this.#history);
+    if (refusal === null) return;
+    const report = this.#reportOf(connections, state, verdict, refusal);
+    await unlessRefused(connections.node.reportRoutes([report], { signal }));
+    throw new ObserverError(refusal.detail);
+  }
+
+  #rememberReorg(state: ObserverState): void {
+    const { isReorged, block, hash } = state.cursor();
+    // A cursor without a hash was moved by the settings, and is no longer at the replaced block.
+    if (isReorged && hash !== null) this.#history.storeReorg(this.#coverage(state), block);
+  }
+
+  /** @throws ObserverError if a new state file would read blocks that a reorg has replaced */
+  #refuseReorgedBlocks(state: ObserverState): void {
+    if (state.isUsed() || this.#fromBlock !== undefined) return;
+    const block = this.#history.reorgedBlockOf(this.#coverage(state));
+    if (block === null || block < state.startBlock) return;
+    throw new ObserverError(
+      `source.startBlock is ${state.startBlock}, but ${this.#history.path} says that the source has replaced the final block ${block}. ` +
+        "Reading the new blocks may pay a deposit twice. Agree with the other trustees on a source.startBlock after the reorg. One start with --from-block overrides this",
+    );
   }
 
   #followConsumer(
@@ -283,7 +347,11 @@ export class RouteRunner implements Runner {
     let verdict = first;
     for (let turn = 1; ; turn++) {
       const spreadMs = Math.max(knownMs, source.spread.spreadMs);
-      const report = this.#reportOf(connections, state, verdict);
+      this.#rememberReorg(state);
+      const isGuard = typeof verdict.firstSourceBlock === "number";
+      const overlap = isGuard ? this.#admission.problemOf(this.#coverage(state)) : null;
+      if (overlap !== null) health.report("overlap", overlap.detail);
+      const report = this.#reportOf(connections, state, verdict, overlap);
       await unlessRefused(node.reportRoutes([report], { signal }));
       const status = await unlessRefused(node.status({ signal }));
       if (status !== null)
@@ -303,6 +371,7 @@ export class RouteRunner implements Runner {
     { route, topic, health, source }: Connections,
     state: ObserverState,
     verdict: RouteVerdict,
+    overlap: OverlapProblem | null,
   ): RouteReport {
     const { finality } = this.#route.settings.source;
     const isGuard = typeof verdict.firstSourceBlock === "number";
@@ -315,6 +384,7 @@ export class RouteRunner implements Runner {
       endBlock: this.#endBlock,
       where: source.filter && reportedFilter(source.filter),
       ...(isGuard && { hasWatch: this.#route.settings.watch !== undefined }),
+      ...(overlap && { overlap: { consumer: overlap.consumer, isRefused: overlap.isRefused } }),
     };
   }
 }

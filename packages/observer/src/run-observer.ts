@@ -8,6 +8,7 @@ import type { RouteSettings, Routes } from "@quorate/settings/internal";
 import { createMetrics, systemClock } from "@quorate/telemetry";
 import { ObserverError } from "./errors.ts";
 import { guardTasks } from "./report/guard-tasks.ts";
+import { RouteAdmission } from "./routes/route-admission.ts";
 import { RouteMetrics } from "./routes/route-metrics.ts";
 import { RouteRunner } from "./route-runner.ts";
 import type { Runner } from "./runner.ts";
@@ -49,6 +50,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
   const flagsOf = ({ name }: RouteSettings): Pick<RunOptions, "fromBlock" | "liftEnd"> =>
     (options.route ?? name) === name ? options : {};
   for (const route of routes) refuseExcludedBlock(route, flagsOf(route).fromBlock);
+  const admission = new RouteAdmission(routes.map(({ settings }) => settings.stateFile));
   const reports: Record<string, Task> = {};
   const runners = routes.flatMap((route): Runner[] => {
     const { name, settings } = route;
@@ -63,7 +65,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
       return runner;
     };
     if (watch?.standalone === true) return [openWatch({ ...settings, watch })];
-    const voting = new RouteRunner(route, environment, fromBlock, liftEnd);
+    const voting = new RouteRunner(route, environment, fromBlock, liftEnd, admission);
     voting.open();
     if (watch === undefined) return [voting];
     // An end that the route refuses would make the watch refute true payments.

@@ -4,6 +4,7 @@ import { FILE_READERS, FIRST_READERS } from "./file-readers.ts";
 import { LATER_READERS } from "./later-readers.ts";
 import { PAYMENT_READERS } from "./payment-readers.ts";
 import { has, isSince, type Release, type Tag } from "./releases.ts";
+import { HISTORY_READERS } from "./route-history.ts";
 import { WIRE_READERS } from "./wire-readers.ts";
 
 /** The readers of a release's files, by name. */
@@ -14,4 +15,5 @@ export const fileReadersOf = (release: Tag | Release) => ({
   ...(has(release, "bridge-file") && BRIDGE_READERS),
   ...(has(release, "route-end") && ENDED_ROUTE_READERS),
   ...(isSince(release, "0.4.0") && WIRE_READERS),
+  ...(isSince(release, "0.5.0") && HISTORY_READERS),
 });

@@ -2,6 +2,7 @@ import { SimClock, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { testServer } from "../testing/test-server.ts";
 import { ObserverDesk } from "./observer-desk.ts";
+import { RouteBoard } from "./route-board.ts";
 import { problemsOfRoutes } from "./route-problems.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
@@ -161,4 +162,17 @@ test("filters are compared by their hashes, and not by the names of their argume
   expect(causes()).toEqual([]);
   await pass(10, (at) => [{ ...ROUTE, where: at === 3 ? "to=8 #cd" : "to=7 #ab" }]);
   expect(causes()).toEqual([expect.stringMatching(`source.where.*; to=8 #cd at ${FOUR}$`)]);
+});
+
+test("status asks for the declaration of an overlap, but not on another trustee's report", async () => {
+  const overlap = { consumer: `0x${"cc".repeat(20)}`, isRefused: false };
+  const { pass, causes } = setUp();
+  await pass(10, () => [{ ...ROUTE, overlap }]);
+  expect(causes()).toEqual([]);
+  const board = new RouteBoard(new SimClock());
+  board.note(set.trustees[0].peerId, [{ ...ROUTE, overlap }]);
+  const routes = board.view(set.trustees, 30_000);
+  expect(problemsOfRoutes({ routes, trustees: [], threshold: 3 })).toMatchObject([
+    { remedy: expect.stringContaining(`${overlap.consumer} to source.sharedWith`) },
+  ]);
 });

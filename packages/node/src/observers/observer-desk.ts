@@ -5,7 +5,7 @@ import { type OpsServer, serve } from "@quorate/http";
 import type { Clock } from "@quorate/ports";
 import { approvalsOf } from "./approval-words.ts";
 import { RequiredApprovals } from "./required-approvals.ts";
-import { type ObservedRoute, RouteBoard } from "./route-board.ts";
+import { type ObservedRoute, RouteBoard, type RouteReport } from "./route-board.ts";
 import {
   isKnownGuard,
   type ObservedGuard,
@@ -20,6 +20,9 @@ const TELL_MS = 10_000;
 const NEWS_MS = 1_000;
 /** Reading a consumer costs eight requests to each endpoint. So at most `max` are read, and cached, in each `freshMs`. */
 const LOOKS = { freshMs: 5_000, max: 32 } as const;
+
+/** Nodes do not exchange overlaps, because a notice must fit the 16 KiB that older nodes read. */
+const withoutOverlap = (report: RouteReport): RouteReport => ({ ...report, overlap: undefined });
 
 interface Notices {
   listen(onNotice: (from: PeerId, data: Uint8Array) => void): void;
@@ -89,7 +92,7 @@ export class ObserverDesk {
     let cancel = (): void => {};
     const tell = (): void => {
       this.#board.prune(charter().trustees);
-      const own = this.#board.reportsOf(peerId);
+      const own = this.#board.reportsOf(peerId).map(withoutOverlap);
       if (own.length > 0) notices.tellAll(Buffer.from(JSON.stringify({ routes: own })));
       this.#watches.prune(charter().trustees);
       this.#tellWatches();
@@ -153,7 +156,7 @@ export class ObserverDesk {
   #hear(from: PeerId, data: Uint8Array): void {
     const json = parseJson(new TextDecoder().decode(data), "a notice", ok);
     const report = routes.reportRoutes.body.safeParse(json.ok ? json.value : null);
-    if (report.success) this.#board.note(from, report.data.routes);
+    if (report.success) this.#board.note(from, report.data.routes.map(withoutOverlap));
   }
 
   async #lookAt(address: string): Promise<ConsumerLook> {

@@ -98,9 +98,9 @@ export class RouteBoard {
       for (const [key, entry] of this.#entries.get(peerId) ?? []) {
         // A running observer has left this route, as after a correction of its settings.
         if (hasObserver && !observed.has(key)) continue;
-        const { block, isReading: _, endBlock, where, hasWatch, ...terms } = entry.report;
+        const { block, isReading: _, endBlock, where, hasWatch, overlap, ...terms } = entry.report;
         const state = this.#stateOf(entry, patienceMs);
-        const own = { nodeId, block, ...state, endBlock, where, hasWatch };
+        const own = { nodeId, block, ...state, endBlock, where, hasWatch, overlap };
         routes.set(key, { ...terms, trustees: [...(routes.get(key)?.trustees ?? []), own] });
       }
     }

@@ -32,7 +32,20 @@ export function problemsOfRoutes({
     ...shortageOf(routes, trustees.length, threshold),
     ...ofTrustees,
     ...routes.flatMap(disagreementsOn),
+    ...routes.flatMap(overlapsOf),
   ];
+}
+
+function overlapsOf(route: ObservedRoute): Problem[] {
+  return route.trustees.flatMap(({ nodeId, state, overlap }) => {
+    if (overlap === undefined || state === "silent") return [];
+    const effect = overlap.isRefused
+      ? `the observer of ${nodeId} does not vote for the first`
+      : "a deposit can be paid twice";
+    const cause = `the consumers ${route.consumer} and ${overlap.consumer} take the same logs of ${nameOf(route)}, so ${effect}`;
+    const remedy = `Separate their routes with source.endBlock and source.startBlock. If the overlap is intended, add ${overlap.consumer} to source.sharedWith of the first one's route.`;
+    return [warning(cause, remedy, null)];
+  });
 }
 
 /** Says who has which end, or which filter. An observer of 0.3.0 has neither. */

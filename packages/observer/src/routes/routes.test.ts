@@ -1,4 +1,5 @@
 import { rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { createNodeClient } from "@quorate/api";
 import { attemptIdOf, logHashOf, logKeyOf } from "@quorate/chain-evm";
@@ -38,7 +39,8 @@ const WAIT = { timeout: 20_000 };
 
 /** A source with one deposit, and a node that shows `look` for each consumer. With null it is of 0.2.0. */
 async function setUp(look, logs = [rawLog(5, 1)]) {
-  const source = await new ScriptedEndpoint({ final: 100, fork: 0, logs }).start();
+  const chain = { final: 100, fork: 0, logs };
+  const source = await new ScriptedEndpoint(chain).start();
   const node = await new ScriptedNode().start();
   const world = { look, node, status: {}, reports: [], votes: node.votes, logger: memoryLogger() };
   const answer = async ({ url, method }, body) => {
@@ -93,7 +95,7 @@ async function setUp(look, logs = [rawLog(5, 1)]) {
       .checks.filter(({ ok }) => !ok)
       .map(({ name, detail }) => `${name}: ${detail}`);
   const client = createNodeClient({ url, token: "qrt_vote_test" });
-  return Object.assign(world, { route, run, get, failing, client });
+  return Object.assign(world, { chain, route, run, get, failing, client });
 }
 
 describe("a route's verification", () => {
@@ -189,7 +191,7 @@ describe("a guard's route", () => {
   /** Runs the route until the condition holds. */
   async function runUntil(world, route, condition) {
     const stop = new AbortController();
-    const ended = world.run([route], { signal: stop.signal });
+    const ended = world.run([route].flat(), { signal: stop.signal });
     await expect
       .poll(condition, WAIT)
       .toBe(true)
@@ -253,6 +255,87 @@ describe("a guard's route", () => {
     Object.assign(world, { look: guardFrom(6, views), status });
     await runUntil(world, route, () => world.votes.length > 0);
     expect(votedIds(world)).toEqual([idOf(LATE)]);
+  });
+
+  test("stays stopped after a reorg when its state file is lost", async () => {
+    const world = await setUp(guardFrom(0));
+    const route = world.route(null);
+    await runUntil(world, route, () => world.reports.at(-1)?.block === 100);
+    Object.assign(world.chain, { fork: 1, final: 110 });
+    await runUntil(world, route, () =>
+      world.logger.records.some(({ fields }) => /has replaced/.test(fields.problem)),
+    );
+    rmSync(route.settings.stateFile);
+    await expect(world.run([route])).rejects.toThrow("replaced the final block 100");
+    route.settings.source.startBlock = 105;
+    await runUntil(world, route, () => world.reports.at(-1).block === 110);
+  });
+
+  describe("that overlaps another", () => {
+    const consumer = CONSUMER.toLowerCase();
+    async function setUpTwo() {
+      const world = await setUp(guardFrom(0), [EARLY, LATE]);
+      const old = world.route("old");
+      const next = world.route("next", OTHER);
+      const beside = (name) => join(dirname(old.settings.stateFile), name);
+      old.settings.stateFile = beside("observer-old.db");
+      next.settings.stateFile = beside("observer-next.db");
+      const hasVoted = (count) => () => new Set(votedIds(world)).size === count;
+      const overlap = () => world.reports.findLast((one) => one.consumer === OTHER)?.overlap;
+      return { world, old, next, beside, hasVoted, overlap };
+    }
+
+    test("gets no vote until that is declared, in whichever order they are listed later", async () => {
+      const { world, old, next, hasVoted, overlap } = await setUpTwo();
+      await runUntil(world, [old, next], hasVoted(2));
+      world.reports.length = 0;
+      await runUntil(world, [next, old], () => world.reports.length > 5);
+      expect(overlap()).toEqual({ consumer, isRefused: true });
+      expect(new Set(votedIds(world))).toEqual(new Set([EARLY, LATE].map(idOf)));
+      next.settings.source.sharedWith = [consumer];
+      await runUntil(world, [old, next], hasVoted(4));
+      expect(overlap()).toBeUndefined();
+    });
+
+    test.each(["observer-old.db", "route-history.db"])(
+      "must start after a removed route's end, also without %s",
+      async (lost) => {
+        const { world, old, next, beside, hasVoted } = await setUpTwo();
+        old.settings.source.endBlock = 5;
+        await runUntil(world, old, hasVoted(1));
+        rmSync(beside(lost));
+        next.settings.source.startBlock = 6;
+        await runUntil(world, next, hasVoted(2));
+        next.settings.source.startBlock = 5;
+        await expect(world.run([next])).rejects.toThrow("Set source.startBlock to 6");
+      },
+    );
+
+    test("goes on if a release without a history served both, and is reported", async () => {
+      const { world, old, next, beside, hasVoted, overlap } = await setUpTwo();
+      next.settings.source.sharedWith = [consumer];
+      await runUntil(world, [old, next], hasVoted(4));
+      delete next.settings.source.sharedWith;
+      rmSync(beside("route-history.db"));
+      world.chain.logs.push(rawLog(105, 3));
+      world.chain.final = 110;
+      await runUntil(world, [old, next], hasVoted(6));
+      expect(overlap()).toEqual({ consumer, isRefused: false });
+    });
+
+    test("keeps its watch running", async () => {
+      const { world, old, next, beside, hasVoted } = await setUpTwo();
+      await runUntil(world, old, hasVoted(2));
+      const keyFile = beside("guardian.key");
+      writeFileSync(keyFile, "11".repeat(32), { mode: 0o600 });
+      const { rpcUrls } = next.settings.source;
+      next.settings.watch = observerSchema.shape.watch.parse({ rpcUrls, startBlock: 0, keyFile });
+      world.logger.records.length = 0;
+      void world.run([next]);
+      await expect
+        .poll(async () => (await world.failing()).join(), WAIT)
+        .toMatch(/route: stopped: .*paid twice.*watch guard: .*serves chain 1/);
+    });
   });
 
   describe("with source.endBlock", () => {

@@ -81,6 +81,9 @@ const source = z
     where: where.optional().meta({
       help: 'keeps only logs with these indexed arguments, such as {"to": "0x…"}; a list allows several values',
     }),
+    sharedWith: z.array(parsed(parseEvmAddress)).optional().meta({
+      help: "other consumers that may act on the same logs, so that each pays them; a relay ignores it",
+    }),
     finality: finality.meta({
       help: "when a block counts as final: finalized, safe, or a number of confirmations",
     }),
@@ -165,11 +168,9 @@ export const observerSchema = z.strictObject({
     consumer: parsed(parseEvmAddress).meta({ help: "the contract there that acts on the results" }),
   }),
   watch: watch.optional(),
-  stateFile: path
-    .default("observer.db")
-    .meta({
-      help: "the cursor and the events; before a start without it, check source.startBlock and source.endBlock, or deposits could be paid twice",
-    }),
+  stateFile: path.default("observer.db").meta({
+    help: "the cursor and the events; before a start without it, check source.startBlock and source.endBlock, or deposits could be paid twice",
+  }),
   api: z
     .strictObject({
       host: z

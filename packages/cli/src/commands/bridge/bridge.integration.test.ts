@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
 import { DEPOSIT_EVENT, payoutAbi } from "@quorate/chain-evm";
 import {
@@ -26,6 +27,7 @@ const rpc = async (method, ...params) =>
   JSON.parse(await forward(JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }))).result;
 const fund = (address) => rpc("anvil_setBalance", address, `0x${(10n ** 18n).toString(16)}`);
 const save = (name, json) => {
+  mkdirSync(dirname(scratch(name)), { recursive: true });
   writeFileSync(scratch(name), JSON.stringify(json, null, 2));
   return scratch(name);
 };
@@ -57,10 +59,12 @@ async function newPayer() {
   return { file, address, sent, deploy };
 }
 
+/** Each file gets its own directory, because `deploy` refuses a guard that overlaps a neighbour. */
 async function deployed(name, bridge, ...more) {
-  const { code, stderr } = await (await newPayer()).deploy(save(name, bridge), ...more);
+  const file = save(`of-${name}/${name}`, bridge);
+  const { code, stderr } = await (await newPayer()).deploy(file, ...more);
   expect(code, stderr).toBe(0);
-  return scratch(name);
+  return file;
 }
 
 const createCluster = (name, ...more) =>
@@ -193,7 +197,7 @@ describe("deploy", () => {
       const error = { code: -32_000, message: "insufficient funds for gas * price + value" };
       response.end(JSON.stringify({ jsonrpc: "2.0", id, error }));
     });
-    const file = save("interrupted.json", written);
+    const file = save("interrupted/bridge.json", written);
     expect(await payer.deploy(file, "--rpc", proxy)).toMatchObject(
       failure(1, "Repeat this command"),
     );
@@ -365,6 +369,71 @@ describe("with a deployed guard", () => {
   });
 });
 
+describe("a second guard for one source", () => {
+  const home = (name = "") => scratch("prod/trustee-3", name);
+  const configure = (bridge, ...more) =>
+    quorate("bridge", "configure", "observer", bridge, "--dir", home(), ...ENDPOINTS, ...more);
+  const withSource = (bridge, source) => ({ ...bridge, source: { ...bridge.source, ...source } });
+  const TWICE = /source.startBlock: .* from 1, .* from 1 .*paid twice.*source.sharedWith/;
+  const refused = { code: 2, stderr: expect.stringMatching(TWICE) };
+  const key = () => scratch("prod/trustee-1/guardian.key");
+  let payer;
+  let old;
+  beforeAll(async () => {
+    payer = await newPayer();
+    old = save("two/old.json", written);
+    await payer.deploy(old);
+    await configure(old, "--key", key());
+  });
+
+  test("is refused until it is declared, also after the first route is removed", async () => {
+    const { deploy, sent } = await newPayer();
+    const copy = save("two/new.json", { ...written, name: "copy" });
+    expect(await deploy(copy)).toMatchObject(refused);
+    expect(await sent()).toBe(0);
+    expect((await deploy(copy, "--another")).code).toBe(0);
+    const config = readJson(home("observer.json"));
+    expect(await configure(copy, "--without-watch")).toMatchObject(refused);
+    expect(readJson(home("observer.json"))).toEqual(config);
+    save("prod/trustee-3/observer.json", { ...config, routes: [] });
+    expect(await configure(copy, "--without-watch")).toMatchObject(refused);
+    save("prod/trustee-3/observer.json", config);
+    const sharedWith = [readJson(old).deployment.address];
+    save("two/new.json", withSource(readJson(copy), { sharedWith, endBlock: 50 }));
+    expect((await configure(copy, "--without-watch")).code).toBe(0);
+  });
+
+  test("succeeds the first at the block after its end", async () => {
+    const succeed = (source) => {
+      const file = save("two/next.json", withSource({ ...written, name: "next" }, source));
+      return payer.deploy(file, "--succeeds", old);
+    };
+    expect(await succeed({})).toMatchObject(failure(2, "source.endBlock: is missing"));
+    save("two/old.json", withSource(readJson(old), { endBlock: 50 }));
+    expect(await succeed({ startBlock: 52 })).toMatchObject(failure(2, "never be paid"));
+    expect(await succeed({ endBlock: 50 })).toMatchObject(failure(2, "would pay nothing"));
+    expect(await succeed({ address: guardian })).toMatchObject(failure(2, "another source"));
+    expect(await payer.sent()).toBe(1);
+    expect(await succeed({})).toMatchObject({ code: 0 });
+    const next = scratch("two/next.json");
+    expect(readJson(next).source.startBlock).toBe(51);
+    expect(await configure(next, "--without-watch")).toMatchObject(failure(2, "paid twice"));
+    expect((await configure(old)).stderr).toContain("routes.ether.source.endBlock: set to 50");
+    expect(await configure(next, "--without-watch")).toMatchObject({ code: 0 });
+  });
+
+  test("a repeated configure keeps the key, and names old endpoints and a removed watch", async () => {
+    writeFileSync(home("outcomes.journal"), "");
+    const url = `${rpcUrl}/?secret`;
+    const { stderr } = await configure(old, "--rpc", url, "--source-rpc", url);
+    expect(stderr).toContain("node.json still has the old endpoints in chain.rpcUrls");
+    expect(stderr).toContain("observer.json still has the old endpoints in routes.next.source");
+    expect(stderr).not.toContain("secret");
+    expect(readJson(home("observer.json")).routes[0].watch.keyFile).toBe(key());
+    expect((await configure(old, "--without-watch")).stderr).toContain("watch of ether is removed");
+  });
+});
+
 describe("an approval guard", () => {
   let artifact;
   let emil;
@@ -418,7 +487,14 @@ describe("an approval guard", () => {
       response.end(JSON.stringify(answer));
     });
     const plan = (bridge, ...more) =>
-      deploy(save("later.json", bridge), ...artifact, "--rpc", advanced, "--dry-run", ...more);
+      deploy(
+        save("later/bridge.json", bridge),
+        ...artifact,
+        "--rpc",
+        advanced,
+        "--dry-run",
+        ...more,
+      );
     for (const bridge of [withGuardians(5), requiring(4)])
       expect(await plan(bridge)).toMatchObject(failure(2, "Give --threshold"));
     expect((await plan(withGuardians(5), "--threshold", "4")).stderr).toMatch(
@@ -427,7 +503,7 @@ describe("an approval guard", () => {
   });
 
   test("gets k = t + 1, which check compares with the file", async () => {
-    const file = save("default.json", withGuardians(4));
+    const file = save("default/bridge.json", withGuardians(4));
     const { stderr } = await (await newPayer()).deploy(file, ...artifact);
     expect(stderr).toMatch(/Add one more guardian[^]*fund guardian emil: .* an approval/);
     expect(readJson(file).arguments).toEqual({ approvalsRequired: 4 });

@@ -21,6 +21,12 @@ const groupOf = (json: unknown): Tree => (isRecord(json) ? json : {});
 export const readExistingConfig = (path: string): Tree =>
   existsSync(path) ? readConfig(path) : {};
 
+const routesOf = (config: Tree): readonly Tree[] => [config["routes"] ?? []].flat().map(groupOf);
+
+/** The settings of the watch on the bridge's route. Empty if it has none. */
+export const watchIn = (config: Tree, { bridge }: BridgeFile): Tree =>
+  groupOf(routesOf(config).find((route) => route["name"] === bridge.name)?.["watch"]);
+
 /**
  * Adds or updates the route of the bridge's name.
  * @param own `keyFile` is null for no watch, and `node` is null for a watch without a node
@@ -37,12 +43,12 @@ export function observerConfig(
     throw usageError(
       `observer.json has ${shared.join(", ")} outside the list routes, which a new route would inherit. Move them into their routes: see docs/build/observer.md#several-routes`,
     );
-  const routes: readonly Tree[] = [before["routes"] ?? []].flat().map(groupOf);
+  const routes = routesOf(before);
   const old = routes.find((route) => route["name"] === name);
   refuseOtherConsumer(
     file,
     old ?? {},
-    `observer.json has a route of this name for another consumer: give the new bridge another name`,
+    `observer.json has a route of this name for another consumer: give the new bridge another name. If it replaces that consumer, first end the old route: see docs/build/consumers.md#replace-a-consumer`,
   );
   for (const other of routes.filter((route) => route !== old)) {
     if (isSameConsumer(file, other))
@@ -151,11 +157,16 @@ function urlOf({ host, port }: NodeSettings["api"]): string {
   return `http://${isIPv6(local) ? `[${local}]` : local}:${port}`;
 }
 
-/** Replaces the file only by one that its process accepts. @throws CliError */
-export async function writeConfig(
+/**
+ * Replaces the file only by one that its process accepts.
+ * @param beforeWrite may refuse the loaded settings by throwing
+ * @throws CliError
+ */
+export async function writeConfig<Settings>(
   path: string,
   config: Tree,
-  load: (draft: string) => Result<unknown, Parameters<typeof describeProblems>[0]>,
+  load: (draft: string) => Result<Settings, Parameters<typeof describeProblems>[0]>,
+  beforeWrite?: (settings: Settings) => void,
 ): Promise<void> {
   const text = `${JSON.stringify(config, null, 2)}\n`;
   const draft = `${path}.draft`;
@@ -166,5 +177,6 @@ export async function writeConfig(
     throw usageError(
       `${path} was not written: ${describeProblems(loaded.error).replaceAll(draft, path)}`,
     );
+  beforeWrite?.(loaded.value);
   await replaceFile(path, text);
 }

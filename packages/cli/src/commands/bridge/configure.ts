@@ -1,11 +1,11 @@
 // Writes an observer's or a relay's configuration from the bridge file, once the chain agrees with that.
 
 import { existsSync } from "node:fs";
-import { join, relative, resolve } from "node:path";
+import { isAbsolute, join, relative, resolve } from "node:path";
 import { withChecksum } from "@quorate/chain-evm/internal";
 import { type EvmAddress, hostOf } from "@quorate/core";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
-import { loadRoutes, relaySchema } from "@quorate/settings/internal";
+import { relaySchema } from "@quorate/settings/internal";
 import { command, flag, flagOr, group, toggle, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
 import { usageError } from "../../failure.ts";
@@ -18,9 +18,17 @@ import { allowancesOf, ENDPOINTS, openChains } from "./bridge-chains.ts";
 import { type BridgeFile, FILE, readBridgeFile, refusal } from "./bridge-file.ts";
 import { insistOnCluster, refuseCharterKeys } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
-import { observerConfig, readExistingConfig, relayConfig, writeConfig } from "./configurations.ts";
+import {
+  observerConfig,
+  readExistingConfig,
+  relayConfig,
+  watchIn,
+  writeConfig,
+} from "./configurations.ts";
 import { type Account, checkAccounts, guardiansOf, tellNext, unfunded } from "./funds.ts";
 import { addressOfKey } from "./key.ts";
+import { reportChanges } from "./routes/report-changes.ts";
+import { writeRoutes } from "./routes/write-routes.ts";
 
 const apiPortOr = (usual: number): ReturnType<typeof flag<number>> =>
   flag(
@@ -42,7 +50,10 @@ const observer = command({
     path: FILE,
     directory: flagOr(".", "--dir <dir>", "the trustee's directory, with node.json"),
     ...ENDPOINTS,
-    key: flag("--key <file>", "the guardian's key; else guardian.key in that directory"),
+    key: flag(
+      "--key <file>",
+      "the guardian's key; else the route's present one, or guardian.key in that directory",
+    ),
     isUnwatched: toggle("--without-watch", "for a trustee that is no guardian"),
     apiPort: apiPortOr(OBSERVER_PORT),
   },
@@ -61,27 +72,34 @@ command when the bridge file changes: settings that you have added stay.`,
     insistOnCluster(file, node, nodeFile);
     const trustee = await trusteeIn(directory);
     refuseCharterKeys(file, trustee);
-    const keyFile = given.key ?? join(directory, "guardian.key");
+    const config = join(directory, "observer.json");
+    const before = readExistingConfig(config);
+    const oldWatch = watchIn(before, file);
+    const hadWatch = Object.keys(oldWatch).length > 0;
+    const keyFile = chooseKey(given, oldWatch["keyFile"], "guardian.key");
     const isWatched = file.bridge.guard !== undefined && !given.isUnwatched;
-    const guardian = isWatched ? [await guardianWith(keyFile, file, IF_NO_GUARDIAN)] : [];
+    const otherwise = hadWatch ? "" : IF_NO_GUARDIAN;
+    const guardian = isWatched ? [await guardianWith(keyFile, file, otherwise)] : [];
     const access = await verify(file, given, out);
 
-    const config = join(directory, "observer.json");
     const own = {
       ...given,
       warn: out.warn,
       node,
       keyFile: isWatched ? nameFrom(directory, keyFile) : null,
     };
-    const written = observerConfig(file, own, {
-      api: { port: OBSERVER_PORT },
-      ...readExistingConfig(config),
-    });
-    await writeConfig(config, written, (draft) => loadRoutes({ file: draft, env: {} }));
+    const written = observerConfig(file, own, { api: { port: OBSERVER_PORT }, ...before });
+    await writeRoutes(config, written, file, out);
+    if (hadWatch && !isWatched)
+      out.warn(
+        `the watch of ${file.bridge.name} is removed, so you no longer approve payments or pause a theft. To restore it, repeat the command with --key ${shellWord(keyFile)} in place of --without-watch`,
+      );
     if (!existsSync(node.outcomesFile)) {
       await updateConfig(nodeFile, "chain", { rpcUrls: given.rpc });
       out.note(`${nodeFile} has your endpoints: ${given.rpc.map(hostOf).join(", ")}`);
-    }
+    } else if (node.chain.rpcUrls.some((url) => !given.rpc.includes(url)))
+      out.note(`${nodeFile} keeps its own endpoints in chain.rpcUrls, because the node has run`);
+    reportChanges(config, before, written, out);
     if (given.sourceRpc.length < 3)
       out.warn(
         "name three source endpoints of different providers: with fewer, one can stop your votes, or get you banned",
@@ -108,7 +126,10 @@ const watch = command({
     path: FILE,
     directory: flagOr(".", "--dir <dir>", "the guardian's directory"),
     ...ENDPOINTS,
-    key: flag("--key <file>", "the guardian's key; else guardian.key in that directory"),
+    key: flag(
+      "--key <file>",
+      "the guardian's key; else the route's present one, or guardian.key in that directory",
+    ),
     apiPort: apiPortOr(OBSERVER_PORT),
   },
   examples: [
@@ -129,13 +150,14 @@ This watch approves and pauses, but does not vote or report to a node, so monito
       throw usageError(
         `${directory} is a trustee's directory, and a watch without a node would not vote. Use ${COMMAND} bridge configure observer, or another --dir`,
       );
-    const keyFile = given.key ?? join(directory, "guardian.key");
+    const keyFile = chooseKey(given, watchIn(before, file)["keyFile"], "guardian.key");
     const guardian = await guardianWith(keyFile, file, "");
     const access = await verify(file, given, out);
 
     const own = { ...given, warn: out.warn, node: null, keyFile: nameFrom(directory, keyFile) };
     const written = observerConfig(file, own, { api: { port: OBSERVER_PORT }, ...before });
-    await writeConfig(config, written, (draft) => loadRoutes({ file: draft, env: {} }));
+    await writeRoutes(config, written, file, out);
+    reportChanges(config, before, written, out);
     if (given.sourceRpc.length < 3)
       out.warn(
         "name three source endpoints of different providers: with fewer, one can stop or deceive your watch",
@@ -156,7 +178,10 @@ const relay = command({
     path: FILE,
     directory: flagOr(".", "--dir <dir>", "the relay's directory"),
     ...ENDPOINTS,
-    key: flag("--key <file>", "the key that pays for gas; else relay.key in that directory"),
+    key: flag(
+      "--key <file>",
+      "the key that pays for gas; else the present one, or relay.key in that directory",
+    ),
     apiPort: apiPortOr(RELAY_PORT),
   },
   examples: [
@@ -166,7 +191,9 @@ const relay = command({
   run: async (given, out) => {
     const { directory } = given;
     const file = readBridgeFile(given.path);
-    const keyFile = given.key ?? join(directory, "relay.key");
+    const config = join(directory, "relay.json");
+    const before = readExistingConfig(config);
+    const keyFile = chooseKey(given, before["payerKeyFile"], "relay.key");
     const address = await addressOfOwn(keyFile, "");
     if (guardiansOf(file.bridge).some((guardian) => guardian.address === address))
       throw usageError(
@@ -174,15 +201,12 @@ const relay = command({
       );
     const access = await verify(file, given, out);
 
-    const config = join(directory, "relay.json");
     const own = { ...given, warn: out.warn, keyFile: nameFrom(directory, keyFile) };
-    const written = relayConfig(file, own, {
-      api: { port: RELAY_PORT },
-      ...readExistingConfig(config),
-    });
+    const written = relayConfig(file, own, { api: { port: RELAY_PORT }, ...before });
     await writeConfig(config, written, (draft) =>
       loadSettings({ schema: relaySchema, file: draft, env: {} }),
     );
+    reportChanges(config, before, written, out);
 
     const funds = await checkAccounts(access, [{ role: "relay", name: file.bridge.name, address }]);
     out.answer({ config, address, unfunded: unfunded(funds) }, config);
@@ -222,6 +246,16 @@ async function trusteeIn(directory: string): Promise<readonly Account[]> {
   if (!existsSync(file)) return [];
   const { nodeId, evmAddress } = (await readCard(file)).trustee;
   return [{ role: "trustee", name: nodeId, address: evmAddress }];
+}
+
+/** Without `--key`, a repeated command keeps the key file that the configuration names. */
+function chooseKey(
+  { key, directory }: { readonly key: string | undefined; readonly directory: string },
+  configured: unknown,
+  usual: string,
+): string {
+  const name = typeof configured === "string" ? configured : usual;
+  return key ?? (isAbsolute(name) ? name : join(directory, name));
 }
 
 async function addressOfOwn(keyFile: string, otherwise: string): Promise<EvmAddress> {

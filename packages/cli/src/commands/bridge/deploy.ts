@@ -43,6 +43,8 @@ import {
 } from "./funds.ts";
 import { deploySource, INSTALL_DVN } from "./layerzero/deploy-source.ts";
 import { ALLOW_SHALLOW_FINALITY, checkFinalityDepth } from "./layerzero/finality-depth.ts";
+import { compareWithDeployed } from "./routes/deployed-routes.ts";
+import { readSuccessor } from "./routes/successor.ts";
 import { NONCES_SEARCHED, sendCreation } from "./send-creation.ts";
 
 const INPUTS = {
@@ -60,7 +62,8 @@ const INPUTS = {
   ...ENDPOINTS,
   dryRun: toggle("--dry-run", "check all and print the address, but send and write nothing"),
   isSourceFuture: toggle("--future-source", "the source contract is deployed later"),
-  isAnother: toggle("--another", "deploy although this key has deployed a consumer for the route"),
+  succeeds: flag("--succeeds <file>", "start at the block after the end of this older bridge file"),
+  isAnother: toggle("--another", "deploy although another consumer takes the same deposits"),
   threshold: THRESHOLD,
   allowsFewApprovals: ALLOW_FEW_APPROVALS,
 };
@@ -83,7 +86,10 @@ threshold plus one. --threshold is needed only without --cluster, or after a cha
 async function run(given: Given, out: Output): Promise<void> {
   const { sendLibrary } = given;
   if (sendLibrary !== undefined) return await deploySource({ ...given, sendLibrary }, out);
-  let file = readBridgeFile(given.path);
+  let file =
+    given.succeeds === undefined
+      ? readBridgeFile(given.path)
+      : readSuccessor(given.path, given.succeeds, out);
   const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
   if (cluster !== null) {
     const recorder = withChecksum(cluster.chain.contractAddress);
@@ -147,7 +153,15 @@ async function create(
   const { data, costWei } = await prepareCreation(access, artifact, creator);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
-  if (resumed === null && !given.isAnother) await refuseSecond(access, creator, creation);
+  if (resumed === null) {
+    const { checks, cleared } = await compareWithDeployed(
+      access,
+      addressOfCreation(creation),
+      given,
+    );
+    if (!given.isAnother) await refuseSecond(access, creator, creation, cleared);
+    insistOn(checks, file, out);
+  }
   const address = withChecksum(addressOfCreation(creation));
   out.note(describePlan(access, artifact.name, address));
 
@@ -198,6 +212,7 @@ async function refuseSecond(
   { file, chains }: BridgeAccess,
   creator: ContractCreator,
   { payer, nonce }: Creation,
+  cleared: readonly string[],
 ): Promise<void> {
   // The search below sees only what is mined.
   if (nonce > 0 && (await creator.stateOf({ payer, nonce: nonce - 1 })) === "open")
@@ -220,9 +235,9 @@ async function refuseSecond(
   };
   for (let earlier = nonce - 1; earlier >= Math.max(0, nonce - NONCES_SEARCHED); earlier--) {
     const address = addressOfCreation({ payer, nonce: earlier });
-    if (await isForRoute(address))
+    if (!cleared.includes(address) && (await isForRoute(address)))
       throw new CliError(
-        `this key has deployed ${withChecksum(address)} for the same source, and two consumers would pay each deposit twice. Take the copy of ${file.path} that names it. For a successor or a second try, add --another`,
+        `this key has deployed ${withChecksum(address)} for the same source, and two consumers would pay each deposit twice from source.startBlock ${source.startBlock} on. Take the copy of ${file.path} that names it. For a successor, give that copy to --succeeds. If both may act on the same logs, add that address to the list source.sharedWith. --another deploys anyway, but declares nothing to the observers`,
       );
   }
 }

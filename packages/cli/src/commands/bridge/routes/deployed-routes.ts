@@ -1,0 +1,77 @@
+// Compares a planned consumer with those that other bridge files name.
+
+import { globSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { hasCode } from "@quorate/chain-evm/internal";
+import {
+  type Coverage,
+  coverageOf,
+  describeOverlap,
+  undeclaredOverlaps,
+} from "@quorate/deposits/internal";
+import { check, type DoctorCheck } from "../../../doctor/check.ts";
+import { CliError } from "../../../failure.ts";
+import { type BridgeFile, readBridgeFile } from "../bridge-file.ts";
+import type { BridgeAccess } from "../compare.ts";
+
+interface Comparison {
+  readonly checks: readonly DoctorCheck[];
+  /** The consumers that share no log with the planned one, or are declared. */
+  readonly cleared: readonly string[];
+}
+
+/**
+ * Reads the predecessor's file, and the bridge files in the same directory.
+ * @param consumer the planned address, in lower case
+ */
+export async function compareWithDeployed(
+  { file, chains }: BridgeAccess,
+  consumer: string,
+  given: { readonly succeeds?: string | undefined; readonly isAnother?: boolean | undefined },
+): Promise<Comparison> {
+  const own = coverageIn(file, consumer);
+  const isRefused = file.bridge.guard !== undefined && given.isAnother !== true;
+  const advice = isRefused
+    ? ". For a successor, use --succeeds with the old file. --another deploys anyway, but declares nothing to the observers"
+    : "";
+  const checks: DoctorCheck[] = [];
+  const cleared = [...own.sharedWith];
+  for (const neighbour of neighboursOf(file, given.succeeds)) {
+    const { deployment, destination } = neighbour.bridge;
+    if (deployment === undefined) continue;
+    const other = coverageIn(neighbour, deployment.address);
+    const isSameChain = destination.chainId === own.destinationChainId;
+    if (undeclaredOverlaps(own, [other]).length === 0) {
+      if (isSameChain && other.source === own.source) cleared.push(other.consumer);
+    } else if (!isSameChain || (await hasCode(chains.destination, deployment.address))) {
+      const detail = describeOverlap(own, other, `in ${neighbour.path}`) + advice;
+      checks.push(check("source.startBlock", isRefused ? "fail" : "warn", detail));
+    }
+  }
+  return { checks, cleared };
+}
+
+const coverageIn = ({ bridge }: BridgeFile, consumer: string): Coverage =>
+  coverageOf({ ...bridge, destination: { ...bridge.destination, consumer } });
+
+function neighboursOf(file: BridgeFile, succeeds: string | undefined): readonly BridgeFile[] {
+  const cwd = dirname(file.path);
+  const neighbours = globSync("*.json", { cwd })
+    .map((name) => join(cwd, name))
+    .filter((path) => resolve(path) !== resolve(file.path))
+    .flatMap((path) => readIfBridgeFile(path) ?? []);
+  if (succeeds === undefined) return neighbours;
+  // An older copy of the predecessor's file may lack its end.
+  const old = readBridgeFile(succeeds);
+  const address = old.bridge.deployment?.address;
+  return [old, ...neighbours.filter(({ bridge }) => bridge.deployment?.address !== address)];
+}
+
+function readIfBridgeFile(path: string): BridgeFile | null {
+  try {
+    return readBridgeFile(path);
+  } catch (error) {
+    if (error instanceof CliError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,60 @@
+import { existsSync, globSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { type Coverage, routeKeyOf } from "@quorate/deposits/internal";
+import type { Hex } from "@quorate/ports";
+import { RouteHistory } from "./route-history.ts";
+
+/**
+ * The routes that observers have served in the directories of these state files, by their keys.
+ * Releases up to 0.4.0 kept no history, so their state files are read too, also those of removed routes.
+ */
+export function findServedRoutes(stateFiles: readonly string[]): Map<string, Coverage> {
+  const directories = [...new Set(stateFiles.map((file) => dirname(file)))];
+  const neighbours = directories.flatMap((cwd) =>
+    globSync("observer*.db", { cwd })
+      .filter((name) => !name.includes(".watch-"))
+      .map((name) => join(cwd, name)),
+  );
+  // For each route the last entry holds.
+  const routes = [
+    ...[...neighbours, ...stateFiles].flatMap((file) => readStateFile(file) ?? []),
+    ...directories.flatMap((directory) => new RouteHistory(directory).routes("served")),
+  ];
+  return new Map(routes.map((route) => [routeKeyOf(route), route]));
+}
+
+/** Null for a file that is unused, locked or damaged. Its own route reports such a fault. */
+function readStateFile(path: string): Coverage | null {
+  if (!existsSync(path)) return null;
+  try {
+    using database = new DatabaseSync(path);
+    database.exec("PRAGMA locking_mode = EXCLUSIVE");
+    return coverageIn(database);
+  } catch (error) {
+    if (error instanceof Error && "errcode" in error) return null;
+    throw error;
+  }
+}
+
+function coverageIn(database: DatabaseSync): Coverage | null {
+  const has = (rows: string): boolean =>
+    database.prepare(`SELECT 1 FROM ${rows}`).get() !== undefined;
+  const bound = (name: string): unknown =>
+    database.prepare("SELECT value FROM binding WHERE name = ?").get(name)?.["value"];
+  if (!has("event") && !has("cursor WHERE hash IS NOT NULL")) return null;
+  const scope = has("sqlite_schema WHERE name = 'scope'")
+    ? database.prepare("SELECT end_block, filter FROM scope").get()
+    : undefined;
+  return {
+    sourceChainId: Number(bound("source.chainId")),
+    source: String(bound("source.address")),
+    topic: bound("source.event") as Hex,
+    destinationChainId: Number(bound("destination.chainId")),
+    consumer: String(bound("destination.consumer")),
+    startBlock: Number(bound("source.startBlock") ?? 0),
+    endBlock: Number(scope?.["end_block"] ?? Infinity),
+    filter: JSON.parse(String(scope?.["filter"] ?? "[]")) as Coverage["filter"],
+    sharedWith: [],
+  };
+}
