@@ -200,3 +200,16 @@ test("announced settlements cannot hide an announced withdrawal", async () => {
   expect(first.call).toBe(`withdraw(${OTHERS[0]}, ${OTHERS[1]}, 5)`);
   expect(second.call).toMatch(/^settle\(/);
 });
+
+test.each([
+  ["keeps", { to: `0x${"7".padStart(40, "0")}` }, 1, "works"],
+  ["excludes", { to: OTHERS[0] }, 0, "source.where excludes"],
+  ["cannot judge", { receiver: OTHERS[0] }, 0, "source.where"],
+])("approval follows a source.where that %s the log", async (_, where, batches, words) => {
+  const { stage, hold } = setUp();
+  stage.settings.source.where = where;
+  hold();
+  await stage.step(2);
+  expect([stage.batches.length, stage.pauses]).toEqual([batches, 0]);
+  expect(stage.check("approvals")).toContain(words);
+});

@@ -1,4 +1,5 @@
-import { logHashOf, type Route } from "@quorate/chain-evm";
+import { logHashOf, numberLogs, type ObservedLog, type Route } from "@quorate/chain-evm";
+import { isKept } from "@quorate/chain-evm/internal";
 import {
   type AgreedSource,
   type AgreedSourceDependencies,
@@ -6,9 +7,9 @@ import {
   composeSource,
   Doubt,
   evidenceOn,
-  type FinalTransaction,
+  filterOf,
   findTransaction,
-  withIds,
+  SourceSettingError,
 } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
@@ -18,6 +19,12 @@ export interface VerifierDependencies extends AgreedSourceDependencies {
   readonly firstSourceBlock: number;
   /** Where the watch's scanner has found a transaction. Endpoints may not find an old one by hash. */
   readonly sourceBlockOf: (transactionHash: Hex) => number | undefined;
+}
+
+interface FinalReceipt {
+  readonly block: number;
+  /** All logs of the event, by ordinal. */
+  readonly logs: readonly ObservedLog[];
 }
 
 /**
@@ -39,34 +46,42 @@ export class ReceiptVerifier {
 
   /** Why the hold must not be approved at present. Null if the source confirms its log. */
   async objectionTo(hold: Claim, signal: AbortSignal): Promise<string | null> {
-    const { startBlock, endBlock } = this.#settings;
-    let transaction: FinalTransaction;
     try {
-      transaction = await this.#readTransaction(hold.transactionHash, signal);
+      return this.#judge(hold, await this.#readTransaction(hold.transactionHash, signal));
     } catch (error) {
-      if (error instanceof Doubt) return error.message;
+      // An invalid filter stops approvals, but must not stop the watch from pausing.
+      if (error instanceof Doubt || error instanceof SourceSettingError) return error.message;
       throw error;
     }
-    const evidence = evidenceOn(hold, transaction, this.#deps.firstSourceBlock, endBlock);
+  }
+
+  /** Accepts only a log that this route's observer would vote for. @throws SourceSettingError */
+  #judge(hold: Claim, { block, logs }: FinalReceipt): string | null {
+    const { startBlock, endBlock } = this.#settings;
+    const { route, firstSourceBlock } = this.#deps;
+    const logHashes = logs.map((log) => logHashOf(route, log));
+    const evidence = evidenceOn(hold, { block, logHashes }, firstSourceBlock, endBlock);
     if (evidence.kind !== "verified") return "why" in evidence ? evidence.why : evidence.kind;
-    if (transaction.block >= startBlock) return null;
-    return `its block ${transaction.block} is before source.startBlock, so it may have been paid in another way`;
+    if (block < startBlock)
+      return `its block ${block} is before source.startBlock, so it may have been paid in another way`;
+    const log = logs[hold.ordinal];
+    if (log === undefined || !isKept(log, filterOf(this.#settings)))
+      return "source.where excludes its log, so it is not a deposit of this route";
+    return null;
   }
 
   /** @throws Doubt */
-  async #readTransaction(transactionHash: Hex, signal: AbortSignal): Promise<FinalTransaction> {
-    const { route, sourceBlockOf } = this.#deps;
-    const block = sourceBlockOf(transactionHash);
+  async #readTransaction(transactionHash: Hex, signal: AbortSignal): Promise<FinalReceipt> {
+    const block = this.#deps.sourceBlockOf(transactionHash);
     if (block !== undefined && block <= (await this.#source.finalBlock(signal))) {
       const lead = { block, transactionHash, listings: {} };
       const rulings = await this.#source.verify([lead], "all", signal);
       const verdict = rulings.find((ruling) => ruling.lead === lead)?.verdict;
-      if (verdict?.kind === "included")
-        return { block, logHashes: withIds(route, verdict.logs).map(({ hash }) => hash) };
+      if (verdict?.kind === "included") return { block, logs: numberLogs(verdict.logs) };
     }
     const found = await findTransaction(this.#source, transactionHash, signal);
     if (found.kind !== "final")
       throw new Doubt("no quorum of source.rpcUrls has its receipt in a final block");
-    return { block: found.block, logHashes: found.logs.map((log) => logHashOf(route, log)) };
+    return found;
   }
 }
