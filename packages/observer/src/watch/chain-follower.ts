@@ -35,6 +35,14 @@ export interface FollowerDependencies extends WatchedChain {
 /** Why blocks are listed again. It is also the name of the check that shows a failure. */
 type Relisting = "third listing" | "rereading";
 
+/** The blocks that a relisting has yet to list. */
+interface PendingRange {
+  from: number;
+  readonly last: number;
+  /** Since when listing has failed at `from`, by the monotonic clock. */
+  failingSinceMs: number | null;
+}
+
 type Mark = Pick<Cursor, "block" | "hash" | "timeMs">;
 
 /**
@@ -47,7 +55,7 @@ export class ChainFollower {
   readonly #deps: FollowerDependencies;
   readonly #state: ScanState;
   readonly #scanner: ScanDriver;
-  readonly #relistings = new Map<Relisting, { from: number; readonly last: number }>();
+  readonly #relistings = new Map<Relisting, PendingRange>();
   /** The number of hashes in the table `found`. Null until it is needed. */
   #hashCount: number | null = null;
   #readUntilMs = 0;
@@ -157,7 +165,11 @@ export class ChainFollower {
 
   /** Has `read` list blocks again that the cursor has passed, one range at each poll. */
   relist(reason: Relisting, from: number, last: number): void {
-    this.#relistings.set(reason, { from: Math.max(from, this.#options.startBlock), last });
+    this.#relistings.set(reason, {
+      from: Math.max(from, this.#options.startBlock),
+      last,
+      failingSinceMs: null,
+    });
   }
 
   endRelisting(reason: Relisting): void {
@@ -220,12 +232,32 @@ export class ChainFollower {
   async #continueRelistings(signal: AbortSignal): Promise<void> {
     for (const [reason, range] of this.#relistings) {
       const last = Math.min(range.last, this.cursor.block);
-      await this.#deps.health.attempt(reason, isDoubt, async () => {
-        if (range.from <= last)
-          range.from = 1 + (await this.#scanner.relist(range.from, last, signal));
-      });
+      const listed = await this.#deps.health.attempt(reason, isDoubt, async () =>
+        range.from <= last ? await this.#scanner.relist(range.from, last, signal) : last,
+      );
+      if (listed === null) this.#skipIfStuck(reason, range, last);
+      else {
+        range.from = listed + 1;
+        range.failingSinceMs = null;
+      }
       if (range.from > last) this.endRelisting(reason);
     }
+  }
+
+  /** Endpoints prune old blocks. A range that keeps failing loses its older half, so that newer blocks are reached. */
+  #skipIfStuck(reason: Relisting, range: PendingRange, last: number): void {
+    const { clock, logger } = this.#deps;
+    const nowMs = clock.monotonicMs();
+    range.failingSinceMs ??= nowMs;
+    if (nowMs - range.failingSinceMs < WATCH_LIMITS.lapseMs) return;
+    const toBlock = Math.floor((range.from + last) / 2);
+    logger.warn("the endpoints cannot list these blocks again, so the watch skips them", {
+      reason,
+      fromBlock: range.from,
+      toBlock,
+    });
+    range.from = toBlock + 1;
+    range.failingSinceMs = nowMs;
   }
 
   #countHashes(condition: string, ...values: readonly (string | number)[]): number {

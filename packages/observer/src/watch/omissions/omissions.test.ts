@@ -215,3 +215,24 @@ describe("a guard that was deployed in block 3", () => {
     expect(stage.running.destination.health.checks().filter(({ ok }) => !ok)).toEqual([]);
   });
 });
+
+test("blocks that were pruned before a restart do not stop the third listing of new ones", async () => {
+  const stage = setUp();
+  stage.guard.delaySeconds = (16 * STEP_MS) / 1_000;
+  await stage.step(6);
+  stage.stop();
+  const pruned = { error: { code: 4444, message: "pruned history unavailable" } };
+  intercept(
+    stage,
+    (method, [filter]) => method === "eth_getLogs" && Number(filter.fromBlock) < 2 && pruned,
+  );
+  await stage.step();
+  setAll(stage, { ...NO_LOGS, ...FALSE_BLOOMS });
+  stage.guard.mine(FORGED_HOLD);
+  await stage.step(6);
+  expect(stage.pauses).toBe(0);
+  setAll(stage, ALL_LOGS);
+  await stage.step(12);
+  expect(stage.pauses).toBe(1);
+  expect(stage.running.destination.health.checks().filter(({ ok }) => !ok)).toEqual([]);
+});
