@@ -74,6 +74,7 @@ export const exportDeposits = command({
 "loggedRecipient" and "loggedAmount" are the source's, if its event has such arguments. The columns after
 "state" are the guard's: "amount" in the smallest unit, and "tokens" in whole ones.
 An approval guard adds the column "settled". If it is true, the state is paid, but the owner pays by hand.
+A reorg can undo a recent settlement, so pay only once \`quorate deposit\` says that it is final.
 Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. Programs take jsonl.`,
   run: async ({ format, fromSourceBlock, fromBlock, ...given }, out) => {
     if (out.json && format !== undefined) throw usageError("give --json or --format, not both");
