@@ -213,3 +213,19 @@ test.each([
   expect([stage.batches.length, stage.pauses]).toEqual([batches, 0]);
   expect(stage.check("approvals")).toContain(words);
 });
+
+test("a hold that was verified before a restart is verified again with the new settings", async () => {
+  const { stage, hold } = setUp();
+  stage.approvalProblem = "the signer is down";
+  hold();
+  await stage.step();
+  stage.stop();
+  stage.approvalProblem = null;
+  // The check of the hold fails, so only its stored stage could lead to an approval.
+  for (const provider of stage.guardProviders)
+    provider.serveCall = (data, block) =>
+      data.endsWith(TRUE.logHash.slice(2)) ? refuse() : stage.guard.view(data, block);
+  stage.settings.source.startBlock = 3;
+  await stage.step();
+  expect(stage.batches).toEqual([]);
+});
