@@ -6,7 +6,7 @@ export {
   type LayerZeroChannel,
   openChannel,
 } from "./adapters/layerzero-channel.ts";
-export { JOB_EVENT, JOB_TOPIC, openAdapter } from "./adapters/open-adapter.ts";
+export { DISPATCH_TOPIC, JOB_EVENT, JOB_TOPIC, openAdapter } from "./adapters/open-adapter.ts";
 export { findAttestation } from "./adapters/recent-events.ts";
 export { callView, contractAt } from "./adapters/views.ts";
 export { payoutBytecode } from "./bridge/bridge.generated.ts";
@@ -56,6 +56,7 @@ export {
   withChecksum,
 } from "./chain-facts.ts";
 export { bareName, creationDataOf, integerOf } from "./deployment/constructor-arguments.ts";
+export { findEventInCode, hasSelector, isDelegatedKey } from "./deployment/deployed-code.ts";
 export {
   addressOfCreation,
   ContractCreator,

@@ -16,7 +16,8 @@ import {
 /** The event of `QuorateDvnSource`. */
 export const JOB_EVENT = "JobAssigned(bytes header, bytes32 payloadHash, uint64 confirmations)";
 export const JOB_TOPIC: Hex = toEventSelector(JOB_EVENT);
-const DISPATCH_TOPIC = toEventSelector("Dispatch(address,uint32,bytes32,bytes)");
+/** The event of Hyperlane's Mailbox. */
+export const DISPATCH_TOPIC: Hex = toEventSelector("Dispatch(address,uint32,bytes32,bytes)");
 
 const UNKNOWN: Delivery = { state: "unknown", nonce: null, blockedBy: null };
 

@@ -353,11 +353,16 @@ describe("with other contracts", () => {
       }`);
   });
 
-  async function tokenGuard(contract = built.Token, payout = built.GuardedTokenPayout, ...args) {
+  async function tokenGuard(
+    contract = built.Token,
+    payout = built.GuardedTokenPayout,
+    approvals = null,
+    sourceDecimals = 18,
+  ) {
     const token = await stage.deploy(contract);
     const guard = await stage.deployGuard({
       contract: payout,
-      args: [...args, token.address],
+      args: approvals === null ? [token.address] : [approvals, token.address, sourceDecimals],
       funds: 0n,
       allowances: [allowanceOf(CAPACITY, REFILL, token.address)],
     });
@@ -403,6 +408,26 @@ describe("with other contracts", () => {
     await guard.carryOut(calls.withdraw(token.address, RECIPIENT, LARGE));
     expect(await token.read("balanceOf", RECIPIENT)).toBe(10n + LARGE);
   });
+
+  test.each([
+    [17, 7n, 70n],
+    [18, 7n, 7n],
+    [21, 7_999n, 7n],
+    [21, 999n, 0n],
+  ])(
+    "from %i decimals to 18, a deposit of %s pays %s, and uses that much allowance",
+    async (decimals, deposited, paid) => {
+      const { token, guard } = await tokenGuard(
+        built.Token,
+        built.ApprovalTokenPayout,
+        1,
+        decimals,
+      );
+      expect(await guard.recordAndPresent(depositOf(1, deposited, RECIPIENT))).toBe("paid");
+      expect(await token.read("balanceOf", RECIPIENT)).toBe(paid);
+      expect(await availableAt(guard)).toBe(CAPACITY - paid);
+    },
+  );
 
   test("a token's fee is borne by the user on both sides, and never by the bridge", async () => {
     const { token, guard } = await tokenGuard();

@@ -19,6 +19,12 @@ const DISPATCH =
 
 export const addressOfWord = (word: bigint): string => `0x${word.toString(16).padStart(40, "0")}`;
 
+/** Shows a small word as a number, and a large one as an address. */
+export function describeWord(word: bigint | null): string {
+  if (word === null) return "missing";
+  return word < 2n ** 64n ? String(word) : addressOfWord(word);
+}
+
 /** By the members' names. Empty for a consumer that is no such adapter. */
 export async function readPath(consumer: ContractAt): Promise<ReadonlyMap<string, bigint>> {
   const words = await readWords(consumer, "path");

@@ -7,16 +7,24 @@ import { FILE, placeOf, readBridgeFile } from "./bridge-file.ts";
 import { CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { checkDeployment, checkPlan } from "./compare.ts";
 import { configure } from "./configure.ts";
+import { ALLOW_MISMATCH, checkCounterparts } from "./counterparts/counterparts.ts";
 import { deploy } from "./deploy.ts";
 import { checkAccounts, checkGuardFunds, guardiansOf, tellNext } from "./funds.ts";
 import { key } from "./key.ts";
 
 const check = command({
   about: "compare the chains with the bridge file, and list the accounts that lack funds",
-  inputs: { path: FILE, ...ENDPOINTS, cluster: CLUSTER, threshold: THRESHOLD },
+  inputs: {
+    path: FILE,
+    ...ENDPOINTS,
+    cluster: CLUSTER,
+    threshold: THRESHOLD,
+    allowedMismatches: ALLOW_MISMATCH,
+  },
   examples: ["quorate bridge check --source-rpc https://a.example --rpc https://x.example"],
-  notes: `It compares the contract's views, not its code. With --cluster it also checks the trustees'
-accounts. With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
+  notes: `It compares the contract's views, not its code, with the file and with the source, the tokens
+and an adapter's other half. With --cluster it also checks the trustees' accounts.
+With --cluster or --threshold it warns if stolen trustees could approve a hold alone.
 It does not ask the watches: see docs/operate/bridge.md before you fund a guard.
 Exit code 1 if anything differs, or an account can't pay for one call.`,
   run: async (given, out) => {
@@ -24,7 +32,11 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
     const cluster = given.cluster === undefined ? null : await openCluster(given.cluster, file);
     const chains = await openChains(file, given, out);
     const access = { file, chains, allowances: await allowancesOf(file, chains) };
-    const compared = [...(await checkPlan(access)), ...(await checkDeployment(access))];
+    const compared = [
+      ...(await checkPlan(access)),
+      ...(await checkDeployment(access)),
+      ...(await checkCounterparts(access, given)),
+    ];
     const accounts = [...guardiansOf(file.bridge), ...(cluster?.payers ?? [])];
     const funds = [...(await checkGuardFunds(access)), ...(await checkAccounts(access, accounts))];
     const isSame = compared.every(({ level }) => level !== "fail");
@@ -37,7 +49,7 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
     if (!out.json)
       tellNext(out, isSame ? funds : [], [
         isSame
-          ? "make a small deposit, and follow it: see docs/operate/bridge.md"
+          ? "confirm each warning above. Then make a small deposit, and follow it: see docs/operate/bridge.md"
           : "send no money there until you know why it differs. After an owner's change, update the file",
       ]);
     return exitCode;

@@ -5,6 +5,7 @@ import {
   GuardReader,
   hasCode,
   integerOf,
+  isDelegatedKey,
   NATIVE_ASSET,
   newestBlockNumber,
   readViews,
@@ -32,7 +33,7 @@ export interface BridgeAccess {
 /** A watch needs the source's finality and its margin before it can refute a hold. */
 const DELAY_SECONDS_ADVISED = 3_600;
 
-const isAddress = (json: unknown): json is string =>
+export const isAddress = (json: unknown): json is string =>
   typeof json === "string" && /^0x[0-9a-f]{40}$/i.test(json);
 
 /** Prints the warnings. @throws CliError with each failed check's key and line */
@@ -103,6 +104,15 @@ export async function checkPlan(
     "warn",
     "a multisig must be deployed on this chain too, and a single key can take all funds",
   );
+  if (await isDelegatedKey(chains.destination, guard.owner))
+    checks.push(
+      check(
+        "guard.owner",
+        "warn",
+        "its code is only a delegation (EIP-7702), so its private key still controls it",
+        "use a multisig, because a single key can take all funds",
+      ),
+    );
   for (const { key, asset } of allowances)
     if (asset !== NATIVE_ASSET)
       await expectCode(`${key}.asset`, asset, "warn", "so it is no token");

@@ -32,12 +32,15 @@ import {
 } from "./bridge-file.ts";
 import { type BridgeCluster, CLUSTER, openCluster, presentThreshold } from "./cluster-of-bridge.ts";
 import { type BridgeAccess, checkDeployment, checkPlan, insistOn } from "./compare.ts";
+import { ALLOW_MISMATCH, requireCounterparts } from "./counterparts/counterparts.ts";
+import { withSourceDecimals } from "./counterparts/tokens.ts";
 import { describePlan, prepareCreation } from "./creation-plan.ts";
 import {
   checkAccounts,
   checkGuardFunds,
   guardiansOf,
   inCoins,
+  tellFunding,
   tellNext,
   unfunded,
 } from "./funds.ts";
@@ -66,6 +69,7 @@ const INPUTS = {
   isAnother: toggle("--another", "deploy although another consumer takes the same deposits"),
   threshold: THRESHOLD,
   allowsFewApprovals: ALLOW_FEW_APPROVALS,
+  allowedMismatches: ALLOW_MISMATCH,
 };
 type Given = ValuesOf<typeof INPUTS>;
 
@@ -107,6 +111,7 @@ async function run(given: Given, out: Output): Promise<void> {
   const access = isThere ? planned : await create(planned, cluster, creator, given, out);
   if (access === null) return;
   insistOn(await checkDeployment(access), access.file, out);
+  if (isThere) await requireCounterparts(access, given, out);
   const isUnsaved =
     JSON.stringify(access.file.tree) !== JSON.stringify(JSON.parse(access.file.text));
   if (isUnsaved && !given.dryRun) await saveBridgeFile(access.file);
@@ -118,13 +123,15 @@ async function run(given: Given, out: Output): Promise<void> {
     { ...deployment, isNew: !isThere, unfunded: unfunded(funds) },
     withChecksum(deployment?.address ?? ""),
   );
-  tellNext(out, funds, [
+  const steps = [
     `publish ${file.path}, and hand each trustee its directory of the cluster`,
     `each trustee: ${COMMAND} bridge configure observer`,
     `each relay: ${COMMAND} bridge configure relay`,
     ...(file.topic === JOB_TOPIC ? [INSTALL_DVN] : []),
     `the owner, before any money goes in: ${COMMAND} bridge check`,
-  ]);
+  ];
+  tellNext(out, [], steps);
+  tellFunding(out, funds);
 }
 
 async function isDeployed({ file, chains }: BridgeAccess): Promise<boolean> {
@@ -143,14 +150,14 @@ async function create(
   const { chains } = planned;
   const artifact = must(loadArtifact(given.artifact, given.contract));
   const threshold = await presentThreshold(chains, cluster, given.threshold);
-  const file = withDefaultApprovals(planned.file, artifact, threshold);
+  const scaled = await withSourceDecimals(planned.file, chains, artifact);
+  const file = withDefaultApprovals(scaled, artifact, threshold);
   const access = { ...planned, file };
   const allowsFew = given.allowsFewApprovals === true;
   const approvals = checkPlannedApprovals(file.bridge, artifact, threshold, allowsFew);
   insistOn([...(await checkPlan(access, given.isSourceFuture)), ...approvals], file, out);
   const depth = await checkFinalityDepth(file, chains, given.allowsShallowFinality === true);
   insistOn([...checkMailboxFilter(file, plannedPath(file)), ...depth], file, out);
-  const { data, costWei } = await prepareCreation(access, artifact, creator);
   const resumed = await unfinishedCreation(file, creator);
   const creation = resumed ?? { payer: creator.address, nonce: await creator.nextNonce() };
   if (resumed === null) {
@@ -163,6 +170,8 @@ async function create(
     insistOn(checks, file, out);
   }
   const address = withChecksum(addressOfCreation(creation));
+  await requireCounterparts(access, { ...given, plannedAddress: address }, out);
+  const { data, costWei } = await prepareCreation(access, artifact, creator);
   out.note(describePlan(access, artifact.name, address));
 
   const balanceWei = await chains.destination.balanceWei(creator.address, {});

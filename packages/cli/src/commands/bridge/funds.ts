@@ -78,7 +78,8 @@ export async function checkAccounts(
   return checks;
 }
 
-const BEFORE_FUNDING = `it pays nothing. Before you fund it, each guardian must verify its watch with ${COMMAND} doctor. If it mints, set guard.mints`;
+const THE_GUARD = "the guard";
+const BEFORE_FUNDING = `it pays nothing. Before you fund it, each guardian must verify its watch with ${COMMAND} doctor. Start with a small amount. If it mints, set guard.mints`;
 
 /** Only a warning, because the owner funds the guard after its check. */
 export async function checkGuardFunds({
@@ -95,8 +96,8 @@ export async function checkGuardFunds({
         : await readTokenBalance(chains.at(asset), guard);
     if (balance === null) return [];
     const detail = `${withChecksum(guard)} has ${formatAmount(balance, unit)}`;
-    if (balance > 0n) return [check("the guard", "ok", detail)];
-    return [check("the guard", "warn", detail, BEFORE_FUNDING)];
+    if (balance > 0n) return [check(THE_GUARD, "ok", detail)];
+    return [check(THE_GUARD, "warn", detail, BEFORE_FUNDING)];
   });
   return (await Promise.all(checks)).flat();
 }
@@ -104,14 +105,24 @@ export async function checkGuardFunds({
 export const unfunded = (funds: readonly DoctorCheck[]): readonly DoctorCheck[] =>
   funds.filter(({ level }) => level !== "ok");
 
+const fundingStep = ({ name, detail, advice }: DoctorCheck): string =>
+  `fund ${name}: ${detail}; ${advice}`;
+
+/** Follows a deployment's next steps. The check needs funded accounts, but the guard must wait for it. */
+export function tellFunding(out: Output, funds: readonly DoctorCheck[]): void {
+  const steps = unfunded(funds).map((one) => {
+    const when = one.name === THE_GUARD ? "only after that check passes" : "before that check";
+    return `  ${when}, ${fundingStep(one)}`;
+  });
+  if (steps.length > 0) out.note(["", "Funds:", ...steps].join("\n"));
+}
+
 /** Ends a command with what comes next. */
 export function tellNext(
   out: Output,
   funds: readonly DoctorCheck[],
   steps: readonly string[],
 ): void {
-  const funding = unfunded(funds).map(
-    ({ name, detail, advice }) => `fund ${name}: ${detail}; ${advice}`,
-  );
+  const funding = unfunded(funds).map(fundingStep);
   out.note(["", "Next:", ...[...funding, ...steps].map((step) => `  ${step}`)].join("\n"));
 }

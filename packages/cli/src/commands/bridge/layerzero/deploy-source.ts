@@ -26,7 +26,13 @@ import { COMMAND } from "../../../command-name.ts";
 import { CliError, must, usageError } from "../../../failure.ts";
 import { fields } from "../../../render/table.ts";
 import type { Output } from "../../../terminal.ts";
-import { addressOfWord, argumentNamed, plannedPath, readPath } from "../adapter-path.ts";
+import {
+  addressOfWord,
+  argumentNamed,
+  describeWord,
+  plannedPath,
+  readPath,
+} from "../adapter-path.ts";
 import { type BridgeChains, openChains } from "../bridge-chains.ts";
 import {
   type BridgeFile,
@@ -203,9 +209,4 @@ async function requireSameArguments(
     const message = `the ${name} of that contract is ${describeWord(found)}, not ${describeWord(value)}. To deploy another source half, remove the address`;
     throw refusal(file, [{ path: "source.address", message }]);
   }
-}
-
-function describeWord(word: bigint | null): string {
-  if (word === null) return "missing";
-  return word < 2n ** 64n ? String(word) : addressOfWord(word);
 }

@@ -1,0 +1,81 @@
+// What the code at an address shows about the account. Each read may reject with a ChainError.
+
+import type { Hex } from "@quorate/ports";
+import { hexToBytes, isHex, toFunctionSelector } from "viem";
+import { addressIn } from "../adapters/views.ts";
+import type { AgreedChain } from "../calls/agreed-chain.ts";
+import { readAgreed } from "../client/agreement.ts";
+import { codeAt } from "../client/chain-reads.ts";
+
+/** `unknown` means that the contract may run other code, which was not found. */
+export type EventPresence = "present" | "absent" | "unknown";
+
+/** The code of an account that is delegated by EIP-7702 begins with these bytes. */
+const DELEGATION_PREFIX = "0xef0100";
+/** An ERC-1967 proxy stores the address of its implementation in this slot. */
+const IMPLEMENTATION_SLOT = "0x360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc";
+const PUSH1 = 0x60;
+const PUSH32 = 0x7f;
+const DELEGATECALL = 0xf4;
+/** The first byte of the CBOR map that solc appends to the code. */
+const METADATA_MARKS: ReadonlySet<number> = new Set([0xa1, 0xa2, 0xa3]);
+
+function readCode({ pool }: AgreedChain, address: string): Promise<Hex> {
+  return readAgreed(pool, "code", (call) => codeAt(call, address, "latest"), {});
+}
+
+/** Such an account has code, but its private key still controls it. */
+export async function isDelegatedKey(chain: AgreedChain, address: string): Promise<boolean> {
+  return (await readCode(chain, address)).startsWith(DELEGATION_PREFIX);
+}
+
+/** Whether the code contains a function's selector. @param signature such as `deposit(address)` */
+export async function hasSelector(
+  chain: AgreedChain,
+  address: string,
+  signature: string,
+): Promise<boolean> {
+  return hasConstant(await readCode(chain, address), toFunctionSelector(signature));
+}
+
+/** Searches a contract's code for an event's topic. It follows one ERC-1967 proxy. */
+export async function findEventInCode(
+  chain: AgreedChain,
+  address: string,
+  topic: Hex,
+): Promise<EventPresence> {
+  const own = presenceIn(await readCode(chain, address), topic);
+  if (own !== "unknown") return own;
+  const slot = await readAgreed(
+    chain.pool,
+    "implementation",
+    (call) => call("eth_getStorageAt", [address, IMPLEMENTATION_SLOT, "latest"]),
+    {},
+  );
+  if (!isHex(slot) || /^0x0*$/.test(slot)) return "unknown";
+  return presenceIn(await readCode(chain, addressIn(BigInt(slot))), topic);
+}
+
+function presenceIn(code: Hex, topic: Hex): EventPresence {
+  if (hasConstant(code, topic)) return "present";
+  return code.startsWith(DELEGATION_PREFIX) || hasDelegateCall(code) ? "unknown" : "absent";
+}
+
+/** A compiler omits a constant's leading zero bytes. */
+function hasConstant(code: Hex, constant: Hex): boolean {
+  return code.includes(constant.replace(/^0x(00)*/, ""));
+}
+
+/** Data after the instructions can look like the opcode, so only `false` is certain. */
+function hasDelegateCall(code: Hex): boolean {
+  const bytes = hexToBytes(code);
+  // The last two bytes give the length of the metadata.
+  const metadataStart = bytes.length - 2 - Number.parseInt(code.slice(-4), 16);
+  const end = METADATA_MARKS.has(bytes[metadataStart] ?? 0) ? metadataStart : bytes.length;
+  for (let offset = 0; offset < end; offset++) {
+    const opcode = bytes[offset] ?? 0;
+    if (opcode === DELEGATECALL) return true;
+    if (opcode >= PUSH1 && opcode <= PUSH32) offset += opcode - PUSH1 + 1;
+  }
+  return false;
+}

@@ -1,0 +1,102 @@
+// A consumer can agree with its bridge file and still not fit the contracts around it. This module
+// compares it with those contracts. Each check is named by the file's key.
+
+import { contractAt, DISPATCH_TOPIC, hasCode, JOB_TOPIC } from "@quorate/chain-evm/internal";
+import { ChainError } from "@quorate/ports";
+import { flag } from "../../../command.ts";
+import { check, type DoctorCheck, notChecked } from "../../../doctor/check.ts";
+import type { Output } from "../../../terminal.ts";
+import { plannedPath, readPath } from "../adapter-path.ts";
+import { type BridgeAccess, insistOn } from "../compare.ts";
+import { compareGateways, compareHyperlane, compareLayerZero } from "./adapters.ts";
+import type { Consumer } from "./consumer.ts";
+import { compareSourceEvent } from "./source-event.ts";
+import { compareTokens } from "./tokens.ts";
+
+export const ALLOW_MISMATCH = flag(
+  "--allow-mismatch <keys>",
+  "only warn if these keys of the file, separated by commas, do not fit the other contracts",
+);
+
+export interface CounterpartOptions {
+  /** The value of `--allow-mismatch`. */
+  readonly allowedMismatches: string | undefined;
+  /** The address of a deployment that is about to be sent. */
+  readonly plannedAddress?: string;
+}
+
+/** A mismatch fails unless its key is allowed. A value that can't be read is listed as not checked. */
+export async function checkCounterparts(
+  access: BridgeAccess,
+  { allowedMismatches = "", plannedAddress }: CounterpartOptions,
+): Promise<readonly DoctorCheck[]> {
+  const { chains } = access;
+  const { source, deployment } = access.file.bridge;
+  const address = plannedAddress ?? deployment?.address ?? null;
+  const isDeployed = address !== null && (await hasCode(chains.destination, address));
+  const checks = await compareAll({
+    ...access,
+    address,
+    deployed: isDeployed ? chains.at(address) : null,
+    source: contractAt(chains.source, source.address, {}),
+  });
+  const allowed = allowedMismatches.split(",").map((key) => key.trim());
+  return checks.map((one) => applyOverride(one, allowed));
+}
+
+/** Prints each comparison for the person who deploys. @throws CliError for a mismatch */
+export async function requireCounterparts(
+  access: BridgeAccess,
+  options: CounterpartOptions,
+  out: Output,
+): Promise<void> {
+  const checks = await checkCounterparts(access, options);
+  insistOn(checks, access.file, out);
+  for (const { name, level, detail } of checks) if (level === "ok") out.note(`${name}: ${detail}`);
+}
+
+async function compareAll(consumer: Consumer): Promise<readonly DoctorCheck[]> {
+  const { file, chains, deployed, source } = consumer;
+  const event = (await hasCode(chains.source, source.address))
+    ? await orNotChecked("source.address", "its code", compareSourceEvent(consumer))
+    : [notChecked("source.event", "the source has no contract yet")];
+  const isMessage = file.topic === JOB_TOPIC || file.topic === DISPATCH_TOPIC;
+  if (!isMessage)
+    return [
+      ...event,
+      ...(await orNotChecked("arguments", "the assets and decimals", compareTokens(consumer))),
+      ...(await orNotChecked("arguments", "the other gateway", compareGateways(consumer))),
+    ];
+  const path = deployed === null ? plannedPath(file) : await readPath(deployed);
+  if (path.size === 0) return [...event, notChecked("arguments.path", "the consumer has no path")];
+  const compare = file.topic === JOB_TOPIC ? compareLayerZero : compareHyperlane;
+  return [
+    ...event,
+    ...(await orNotChecked("arguments.path", "the bridge's contracts", compare(consumer, path))),
+    notChecked(
+      "deployment",
+      "whether the application requires an adapter for every origin. Confirm it as docs/build/adapters.md describes",
+    ),
+  ];
+}
+
+async function orNotChecked(
+  key: string,
+  subject: string,
+  comparison: Promise<readonly DoctorCheck[]>,
+): Promise<readonly DoctorCheck[]> {
+  try {
+    return await comparison;
+  } catch (error) {
+    if (!(error instanceof ChainError)) throw error;
+    return [notChecked(key, `${subject} could not be read: ${error.message}`)];
+  }
+}
+
+function applyOverride(one: DoctorCheck, allowed: readonly string[]): DoctorCheck {
+  const { name, level, detail, advice } = one;
+  if (level !== "fail") return one;
+  if (allowed.includes(name)) return check(name, "warn", detail, "allowed by --allow-mismatch");
+  const remedy = advice ?? "deploy with matching values";
+  return { ...one, advice: `${remedy}. If this is intended, add --allow-mismatch ${name}` };
+}

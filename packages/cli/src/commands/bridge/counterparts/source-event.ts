@@ -1,0 +1,25 @@
+import { findEventInCode, readAssetUnit } from "@quorate/chain-evm/internal";
+import { type DoctorCheck, verdicts } from "../../../doctor/check.ts";
+import type { Consumer } from "./consumer.ts";
+
+/**
+ * Checks that the source can emit the file's event. A contract may compute a topic or read it from
+ * storage, so a missing topic is refused only if the source is a token, which is the usual mistake.
+ */
+export async function compareSourceEvent({
+  file,
+  chains,
+  source,
+}: Consumer): Promise<readonly DoctorCheck[]> {
+  const { ok, warn, fail, skip } = verdicts("source.address");
+  const { address, event } = file.bridge.source;
+  const presence = await findEventInCode(chains.source, address, file.topic);
+  if (presence === "present") return [ok("its code has the topic of source.event")];
+  const { decimals, symbol } = await readAssetUnit(source);
+  const subject = decimals === null ? address : `the token ${symbol ?? "contract"} at ${address}`;
+  if (presence === "unknown")
+    return [skip(`${subject} may be a proxy. Confirm that it emits ${event}`)];
+  const detail = `the code of ${subject} lacks the event ${event}, so no deposit would be paid`;
+  const advice = "name the contract that emits the event, such as the vault";
+  return [decimals === null ? warn(detail, advice) : fail(detail, advice)];
+}

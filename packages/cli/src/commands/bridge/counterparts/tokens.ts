@@ -1,0 +1,156 @@
+// Compares the asset that a consumer pays with its allowances, and with the asset that is deposited.
+
+import {
+  type Artifact,
+  type AssetUnit,
+  bareName,
+  callView,
+  contractAt,
+  hasCode,
+  hasSelector,
+  NATIVE_ASSET,
+  readAssetUnit,
+  readWord,
+} from "@quorate/chain-evm/internal";
+import { formatAmount } from "@quorate/deposits/internal";
+import { type DoctorCheck, notChecked, verdicts } from "../../../doctor/check.ts";
+import { argumentNamed } from "../adapter-path.ts";
+import type { BridgeChains } from "../bridge-chains.ts";
+import { type BridgeFile, withGroups } from "../bridge-file.ts";
+import { isAddress } from "../compare.ts";
+import { type Consumer, contractAddressOf, readSetting } from "./consumer.ts";
+
+interface Asset extends AssetUnit {
+  readonly address: string;
+  readonly decimals: number;
+}
+
+interface PaidAsset {
+  /** The key of the file that names it. */
+  readonly key: string;
+  readonly address: string;
+}
+
+/** A consumer that scales amounts has a constructor's parameter and a view of this name. */
+const SOURCE_DECIMALS = "sourceDecimals";
+const CONFIRM = "Confirm the assets and decimals of both chains yourself";
+
+/** Adds the decimals of the deposited asset, if the constructor takes them and the file omits them. */
+export async function withSourceDecimals(
+  file: BridgeFile,
+  chains: BridgeChains,
+  { abi }: Artifact,
+): Promise<BridgeFile> {
+  const given = file.bridge.arguments;
+  const parameters = abi.find((item) => item.type === "constructor")?.inputs ?? [];
+  const isTaken = parameters.some(({ name = "" }) => bareName(name) === SOURCE_DECIMALS);
+  if (!isTaken || argumentNamed(given, SOURCE_DECIMALS) !== undefined) return file;
+  const deposited = await findDepositedAsset(file, chains);
+  if (deposited === null) return file;
+  return withGroups(file, { arguments: { ...given, [SOURCE_DECIMALS]: deposited.decimals } });
+}
+
+/** The source's `token()`, or the source itself if it is a token, or the native coin. */
+async function findDepositedAsset(
+  { bridge: { source } }: BridgeFile,
+  { source: chain }: BridgeChains,
+): Promise<Asset | null> {
+  const assetAt = async (address: string): Promise<Asset | null> => {
+    const { decimals, symbol } = await readAssetUnit(contractAt(chain, address, {}));
+    return decimals === null ? null : { address, decimals, symbol };
+  };
+  const token = contractAddressOf(await readWord(contractAt(chain, source.address, {}), "token"));
+  if (token !== null) return await assetAt(token);
+  // The example vaults for the native coin have this function, which takes no amount.
+  const isNative = await hasSelector(chain, source.address, "deposit(address)");
+  return await assetAt(isNative ? NATIVE_ASSET : source.address);
+}
+
+/** The consumer's `token`, or the asset of its only allowance if that is native or an argument. */
+async function findPaidAsset(consumer: Consumer): Promise<PaidAsset | null> {
+  const token = contractAddressOf(await readSetting(consumer, "token"));
+  if (token !== null) return { key: "arguments.token", address: token };
+  const [only, another] = consumer.allowances;
+  if (only === undefined || another !== undefined) return null;
+  const isArgument = Object.values(consumer.file.bridge.arguments).some(
+    (value) => isAddress(value) && value.toLowerCase() === only.asset,
+  );
+  if (!isArgument && only.asset !== NATIVE_ASSET) return null;
+  return { key: `${only.key}.asset`, address: only.asset };
+}
+
+export async function compareTokens(consumer: Consumer): Promise<readonly DoctorCheck[]> {
+  const paid = await findPaidAsset(consumer);
+  if (paid === null)
+    return [notChecked("arguments", `the consumer does not show which asset it pays. ${CONFIRM}`)];
+  return [...compareAllowances(consumer, paid), await compareAssets(consumer, paid)];
+}
+
+function compareAllowances({ allowances }: Consumer, paid: PaidAsset): readonly DoctorCheck[] {
+  const assets: readonly string[] = allowances.map(({ asset }) => asset);
+  // An owner may list no allowance on purpose, so that every payment is held.
+  if (assets.length === 0 || assets.includes(paid.address)) return [];
+  return [
+    verdicts("guard.allowances").fail(
+      `the guard pays ${paid.address}, but its allowances are for ${assets.join(", ")}, so every payment would be held`,
+      "name the same token in both places",
+    ),
+  ];
+}
+
+async function compareAssets(
+  consumer: Consumer,
+  { key, address }: PaidAsset,
+): Promise<DoctorCheck> {
+  const { file, chains } = consumer;
+  const { source, destination, guard } = file.bridge;
+  const { fail, skip } = verdicts(key);
+  if (address !== NATIVE_ASSET && !(await hasCode(chains.destination, address))) {
+    const missing = `${address} has no contract on chain ${destination.chainId}`;
+    // A token may need its minter's address, and is then deployed after the guard.
+    if (guard?.mints) return skip(`${missing} yet`);
+    const hint = (await hasCode(chains.source, address)) ? `, only on chain ${source.chainId}` : "";
+    return fail(
+      `${missing}${hint}, so no deposit would be paid`,
+      "name the token of the destination chain",
+    );
+  }
+  const { decimals, symbol } = await readAssetUnit(chains.at(address));
+  if (decimals === null) return skip(`${address} has no view decimals(). ${CONFIRM}`);
+  const deposited = await findDepositedAsset(file, chains);
+  if (deposited === null) return skip(`the source shows no token() with decimals. ${CONFIRM}`);
+  return await compareAmounts(consumer, key, deposited, { address, decimals, symbol });
+}
+
+/** Works out what a deposit of one whole token pays. */
+async function compareAmounts(
+  consumer: Consumer,
+  paidKey: string,
+  deposited: Asset,
+  paid: Asset,
+): Promise<DoctorCheck> {
+  const sourceDecimals = await readSetting(consumer, SOURCE_DECIMALS);
+  if (sourceDecimals !== null && sourceDecimals !== BigInt(deposited.decimals))
+    return verdicts(`arguments.${SOURCE_DECIMALS}`).fail(
+      `is ${sourceDecimals}, but the deposited asset ${deposited.address} has ${deposited.decimals} decimals, so each payment would be multiplied by 10^${BigInt(deposited.decimals) - sourceDecimals}`,
+      `deploy with ${deposited.decimals}`,
+    );
+  const deposit = 10n ** BigInt(deposited.decimals);
+  const expected = 10n ** BigInt(paid.decimals);
+  const [quoted] =
+    consumer.deployed === null
+      ? []
+      : await callView(consumer.deployed, "payoutOf(uint256)", [deposit]);
+  const payment = quoted ?? (sourceDecimals === null ? deposit : expected);
+  const isAssumed = quoted === undefined && sourceDecimals === null;
+  const condition = isAssumed ? ", if the consumer pays the event's amount unchanged" : "";
+  const example = `a deposit of ${formatAmount(deposit, deposited)} pays ${formatAmount(payment, paid)} (${deposited.decimals} decimals at the source, ${paid.decimals} at the destination)${condition}`;
+
+  const { ok, warn, fail } = verdicts(paidKey);
+  if (payment !== expected)
+    return fail(example, "use a consumer that scales amounts, such as ApprovalTokenPayout");
+  // The native coins of two chains have the same label here, but can differ in value.
+  const hasOwnSymbol = paid.symbol !== null && paid.address !== NATIVE_ASSET;
+  if (hasOwnSymbol && paid.symbol === deposited.symbol) return ok(example);
+  return warn(example, "confirm that both assets have the same value");
+}
