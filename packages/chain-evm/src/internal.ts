@@ -56,7 +56,7 @@ export {
   withChecksum,
 } from "./chain-facts.ts";
 export { bareName, creationDataOf, integerOf } from "./deployment/constructor-arguments.ts";
-export { findEventInCode, hasSelector, isDelegatedKey } from "./deployment/deployed-code.ts";
+export { findEventInCode, hasSelector, isDelegatedKey } from "./deployed-code.ts";
 export {
   addressOfCreation,
   ContractCreator,

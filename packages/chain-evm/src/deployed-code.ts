@@ -2,10 +2,10 @@
 
 import type { Hex } from "@quorate/ports";
 import { hexToBytes, isHex, toFunctionSelector } from "viem";
-import { addressIn } from "../adapters/views.ts";
-import type { AgreedChain } from "../calls/agreed-chain.ts";
-import { readAgreed } from "../client/agreement.ts";
-import { codeAt } from "../client/chain-reads.ts";
+import { addressIn } from "./adapters/views.ts";
+import type { AgreedChain } from "./calls/agreed-chain.ts";
+import { readAgreed } from "./client/agreement.ts";
+import { codeAt } from "./client/chain-reads.ts";
 
 /** `unknown` means that the contract may run other code, which was not found. */
 export type EventPresence = "present" | "absent" | "unknown";
