@@ -35,12 +35,15 @@ const WORLDS = ["test/{integration,outages}/**/*.test.ts"];
 const SWEEPS = [
   "test/{matrix,property,watch-simulation}/**/*.test.ts",
   "test/ordering/{bad-day,handover,limits,restart,snapshots,turns}.test.ts",
-  "test/release/{files,formats}.test.ts",
+  "test/release/{files,formats,types}.test.ts",
   "packages/chain-evm/src/*/*-build.test.ts",
+  "packages/chain-evm/src/{calls/senders,logs/readers}.test.ts",
   "packages/cli/src/doctor/situations.test.ts",
   "packages/engine/src/submitter-outages.test.ts",
   "packages/ledger/src/ledger.test.ts",
-  "packages/observer/src/source/provider-model.test.ts",
+  "packages/observer/src/source/{odd-blocks,provider-model,receipts}.test.ts",
+  "packages/observer/src/watch/watch.test.ts",
+  "packages/ordering/src/replicated/tally.test.ts",
   "packages/settings/src/all-settings.test.ts",
 ];
 /** Simulators that run for seconds. */

@@ -73,8 +73,8 @@ export function describeGuardCall(data: Hex): string {
     const call = decodeFunctionData({ abi, data });
     if (call.functionName === "settle")
       return `settle(log ${call.args[0].ordinal} of ${call.args[0].transactionHash})`;
-    const { functionName, args = [] }: { functionName: string; args?: readonly unknown[] } = call;
-    const words = args.map((arg) =>
+    const { functionName, args }: { functionName: string; args?: readonly unknown[] } = call;
+    const words = (args ?? []).map((arg) =>
       functionName === "move" && Array.isArray(arg)
         ? `${arg.length} forged`
         : JSON.stringify(arg, plain).replaceAll('"', ""),

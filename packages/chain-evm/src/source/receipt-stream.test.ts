@@ -59,7 +59,7 @@ describe("an endpoint with a timeout of 10 s", () => {
   const place = { transactionHash, blockNumber: "0x5", blockHash: word(5) };
   const padded = [ownLog(0), ...Array(20).fill(otherLog(MEGABYTE)), ownLog(21)];
 
-  function serving(logs, msPerMib = 0, listsInsteadOf = undefined) {
+  function serving(logs, msPerMib = 0, listsInsteadOf?) {
     const clock = new SimClock();
     const receipt = { ...place, logs, logsBloom: `0x${"f".repeat(512)}` };
     const results = {

@@ -76,11 +76,9 @@ export const relaySchema = z.strictObject({
   }),
   payerSigner: signer.prefault({ kind: "keyFile" }),
   sender: sender.prefault({}),
-  stateFile: path
-    .default("relay.db")
-    .meta({
-      help: "the cursor and the open logs; before a start without it, check source.endBlock, or deposits could be paid twice",
-    }),
+  stateFile: path.default("relay.db").meta({
+    help: "the cursor and the open logs; before a start without it, check source.endBlock, or deposits could be paid twice",
+  }),
   api: observerSchema.shape.api,
   log,
 });
