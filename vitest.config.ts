@@ -29,21 +29,23 @@ const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
 const WORLDS = ["test/{integration,outages}/**/*.test.ts"];
 /**
- * Tests without servers that sweep over many cases, compile Solidity or wait for real timeouts.
- * They would double the time of `npm test`, so `test:all` runs them.
+ * The slowest tests without servers. They sweep over many cases, simulate whole processes or run a
+ * compiler. They would more than double the time of `npm test`, so `test:all` runs them.
  */
 const SWEEPS = [
-  "test/{matrix,property,watch-simulation}/**/*.test.ts",
-  "test/ordering/{bad-day,handover,limits,restart,snapshots,turns}.test.ts",
-  "test/release/{files,formats,types}.test.ts",
+  "test/{delivery,matrix,observability,property,scenarios,watch-simulation}/**/*.test.ts",
+  "test/ordering/{bad-day,handover,host,limits,reports,restart,snapshots,turns}.test.ts",
+  "test/release/{files,formats,rules,surface,types}.test.ts",
   "packages/chain-evm/src/*/*-build.test.ts",
-  "packages/chain-evm/src/{calls/senders,logs/readers}.test.ts",
+  "packages/chain-evm/src/{calls/senders,logs/readers,source/receipt-stream}.test.ts",
   "packages/cli/src/doctor/situations.test.ts",
-  "packages/engine/src/submitter-outages.test.ts",
+  "packages/core/src/vote/frame-part.test.ts",
+  "packages/engine/src/{etcd/witness,submitter-outages,trustee-node}.test.ts",
   "packages/ledger/src/ledger.test.ts",
-  "packages/observer/src/source/{odd-blocks,provider-model,receipts}.test.ts",
-  "packages/observer/src/watch/watch.test.ts",
-  "packages/ordering/src/replicated/tally.test.ts",
+  "packages/observer/src/{routes/routes,state,voting/voter}.test.ts",
+  "packages/observer/src/source/{odd-blocks,provider-model,receipts,source}.test.ts",
+  "packages/observer/src/watch/{omissions/omissions,watch}.test.ts",
+  "packages/ordering/src/{replicated/tally,snapshots/snapshots}.test.ts",
   "packages/settings/src/all-settings.test.ts",
 ];
 /** Simulators that run for seconds. */

@@ -41,7 +41,9 @@ const FAILURE_CHARS_SHOWN = 600;
 export function runTests({ node, args, env, all }) {
   if (args.length > 0) return runPlan(({ vitest }) => vitest("selected", args), { node, env });
   if (all) return runPlan(runAll, { node, env });
-  return runPlan(runQuick, { node, env, reporter: PROGRESS_REPORTER });
+  // Its few workers load each module once, so writing the compile cache costs more than it saves.
+  const uncached = { ...env, NODE_DISABLE_COMPILE_CACHE: "1" };
+  return runPlan(runQuick, { node, env: uncached, reporter: PROGRESS_REPORTER });
 }
 
 /** `npm run test:gated`. Resolves to the exit code. */
@@ -106,7 +108,7 @@ async function runPlan(plan, { node, env, reporter }) {
 
 /** `npm test`. The projects are those of vitest.config.ts. */
 async function runQuick({ check, vitest }) {
-  // The release guards read the declarations that the type check writes, so it comes first.
+  // The type check writes declaration files, so it ends before lint and tests read the tree.
   await Promise.all([check(FORMAT), check(TYPES)]);
   const runProjects = async () => {
     await vitest("unit", ["--project", "unit", UNIT_WORKERS, NOT_SLOW]);
