@@ -3,6 +3,7 @@ import { rawLog, word } from "@quorate/deposits/internal/testing";
 import { scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { claimOn, GUARDIAN, WatchStage } from "../../testing/watch-stage.ts";
+import { HoldBook } from "./hold-book.ts";
 
 const LOGS = [1, 2, 3].map((transaction) => rawLog(2, transaction));
 const CLAIMS = LOGS.map((log) => claimOn(log));
@@ -228,4 +229,61 @@ test("a hold that was verified before a restart is verified again with the new s
   stage.settings.source.startBlock = 3;
   await stage.step();
   expect(stage.batches).toEqual([]);
+});
+
+test("a log that the scanner has stored is not approved while its block is not final", async () => {
+  const { stage, hold } = setUp();
+  await stage.step(2);
+  stage.stop();
+  // The next two steps bring the final block back to 1, just below the log's.
+  stage.source.final = -1;
+  hold();
+  await stage.step(2);
+  expect(stage.batches).toEqual([]);
+  await stage.step(3);
+  expect(stage.batches).toEqual([[TRUE.logHash]]);
+});
+
+test("a hold that briefly appears closed in a final block is still approved", async () => {
+  const { stage, guard, hold } = setUp();
+  const withoutHold = setUp().guard;
+  for (const provider of stage.guardProviders)
+    provider.serveCall = (data, block) =>
+      (data.endsWith(TRUE.logHash.slice(2)) ? withoutHold : guard).view(data, block);
+  hold();
+  await stage.step(6);
+  expect(stage.batches).toEqual([]);
+  for (const provider of stage.guardProviders) provider.serveCall = guard.view;
+  await stage.step(7);
+  expect(stage.batches).toEqual([[TRUE.logHash]]);
+});
+
+test("a closure in a block that a reorg has replaced does not become final with that height", async () => {
+  const { stage, guard, hold, kept } = setUp();
+  stage.settings.watch.pollMs = 50;
+  let finalized = 0;
+  for (const provider of stage.guardProviders) {
+    const reply = provider.reply.bind(provider);
+    provider.reply = (body) => reply(body.replace("finalized", `0x${finalized.toString(16)}`));
+  }
+  hold();
+  await stage.step();
+  const closedAt = guard.mine({ kind: "settled", claim: TRUE });
+  await stage.step(12);
+  guard.reorg(closedAt);
+  finalized = guard.mine({ kind: "settled", claim: TRUE }) - 1;
+  await stage.step(8);
+  expect(kept()).toBe(1);
+});
+
+test("assets take turns, so that a token with many decimals does not starve another", () => {
+  const { stage } = setUp();
+  const book = new HoldBook(stage.running.files.guard, stage.clock, 1_000);
+  const [many, few] = OTHERS;
+  book.add({ ...CLAIMS[0], kind: "held", asset: many, amount: 2n * 10n ** 18n }, 1);
+  book.add({ ...CLAIMS[1], kind: "held", asset: many, amount: 10n ** 18n }, 1);
+  book.add({ ...CLAIMS[2], kind: "held", asset: few, amount: 10n ** 12n }, 1);
+  for (const one of book.due())
+    book.noteCheck(one, { stage: "verified", approvers: [], lateAtMs: 0 });
+  expect(book.toApprove(2)).toEqual([CLAIMS[0].logHash, CLAIMS[2].logHash]);
 });
