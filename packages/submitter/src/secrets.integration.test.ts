@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { loopbackServer, scratchFile, TEST_KEYSTORE } from "@quorate/testkit";
 import { expect, test } from "vitest";
 
-// The program itself, run until it gives up: whatever it says on the way must hold no secret.
+// The program itself, run until it ends: whatever it says on the way must hold no secret.
 
 // Anvil's first account: public knowledge.
 const ADDRESS = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266";
@@ -23,9 +23,9 @@ const SETTINGS = {
 };
 
 test.each([
-  ["a good keystore, and nobody to connect to", "keystore", /no chain endpoint can be used/],
-  ["a remote signer that repeats what it was sent", "remote", /go away/],
-])("with %s a submitter gives up and shows no secret", async (_what, kind, says) => {
+  ["a good keystore, and nobody to connect to", "keystore", /no chain endpoint can be used/, 0],
+  ["a remote signer that repeats what it was sent", "remote", /go away/, 1],
+])("with %s a submitter shows no secret", async (_what, kind, says, exitCode) => {
   const { url } = await loopbackServer((request, response) => {
     const message = `go away, ${request.resume().headers.authorization}, from ${request.url}`;
     response.end(JSON.stringify({ jsonrpc: "2.0", id: 1, error: { code: -32_000, message } }));
@@ -47,8 +47,13 @@ test.each([
   const run = promisify(execFile)(process.execPath, [...main, "--config", config], {
     timeout: 30_000,
   });
-  const { code, stdout, stderr } = await run.catch((failure) => failure);
-  expect(code).toBe(1);
+  // A submitter waits for an unreachable chain until it is stopped.
+  for (const output of [run.child.stdout, run.child.stderr])
+    output.on("data", (text) => {
+      if (text.includes("waiting for a server") && !run.child.killed) run.child.kill("SIGTERM");
+    });
+  const { stdout, stderr } = await run.catch((failure) => failure);
+  expect(run.child.exitCode).toBe(exitCode);
   expect(stdout + stderr).toMatch(says);
   expect(stdout + stderr).not.toMatch(new RegExp(TEST_KEYSTORE.key.slice(2, 14), "i"));
   expect(stdout + stderr).not.toMatch(/c0rrect|t0ken|s3cr3t/);
