@@ -203,6 +203,8 @@ describe("four trustees from the chart", () => {
       rules: { settleMs: 100, deadlineMs: 600_000 },
       placeOf: () => ({ settings: [{ consensus: { turnMs: 2_000 } }] }),
       absent: NAMES,
+      // The observer of the last tests would exit as soon as it reached a 64-bit cluster.
+      valueBits: 256,
     });
     cpSync(home("trustee-4"), home("backup"), { recursive: true });
     const installing = cluster.nodes.map(async ({ name, url, address }) => {
