@@ -12,6 +12,8 @@ import { order } from "./lib/bench/order.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
+import { idleBridge } from "./lib/cost/idle-bridge.ts";
+import { trickle } from "./lib/cost/trickle.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
 import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
 import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
@@ -32,6 +34,8 @@ const PARTS: readonly Part[] = [
   saturation,
   rates,
   idle,
+  trickle,
+  idleBridge,
   growth,
   order,
   catchUp,
@@ -55,6 +59,8 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     saturation: null,
     rates: null,
     idle: null,
+    trickle: null,
+    idleBridge: null,
     start: null,
     growth: null,
     order: null,
@@ -100,17 +106,17 @@ const program = new Command("bench")
   .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
+    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
     wholeNumberFrom(3),
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; growth: 50; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that)",
+    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that)",
     wholeNumberFrom(1),
   )
   .option(
     "--seconds <s>",
-    "length of one measurement (default: 15 to 30; growth: 40 / N; order: 8)",
+    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; order: 8)",
     wholeNumberFrom(1),
   )
   .option(
@@ -138,10 +144,10 @@ const program = new Command("bench")
   .option("--votes <n>", "newcomer: votes in the log (default: 1000000)", wholeNumberFrom(1))
   .option("--before-upgrade", "age: with the data version of release 0.1.0")
   .addOption(
-    new Option("--order <order>", "whole, overload, backlog: only this order").choices([
-      "etcd",
-      "trustees",
-    ]),
+    new Option(
+      "--order <order>",
+      "whole, overload, trickle, idle-bridge, backlog: only this order",
+    ).choices(["etcd", "trustees"]),
   )
   .option(
     "--rounds <n>",
@@ -149,7 +155,11 @@ const program = new Command("bench")
     wholeNumberFrom(1),
   )
   .option("--starts-only", "backlog: leave the delivery out, which takes most of the time")
-  .option("--alone", "whole: only this checkout, without delay, baseline and bare sender")
+  .option(
+    "--alone",
+    "whole, trickle, idle-bridge: only this checkout; whole also omits delay and bare sender",
+  )
+  .option("--release <version>", "trickle, idle-bridge: only this release, built from git history")
   .option("--plain", "overload: clients do not ask for parking")
   .option("--no-delay", "whole: without the cluster whose links are delayed")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
@@ -161,7 +171,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, age and backlog run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, age and backlog run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

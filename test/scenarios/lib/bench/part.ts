@@ -15,6 +15,7 @@ export interface BenchOptions {
   readonly order?: "etcd" | "trustees";
   readonly rounds?: number;
   readonly alone?: boolean;
+  readonly release?: string;
   readonly delay?: boolean;
   readonly plain?: boolean;
   readonly startsOnly?: boolean;
@@ -26,6 +27,8 @@ export type Figures = Record<
   | "saturation"
   | "rates"
   | "idle"
+  | "trickle"
+  | "idleBridge"
   | "start"
   | "growth"
   | "order"

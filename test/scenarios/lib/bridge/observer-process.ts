@@ -27,6 +27,8 @@ export interface WatchPlace {
   readonly rpcUrls: readonly string[];
   /** The guardian's. */
   readonly privateKey: string;
+  /** Put over the watch's settings. */
+  readonly settings?: object;
 }
 
 /** `quorate observe` beside a trustee's node. @param source is put over that section of its settings */
@@ -36,6 +38,7 @@ export async function startObserver(
   rpcUrls: readonly string[],
   watch?: WatchPlace,
   source: object = {},
+  firstRelease: Release = CURRENT,
 ): Promise<ObserverProcess> {
   const name = `observer of ${node.name}`;
   const fileOf = (file: string): string => join(dirname(node.configFile), file);
@@ -57,7 +60,15 @@ export async function startObserver(
     destination: { chainId: route.destinationChainId, consumer: route.consumer },
     api: { port },
     // Without a margin, nothing but the source's own answers stands against a false pause.
-    ...(watch && { watch: { rpcUrls: watch.rpcUrls, startBlock: 0, marginMs: 0, pollMs: 1_000 } }),
+    ...(watch && {
+      watch: {
+        rpcUrls: watch.rpcUrls,
+        startBlock: 0,
+        marginMs: 0,
+        pollMs: 1_000,
+        ...watch.settings,
+      },
+    }),
   };
   if (watch) await writeFile(fileOf("guardian.key"), watch.privateKey, { mode: 0o600 });
   await writeFile(configFile, JSON.stringify(settings, null, 2));
@@ -65,7 +76,7 @@ export async function startObserver(
     const program = [...release.programOf("@quorate/cli"), "observe"];
     return startApp({ program, name, configFile, logFile: fileOf("observer.log") });
   };
-  let current = await start();
+  let current = await start(firstRelease);
   return {
     name,
     configFile,
