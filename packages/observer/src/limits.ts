@@ -20,6 +20,11 @@ export const OBSERVER_LIMITS = {
    * can create such ids by voting, so the search needs a limit.
    */
   surplusOrdinalsMax: 8,
+  /**
+   * The search among a transaction's excluded logs ends after this many in a row have no votes.
+   * Anyone can emit tens of thousands of such logs, and each costs a request to the node.
+   */
+  unopenedLogsMax: 16,
   /** Pause between two rounds, in ms. It keeps the lookups below the node's 2,000 requests a second. */
   roundPauseMs: 100,
   /** Time between two lookups of an unchanged id, in ms. The node's event feed reports most changes sooner. */

@@ -1,6 +1,6 @@
 import { numberLogs } from "@quorate/chain-evm";
 import { rawLog, word } from "@quorate/deposits/internal/testing";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { dryRun } from "../dry-run.ts";
 import { setStage, signal, voteOn } from "../testing/stage.ts";
 
@@ -60,6 +60,23 @@ describe("source.where", () => {
     stage.node.views.set(txId, { status: "CONFIRMED", final: true, value });
     await stage.work();
     expect(stage.node.votes).toHaveLength(votes);
+  });
+
+  test.each([
+    ["no votes", 0, 1],
+    ["votes of release 0.2.0, the last with the kept log", 40, 0],
+  ])("looks up few of 500 left-out siblings that have %s", async (_, recorded, votes) => {
+    const logs = Array.from({ length: 500 }, (_, at) => ofStranger(rawLog(5, 1, at)));
+    logs.push(rawLog(5, 1, 500));
+    const stage = await setScope(logs, { where: { to: OWN } });
+    for (let ordinal = 0; ordinal < recorded; ordinal++) {
+      const { txId, value } = voteOn(logs[ordinal === recorded - 1 ? 500 : ordinal], { ordinal });
+      stage.node.views.set(txId, { status: "CONFIRMED", final: true, value });
+    }
+    const lookUp = vi.spyOn(stage.node.views, "get");
+    await stage.work();
+    expect(stage.node.votes).toHaveLength(votes);
+    expect(new Set(lookUp.mock.calls.flat()).size).toBeLessThan(50);
   });
 
   test("holds from the cursor on when it changes, until earlier blocks are read again", async () => {

@@ -15,6 +15,18 @@ export interface Surplus {
   readonly isDecided: boolean;
 }
 
+interface Lookup {
+  readonly node: NodeClient;
+  readonly route: Route;
+  readonly topic: Hex;
+}
+
+/** A source transaction, and how many logs of the route's event it has. */
+interface Receipt {
+  readonly transactionHash: Hex;
+  readonly logCount: number;
+}
+
 /**
  * Searches for an id that was voted on for a log position (ordinal) beyond the receipt's last log.
  * Release 0.2.0 also counted logs from reorged blocks, so it may have recorded such an id. It voted
@@ -23,17 +35,16 @@ export interface Surplus {
  * @throws ApiError
  */
 export async function findSurplus(
-  { node, route, topic }: { readonly node: NodeClient; readonly route: Route; readonly topic: Hex },
+  lookup: Lookup,
   nodeId: string,
-  { transactionHash, logCount }: { readonly transactionHash: Hex; readonly logCount: number },
+  { transactionHash, logCount }: Receipt,
   signal: AbortSignal,
 ): Promise<Surplus | null> {
   for (let beyond = 0; beyond < OBSERVER_LIMITS.surplusOrdinalsMax; beyond++) {
-    const ordinal = logCount + beyond;
-    const key = logKeyOf(route, { transactionHash, ordinal, topics: [topic], data: "0x" });
+    const key = keyAt(lookup, transactionHash, logCount + beyond);
     for (let attempt = FIRST_ATTEMPT; ; attempt++) {
       const txId = attemptIdOf(key, attempt);
-      const standing = await readStanding(node, nodeId, txId, signal);
+      const standing = await readStanding(lookup.node, nodeId, txId, signal);
       if (standing.kind === "aborted" && standing.isFinal) continue;
       if (standing.kind === "unopened" && attempt === FIRST_ATTEMPT) return null;
       if (standing.kind === "unopened") break;
@@ -49,25 +60,38 @@ export async function findSurplus(
 /**
  * Searches for a log that release 0.2.0 recorded at the wrong position (ordinal) in its
  * transaction: that of a log which `source.where` excludes. The voter does not otherwise look up
- * excluded logs.
+ * excluded logs. That release had no filter and voted on ordinals in order, so the search ends once
+ * several excluded logs in a row have no votes.
  * @throws ApiError
  */
 export async function findMisplaced(
-  node: NodeClient,
+  lookup: Lookup,
   nodeId: string,
+  { transactionHash, logCount }: Receipt,
   leftOut: readonly SourceEvent[],
   signal: AbortSignal,
 ): Promise<Surplus | null> {
-  for (const { key, hash } of leftOut)
+  const hashes = new Map(leftOut.map(({ key, hash }) => [key, BigInt(hash)]));
+  let unopened = 0;
+  for (let ordinal = 0; hashes.size > 0 && ordinal < logCount; ordinal++) {
+    const key = keyAt(lookup, transactionHash, ordinal);
+    const hash = hashes.get(key);
+    if (hash === undefined) continue;
     for (let attempt = FIRST_ATTEMPT; ; attempt++) {
       const txId = attemptIdOf(key, attempt);
-      const standing = await readStanding(node, nodeId, txId, signal);
+      const standing = await readStanding(lookup.node, nodeId, txId, signal);
+      unopened = standing.kind === "unopened" && attempt === FIRST_ATTEMPT ? unopened + 1 : 0;
+      if (unopened === OBSERVER_LIMITS.unopenedLogsMax) return null;
       if (standing.kind === "aborted" && standing.isFinal) continue;
       if (standing.kind === "unopened") break;
-      if (standing.kind === "collecting" && (standing.ownValue ?? BigInt(hash)) === BigInt(hash))
-        break;
-      if ("value" in standing && standing.value === BigInt(hash)) break;
+      if (standing.kind === "collecting" && (standing.ownValue ?? hash) === hash) break;
+      if ("value" in standing && standing.value === hash) break;
       return { txId, isDecided: "value" in standing };
     }
+  }
   return null;
+}
+
+function keyAt({ route, topic }: Lookup, transactionHash: Hex, ordinal: number): Hex {
+  return logKeyOf(route, { transactionHash, ordinal, topics: [topic], data: "0x" });
 }

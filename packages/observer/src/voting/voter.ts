@@ -210,13 +210,11 @@ export class Voter {
   ): Promise<readonly Entry[]> {
     const lookUpOne = async ([transactionHash, own]: [Hex, Entry[]]): Promise<void> => {
       const events = this.#deps.state.eventsOf(transactionHash);
-      const logCount = events.length;
+      const receipt = { transactionHash, logCount: events.length };
       const leftOut = events.filter(({ attempt }) => attempt === NO_ATTEMPT);
       try {
-        const misplaced = await findMisplaced(this.#deps.node, nodeId, leftOut, signal);
-        const surplus =
-          misplaced ??
-          (await findSurplus(this.#deps, nodeId, { transactionHash, logCount }, signal));
+        const misplaced = await findMisplaced(this.#deps, nodeId, receipt, leftOut, signal);
+        const surplus = misplaced ?? (await findSurplus(this.#deps, nodeId, receipt, signal));
         if (surplus === null) return;
         const { txId, isDecided } = surplus;
         const how = misplaced === null ? "under an ordinal" : "with a hash";
