@@ -1,3 +1,4 @@
+import { spawn } from "node:child_process";
 import { hash } from "node:crypto";
 import { cp, mkdtemp, open, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -5,6 +6,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { parseClusterId, parseEvmAddress, unwrap } from "@quorate/core";
 import {
   type EtcdMember,
+  freePort,
   locateEtcd,
   postgresClientEnvironment,
   startEtcd,
@@ -31,7 +33,7 @@ import {
   vote,
 } from "@quorate/testkit";
 import type { Pool } from "pg";
-import { afterAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { findRestoreTool } from "./restore-tool.ts";
 import { createFile } from "./files.ts";
 import { type MakeBackupParameters, makeBackup } from "./make-backup.ts";
@@ -287,6 +289,33 @@ test("the snapshot is not taken from a stray etcd, though that is the first host
   });
   await stray.stop();
   expect(etcd.lineage).toBe((await store.lineage()).id);
+});
+
+test("the snapshot is not taken from a stray with the same cluster id and a higher revision", async () => {
+  const dataDir = join(directory, "three");
+  const real = await startEtcd({ dataDir, members: 3 });
+  const [lost] = real.members;
+  const [writer, strayWriter] = [storeFor(real.endpoints), storeFor([lost.clientUrl])];
+  await writer.initCluster(cluster.set);
+  await expect.poll(() => strayWriter.readConfig()).toBeDefined();
+  await lost.stop();
+  const flags = ["--name", lost.name, "--data-dir", join(dataDir, lost.name)]
+    .concat("--listen-client-urls", lost.clientUrl, "--advertise-client-urls", lost.clientUrl)
+    .concat("--listen-peer-urls", `http://127.0.0.1:${await freePort()}`, "--force-new-cluster");
+  const stray = spawn((await locateEtcd()).etcd, flags, { stdio: "ignore" });
+  onTestFinished(async () => {
+    stray.kill("SIGKILL");
+    await Promise.all([writer.stop(), strayWriter.stop(), real.stop()]);
+  });
+  const { epochVersion } = await vi.waitFor(() => strayWriter.readConfig(), 30_000);
+  const votes = [vote(cluster, 0, "tx-stray", 7)];
+  await castVotes(strayWriter, cluster.set, epochVersion, { txId: txIdOf("tx-stray"), votes });
+  const { revision } = await vi.waitFor(() => writer.lineage(), 30_000);
+  expect(await strayWriter.revision()).toBeGreaterThan(revision);
+  const { etcd } = await backUp(join(directory, "beside-forced"), {
+    etcd: { hosts: real.endpoints },
+  });
+  expect(etcd.revisionAtLeast).toBe(String(revision));
 });
 
 test.each([DUMP, SNAPSHOT, MANIFEST_FILE])(

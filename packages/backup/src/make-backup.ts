@@ -34,6 +34,13 @@ interface Lineage {
   readonly revision: bigint;
 }
 
+/** Where a snapshot may come from. */
+interface Source {
+  readonly lineage: Lineage;
+  /** The configured hosts that are not in a stray cluster. */
+  readonly hosts: readonly string[];
+}
+
 export interface MakeBackupParameters extends AbortOptions {
   /** Must not exist yet. It appears only when the backup is complete and verified. */
   readonly directory: string;
@@ -89,7 +96,7 @@ export async function makeBackup(
       "EXISTS",
       `${partial} is there: another backup is being made, or one was killed; remove it in that case`,
     );
-  const lineage = await checkCluster(parameters, dependencies);
+  const { lineage } = await findSource(parameters, dependencies);
   await mkdir(dirname(directory), { recursive: true });
   await mkdir(partial, { mode: 0o700 });
   const startedMs = dependencies.clock.monotonicMs();
@@ -127,7 +134,9 @@ async function writeAll(
     ...(await writeFileFrom(create, join(partial, POSTGRES_FILE), archive)),
   }));
   onProgress?.(`PostgreSQL: ${postgres.tables.length} tables, ${postgres.bytes} bytes`);
-  const etcd = await writeEtcd(partial, lineage, parameters, dependencies);
+  // Ask again, because members may have failed or returned during the dump.
+  const { hosts } = await findSource(parameters, dependencies);
+  const etcd = await writeEtcd(partial, { lineage, hosts }, parameters, dependencies);
   onProgress?.(`etcd: revision ${etcd.revisionAtLeast} or later, ${etcd.bytes} bytes`);
   const manifest: Manifest = { format: BACKUP_FORMAT, clusterId, createdAt, tool, etcd, postgres };
   await writeFileFrom(create, join(partial, MANIFEST_FILE), [Buffer.from(manifestText(manifest))]);
@@ -143,8 +152,8 @@ async function writeAll(
  */
 async function writeEtcd(
   partial: string,
-  lineage: Lineage,
-  { etcd: { hosts, security }, signal }: MakeBackupParameters,
+  { lineage, hosts }: Source,
+  { etcd: { security }, signal }: MakeBackupParameters,
   { clock, logger, createFile: create = createFile }: MakeBackupDependencies,
 ): Promise<Manifest["etcd"]> {
   let failure: unknown = null;
@@ -200,16 +209,17 @@ export function isSnapshotOf(
  * Verifies that etcd holds this Quorate cluster, since a backup of the wrong etcd would be noticed
  * only at the restore.
  */
-async function checkCluster(
+async function findSource(
   { etcd, clusterId, signal }: MakeBackupParameters,
   dependencies: MakeBackupDependencies,
-): Promise<Lineage> {
+): Promise<Source> {
   const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
   const store = createEtcdTallyStore({ ...etcd, clusterId, ...limits }, dependencies);
   try {
     await store.start({ signal });
     await store.readConfig({ signal });
-    return await store.lineage({ signal });
+    const lineage = await store.lineage({ signal });
+    return { lineage, hosts: await store.usableHosts({ signal }) };
   } catch (error) {
     if (isRetryable(error) || signal?.aborted === true) throw error;
     throw new BackupError("NO_CLUSTER", `etcd holds no cluster ${clusterId}`, { cause: error });

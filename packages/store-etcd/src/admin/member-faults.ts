@@ -4,11 +4,13 @@ import { hexId, type Member } from "../client/choose-cluster.ts";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { isWithoutUsers, reasonOf } from "../client/store-error.ts";
 import { type HostFailure, type Survey, surveyAll } from "../client/survey.ts";
+import type { LoadBalancers } from "./load-balancers.ts";
 import { advertisedUrls } from "./members.ts";
 
 /** Lists the faults of etcd's members, the most urgent first. Read-only. */
 export async function findMemberFaults(
   hosts: EtcdHosts,
+  balancers: LoadBalancers,
   { signal }: AbortOptions = {},
 ): Promise<readonly MemberFault[]> {
   const survey = await untilAborted(surveyAll(hosts.endpoints, hosts.expectation), signal);
@@ -30,17 +32,32 @@ export async function findMemberFaults(
     // The other members have accepted this user, so a member without users is a stray.
     if (isWithoutUsers(failure.error))
       return fault("etcd-stray", `${subject} is not used: it lacks the cluster's users`, false);
+    if (member?.isLearner === true)
+      return fault(
+        diagnosis,
+        `${subject} is a learner, and is not used until it is promoted`,
+        false,
+      );
     return fault(diagnosis, `${subject} does not answer (${reason})`, false);
   });
   const accountedFor = new Set([
     ...survey.chosen.map(({ identity }) => identity.memberId),
     ...hosts.urls.map((url) => memberAt(url)?.id),
   ]);
-  const missing = members.filter(({ id }) => !accountedFor.has(id));
+  // A learner serves no clients, so it does not belong in the settings.
+  const missing = members.filter(({ id, isLearner }) => !isLearner && !accountedFor.has(id));
+  // An address that no member advertises may be a load balancer in front of the missing members.
+  const unadvertised =
+    missing.length === 0 ? [] : survey.chosen.filter(({ url }) => !memberAt(url));
+  const isBalancer = await untilAborted(
+    Promise.all(unadvertised.map((host) => balancers.includes(host))),
+    signal,
+  );
   // A failing host may be one of the missing members, under a name that the member does not
   // advertise.
   const unmatched = [...survey.failures, ...survey.strays].filter(({ url }) => !memberAt(url));
-  const unlisted = missing.length === 0 ? [] : [unlistedFault(missing, unmatched.length)];
+  const isComplete = missing.length === 0 || isBalancer.includes(true);
+  const unlisted = isComplete ? [] : [unlistedFault(missing, unmatched.length)];
   const alarms = await untilAborted(readAlarms(hosts, first.url, members), signal);
   return [...alarms, ...strays, ...failed, ...unlisted];
 }

@@ -2,7 +2,7 @@ import { connect } from "node:net";
 import { freePort } from "@quorate/devkit";
 import { memoryLogger, realClock, tcpStandIn, Watched } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
-import { afterAll, afterEach, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { castFirstVote, newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
 import { secureEtcd } from "./secure-etcd.ts";
 
@@ -16,10 +16,12 @@ const offline = async () => `http://127.0.0.1:${await freePort()}`;
 const REFUSED = { retryable: true, message: expect.stringContaining("etcd is not used") };
 
 /** An address whose server can be exchanged, like a member's or a load balancer's. */
-async function address(target: string) {
-  const state = { target };
+async function address(target: string, ...inTurn: string[]) {
+  const state = { target, connections: 0 };
   const server = await tcpStandIn(target, (client) => {
-    const far = connect(Number(new URL(state.target).port), "127.0.0.1").on("error", () => {});
+    const targets = [state.target, ...inTurn];
+    const next = targets[state.connections++ % targets.length] ?? "";
+    const far = connect(Number(new URL(next).port), "127.0.0.1").on("error", () => {});
     client.on("close", () => far.destroy());
     client
       .pipe(far)
@@ -60,6 +62,7 @@ describe("a stray cluster", () => {
     await store.restoreCharters(known);
     await cast("tx");
     expect(await direct.countTransactions()).toBe(1);
+    expect(await store.usableHosts()).toEqual([second, third]);
     expect((await faults())[0]).toMatch(`etcd-stray false: ${new URL(strayUrl).host} is not used`);
   });
 
@@ -112,6 +115,20 @@ describe("a stray cluster", () => {
 describe("the member list", () => {
   test("has no fault when the settings name every member, under whatever address", async () => {
     const { faults } = await open([(await address(first)).url, second, third]);
+    expect(await faults()).toEqual([]);
+  });
+
+  test("has no fault behind a load balancer", async () => {
+    const { faults } = await open([(await address(first, second, third)).url]);
+    expect(await faults()).toEqual([]);
+  });
+
+  test("need not be matched by the settings for a learner", async () => {
+    const { raw, faults } = await open(real.endpoints);
+    // etcd refuses a new member until all members have been connected for five seconds.
+    const learner = { peerURLs: [await offline()], isLearner: true };
+    const { member } = await vi.waitFor(() => raw.cluster.memberAdd(learner), 20_000);
+    onTestFinished(async () => void (await raw.cluster.memberRemove({ ID: member.ID })));
     expect(await faults()).toEqual([]);
   });
 

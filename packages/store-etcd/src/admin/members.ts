@@ -56,6 +56,23 @@ export async function withMembers<T>(
   }
 }
 
+/**
+ * Keeps the configured addresses that lead to the chosen cluster.
+ * @param configured the addresses from which `hosts` was made, in the same order
+ * @throws StoreError if no member answers
+ */
+export async function findUsableHosts(
+  hosts: EtcdHosts,
+  configured: readonly string[],
+  { signal }: AbortOptions = {},
+): Promise<readonly string[]> {
+  const survey = await untilAborted(surveyAll(hosts.endpoints, hosts.expectation), signal);
+  if (survey.chosen.length === 0) throw refusalOf(survey);
+  return configured.filter((_, index) =>
+    survey.chosen.some(({ url }) => url === hosts.urls[index]),
+  );
+}
+
 /** Logs that maintenance goes on without a member. */
 export function passOver(hosts: EtcdHosts, url: string, error: unknown): StoreError {
   const failure = storeErrorOf(error, `maintenance at ${url}`);

@@ -16,6 +16,7 @@ const empty = cluster("2", "a", "a", false);
 const copy = cluster("2", "a");
 const previous = real("a")[0]?.identity ?? null;
 const running = { previous, needsData: true };
+const alone = { previous: copy[0]?.identity ?? null, needsData: true };
 
 test.each([
   ["an empty stray beside the majority", [...empty, ...real("bc")], {}, "bc"],
@@ -44,6 +45,7 @@ test.each([
   ],
   ["two whole clusters, one in use", [...real("a"), ...cluster("3", "xyz", "xy")], running, "a"],
   ["a stray with data behind a load balancer", copy, { ...running, hostCount: 1 }, ""],
+  ["the single member in use, while its other addresses fail", copy, alone, "a"],
   ["a restored single member", copy, { hostCount: 1, needsData: true }, "a"],
 ])("%s", (_what, answers, given, used) => {
   const expected = { hostCount: 3, previous: null, needsData: false, ...given };

@@ -280,12 +280,17 @@ const listMembers: Attempt<readonly Member[] | null> = async (client, call) => {
 
 /** Null for the list of etcd's gRPC proxy, which names proxies, without ids, in place of the members. */
 export function membersOf(
-  listed: readonly Pick<IMember, "ID" | "name" | "clientURLs">[],
+  listed: readonly Pick<IMember, "ID" | "name" | "clientURLs" | "isLearner">[],
 ): readonly Member[] | null {
   if (listed.every(({ ID }) => ID === "0")) return null;
   return listed
     .slice(0, MEMBERS_MAX)
-    .map(({ ID, name, clientURLs }) => ({ id: ID, name, clientUrls: clientURLs }));
+    .map(({ ID, name, clientURLs, isLearner }) => ({
+      id: ID,
+      name,
+      clientUrls: clientURLs,
+      isLearner,
+    }));
 }
 
 /** TLS credentials for gRPC. Without a configured CA, the public root certificates are trusted. */

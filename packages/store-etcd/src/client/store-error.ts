@@ -86,7 +86,8 @@ const TABLE: readonly Row[] = [
     "etcd-permission",
     "this user may not do that: `quorate cluster secure-etcd` gives each process the rights that it needs",
   ),
-  [says("request timed out", "Deadline exceeded"), "TIMEOUT", true],
+  // etcd may notice a call's deadline before the client does, and then reports Go's own error.
+  [says("request timed out", "Deadline exceeded", "context deadline exceeded"), "TIMEOUT", true],
   [says("no leader"), "UNAVAILABLE", true, "etcd-no-quorum"],
   [says("leader changed", "too many requests"), "UNAVAILABLE", true],
   [says("corrupt cluster"), "UNAVAILABLE", true, "etcd-corrupt"],
