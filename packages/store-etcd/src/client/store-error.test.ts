@@ -23,3 +23,8 @@ test("a member without users is called a possible stray", () => {
   expect(error.diagnosis).toBe("etcd-no-users");
   expect(error.message).toContain("if this cluster was secured, this member is a stray");
 });
+
+test("a deadline that etcd notices before the client does is a timeout", () => {
+  const error = storeErrorOf(new Error("2 UNKNOWN: context deadline exceeded"), "status");
+  expect(error).toMatchObject({ code: "TIMEOUT", retryable: true });
+});
