@@ -60,11 +60,18 @@ export function createGossipMetrics(
     help: "Time for which gossip streams were not read, because a trustee sent more than its share.",
     initial: [{}],
   });
+  const traffic = factory.counter({
+    name: "peer_bytes_total",
+    help: "TCP payload received from and sent to other nodes, in bytes: gossip, the log of BFT mode, and relayed connections. Handshakes are not counted.",
+    labels: ["direction"],
+    initial: [{ direction: "in" }, { direction: "out" }],
+  });
   return {
     received: (verdict: GossipVerdict) => messages.inc({ direction: "in", verdict }),
     refused: (reason: GossipRefusalReason) => refused.inc({ reason }),
     published: () => messages.inc({ direction: "out", verdict: "ACCEPT" }),
     duplicate: () => duplicates.inc({}),
     paused: (ms: number) => paused.inc({}, ms / 1_000),
+    transferred: (direction: "in" | "out", bytes: number) => traffic.inc({ direction }, bytes),
   };
 }

@@ -251,6 +251,7 @@ export class Libp2pGossip implements Gossip {
       budget: new WorkBudget(SHARES.services, this.#clock),
       rules: this.#rules(),
       cipher: this.#cipher,
+      onBytes: (direction, bytes) => this.#metrics?.transferred(direction, bytes),
     });
     this.#listen(node);
     this.#node = node;
