@@ -146,3 +146,71 @@ test("one trustee's word makes no anchor entry, and an anchor of another history
   const check = seats[3].ordering.checks().find(({ name }) => name === "ledger");
   expect(check.detail).toContain("the contract has anchored another history");
 });
+
+/**
+ * The trustees vote on a new id each second.
+ * @returns the size of the last node's ledger and of its checkpoint, at the end of each second
+ */
+async function trickle({ seats, clock }, seconds: number) {
+  const files = seats[3].store.state.ledger;
+  const [written, certified] = [[], []];
+  for (let second = 0; second < seconds; second++) {
+    const txId = txIdOf(`id-${clock.nowMs()}`);
+    for (const { node } of seats) void node.cast(txId, valueOf(7));
+    await clock.advance(1_000);
+    written.push((await files.head()).size);
+    certified.push(headIn((await readText(files, "checkpoint", {})) ?? "")?.size ?? 0);
+  }
+  return { written, certified };
+}
+
+test("a trickle of votes gets a checkpoint every 5 s", async () => {
+  const { written, certified } = await trickle(await open(), 50);
+  // 30 s begin with one checkpoint, and add six.
+  expect(new Set(certified.slice(-31)).size).toBe(7);
+  for (let second = 10; second < 50; second++)
+    expect(certified[second]).toBeGreaterThanOrEqual(written[second - 6]);
+});
+
+test("a postponed checkpoint begins when it is due, although nothing else happens", async () => {
+  const world = await open();
+  await trickle(world, 20);
+  const askedMs = [];
+  world.order.links.onSend = (from, { kind }) => {
+    if (kind === "checkpoint" && from === world.cluster.nodes[3].peerId)
+      askedMs.push(world.clock.monotonicMs());
+  };
+  while (askedMs.length === 0) await trickle(world, 1);
+  await trickle(world, 1);
+  await world.clock.advance(6_000);
+  const [first, second] = new Set(askedMs);
+  expect(second - first).toBe(5_000);
+});
+
+test("under steady traffic every node serves an anchor's entries before it is sent", async () => {
+  const [anchored, served] = [[], []];
+  const world = await open((index, { chain, certifier }) => ({
+    anchoring: {
+      chain,
+      certifier,
+      finality: { kind: "finalized" },
+      anchorMs: 3_000,
+      readAnchorAt: async () => NO_ANCHOR,
+      send: index === 0 ? note : null,
+    },
+  }));
+  async function note({ size }) {
+    anchored.push(size);
+    served.push((await world.seats[3].ordering.ledger.certifiedAnchor()).size);
+  }
+  await trickle(world, 10);
+  // The last node's signature is not needed, and after a restart its pace is out of step.
+  await world.stop(3);
+  await world.clock.advance(2_000);
+  await world.start(3);
+  await trickle(world, 15);
+  const before = anchored.length;
+  await trickle(world, 40);
+  expect(anchored.length).toBeGreaterThan(before + 4);
+  expect(anchored.filter((size, i) => i >= before && size > served[i])).toEqual([]);
+});

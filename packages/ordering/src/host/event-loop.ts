@@ -55,12 +55,12 @@ export class EventLoop {
 
   /** Rejects when the disk fails, or the state has diverged. */
   async run(options: Options): Promise<void> {
-    const { driver, snapshots, store } = this.#parts;
+    const { driver, ledger, snapshots, store } = this.#parts;
     const application = this.#application;
     const clock = this.#clock;
     while (!options.signal.aborted) {
       const nowMs = clock.monotonicMs();
-      const upkeepDueMs = Math.min(application.commitDueMs, this.#beatDueMs);
+      const upkeepDueMs = Math.min(application.commitDueMs, ledger.certifyDueMs, this.#beatDueMs);
       if (nowMs >= upkeepDueMs) {
         await this.#doUpkeep(nowMs);
       } else if (snapshots.hasWork) {

@@ -119,7 +119,9 @@ export class Anchorer {
   }
 
   onAsk(from: PeerId, anchor: Anchor): void {
-    if (this.#deps.store.tally.charter.byPeerId.has(from)) this.#asked.set(from, anchor);
+    if (!this.#deps.store.tally.charter.byPeerId.has(from)) return;
+    this.#asked.set(from, anchor);
+    this.#deps.ledger().hurry();
   }
 
   onSignature(from: PeerId, signature: Signature): void {

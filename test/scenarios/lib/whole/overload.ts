@@ -51,13 +51,13 @@ function plotOf(rows): string[] {
 
 /** Measures one cluster's capacity, and then each load. Each starts when the last has ended. */
 async function run(context: ScenarioContext, order: "etcd" | "trustees", options: BenchOptions) {
-  const { nodes = 5, warm = 15, seconds = 30, rate, plain = false } = options;
+  const { nodes = 5, warm = 15, seconds = 30, rate, plain = false, profile } = options;
   const { signal } = context;
   const directory = join(context.directory, order);
   const etcdMembers = order === "etcd" ? 1 : 0;
   const servers = await startLocalServers({ directory, etcdMembers, signal });
   context.atEnd(() => servers.stop());
-  const plan = { order, release: CURRENT, delayMs: 0, nodes, warm, seconds };
+  const plan = { order, release: CURRENT, delayMs: 0, nodes, warm, seconds, profile };
   const cluster = await startCluster(context, plan, servers, new Meters(directory), order);
   const endWatch = watchPeakMemory(cluster);
   const records = new Records(servers.anvil.rpcUrl, cluster.recorder.address);
