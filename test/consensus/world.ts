@@ -24,7 +24,26 @@ export interface RunOptions {
   readonly mistake?: (typeof MISTAKES)[number] | undefined;
   /** A calm run in which only this happens: at the run's so-many-th sync, one trustee crashes, or all do. */
   readonly crash?: { readonly sync: number; readonly isWritten: boolean; readonly all: boolean };
+  /** So many trustees, without twins or faults. `measure` runs them. */
+  readonly trustees?: number;
+  /** So many trustees, from the first on, keep the fixed round timer of release 0.4.0. */
+  readonly fixedTimers?: number;
   readonly say?: ((line: string) => void) | undefined;
+}
+
+/** Steady conditions, in which a block is always wanted. Trustees are named by their index. */
+export interface Stretch {
+  readonly blocks: number;
+  /** A packet takes between half of this time and all of it. */
+  readonly delayMs: number;
+  /** If set, no trustee has work, and a faulty one keeps asking a single peer for a block. */
+  readonly asking?: { readonly from: number; readonly to: number };
+  readonly offline?: readonly number[];
+  /**
+   * How long a faulty sender holds a packet back, as a share of the longest first-round timeout
+   * that any trustee has at that moment. Infinity drops the packet.
+   */
+  readonly hold?: (from: number, to: number, packet: Packet) => number;
 }
 
 export type Run = ReturnType<World["run"]>;
@@ -37,6 +56,7 @@ interface Machine {
   readonly name: string;
   readonly peer: PeerId;
   readonly isTwin: boolean;
+  readonly hasFixedTimer: boolean;
   journal: Journal | null;
   blocks: Certified[];
   /** So many blocks survive a crash. */
@@ -63,6 +83,8 @@ export class World {
   readonly #broken: string[] = [];
   readonly #seen = { syncs: 0, crashes: 0, lostDisks: 0, equivocations: 0, fetches: 0, round: 1 };
   #weather = { loss: new Map<string, number>(), delayMs: 20, crashRate: 0 };
+  readonly #proposals = new Set<string>();
+  #stretch: Stretch | null = null;
   #nowMs = 0;
   #entries = 0;
   #starts = 0;
@@ -70,15 +92,20 @@ export class World {
   constructor(seed: number, options: RunOptions = {}) {
     this.#random = prng(seed);
     this.#options = options;
-    const size = options.crash ? 4 : this.#pick([4, 4, 4, 5, 5, 6, 7]);
+    const size = options.trustees ?? (options.crash ? 4 : this.#pick([4, 4, 4, 5, 5, 6, 7]));
     const peers = Array.from({ length: size }, (_, i) => `peer-${i}` as PeerId);
     this.#committee = peers;
-    const liars = options.crash ? 0 : faultsOf(size) + Number(options.mistake === "one-twin-more");
+    const isCalm = options.crash !== undefined || options.trustees !== undefined;
+    // Each third random run mixes both kinds of timer.
+    const fixedTimers =
+      options.fixedTimers ?? (isCalm || seed % 3 > 0 ? 0 : 1 + (seed % (size - 1)));
+    const liars = isCalm ? 0 : faultsOf(size) + Number(options.mistake === "one-twin-more");
     const twins = this.#random.shuffled(peers).slice(0, liars);
     this.#machines = [...peers, ...twins].map((peer, i) => ({
       name: i < size ? peer : `${peer}'`,
       peer,
       isTwin: twins.includes(peer),
+      hasFixedTimer: i < fixedTimers,
       journal: emptyJournal(0),
       blocks: [],
       synced: 0,
@@ -113,6 +140,46 @@ export class World {
     }
     const figures = { blocks: this.#history.length, recoveryMs: this.#nowMs - healedMs };
     return { broken: this.#broken, trustees: this.#committee.length, ...figures, ...this.#seen };
+  }
+
+  /** Runs until so many more blocks are final. It continues where the previous call ended. */
+  measure(stretch: Stretch) {
+    const { blocks, offline = [] } = stretch;
+    this.#stretch = stretch;
+    for (const [i, machine] of this.#machines.entries()) {
+      if (offline.includes(i)) machine.state = null;
+      else if (machine.state === null) this.#start(machine);
+    }
+    this.#keepAsking(stretch);
+    const [startMs, proposals] = [this.#nowMs, this.#proposals.size];
+    const height = this.#history.length + blocks;
+    let longestTimeoutMs = 0;
+    const isDone = (): boolean => {
+      longestTimeoutMs = Math.max(longestTimeoutMs, this.#timeoutMs);
+      return this.#history.length >= height;
+    };
+    if (!this.#until(startMs + blocks * 2 * RECOVERY_MS, isDone) || this.#broken.length > 0)
+      throw new Error(this.#broken[0] ?? `block ${this.#history.length + 1} is not final`);
+    return {
+      proposalsPerBlock: (this.#proposals.size - proposals) / blocks,
+      msPerBlock: (this.#nowMs - startMs) / blocks,
+      timeoutMs: this.#timeoutMs,
+      longestTimeoutMs,
+    };
+  }
+
+  #keepAsking(stretch: Stretch): void {
+    if (stretch !== this.#stretch || !stretch.asking) return;
+    const [from, to] = [this.#machines[stretch.asking.from], this.#machines[stretch.asking.to]];
+    const { height, standing, nonce } = from.state;
+    const packet = { kind: "head", height, wants: true, standing, nonce } as const;
+    this.#feed(to, { kind: "packet", from: from.peer, packet });
+    this.#in(100, () => this.#keepAsking(stretch));
+  }
+
+  /** The longest first-round timeout that any trustee has. */
+  get #timeoutMs(): number {
+    return Math.max(...this.#machines.map(({ state }) => state?.blockTimes?.timeoutMs ?? 1_000));
   }
 
   #changeWeather(): void {
@@ -216,6 +283,7 @@ export class World {
     machine.state = isLiar
       ? { ...state, standing: "signing", journal: machine.state.journal }
       : state;
+    if (machine.hasFixedTimer) machine.state = { ...machine.state, blockTimes: undefined };
     this.#seen.round = Math.max(this.#seen.round, state.round);
     for (const effect of effects) if (machine.state !== null) this.#carryOut(machine, effect);
     if (machine.state?.committee === null)
@@ -236,7 +304,7 @@ export class World {
       verify: (signer, text, signature) => signature === `${signer} ${text}`,
       // A cut cable closes no connection, and a crash does.
       isConnected: (peer) => this.#machines.some((one) => one.peer === peer && one.state !== null),
-      hasWork: () => machine.waiting.size > 0,
+      hasWork: () => machine.waiting.size > 0 || (this.#stretch !== null && !this.#stretch.asking),
       payload: () => [machine.name, ...machine.waiting].join(" "),
       isValid: () => true,
     };
@@ -278,13 +346,22 @@ export class World {
       if ((this.#signed.get(at) ?? said) !== said && !from.isTwin)
         this.#broken.push(`no honest trustee contradicts itself: ${at}`);
       this.#signed.set(at, said);
+      if (packet.kind === "proposal") this.#proposals.add(at);
     }
     for (const machine of this.#machines) {
       if (machine.peer === from.peer || (to ?? machine.peer) !== machine.peer) continue;
       if (machine.side !== from.side || this.#chance(this.#weather.loss.get(kind) ?? 0)) continue;
       const deliver = () => this.#feed(machine, { kind: "packet", from: from.peer, packet });
-      this.#in(1 + this.#random.below(this.#weather.delayMs), deliver);
+      const delayMs = this.#delayMs(from, machine, packet);
+      if (delayMs < Infinity) this.#in(delayMs, deliver);
     }
+  }
+
+  #delayMs(from: Machine, to: Machine, packet: Packet): number {
+    if (this.#stretch === null) return 1 + this.#random.below(this.#weather.delayMs);
+    const { delayMs, hold } = this.#stretch;
+    const share = hold?.(this.#machines.indexOf(from), this.#machines.indexOf(to), packet) ?? 0;
+    return share * this.#timeoutMs + delayMs - this.#random.below(delayMs / 2);
   }
 
   #in(ms: number, act: () => void): void {

@@ -1,3 +1,5 @@
+import type { PeerId } from "@quorate/core";
+import { type Certified, faultsOf } from "./messages.ts";
 import { change } from "./round.ts";
 import { journalOf } from "./signing.ts";
 import { TIMES } from "./state.ts";
@@ -6,6 +8,35 @@ import { heardFrom, heardOfType } from "./votes.ts";
 
 // Decides when a trustee leaves a round. The TLA+ model allows a round change at any time, so this
 // file affects only liveness, never safety.
+
+/**
+ * The first round's timeout, as a multiple of a block's usual time from proposal to finality. A
+ * whole round takes up to twice that time, because it includes the wait for the proposal. The rest
+ * is a margin for slower blocks.
+ */
+const TIMEOUT_PER_BLOCK_TIME = 4;
+
+/**
+ * Records how long a final block took, and adapts the first round's timeout. The timeout follows
+ * the median over the last 2f + 1 distinct leaders, so f faulty leaders cannot move it outside the
+ * range of the honest leaders' times. A block is timed from its proposal, because any trustee can
+ * start a peer's round timer early.
+ */
+export function timeBlock(next: Transition, final: Certified): void {
+  const { state, context, committee } = next;
+  const proposed = state.proposal?.statement;
+  const ms = context.nowMs - state.proposedMs;
+  // This process has not seen the deciding proposal arrive if it is catching up, or has restarted.
+  if (!proposed || proposed.round !== final.statements[0]?.round || ms === Infinity) return;
+  const faults = faultsOf(committee.length);
+  const others = (state.blockTimes?.samples ?? []).filter(
+    ({ leader }) => leader !== proposed.from && next.isMember(leader),
+  );
+  const samples = [{ leader: proposed.from, ms }, ...others].slice(0, 2 * faults + 1);
+  const medianMs = samples.toSorted((a, b) => b.ms - a.ms)[faults]?.ms ?? 0;
+  const wantedMs = Math.max(TIMES.round, TIMEOUT_PER_BLOCK_TIME * medianMs);
+  state.blockTimes = { samples, timeoutMs: Math.min(wantedMs, TIMES.roundMax) };
+}
 
 /** Advances past every round that has ended, and sends a CHANGE for each new round. */
 export function changeRounds(next: Transition): void {
@@ -38,11 +69,27 @@ function runTimer(next: Transition): number {
 
 /** The current round's timeout. It is 0 if the leader is disconnected and has not proposed. */
 function timeoutMs(next: Transition): number {
-  const { self, round, proposal } = next.state;
+  const { self, round, proposal, blockTimes } = next.state;
   const leader = next.leaderOf(round) ?? self;
-  const isAway = leader !== self && !next.context.isConnected(leader);
-  if (isAway && proposal?.statement.round !== round) return 0;
-  return Math.min(TIMES.round * 1.5 ** (round - 1), TIMES.roundMax);
+  if (isOffline(next, leader) && proposal?.statement.round !== round) return 0;
+  const firstMs = blockTimes && !isDeserted(next) ? blockTimes.timeoutMs : TIMES.round;
+  return Math.min(firstMs * 1.5 ** (round - 1), TIMES.roundMax);
+}
+
+/**
+ * Whether some trustees have left the current round, and the connected ones that remain are not a
+ * quorum. A longer timeout would then only keep those with a shorter one waiting.
+ */
+function isDeserted(next: Transition): boolean {
+  const later = heardOfType(next, "CHANGE").filter(({ round }) => round > next.state.round);
+  if (later.length === 0) return false;
+  const left = new Set(later.map(({ from }) => from));
+  const remaining = next.committee.filter((peer) => !left.has(peer) && !isOffline(next, peer));
+  return remaining.length < next.quorum;
+}
+
+function isOffline({ state, context }: Transition, peer: PeerId): boolean {
+  return peer !== state.self && !context.isConnected(peer);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { assert, assertNever, type PeerId } from "@quorate/core";
 import { type Certified, type Committee, hashOf, type Packet, type PacketOf } from "./messages.ts";
-import { changeRounds } from "./pacemaker.ts";
+import { changeRounds, timeBlock } from "./pacemaker.ts";
 import { applyRejoins, onOwnBlock, onRecall, reviewStanding, waitingRejoins } from "./rejoin.ts";
 import { commit, findFinal, onProposal, prepare, propose } from "./round.ts";
 import { journalOf } from "./signing.ts";
@@ -152,14 +152,15 @@ function advance(next: Transition): Certified | null {
   const { state, context } = next;
   reviewStanding(next);
   if (context.lastBlock) return findLastBlock(next, context.lastBlock.hash);
-  const hasWork = context.hasWork();
-  if (hasWork || state.heard.length > 0 || waitingRejoins(next).length > 0)
+  if (context.hasWork() || state.heard.length > 0 || waitingRejoins(next).length > 0)
     state.activeMs ??= context.nowMs;
   if (state.activeMs === null) return null;
-  const isUnheard = hasWork && state.proposal === null && !state.hasWanted;
+  // A trustee without work of its own asks too. Otherwise a faulty peer could start this trustee's
+  // timer alone, and make it leave the round before the leader knows that a block is wanted.
+  const isUnheard = state.proposal === null && !state.hasWanted;
   if (isUnheard && next.waitUntil(state.activeMs + TIMES.want) === "over") {
     state.hasWanted = true;
-    sendHead(next, null);
+    sendHead(next, null, true);
   }
   const maySign = state.standing === "signing" && next.isMember(state.self) && !context.isHalted;
   if (maySign && findFinal(next) === null) {
@@ -198,6 +199,7 @@ function skip(next: Transition, { height, parent, proposedAt }: Skipped): void {
 function finalize(next: Transition, final: Certified): void {
   const { state } = next;
   const { block } = final;
+  timeBlock(next, final);
   Object.assign(state, newHeight(), { height: block.height + 1, parent: hashOf(block) });
   state.committee = null;
   next.effects.push({ kind: "final", final });

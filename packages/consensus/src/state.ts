@@ -15,12 +15,12 @@ export const TIMES = {
    */
   idlePace: 600,
   /**
-   * If a trustee has work and sees no proposal within this time, it tells its peers that it needs a
-   * block.
+   * If a trustee expects a block and sees no proposal within this time, it asks its peers for one.
    */
   want: 250,
   /**
-   * Timeout of the first round. Each later round's timeout is 1.5 times longer, up to `roundMax`.
+   * Bounds of a round's timeout. The first round's timeout adapts to how long recent blocks took,
+   * and each later round's is 1.5 times longer.
    */
   round: 1_000,
   roundMax: 8_000,
@@ -100,6 +100,14 @@ export interface Height {
   behindMs: number | null;
 }
 
+/** How long recent blocks took. It is not persisted, so a restarted trustee measures again. */
+export interface BlockTimes {
+  /** The time from proposal to finality of each recent leader's latest block, newest first. */
+  readonly samples: readonly { readonly leader: PeerId; readonly ms: number }[];
+  /** The first round's timeout that follows from the samples. */
+  readonly timeoutMs: number;
+}
+
 /** One trustee's consensus state. `step` returns a new state, and never mutates its input. */
 export interface Replica extends Readonly<Height> {
   readonly log: string;
@@ -131,6 +139,8 @@ export interface Replica extends Readonly<Height> {
   /** The peer with an unanswered request for blocks, if any. */
   readonly asked: PeerId | null;
   readonly proposedMs: number;
+  /** Absent until this trustee has timed a block. */
+  readonly blockTimes?: BlockTimes;
   readonly heartbeatMs: number;
 }
 

@@ -6,9 +6,13 @@ import { isQuorum } from "./votes.ts";
 
 // How a trustee learns its peers' heights, and fetches the blocks that it has missed.
 
-export function sendHead(next: Transition, to: PeerId | null): void {
+export function sendHead(
+  next: Transition,
+  to: PeerId | null,
+  wants = next.context.hasWork(),
+): void {
   const { height, standing, nonce } = next.state;
-  next.send(to, { kind: "head", height, wants: next.context.hasWork(), standing, nonce });
+  next.send(to, { kind: "head", height, wants, standing, nonce });
 }
 
 export function onHead(next: Transition, from: PeerId, head: PacketOf<"head">): void {
