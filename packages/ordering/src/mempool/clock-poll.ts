@@ -13,6 +13,7 @@ import {
 import { fieldsOfPart } from "@quorate/ledger";
 import type { Clock } from "@quorate/ports";
 import { News } from "@quorate/runtime";
+import { mayDecide } from "./deferred-reports.ts";
 import type { Mempool } from "./mempool.ts";
 import { COST_MS } from "../peers/costs.ts";
 import type { LocalLog } from "../peers/local-log.ts";
@@ -198,8 +199,12 @@ export class ClockPoll {
     const answers = committee.map((peer) => Math.min(ended, this.#answerOf(peer, clock)));
     const byQuorum = answers.sort((a, b) => b - a)[quorumSizeOf(committee.length) - 1] ?? 0;
     const covered = Math.max(byQuorum, this.#cleared[clock]);
-    const isAnyLeft = store.state.running(clock, covered, ended, 1).length > 0;
-    const height = isAnyLeft ? covered : ended;
+    // No pending vote matters to an id that is already decided, so its deadline needs no poll.
+    const needsPoll =
+      clock === "deadline"
+        ? mayDecide(store, covered, ended)
+        : store.state.running(clock, covered, ended, 1).length > 0;
+    const height = needsPoll ? covered : ended;
     if (height === this.#cleared[clock]) return;
     this.#cleared[clock] = height;
     mempool.clear(clock, height);

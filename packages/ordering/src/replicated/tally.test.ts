@@ -143,6 +143,7 @@ describe("one lying proposer", () => {
     expect(at(0).tally.isValid(propose(LIAR, { confirmed: [TX] }), clock.nowMs())).toBe(false);
     expect(tx().status).toBe("SUBMITTED");
     at(0).mempool.attest([TX]);
+    await clock.advance(3_000);
     run();
     expect(tx().status).toBe("CONFIRMED");
   });

@@ -23,8 +23,9 @@ async function openLog(clock = new SimClock()) {
   let last = null;
   return {
     ...bench,
-    confirmAll: () => {
+    confirmAll: async () => {
       for (const { mempool, state } of bench.nodes) mempool.attest(state.withStatus("SUBMITTED"));
+      await bench.clock.advance(3_000);
       bench.run();
     },
     snapshot: async () => {
@@ -88,7 +89,7 @@ test.each([1, 2, 3])(
       log.run();
       await log.clock.advance(step % 3 === 1 ? DAY_MS : 1_000);
       log.run();
-      log.confirmAll();
+      await log.confirmAll();
       await log.restart(3);
       snapshot = await log.snapshot();
       if (step % 4 !== 0) continue;
@@ -122,7 +123,7 @@ test("a snapshot writes only what has changed, and the votes of archived ids lea
   // Enough for a full tile of the ledger.
   for (let i = 0; i < 70; i++) log.hear(cast("1111", `old-${i}`));
   log.run();
-  log.confirmAll();
+  await log.confirmAll();
   const first = await log.snapshot();
   expect([liveIds(), snapshots.readJson(first.manifest.layer).files.length]).toEqual([70, 2]);
   await log.clock.advance(DAY_MS);
@@ -177,7 +178,7 @@ test("a newcomer hears of no id that ended within a snapshot, and adds late vote
   log.hear(cast("1111", "ended"));
   log.run();
   await log.snapshot();
-  log.confirmAll();
+  await log.confirmAll();
   log.hear(cast("11", "open"));
   const last = await log.snapshot();
   const copy = await openBench(cluster, log.clock);
