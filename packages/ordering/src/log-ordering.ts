@@ -27,6 +27,7 @@ import type { SavedTimer } from "./mempool/clock-timers.ts";
 import { Mempool } from "./mempool/mempool.ts";
 import type { Tell } from "./peers/notes.ts";
 import { PeerNetwork, type PeerNetworkDependencies } from "./peers/peer-network.ts";
+import { isStateNote, StateNotes } from "./peers/state-notes.ts";
 import { LogLedger, type LogLedgerDependencies } from "./reports/log-ledger.ts";
 import { Reporter, type ReportSources } from "./reports/reporter.ts";
 import { OwnSnapshots } from "./snapshots/own-snapshots.ts";
@@ -79,14 +80,22 @@ export class LogOrdering implements Ordering {
     readonly yieldTurn: () => Promise<void>;
   };
   readonly #network: PeerNetwork;
+  readonly #stateNotes: StateNotes;
   readonly #divergence: Divergence;
   readonly #parts: { loaded?: LoadedParts; wired?: Wired } = {};
 
   constructor(dependencies: LogOrderingDependencies) {
     const { directory, first, gossip, yieldTurn = () => setImmediate() } = dependencies;
     this.#network = new PeerNetwork(dependencies);
+    this.#stateNotes = new StateNotes({
+      clock: dependencies.clock,
+      network: this.#network,
+      isOnline: (peer) => this.store.isOnline(peer),
+    });
     const tell: Tell = (to, note, everywhere) => {
-      if (!this.hasDiverged) this.#network.send(to, JSON.stringify(note), everywhere);
+      if (this.hasDiverged) return;
+      if (isStateNote(note)) this.#stateNotes.send(to, note);
+      else this.#network.send(to, JSON.stringify(note), everywhere);
     };
     this.store = new LogStore(directory, first, {
       ...dependencies,
@@ -170,6 +179,7 @@ export class LogOrdering implements Ordering {
     const driver = new Driver(this.#restoreReplica(), {
       ...this.#deps,
       network: this.#network,
+      stateNotes: this.#stateNotes,
     });
     this.#parts.loaded = { ledger, own, gate, driver };
   }
@@ -192,6 +202,10 @@ export class LogOrdering implements Ordering {
       ...this.#replicated(),
       own: this.#loaded.own,
       isEmpty: (peer) => this.store.isOnline(peer) && replica().peers.get(peer)?.height === 1,
+      peersBelow: (height) =>
+        [...replica().peers]
+          .filter(([peer, known]) => known.height < height && this.store.isOnline(peer))
+          .map(([peer]) => peer),
       network: this.#network,
       publish: (changes) => this.#wired.application.publish(changes),
       onWork: () => this.#parts.wired?.events.wake(),
@@ -202,6 +216,7 @@ export class LogOrdering implements Ordering {
       ...this.#loaded,
       store: this.store,
       network: this.#network,
+      stateNotes: this.#stateNotes,
       divergence: this.#divergence,
       exchange: this.exchange,
       deliverer: this.deliverer,

@@ -3,7 +3,7 @@ import { readFrame, readVote } from "../../lib/signed-bytes.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { auditLedger, exportAll } from "./proofs.ts";
 import { BLOCKS } from "./seat.ts";
-import { untrueLists, untrueStatus, wrongCertificate } from "./self-reports.ts";
+import { untrueLists, untruePresence, untrueStatus, wrongCertificate } from "./self-reports.ts";
 
 export const LAWS = {
   state: "equal state at each height",
@@ -19,6 +19,12 @@ export const LAWS = {
   bug: "nothing throws",
   ...OVERLOAD_LAWS,
 };
+
+/**
+ * After a fault, a node has `heal` ms to learn who is online. `hold` is longer than the silence
+ * after which a peer counts as offline.
+ */
+const PRESENCE_MS = { heal: 8_000, hold: 13_000, step: 500 };
 
 const sorted = (items) => Array.from(items, String).sort();
 
@@ -194,6 +200,19 @@ export class Laws {
     for (const seat of this.#world.seats) {
       const untrue = seat.isHonest && seat.now?.isUp ? untrueStatus(this.#world, seat) : null;
       if (untrue !== null) this.accuse("truth", `${seat.name} says: ${untrue}`);
+    }
+  }
+
+  /** At rest: each node soon shows the truth about its peers, and keeps doing so while it idles. */
+  async checkPresence() {
+    const world = this.#world;
+    const { heal, hold, step } = PRESENCE_MS;
+    for (let ms = 0; ms < heal && untruePresence(world) !== null; ms += step)
+      await world.clock.advance(step);
+    for (let ms = 0; ms < hold; ms += step) {
+      const untrue = untruePresence(world);
+      if (untrue !== null) return this.accuse("truth", untrue);
+      await world.clock.advance(step);
     }
   }
 

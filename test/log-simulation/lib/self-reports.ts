@@ -1,4 +1,4 @@
-import { quorumSizeOf } from "@quorate/ordering";
+import { quorumSizeOf, readSurvey } from "@quorate/ordering";
 import { LogFiles } from "@quorate/ordering/internal";
 import { BLOCKS } from "./seat.ts";
 
@@ -15,6 +15,22 @@ export function untrueStatus(world, { now, peerId }) {
   if (!log.checks()[0].ok) return null;
   if (!log.mayVote) return "ready, and it may not vote";
   return reached < quorumSizeOf(committee.length) ? `ready with ${reached} trustees` : null;
+}
+
+/** On a calm network: whom the members show as online, and at which height. @returns what is untrue, or null */
+export function untruePresence({ members }) {
+  for (const { name, now, blocks } of members.filter((seat) => seat.now?.isUp))
+    for (const other of members) {
+      if (other.now?.isUp && !now.link.isConnected(other.peerId)) continue;
+      const isOnline = now.log.store.isOnline(other.peerId);
+      const { nodeId } = other.identity;
+      if (isOnline !== (other.now?.isUp === true))
+        return `${name} shows ${nodeId} as ${isOnline ? "online" : "offline"}`;
+      const shown = readSurvey(blocks)?.nodes.get(other.peerId);
+      if (isOnline && !(shown?.isCurrent && shown.hasJournal && !shown.isHalted))
+        return `${name} shows ${nodeId} as ${JSON.stringify(shown)}`;
+    }
+  return null;
 }
 
 async function allPages(list, limit = 7) {

@@ -178,6 +178,18 @@ function rejoin(world) {
   restart([pick(world.random, world.members)], "loseDisk")();
 }
 
+/** A process freezes with open connections. The others must notice that, and later its return. */
+async function freeze(world) {
+  const frozen = pick(world.random, world.members);
+  frozen.now.process.pause();
+  await world.clock.advance(13_000);
+  for (const { name, now } of world.members)
+    if (now !== frozen.now && now.log.store.isOnline(frozen.peerId))
+      world.laws.accuse("truth", `${name} shows the frozen ${frozen.name} as online`);
+  frozen.now.process.resume();
+  world.count("freezes");
+}
+
 export function runStorm(seed: number, options: WorldOptions = {}) {
   return playRun({ ...drawOptions(seed), ...options }, async (world) => {
     const ends = corrupt(world);
@@ -193,5 +205,6 @@ export function runStorm(seed: number, options: WorldOptions = {}) {
     if (ends.length > 0 || world.laws.broken.length > 0) return;
     const draw = world.random.next();
     if (draw < 0.3) await (draw < 0.15 ? loseLog(world) : rejoin(world));
+    else if (draw < 0.6) await freeze(world);
   });
 }

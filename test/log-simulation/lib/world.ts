@@ -88,6 +88,7 @@ export async function playRun(options: WorldOptions, play: (world: World) => Pro
     }
     await world.settle();
     if (world.laws.broken.length === 0) await world.laws.checkProofs();
+    if (world.laws.broken.length === 0) await world.laws.checkPresence();
   });
   return { seed: options.seed, broken: laws.broken, counts, digest: trace.digest("hex") };
 }

@@ -23,6 +23,7 @@ import {
   useOldReaders,
 } from "../lib/release/old-programs.ts";
 import { payments } from "../lib/release/payments.ts";
+import { presence } from "../lib/release/presence.ts";
 import { retiredIds } from "../lib/release/retired-ids.ts";
 import { snapshots } from "../lib/release/snapshots.ts";
 import { lostFields, readUnparsedRecords } from "../lib/release/stored-fields.ts";
@@ -48,6 +49,7 @@ export const scenarios: readonly Scenario[] = RELEASED.flatMap((tag) =>
 function additionsOf(tag: Tag, order: Order): Addition[] {
   const additions: Addition[] = [];
   if (order === "etcd" && has(tag, "retired-ids")) additions.push(retiredIds);
+  if (order === "trustees") additions.push(presence);
   if (order === "trustees" && has(tag, "rules-2")) additions.push(snapshots);
   if (has(tag, "relay")) additions.push(payments);
   else if (has(tag, "observer")) additions.push(observers);

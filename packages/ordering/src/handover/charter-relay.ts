@@ -40,17 +40,27 @@ interface Served {
  */
 export class CharterRelay {
   readonly #deps: CharterRelayDependencies;
+  /** The epoch of the newest charter that each peer reports to have verified. */
+  readonly #epochs = new Map<PeerId, number>();
   readonly #served = new Map<PeerId, Served>();
 
   constructor(dependencies: CharterRelayDependencies) {
     this.#deps = dependencies;
   }
 
-  /**
-   * Sends a peer the next charter that it lacks.
-   * @param epoch the epoch of the newest charter that the peer has verified
-   */
-  serve(peer: PeerId, epoch: number): void {
+  /** @param epoch the epoch of the newest charter that the peer has verified */
+  onEpoch(peer: PeerId, epoch: number): void {
+    this.#epochs.set(peer, epoch);
+    this.#serve(peer, epoch);
+  }
+
+  /** Call it every few seconds, because a peer does not repeat its epoch. */
+  beat(): void {
+    for (const [peer, epoch] of this.#epochs) this.#serve(peer, epoch);
+  }
+
+  /** Sends a peer the next charter that it lacks. */
+  #serve(peer: PeerId, epoch: number): void {
     const { verified, clock, tell } = this.#deps;
     const next = verified()[epoch];
     const last = this.#served.get(peer);
@@ -67,6 +77,7 @@ export class CharterRelay {
    * last copy sent.
    */
   forget(peer: PeerId): void {
+    this.#epochs.delete(peer);
     this.#served.delete(peer);
   }
 

@@ -54,6 +54,7 @@ export class Handover {
     this.segments.refreshHalt();
     const report = this.#board.beat(replica());
     tell(null, { kind: "status", epoch: charters.verified().length, ...report });
+    this.#relay.beat();
     writeSurvey(store.blocks, this.#board.survey(replica()));
     this.review();
   }
@@ -76,7 +77,7 @@ export class Handover {
 
   onStatus(from: PeerId, note: NoteOf<"status">): void {
     this.#board.onReport(from, note);
-    this.#relay.serve(from, note.epoch);
+    this.#relay.onEpoch(from, note.epoch);
   }
 
   /** @returns the estimated CPU cost of handling the message, in ms */

@@ -19,7 +19,7 @@ export type Report = Omit<NoteOf<"status">, "kind" | "epoch">;
 
 /**
  * A peer counts as up to date if it has the blocks that this node had this many status beats ago.
- * The peer's own report may be two beats old.
+ * The peer's last heartbeat may be two beats old.
  */
 const LAG_BEATS = 3;
 
@@ -93,9 +93,9 @@ export class StatusBoard {
 
   #nodeStatus(peer: PeerId, replica: Replica, segment: number): NodeStatus {
     const report = this.#reports.get(peer);
-    // Release 0.1.0 sends no status reports, so fall back to its consensus heartbeat.
+    // A peer sends no new report when only its height changes, and release 0.1.0 sends none at all.
     const heartbeat = replica.peers.get(peer);
-    const height = report?.height ?? Math.max(0, (heartbeat?.height ?? 0) - 1);
+    const height = Math.max(report?.height ?? 0, (heartbeat?.height ?? 0) - 1);
     return {
       height,
       isCurrent: height >= (this.#heights[0] ?? 0),

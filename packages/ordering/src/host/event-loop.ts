@@ -91,9 +91,10 @@ export class EventLoop {
   }
 
   onConnect(peer: PeerId): void {
-    const { divergence, store, snapshots, handover, poll } = this.#parts;
+    const { divergence, stateNotes, store, snapshots, handover, poll } = this.#parts;
     if (divergence.isFound) return;
-    store.roster.greet(peer);
+    stateNotes.onConnect(peer);
+    store.roster.onConnect(peer);
     snapshots.offer(peer);
     handover.onConnect(peer);
     poll.onConnect(peer);
@@ -102,16 +103,19 @@ export class EventLoop {
 
   /** @returns the estimated CPU cost of handling the message, in ms */
   async receive(from: PeerId, data: Uint8Array, { signal }: Options): Promise<number> {
-    if (this.#parts.divergence.isFound) return COST_MS.packet;
+    const { divergence, stateNotes, store } = this.#parts;
+    if (divergence.isFound) return COST_MS.packet;
     const json = parseJson(Buffer.from(data).toString(), "", ok);
     if (!json.ok || signal.aborted) return COST_MS.fault;
     const packet = readPacket(json.value, "");
     if (packet.ok) {
-      this.#parts.store.roster.onPacket(from);
+      store.roster.onPacket(from);
+      if (packet.value.kind === "head") stateNotes.onHeartbeat(from, json.value);
       const event: Event = { kind: "packet", from, packet: packet.value };
       return new Promise((onHandled) => this.#enqueue({ event, onHandled }));
     }
     const note = readNote(json.value);
+    if (note !== null) stateNotes.onNote(from, note, json.value);
     const workMs = note && (await routeNote(from, note, this.#parts));
     return workMs ?? COST_MS.note + data.length * COST_MS.noteByte;
   }
@@ -126,6 +130,9 @@ export class EventLoop {
     if (nowMs >= this.#application.commitDueMs) this.#application.commit();
     if (nowMs >= this.#beatDueMs) {
       this.#beatDueMs = nowMs + BEAT_MS;
+      // A peer is not silent while its packet waits here, because its next one is not read yet.
+      for (const { event } of this.#queue)
+        if (event.kind === "packet") store.roster.onPacket(event.from);
       store.roster.beat();
       network.beat(store, driver.replica);
       store.blocks.note("day-timers", "", mempool.timers.save("day"));

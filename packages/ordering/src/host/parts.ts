@@ -7,6 +7,7 @@ import type { ClockPoll } from "../mempool/clock-poll.ts";
 import type { Mempool } from "../mempool/mempool.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { PeerNetwork } from "../peers/peer-network.ts";
+import type { StateNotes } from "../peers/state-notes.ts";
 import type { LogLedger } from "../reports/log-ledger.ts";
 import type { Reporter } from "../reports/reporter.ts";
 import type { OwnSnapshots } from "../snapshots/own-snapshots.ts";
@@ -27,6 +28,7 @@ export interface LoadedParts {
 export interface LogParts extends LoadedParts {
   readonly store: LocalLog;
   readonly network: PeerNetwork;
+  readonly stateNotes: StateNotes;
   readonly divergence: Divergence;
   readonly exchange: Exchange;
   readonly deliverer: Deliverer;

@@ -27,6 +27,11 @@ export class PeerNetwork {
     this.#deps = dependencies;
   }
 
+  /** The peers that receive this node's broadcasts. */
+  get linked(): readonly PeerId[] {
+    return this.#linked;
+  }
+
   isConnected(peer: PeerId): boolean {
     return this.#deps.gossip.link.isConnected(peer);
   }

@@ -22,12 +22,14 @@ const PRESENCE_MS = 10_000;
 
 /**
  * Tracks which trustees are online, which can deliver results, and which charters they propose. All
- * of this comes from their periodic `hello` messages.
+ * of this comes from their `hello` messages, and their consensus packets keep them online.
  */
 export class Roster {
   readonly #store: RosterStore;
   readonly #deps: RosterDependencies;
   readonly #online = new Map<PeerId, { readonly presence: Presence; readonly atMs: number }>();
+  /** The presence of each peer that has gone offline since it last connected. */
+  readonly #silent = new Map<PeerId, Presence>();
   readonly #unable = new Set<PeerId>();
   #proposals = "[]";
 
@@ -48,13 +50,21 @@ export class Roster {
   }
 
   /**
-   * Treats a consensus packet as a sign that the peer is online, because its `hello` messages may
-   * be queued behind others.
+   * Treats a consensus packet as a sign that the peer is online. That also holds after a silence,
+   * because a peer does not repeat a `hello` that this node has acknowledged.
    */
   onPacket(peer: PeerId): void {
+    const { clock, link } = this.#deps;
     const presence = this.#online.get(peer)?.presence;
-    if (presence !== undefined)
-      this.#online.set(peer, { presence, atMs: this.#deps.clock.monotonicMs() });
+    const earlier = this.#silent.get(peer);
+    if (presence !== undefined) this.#online.set(peer, { presence, atMs: clock.monotonicMs() });
+    else if (earlier !== undefined && link.isConnected(peer)) this.#setOnline(peer, earlier);
+  }
+
+  /** Greets a peer that has connected. It may be a new process, with another presence. */
+  onConnect(peer: PeerId): void {
+    this.#silent.delete(peer);
+    this.greet(peer);
   }
 
   /**
@@ -96,9 +106,11 @@ export class Roster {
   beat(): void {
     const { self, clock, link } = this.#deps;
     this.greet(null);
-    for (const [peer, { atMs }] of this.#online) {
+    for (const [peer, { presence, atMs }] of this.#online) {
       const isGone = !link.isConnected(peer) || clock.monotonicMs() - atMs > PRESENCE_MS;
-      if (peer !== self && isGone) this.#setOnline(peer, null);
+      if (peer === self || !isGone) continue;
+      this.#silent.set(peer, presence);
+      this.#setOnline(peer, null);
     }
     const all = this.#store.offered().flatMap(({ proposals }) => proposals);
     const proposals = JSON.stringify(
