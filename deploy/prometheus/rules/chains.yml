@@ -10,6 +10,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} may read an old state of its {{ $labels.chain }}: {{ $labels.cause }}{{ with $labels.endpoint }} {{ . }}{{ end }}"
-          description: "An endpoint answers but does not follow its chain, or the chain stands still. The process's /ready names the endpoint. Compare it with another provider."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} may be reading stale state from its {{ $labels.chain }}: {{ $labels.cause }}{{ with $labels.endpoint }} {{ . }}{{ end }}"
+          description: "An endpoint answers but does not follow its chain, or the chain is stalled. The process's /ready names the endpoint. Compare it with another provider."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChainStalled"

@@ -10,7 +10,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A deposit has waited {{ $value | humanizeDuration }} for a relay, says {{ $labels.instance }} {{ $labels.route }}"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A deposit has waited {{ $value | humanizeDuration }} for a relay, according to {{ $labels.instance }} {{ $labels.route }}"
           description: "First make sure that none was paid by hand, because a relay would pay it again. Then start a relay, or check it with quorate doctor --config relay.json. Any funded account can pay a deposit: quorate relay TXHASH"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#DepositsUnpaid"
       - alert: DepositsUntracked

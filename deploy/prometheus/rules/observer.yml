@@ -44,7 +44,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The observer {{ $labels.instance }} has met two hashes for one event"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The observer {{ $labels.instance }} has seen two different hashes for one event"
           description: "Its endpoints are wrong, or the cluster has decided a false value. Compare the event's log at other endpoints now."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ObserverConflict"
       - alert: PaymentRefuted
@@ -52,7 +52,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The source refutes a payment or hold of the guard, says {{ $labels.instance }}"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The source refutes a payment or hold of the guard, according to {{ $labels.instance }}"
           description: "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner. See: quorate guard check"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PaymentRefuted"
       - alert: GuardPaused
@@ -80,8 +80,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The watch of {{ $labels.instance }} could not pause the guard"
-          description: "Its guardian is not armed, lacks money or can't sign. Read the checks watch guardian and watch pause at the observer's /ready."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The watch of {{ $labels.instance }} would be unable to pause the guard"
+          description: "Its guardian is not armed, lacks funds or can't sign. Read the checks 'watch guardian' and 'watch pause' at the observer's /ready."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchCannotPause"
       # The watch itself waits two minutes before it calls itself blind. An observer that is down
       # has no gauges, so its last ones say that it had a watch.
@@ -101,8 +101,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The watch of {{ $labels.instance }} does not count"
-          description: "It would stop a theft late, or not at all. The watch's operator finds the cause with: quorate doctor --config observer.json"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The watch of {{ $labels.instance }} is unhealthy"
+          description: "The watch would stop a theft late, or not at all. The watch's operator finds the cause with: quorate doctor --config observer.json"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#WatchDoesNotCount"
       - alert: GuardChangeAnnounced
         expr: observer_watch_announcements > 0
@@ -136,7 +136,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A hold lacks the approval of guardian {{ $labels.guardian }}, says {{ $labels.instance }}"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A hold lacks the approval of guardian {{ $labels.guardian }}, according to {{ $labels.instance }}"
           description: "Rule out a forged hold with quorate guard check. Then ask the named guardians to run: quorate doctor --config observer.json"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ApprovalsMissing"
       # During a theft, funds would go to the thief. An owner's withdrawal is not a trend, so on an
@@ -154,6 +154,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The guard that {{ $labels.instance }} watches may run dry: {{ $labels.cause }}"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The guard that {{ $labels.instance }} watches may run out of funds: {{ $labels.cause }}"
           description: "Deposits wait once it is empty. Fund the guard, unless its holds are forged. See: quorate guard status"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardLowBalance"

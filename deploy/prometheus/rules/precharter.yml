@@ -60,7 +60,7 @@ groups:
         labels:
           severity: none
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}etcd is another one than history was written from"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}etcd is not the cluster that the history in PostgreSQL was copied from"
           description: "StoreTampered reports this fault."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#StoreTampered"
       - alert: SubmitterWithoutLeader
@@ -146,7 +146,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptors"
-          description: "At 100 % it takes no connection any more."
+          description: "At 100 % the process can't accept new connections."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProcessUnhealthy"
       - alert: EtcdSlow
         expr: histogram_quantile(0.99, sum by (quorate_cluster, le) (rate(etcd_operation_duration_seconds_bucket{operation="commit"}[5m]))) > 0.5
@@ -155,7 +155,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Commits to etcd take {{ $value | humanizeDuration }} (p99)"
-          description: "Slow disks or an overloaded member. Deadlines may pass that would not have."
+          description: "etcd has slow disks or an overloaded member. Votes may miss their deadlines as a result."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdClusterUnhealthy"
       - alert: GarbageCollectionOverdue
         expr: time() - (max by (quorate_cluster) (gc_last_success_timestamp_seconds) > 0) > 3 * 3600
@@ -164,7 +164,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}No garbage collection for 3 hours"
-          description: "The last collection that went through was {{ $value | humanizeDuration }} ago; one is due every hour."
+          description: "The last successful collection was {{ $value | humanizeDuration }} ago; one is due every hour."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GarbageCollectionFailed"
       - alert: SubmitterTwoLeaders
         expr: sum by (quorate_cluster) (submitter_leader) > 1
@@ -182,7 +182,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A transaction cannot be replaced below the fee cap"
-          description: "The market has gone above `sender.feeCapGwei`. A person decides whether to raise it."
+          description: "Gas prices have risen above `sender.feeCapGwei`. An operator must decide whether to raise it."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsStuck"
       - alert: ChainHeadOld
         expr: min by (quorate_cluster) (chain_head_age_seconds) > 120
@@ -191,7 +191,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The newest block is {{ $value | humanizeDuration }} old"
-          description: "The chain stands still, or all endpoints are behind."
+          description: "The chain is stalled, or all endpoints are behind."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChainEndpointDown"
       - alert: OutageJudged
         expr: sum by (quorate_cluster) (increase(outage_judgements_total[10m])) > 0
@@ -199,13 +199,13 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A deadline passed in an outage"
-          description: "Fewer than t trustees had voted by a deadline, or the tally could not be written. No silence was recorded."
+          description: "Fewer than t trustees had voted by a deadline, or the tally could not be written. No trustee was recorded as having missed the vote."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: ReceiptsLost
         expr: sum by (quorate_cluster) (increase(receipts_lost_total[10m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Refusals were not put on record"
-          description: "Nodes ended, or could not reach etcd for long, with receipts that were not written."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Receipts for refused votes were lost"
+          description: "Nodes exited, or could not reach etcd for a long time, before they had written their receipts."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdClusterUnhealthy"

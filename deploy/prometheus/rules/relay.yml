@@ -26,5 +26,5 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The LayerZero channel of the relay {{ $labels.instance }} has a gap in its nonces, or can't be read"
-          description: "One unverified packet blocks all later ones. The check channel at the relay's /ready names its nonce. Do not remove the adapter."
+          description: "One unverified packet blocks all later ones. The check 'channel' at the relay's /ready names its nonce. Do not remove the adapter."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChannelBlocked"

@@ -10,7 +10,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} {{ if $labels.check }}fails its check {{ $labels.check }}{{ else }}does not answer{{ end }}"
-          description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer. Start it. If it runs, check its machine: quorate doctor --config FILE"
+          description: "A node or a submitter is down, or a node is not ready. The cluster now tolerates one failure fewer. Start it. If it runs, check its machine: quorate doctor --config FILE"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProcessUnhealthy"
       # All nodes follow the same order, so each must see the same votes.
       - alert: NodeBehind
@@ -24,7 +24,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} is behind the other nodes"
-          description: "It sees less than half of the recorded votes, or lacks blocks, so its answers are old. Check its CPU, and its way to etcd or to the other trustees."
+          description: "It sees less than half of the recorded votes, or lacks blocks, so its answers are stale. Check its CPU, and its connection to etcd or to the other trustees."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeBehind"
       - alert: NodeOverloaded
         expr: rate(votes_refused_overload_total[1m]) > 0 or parked_votes > 0

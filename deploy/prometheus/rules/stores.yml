@@ -24,7 +24,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}etcd is {{ $value | humanizePercentage }} full"
-          description: "At 100 % etcd takes nothing any more until it is compacted, defragmented and its alarm disarmed."
+          description: "At 100 % etcd rejects all writes until it is compacted, defragmented and its alarm disarmed."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdQuotaNearlyFull"
       - alert: PostgreSQLDown
         expr: min by (quorate_cluster) (postgres_up) == 0
@@ -43,8 +43,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}History does not follow the votes"
-          description: "Votes are recorded in etcd and nothing of it reached PostgreSQL within 5 minutes. Evidence exists in etcd alone, and etcd fills up."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Votes are not being copied from etcd to PostgreSQL"
+          description: "Votes were recorded in etcd, but none of them reached PostgreSQL within 5 minutes. Evidence exists only in etcd, and etcd fills up."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProjectorStuck"
       - alert: GarbageCollectionFailed
         expr: sum by (quorate_cluster) (increase(gc_runs_total{outcome="failed"}[1h])) > 0
@@ -66,7 +66,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}No backup within 26 hours, or its time can't be read"
-          description: "The newest backup that PostgreSQL knows of was taken {{ $value | humanizeDuration }} ago; more than 20000 days mean never, NaN that no submitter can read it."
+          description: "The newest backup that PostgreSQL knows of was taken {{ $value | humanizeDuration }} ago. More than 20000 days means that none was ever taken. NaN means that no submitter can read its time."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LastBackupTooOld"
       - alert: StoreTampered
         expr: |
@@ -79,5 +79,5 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The tally holds a {{ $labels.cause }} that does not verify"
-          description: "In the trustees' order: Check this node's chain endpoints. If they are current, audit the ledger with --rpc. With etcd: A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They name the id."
+          description: "In BFT mode: Check this node's chain endpoints. If they are current, audit the ledger with --rpc. In etcd mode: A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They name the id."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#StoreTampered"

@@ -11,7 +11,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Results wait {{ $value | humanizeDuration }} (p99) to be sent"
-          description: "From the queue to the first broadcast, without the chain's own time."
+          description: "This is the time from entering the queue to the first broadcast. It excludes the time that the chain takes to mine."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighSubmissionLatency"
       # One alert for one symptom. "old value" covers every reason that has no line here.
       # A cluster in etcd mode needs a leading submitter, unless its targets say that another party
@@ -37,7 +37,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Values do not reach the chain: {{ $labels.cause }}"
-          description: "Decided values wait. None is lost. In the trustees' order: Run quorate doctor --config node.json at each trustee. Any one that can pay delivers in its turn. With etcd: Start or unfreeze the submitter, or check it: quorate doctor --config FILE"
+          description: "Decided values wait. None is lost. In BFT mode: Run quorate doctor --config node.json at each trustee. Any one that can pay delivers in its turn. In etcd mode: Start or unfreeze the submitter, or check it: quorate doctor --config FILE"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsStuck"
       # A new process may count before its first scrape, which `increase` does not see.
       - alert: SubmitterKeyUsedElsewhere
@@ -47,7 +47,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The chain knows transactions of the submitter that its database does not"
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The chain has transactions from the submitter's account that are missing from its database"
           description: "Another program uses the key, or the database lost writes."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterKeyUsedElsewhere"
       - alert: SubmitterLowBalance
@@ -57,7 +57,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ with $labels.instance }}The account of {{ . }}{{ else }}The submitter's account{{ end }} has {{ $value }} ether left"
-          description: "Soon it pays for no transaction. In the trustees' order: Fund the account. Meanwhile another trustee delivers, if one can pay. With etcd: Fund the account. Decided results wait."
+          description: "The account will soon be unable to pay for gas. In BFT mode: Fund the account. Meanwhile another trustee delivers, if one can pay. In etcd mode: Fund the account. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterLowBalance"
       - alert: SubmissionsQuarantined
         expr: max by (quorate_cluster) (submissions{state="QUARANTINED"}) > 0 or delivery_quarantined > 0
@@ -65,7 +65,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ with $labels.instance }}{{ . }} has quarantined results{{ else }}{{ $value }} submissions are quarantined{{ end }}"
-          description: "They are not sent until a person decides. In the trustees' order, the node's status gives the reason. With etcd: See why: quorate submissions list --state QUARANTINED"
+          description: "Quarantined results are not sent until an operator intervenes. In BFT mode, the node's status gives the reason. In etcd mode: See why: quorate submissions list --state QUARANTINED"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsQuarantined"
       - alert: ChainEndpointDown
         expr: min by (quorate_cluster) (chain_endpoints_up) < max by (quorate_cluster) (chain_endpoints) or node_check{check="chain endpoint"} == 0
@@ -74,5 +74,5 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ with $labels.instance }}An RPC endpoint of {{ . }} fails{{ else }}{{ $value }} RPC endpoints are left{{ end }}"
-          description: "What decides for good needs two that agree, where there are two. Start the endpoint, or add another. Decided results wait."
+          description: "If several endpoints are configured, irreversible decisions need two of them to agree. Start the endpoint, or add another. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChainEndpointDown"

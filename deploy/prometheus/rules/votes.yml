@@ -8,7 +8,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}More than 10 violations a minute"
-          description: "{{ $value | printf \"%.0f\" }} violations were committed to the record within a minute."
+          description: "{{ $value | printf \"%.0f\" }} violations were recorded within a minute."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighByzantineRate"
       - alert: TransactionAborted
         expr: |
@@ -46,8 +46,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} hears less than half the votes it did"
-          description: "The rate of votes from other trustees fell by more than half against the 30 minutes before. A partition, or simply less work. Start the other nodes, or open their gossip ports."
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} receives less than half as many votes as before"
+          description: "The rate of votes from other trustees fell by more than half, compared with the previous 30 minutes. The cause may be a network partition, or simply less work. Start the other nodes, or open their gossip ports."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NetworkPartitionSuspected"
       - alert: QuorumAtRisk
         expr: |
@@ -59,7 +59,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}No trustee to spare: one more failure stops all decisions"
-          description: "Only as many trustees take part as the threshold or the trustees' log needs. One more lost and nothing is decided. Bring back the trustees that are offline, absent or banned."
+          description: "Only as many trustees take part as the threshold or BFT consensus needs. If one more is lost, nothing can be decided. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumAtRisk"
       # An absent trustee can vote. Release 0.1.0 exports only the second gauge.
       # Service discovery drops the target of a deleted pod, so the rule remembers each cluster's nodes
@@ -79,7 +79,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}Too few trustees to decide anything"
-          description: "Fewer trustees can vote than the threshold or the trustees' log needs, or no node answers. Transactions may run into their deadline and be aborted. Bring back the trustees that are offline, absent or banned."
+          description: "Fewer trustees can vote than the threshold or BFT consensus needs, or no node answers. Transactions may run into their deadline and be aborted. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: TrusteeAbsent
         expr: floor(min by (quorate_cluster, node) (trustee_absent_since_timestamp_seconds > 0))
@@ -97,7 +97,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.node }} is banned"
-          description: "Its votes count no more. Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban."
+          description: "The trustee's votes no longer count. Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeBanned"
       - alert: ClockSkew
         expr: max by (quorate_cluster, node) (abs(trustee_clock_offset_seconds)) > 2
@@ -122,5 +122,5 @@ groups:
           severity: warning
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}{{ $labels.instance }} can't tell whether the cluster has decided each record"
-          description: "It might not notice a forged record. Its check records says why. Remove the cause, or look into the records: quorate records list"
+          description: "It might not notice a forged record. Its check 'records' says why. Remove the cause, or look into the records: quorate records list"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#RecordsUnjudged"
