@@ -21,7 +21,7 @@ Commands:
   test      check format, types and lint, run the unit tests, the contract suites on real
             servers, and one cluster end to end; with arguments, only vitest with them:
             npm test -- packages/settings
-  test:all  the same, then all that takes long: sweeps, faults, simulator, scenarios, browser
+  test:all  the same, then the long suites: sweeps, faults, simulator, scenarios, browser
   test:gated
             run the tests of ${Object.keys(GATES).join(", ")} whose inputs have changed, or the
             named ones, and record that they passed. Until then test:all runs them too
@@ -31,28 +31,28 @@ Commands:
   set-version
             set the version in all files: npm run set-version -- VERSION
   freeze    make this commit a release: npm run freeze -- VERSION
-  scenarios play what is in test/scenarios on real clusters: groups, names, or all
+  scenarios run the scenarios of test/scenarios on real clusters: groups, names, or all
   attacks, chaos, chaos:submitter, load, profiles, bench:chain
             one group of them each: attacks on a cluster, ways to break it, submitters that are
             killed and deceived everywhere, sustained and peak loads, every kind of chain and
-            provider, gas and speed of the way to the chain
+            provider, gas and speed of delivery to the chain
   bench     measure speed and cost: commit path, saturation, fixed rates, idle, growth
-  fuzz      send mutated frames through a node's front door and check what it does
+  fuzz      send mutated frames to a node's gossip handler and check what it does
   sim       run thousands of faulty worlds through the production code, each from one seed
-  sim:consensus  the same for the trustees' own consensus, with twins and lost disks
-  sim:log   the same for whole nodes in the trustees' order, with liars and new charters
+  sim:consensus  the same for the BFT consensus protocol, with twins and lost disks
+  sim:log   the same for whole nodes in BFT mode, with Byzantine nodes and new charters
   check:planted
             plant each known fault in the product, and expect its test to fail
   check:tla
             check the TLA+ model, and that each mutant of it is caught
   check:trace
-            hold what a run recorded against the model, step by step
+            check a run's recorded trace against the model, step by step
   test:compose
-            build the images, run the compose stack on a real engine and look at it
+            build the images, run the compose stack on a real engine and check it
   test:browser
-            look at the web page of a real cluster with this system's Chromium
+            test the web page of a real cluster with this system's Chromium
   check:observability
-            hold metrics, dashboards and alerts against a real cluster and a real Prometheus
+            check metrics, dashboards and alerts against a real cluster and a real Prometheus
   quorate   the command line: npm run quorate -- --help
 
 Needs Node 20 or newer. Messages of this script go to standard error.
