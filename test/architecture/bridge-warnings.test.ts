@@ -73,13 +73,13 @@ const ADAPTERS: Row[] = [
     "the next `warp apply` removes",
     "an outdated configuration",
     CONFIRMATIONS,
-    "or that tool removes it",
+    "because otherwise that tool removes it",
   ],
   [
     "the next `lz:oapp:wire` removes",
     "an outdated configuration",
     CONFIRMATIONS,
-    "or that tool removes it",
+    "because otherwise that tool removes it",
   ],
   [
     "Do not install the adapter with",
@@ -121,7 +121,7 @@ const ADAPTERS: Row[] = [
     "its owner can change the links",
     "a token with fixed links",
     CONFIRMATIONS,
-    "can change its links",
+    "is able to change its links",
   ],
   ["Monitor at least one relay", "an unmonitored channel", CONFIRMATIONS, "a monitored relay"],
   [

@@ -59,7 +59,7 @@ test(
     const { quorate, up } = await inNewDirectory();
     const flags = "--order=trustees --trustees=1 --threshold=1";
     const first = await up(flags);
-    expect(first.stderr).toContain("beginning anew");
+    expect(first.stderr).toContain("starting a new cluster");
     // The chain is saved even so.
     process.kill(first.supervisorPid, "SIGKILL");
     const saved = async () =>
@@ -82,7 +82,7 @@ test(
     await quorate("dev down");
 
     const second = await up(flags);
-    expect(second.stderr).toMatch(/beginning anew: the last cluster .* is deleted.*--keep/);
+    expect(second.stderr).toMatch(/starting a new cluster: the last cluster .* is deleted.*--keep/);
     expect([second.resumed, existsSync(first.directory)]).toEqual([false, false]);
   },
 );

@@ -120,6 +120,6 @@ test("a Safe executes the files of --safe", { tags: ["slow"] }, async () => {
     guardians: [{ isArmed: true }, { isArmed: true }, { isArmed: true }],
   });
   expect(await bridge.ask("guard", "resume", "--safe", save("own.json", {}))).toEqual(
-    failure(1, "is no file for a Safe"),
+    failure(1, "is not a Safe"),
   );
 });

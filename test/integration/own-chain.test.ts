@@ -110,7 +110,7 @@ test("on Ganache a key can pay, a waiting command says why it waits, and --keep 
   await expect(up(`--keep --rpc=${hardhat}`)).rejects.toThrow("not made with this --rpc");
   expect(await up("--keep")).toMatchObject({ resumed: true, chain: dev.chain });
   await quorate("dev down");
-  await soon(() => said, 90_000).toMatch(/stands still at block \d+.*--finality 0/);
+  await soon(() => said, 90_000).toMatch(/is stalled at block \d+.*--finality 0/);
 
   await askRpc(ganache, "evm_revert", [before]);
   await expect(up("--keep")).rejects.toThrow("no longer has the contract");

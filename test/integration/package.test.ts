@@ -132,7 +132,7 @@ test.skipIf(whatIsMissing())(
 
 test("the demo fetches the missing servers into the user's cache, and passes", SLOW, async () => {
   const { stdout, stderr } = await type("npx quorate demo");
-  expect(stdout).toContain("7 of 7 scenarios ended as they must");
+  expect(stdout).toContain("7 of 7 scenarios ended as expected");
   expect(stdout).not.toContain(" unknown");
   for (const server of ["etcd", "anvil"])
     if ((await type(`command -v ${server} || true`)).stdout === "")

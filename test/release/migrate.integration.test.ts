@@ -173,7 +173,7 @@ describe("the operator's step", () => {
     const second = await quorate(...main.cluster(), ...NAME, ...elsewhere(), "--dry-run");
     expect(second.ids).toMatchObject({ RECORDED: 3, DISPUTED: 1, DECIDED: 1 });
     expect(second.warnings).toContainEqual(expect.stringContaining("lacks 1 confirmed results"));
-    await expectRefusal([...main.join(ONE), "--accept-changes"], /calls decided ids open/);
+    await expectRefusal([...main.join(ONE), "--accept-changes"], /marks decided ids as open/);
   });
 
   test("logs that lack a record of the contract make no list, and blame no list", async () => {
@@ -306,7 +306,7 @@ describe("the operator's step", () => {
       "--rpc",
       `${world.rpcUrl},${url}`,
     ];
-    await expectRefusal(beside(empty.rpcUrl), /reports other records/);
+    await expectRefusal(beside(empty.rpcUrl), /reports different records/);
     expect((await quorate(...beside(world.rpcUrl))).rows.contract_record).toBe(3);
   });
 
@@ -370,11 +370,11 @@ describe("a trustee's check", () => {
     expect(existsSync(join(copy.home(ONE), "node.json"))).toBe(false);
     const joined = await quorate(...copy.join(ONE), "--accept-changes");
     expect(joined.changes).toEqual([
-      "the ban of trustee-3 has no proof, and ends",
+      "the ban of trustee-3 has no proof, and is lifted",
       "clusterId changes from old to new",
-      "the operator lets a block count as final after 2 confirmations",
+      "the operator treats a block as final after 2 confirmations",
       expect.stringContaining("the old contract is not closed"),
-      "the list bars ids that your sources do not know: only-in-journal",
+      "the list blocks ids that your sources do not know: only-in-journal",
     ]);
     expect(joined.unknownIds).toEqual(["only-in-journal"]);
     expect(joined.charter.rules).toMatchObject({ version: RULES_VERSION, deadlineMs: 180_000 });
@@ -513,7 +513,7 @@ test("a dry run keeps nothing, and a repetition changes nothing", async () => {
     await quorate(...words);
     expect(state()).toEqual(after);
   }
-  await expectRefusal([...cluster, "--threshold", "4"], /other trustees or terms/);
+  await expectRefusal([...cluster, "--threshold", "4"], /different trustees or terms/);
   rmSync(steps.out, { recursive: true });
   await quorate(...cluster);
   await expectRefusal(joining, /has joined charter 0x\w+ already/);

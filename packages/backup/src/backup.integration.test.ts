@@ -252,10 +252,10 @@ test.each<[file: string, spoil: (file: string) => Promise<void>, problem: string
   ["extra", (file) => writeFile(file, ""), "not in the manifest"],
   [SNAPSHOT, (file) => truncate(file, 4_096), "etcd.snapshot: it has 4096 bytes"],
   [SNAPSHOT, signedOff((file) => truncate(file, 4_096)), "the snapshot was cut off"],
-  [SNAPSHOT, signedOff(flipByte), "etcd's own checksum does not fit"],
-  [MANIFEST_FILE, rm, "no backup, or not a whole one"],
-  [MANIFEST_FILE, (file) => truncate(file, 100), "it is no JSON"],
-  [MANIFEST_FILE, replacing('"nextNonce": "6"', '"nextNonce": "0"'), "its digest does not fit"],
+  [SNAPSHOT, signedOff(flipByte), "etcd's own checksum does not match"],
+  [MANIFEST_FILE, rm, "not a backup, or is incomplete"],
+  [MANIFEST_FILE, (file) => truncate(file, 100), "it is not JSON"],
+  [MANIFEST_FILE, replacing('"nextNonce": "6"', '"nextNonce": "0"'), "its digest does not match"],
   [MANIFEST_FILE, replacing("/v1", "/v9"), "version 9, and this release reads up to version 1"],
 ])("damage to %s is named, and nothing is restored: %#", async (file, spoil, problem) => {
   const at = await freshBackup();

@@ -89,12 +89,12 @@ export async function makeBackup(
   if (existsSync(directory))
     throw new BackupError(
       "EXISTS",
-      `${directory} is there already; a backup never overwrites anything`,
+      `${directory} exists already; a backup never overwrites anything`,
     );
   if (existsSync(partial))
     throw new BackupError(
       "EXISTS",
-      `${partial} is there: another backup is being made, or one was killed; remove it in that case`,
+      `${partial} exists: either another backup is running, or one was killed. If none is running, remove it`,
     );
   const { lineage } = await findSource(parameters, dependencies);
   await mkdir(dirname(directory), { recursive: true });
@@ -142,7 +142,8 @@ async function writeAll(
   await writeFileFrom(create, join(partial, MANIFEST_FILE), [Buffer.from(manifestText(manifest))]);
   await syncDirectory(partial);
   const { problems } = await verifyBackup(partial, { signal });
-  if (problems.length > 0) throw notGood("what was written does not read back as it was", problems);
+  if (problems.length > 0)
+    throw notGood("the backup failed verification after it was written", problems);
   return manifest;
 }
 
@@ -184,7 +185,7 @@ async function writeEtcd(
       const isMembersFault = error instanceof StoreError && error.code === "UNAVAILABLE";
       if (!isMembersFault && !isRetryable(error)) throw error;
       failure = error;
-      logger.warn("an etcd member gave no snapshot, trying the next", {
+      logger.warn("an etcd member returned no snapshot; trying the next member", {
         host: hostOf(host),
         error,
       });
@@ -231,6 +232,6 @@ async function findSource(
 /** Wraps a system call's error in a BackupError, and returns other errors unchanged. */
 function asBackupError(error: unknown): unknown {
   if (!(error instanceof Error) || !("syscall" in error)) return error;
-  const message = `the backup could not be written, nothing is left of it: ${error.message}`;
+  const message = `the backup could not be written, and its partial files were removed: ${error.message}`;
   return new BackupError("WRITE", message, { cause: error });
 }

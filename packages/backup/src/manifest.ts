@@ -59,15 +59,15 @@ function digestOf(manifest: object): string {
  */
 export function parseManifest(text: string): Result<Manifest, string> {
   const read = parseJson(text, "it", ok);
-  if (!read.ok) return err("it is no JSON");
+  if (!read.ok) return err("it is not JSON");
   const json = read.value;
-  if (!isRecord(json)) return err("it is no manifest");
+  if (!isRecord(json)) return err("it is not a backup manifest");
   const version = Number(/^quorate\/backup\/v(\d+)$/.exec(String(json["format"]))?.[1]);
   if (version > FORMATS.backup) return err(newerFormatMessage("it", version, FORMATS.backup));
   if (json["format"] !== BACKUP_FORMAT)
     return err(`its format is ${JSON.stringify(json["format"] ?? null)}, not ${BACKUP_FORMAT}`);
   const { digest, ...rest } = json;
-  if (digest !== digestOf(rest)) return err("its digest does not fit its content");
+  if (digest !== digestOf(rest)) return err("its digest does not match its content");
   const clusterId = parseClusterId(rest["clusterId"]);
   if (!clusterId.ok) return err(`its cluster id: ${clusterId.error.message}`);
   const { etcd, postgres } = rest;

@@ -67,7 +67,7 @@ export async function restoreEtcdMember(restore: EtcdRestore & AbortOptions): Pr
   const { tool, signal } = restore;
   const dataDir = resolve(restore.dataDir);
   if (existsSync(dataDir))
-    throw new BackupError("EXISTS", `${dataDir} is there already; move it away first`);
+    throw new BackupError("EXISTS", `${dataDir} exists already; move it away first`);
   const args = argumentsOf({ ...restore, dataDir });
   // Use a minimal environment, so that `ETCDCTL_*` settings for the running cluster don't affect
   // the restore.
@@ -78,7 +78,7 @@ export async function restoreEtcdMember(restore: EtcdRestore & AbortOptions): Pr
     const message =
       typeof cause.code === "string"
         ? `${tool} can't be run: ${cause.message}`
-        : `${basename(tool)} ended with ${cause.code}: ${output}`;
+        : `${basename(tool)} exited with ${cause.code}: ${output}`;
     throw new BackupError("ETCD_TOOL", message, { cause });
   });
 }

@@ -56,7 +56,7 @@ export async function goodBackup(
   if (manifest === null || problems.length > 0)
     throw notGood("the backup is not good, and nothing was changed", problems);
   if (clusterId === undefined || clusterId === manifest.clusterId) return manifest;
-  const message = `the backup is of the cluster ${manifest.clusterId}, not of ${clusterId}; nothing was changed`;
+  const message = `the backup belongs to the cluster ${manifest.clusterId}, not to ${clusterId}; nothing was changed`;
   throw new BackupError("WRONG_CLUSTER", message);
 }
 
@@ -64,7 +64,7 @@ async function readManifest(directory: string): Promise<Manifest | string> {
   const path = join(directory, MANIFEST_FILE);
   const info = await stat(path).catch(() => null);
   if (info === null)
-    return `${directory} is no backup, or not a whole one: it has no ${MANIFEST_FILE}`;
+    return `${directory} is not a backup, or is incomplete: it has no ${MANIFEST_FILE}`;
   if (info.size > MANIFEST_BYTES_MAX) return `${MANIFEST_FILE}: it is too large`;
   const parsed = parseManifest(await readFile(path, "utf8"));
   return parsed.ok ? parsed.value : `${MANIFEST_FILE}: ${parsed.error}`;
@@ -74,7 +74,9 @@ async function fileProblem(path: string, entry: FileEntry): Promise<string | nul
   try {
     const { size } = await stat(path);
     if (size !== entry.bytes) return `it has ${size} bytes, the manifest says ${entry.bytes}`;
-    return (await sha256Of(path)) === entry.sha256 ? null : "its SHA-256 is not the manifest's";
+    return (await sha256Of(path)) === entry.sha256
+      ? null
+      : "its SHA-256 does not match the manifest";
   } catch (error) {
     const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
     return missing ? "it is missing" : `it can't be read: ${String(error)}`;
@@ -87,7 +89,7 @@ async function snapshotProblem(path: string, bytes: number): Promise<string | nu
   if (start <= 0 || start % 512 !== 0)
     return "it ends before etcd's own checksum: the snapshot was cut off";
   const stored = (await buffer(createReadStream(path, { start }))).toString("hex");
-  return (await sha256Of(path, start)) === stored ? null : "etcd's own checksum does not fit";
+  return (await sha256Of(path, start)) === stored ? null : "etcd's own checksum does not match";
 }
 
 async function sha256Of(path: string, bytes = Number.POSITIVE_INFINITY): Promise<string> {

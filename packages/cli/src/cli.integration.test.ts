@@ -75,7 +75,7 @@ describe("quorate dev", () => {
     expect((await quorate("dev", "status")).code).toBe(1);
     expect(await done("dev", "down")).toContain("no cluster runs");
     const log = await readFile(at(".quorate/dev/supervisor.log"), "utf8");
-    expect(log).toContain("trustee-3 ended by itself");
+    expect(log).toContain("trustee-3 exited unexpectedly");
   });
 
   it("does what it says to try next and what --help shows, and every part comes back", {
@@ -127,7 +127,7 @@ describe("quorate dev", () => {
     await done("dev", "down");
     for (const { name, process: ref } of components) expect(await isAlive(ref), name).toBe(false);
     const log = await readFile(at(".quorate/dev/supervisor.log"), "utf8");
-    expect(log).not.toMatch(/(postgres|chain|etcd-1|trustee-1) ended by itself/);
+    expect(log).not.toMatch(/(postgres|chain|etcd-1|trustee-1) exited unexpectedly/);
   });
 
   it("a lost supervisor's children are gone with it, and a number given to another is left alone", async () => {

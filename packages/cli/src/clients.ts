@@ -51,7 +51,7 @@ export function submitterClientFrom(
 ): SubmitterClient {
   return createSubmitterClient(
     accessTo("submitter", flag ?? configuredUrl("submitter", isOptional), environment()),
-    "--submitter URL or QUORATE_SUBMITTER names another",
+    "to use another submitter, give --submitter URL or set QUORATE_SUBMITTER",
   );
 }
 
@@ -74,7 +74,7 @@ function configuredUrl(kind: ApiKind, isOptional = false): string | undefined {
   const url = urlIn(kind, config, process.env);
   if (url !== undefined || isOptional) return url;
   throw usageError(
-    `${config.file} names no address of a ${kind}: give the configuration of one with a fixed api.port, or --${kind} URL`,
+    `${config.file} names no address of a ${kind}: give a configuration that has a fixed api.port, or --${kind} URL`,
   );
 }
 

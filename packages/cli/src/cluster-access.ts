@@ -74,9 +74,12 @@ export interface ClusterAccess {
 
 export const CONFIG = flag(
   "-c, --config <file>",
-  "a node's or the submitter's configuration; else node.json here",
+  "a node's or the submitter's configuration (default: node.json in this directory)",
 );
-export const PAY_WITH = flag("--pay-with <file>", "private key that pays; else the trustee's own");
+export const PAY_WITH = flag(
+  "--pay-with <file>",
+  "file with the private key that pays for gas (default: the trustee's own)",
+);
 
 /** Wraps a task as a command's `run`, and opens the cluster of `--config` for the task. */
 export function onCluster<Values extends { readonly config: string | undefined }>(
@@ -153,7 +156,7 @@ export async function withCluster<T>(
     const { directory } = settings.consensus;
     if (!existsSync(join(directory, "state.db")))
       throw new CliError(
-        `${directory} holds no log: give this command where the node runs, after its first start`,
+        `${directory} holds no log: run this command on the node's machine, after the node has started once`,
       );
     const log = new LogFiles(directory);
     return await run(log).finally(() => log.close());

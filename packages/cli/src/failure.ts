@@ -98,9 +98,9 @@ function tokenAdvice(error: unknown): string {
   if (code !== "TOKEN_MISSING" && code !== "TOKEN_UNKNOWN" && code !== "ROLE_MISSING")
     return tokenAdvice(error.cause);
   return (
-    ". Use --token-file: read.token is enough for reading, else take that node's vote.token or the submitter's operate.token. " +
+    ". Use --token-file: read.token is enough for reading, otherwise use that node's vote.token or the submitter's operate.token. " +
     "Or run this in the trustee's or cluster's directory, or give --config, or set QUORATE_CONFIG or QUORATE_CLUSTER_DIR: " +
-    "a token found there goes only to the address in its configuration"
+    "a token found there is sent only to the address in its configuration"
   );
 }
 

@@ -14,13 +14,13 @@ export const DEV_DIRECTORY_DEFAULT = ".quorate/dev";
 export const NODE = flag("-n, --node <url>", "node to ask [QUORATE_NODE]", httpUrl);
 export const SUBMITTER = flag(
   "--submitter <url>",
-  "submitter to ask, leading or not [QUORATE_SUBMITTER]",
+  "submitter to ask, whether or not it is the leader [QUORATE_SUBMITTER]",
   httpUrl,
 );
 export const ORDER = flagOr<"etcd" | "trustees">(
   "etcd",
   "--order <who>",
-  "who orders the votes: etcd, or trustees, which needs no etcd, PostgreSQL or submitter",
+  "the ordering mode: etcd, or trustees (BFT mode), which needs no etcd, PostgreSQL or submitter",
   (text) => {
     if (text === "etcd" || text === "trustees") return text;
     throw new InvalidArgumentError("It must be etcd or trustees.");
@@ -46,7 +46,7 @@ export function apiUrlFrom(
 ): string {
   const url = parseHttpUrl(given ?? env[APIS[kind].variable] ?? otherwise);
   if (!url.ok)
-    throw usageError("the URL of a node or submitter must be one such as http://127.0.0.1:7701");
+    throw usageError("the URL of a node or submitter must look like http://127.0.0.1:7701");
   if (splitCredentials(url.value).credentials === null) return url.value;
   throw usageError("the URL of a node or submitter takes no password: use --token-file");
 }
@@ -100,7 +100,7 @@ export const RULES = {
   ]),
   settleMs: flag(
     "--settle-ms <duration>",
-    "how long a reached threshold waits for dissent: in ms, or such as 3s; at most 10m",
+    "how long to wait for dissent once the threshold is reached: in ms, or such as 3s; at most 10m",
     durationIn("ms"),
   ),
   deadlineMs: flag(

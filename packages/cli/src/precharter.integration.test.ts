@@ -40,7 +40,7 @@ test("the old steps make a cluster, put it in place, list it and prepare a new n
 
   const deploy = `cluster deploy-contract --rpc ${anvil.rpcUrl} --key-file @/payer.key --submitter ${address}`;
   const update = "--update @/c/submitter/submitter.json";
-  expect(await typed(deploy)).toEqual(failure(2, "name the cluster's directory"));
+  expect(await typed(deploy)).toEqual(failure(2, "give the cluster's directory"));
   expect(await typed(`${deploy} @/c --update @/other.json`)).toEqual(
     failure(2, "--update must be"),
   );

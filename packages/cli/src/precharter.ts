@@ -33,7 +33,7 @@ export const PRECHARTER_FLAGS: Readonly<Record<string, Readonly<Record<string, T
   demo: {
     "--steps <dir>": {
       refused:
-        "the product records no steps. In a checkout, run `npm run check:trace -- --demo DIR`",
+        "processes no longer record traces. In a checkout, run `npm run check:trace -- --demo DIR`",
     },
   },
   "cluster create": {

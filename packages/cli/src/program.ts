@@ -25,12 +25,13 @@ const GROUPS = {
       demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
     }),
   ],
-  "See whether it works:": [
+  "Check health:": [
     words(() => import("./commands/query.ts"), {
       status: "show a node and its cluster: trustees, bans, and what is wrong",
     }),
     words(() => import("./commands/doctor.ts"), {
-      doctor: "check all that a node, submitter, observer or relay needs, by its configuration",
+      doctor:
+        "check everything that a node, submitter, observer or relay needs, by its configuration",
     }),
     words(() => import("./commands/healthcheck.ts"), {
       healthcheck: "check that a node, submitter, observer or relay is live; exit code 0 or 1",
@@ -58,7 +59,7 @@ const GROUPS = {
       pending: "list the ids that await this trustee's vote",
     }),
     words(() => import("./commands/query.ts"), {
-      tx: "show a transaction: status, votes, violations, place on the chain",
+      tx: "show a transaction: status, votes, violations, chain record",
       receipts: "show what was refused in the last hour: by which node, why, how often",
     }),
     words(() => import("./commands/result.ts"), {
@@ -84,7 +85,7 @@ const GROUPS = {
       trustee: "create and list trustees; propose changes of members, threshold or rules",
       proposals: "list open proposals, with their approvals and expiry",
       approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
-      ban: "end a ban",
+      ban: "lift a ban",
     }),
     words(() => import("./commands/token.ts"), {
       token: "tokens for the HTTP API of nodes and submitters",
@@ -120,7 +121,7 @@ const GROUPS = {
       deliver: "send a certificate to the contract, from any funded account",
     }),
     words(() => import("./commands/migrate/migrate.ts"), {
-      migrate: "take a stopped pre-charter cluster, or its backup, into a new cluster",
+      migrate: "migrate a stopped pre-charter cluster, or its backup, into a new cluster",
     }),
   ],
   "Get help:": [
@@ -146,7 +147,7 @@ export async function buildProgram(
     .option("--debug", "show the stack of an error")
     .option(
       "--token-file <file>",
-      "file with the API token, where none is found [QUORATE_TOKEN_FILE]",
+      "file with the API token, if none is found automatically [QUORATE_TOKEN_FILE]",
     )
     .hook("preAction", (root, command) => {
       nameTokenFile(root.opts<{ tokenFile?: string }>().tokenFile);

@@ -13,7 +13,7 @@ test.each([
   [withChecks(STARTED), "ready"],
   [withChecks(STARTED, REFUSED), "not ready: chain endpoint: rpc.example: HTTP 401"],
   [{ problem: "it does not answer", status: null }, "unknown: it does not answer"],
-  [{ error: { code: "NOT_FOUND" } }, "unknown: this node does not tell"],
+  [{ error: { code: "NOT_FOUND" } }, "unknown: this node does not report it"],
 ])("a node that says %j", async (answer, line) => {
   const body = JSON.stringify({ ...NO_PARTS, configured: true, problem: null, ...answer });
   const url = await serve((_request, response) => response.end(body));
@@ -21,12 +21,9 @@ test.each([
 });
 
 test.each([
-  [
-    async () => ({ checks: [STARTED] }),
-    "unknown: this node is not told where it is (submitter.url)",
-  ],
+  [async () => ({ checks: [STARTED] }), "unknown: this node has no submitter.url setting"],
   [async () => ({ checks: [{ name: "delivery", ok: true }] }), "ready: the trustees deliver"],
-  [() => Promise.reject(new Error("timeout")), "unknown: this node does not tell"],
+  [() => Promise.reject(new Error("timeout")), "unknown: this node does not report it"],
 ])("a node without a submitter is judged by its own status (%#)", async (status, line) => {
   const node = { submitter: async () => ({ configured: false }), status };
   expect(healthLine(await healthFromNode(node))).toBe(line);

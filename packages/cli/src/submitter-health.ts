@@ -35,12 +35,12 @@ export async function healthFromNode(node: NodeClient): Promise<SubmitterHealth>
   const answer = await node.submitter({ signal }).catch(() => null);
   if (answer?.configured === false) {
     const status = await node.status({ signal }).catch(() => null);
-    if (status === null) return unknownHealth("this node does not tell");
+    if (status === null) return unknownHealth("this node does not report it");
     const delivery = status.checks.find(({ name }) => name === "delivery");
     if (delivery?.ok) return { state: "ready", text: "the trustees deliver", byTrustees: true };
     if (delivery !== undefined) return { ...healthOf([delivery]), byTrustees: true };
-    return unknownHealth("this node is not told where it is (submitter.url)");
+    return unknownHealth("this node has no submitter.url setting");
   }
   if (answer?.status) return healthOf(answer.status.checks);
-  return unknownHealth(answer?.problem ?? "this node does not tell");
+  return unknownHealth(answer?.problem ?? "this node does not report it");
 }

@@ -79,7 +79,7 @@ function Tiles({ state }: { state: State }) {
 
 function LogTile({ log }: { log: NonNullable<NodeStatus["log"]> }) {
   const spare = log.signing - log.needed;
-  const note = spare < 0 ? `${-spare} too few nodes for the next` : `${log.needed} nodes needed, ${spare} to spare`;
+  const note = spare < 0 ? `${-spare} too few nodes for the next block` : `${log.needed} nodes needed, ${spare} to spare`;
   return <Tile label="Final block" value={log.height} note={note} tone={spare < 0 ? "bad" : spare === 0 ? "warn" : "good"} />;
 }
 
@@ -94,7 +94,7 @@ function OnChainTile({ state }: { state: State }) {
     return <Tile label="On chain" value={confirmed} note={`of the newest ${transactions.length} in memory; no submitter is configured here`} tone="quiet" />;
   }
   const counts = submitter.status?.counts ?? null;
-  if (counts === null) return <Tile label="On chain" value="–" note="unknown: the submitter does not tell" tone="bad" />;
+  if (counts === null) return <Tile label="On chain" value="–" note="unknown: the submitter does not report it" tone="bad" />;
   const isReady = submitter.status?.checks.every(({ ok, advisory }) => ok || advisory);
   const note =
     counts.QUARANTINED > 0

@@ -32,7 +32,7 @@ export function Funds({ guard, nowMs }: { guard: Guard; nowMs: number }) {
           Held: ({ held }) => <span class="long">{held.text}</span>,
         }}
       />
-      <h3>Holds: {holds.count}{holds.count > holds.first.length && ", of which these end first"}</h3>
+      <h3>Holds: {holds.count}{holds.count > holds.first.length && "; those that end first are listed"}</h3>
       {!isComplete && <p class="note">Some may be missing here. <code>quorate guard status</code> searches further.</p>}
       {holds.first.length > 0 && (
         <Table
@@ -64,7 +64,7 @@ function Balance({ asset: { balance, isLow } }: { asset: Asset }) {
 }
 
 function untilInWords(until: number | null, nowMs: number): string {
-  if (until === null) return "a whole delay after the pause";
+  if (until === null) return "one full delay after the pause ends";
   const leftMs = 1_000 * until - nowMs;
   return `${clockTime(1_000 * until)}, ${leftMs > 0 ? `in ${duration(leftMs)}` : "and payable now"}`;
 }

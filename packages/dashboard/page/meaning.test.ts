@@ -53,6 +53,6 @@ it("calls a deposit's record neither confirmed nor good, and says who refutes it
   expect(outcomeOf(record, [{ watches }] as never)).toEqual({
     label: "refuted",
     tone: "bad",
-    reason: "by the word of b",
+    reason: "according to b",
   });
 });

@@ -36,14 +36,14 @@ export function refutersOf(logHash: string, guards: readonly Guard[]): string[] 
 function outcomeOfDeposit(logHash: string, guards: readonly Guard[]): Outcome {
   const refuters = refutersOf(logHash, guards);
   if (refuters.length > 0)
-    return { label: "refuted", tone: "bad", reason: `by the word of ${refuters.join(", ")}` };
+    return { label: "refuted", tone: "bad", reason: `according to ${refuters.join(", ")}` };
   const funds = guards.flatMap((guard) => guard.funds ?? []);
   const paid = funds.flatMap(({ payments }) => payments).find((one) => one.logHash === logHash);
   // Not "good": a forgery is paid too, before a watch can refute it.
   if (paid !== undefined) return { label: "paid", tone: "quiet", reason: paid.amount.text };
   const held = funds.flatMap(({ holds }) => holds.first).find((one) => one.logHash === logHash);
   if (held !== undefined) return { label: "held", tone: "warn", reason: held.amount.text };
-  return { label: "recorded", tone: "busy", reason: "a record is no payment" };
+  return { label: "recorded", tone: "busy", reason: "recorded, which does not mean paid" };
 }
 
 /** The API calls every abort Byzantine, but a missed deadline is no attack. */
@@ -89,7 +89,7 @@ export function checkInWords({ name, ok, detail }: Check): string {
   if (detail === "SYNC_WS") return "working: checkpoints are being signed";
   if (detail === "SYNC_FV")
     return "recovering: checkpoints are signed again after a recent failure";
-  return detail.replace(/^DEGRADED/, "no checkpoints are signed, and voting goes on");
+  return detail.replace(/^DEGRADED/, "no checkpoints are signed, but voting continues");
 }
 
 /** An amount in decimal, a hash in hexadecimal. The command line draws the same line, at 2^128. */

@@ -116,7 +116,7 @@ export function Bans({ bans, isBlind, onEvidence }: { bans: readonly Ban[]; isBl
       <Table
         kind="cards"
         rows={bans}
-        empty={isBlind ? "Unknown while etcd is away." : "Nobody is banned."}
+        empty={isBlind ? "Unknown while etcd is unreachable." : "No trustee is banned."}
         attributesOf={({ peerId, nodeId }) => ({ key: peerId, "data-ban": nodeId ?? peerId })}
         columns={{
           Who: ({ peerId, nodeId }) => <span title={peerId}>{nodeId ?? short(peerId)}</span>,

@@ -71,7 +71,7 @@ export async function waitReady(
   const tail = await server.logTail();
   throw new DevkitError(
     failureIn(tail),
-    `${name} ended during start-up (${exit.signal ?? `exit code ${exit.code}`}); its log ends:\n${tail}`,
+    `${name} exited during start-up (${exit.signal ?? `exit code ${exit.code}`}); its log ends:\n${tail}`,
   );
 }
 

@@ -96,12 +96,12 @@ function offsetOf(treeError: unknown, text: string): number {
 function causeAt(text: string, offset: number): string {
   const before = text.slice(0, offset).trimEnd();
   const rest = text.slice(offset);
-  if (rest.trim() === "") return "it ends too early, so it may have been cut";
+  if (rest.trim() === "") return "it ends too early, so it may have been truncated";
   if (/^,?\s*[\]}]/.test(rest) && (before.endsWith(",") || rest.startsWith(",")))
     return "remove the comma before the closing bracket";
   if (/^(?:\/[/*]|#)/.test(rest)) return "JSON has no comments";
   if (/^['‘’“”„]/.test(rest)) return "use straight double quotes";
-  if (before === "") return "remove what stands before the first bracket";
+  if (before === "") return "remove the text before the first bracket";
   if (before.endsWith("\\")) return "write a backslash twice";
   if (/^[\r\n\t]/.test(rest)) return "a text lacks its closing quote, or holds a tab";
   if (/^\s/.test(rest)) return "replace this invisible character by a space";

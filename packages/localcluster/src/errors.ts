@@ -2,6 +2,6 @@ import { LocalClusterError } from "@quorate/provision";
 
 export { LocalClusterError };
 
-export function lacking(what: string, why = "the trustees order the votes themselves"): never {
+export function lacking(what: string, why = "the cluster runs in BFT mode"): never {
   throw new LocalClusterError(`there is no ${what}: ${why}`);
 }

@@ -183,7 +183,10 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     },
     () => ({ ...loopback, nodes: addresses }),
   );
-  if (!planned.ok) throw new LocalClusterError(`no such cluster: ${planned.error.join("; ")}`);
+  if (!planned.ok)
+    throw new LocalClusterError(
+      `the cluster's parameters are invalid: ${planned.error.join("; ")}`,
+    );
   const plan = planned.value;
   const anchor = makeEvmKey();
   const payers = [plan.submitterAddress, anchor.address];

@@ -29,7 +29,8 @@ export async function startMisbehavingPeer(
 ) {
   const node = nodes.find((candidate) => candidate.nodeId === nodeId);
   if (node === undefined) throw new LocalClusterError(`${nodeId} is not in ${clusterId}`);
-  if (node.running) throw new LocalClusterError(`${nodeId} runs; two peers can't share a key`);
+  if (node.running)
+    throw new LocalClusterError(`${nodeId} is still running, and two peers can't share a key`);
   const key = await readFile(join(dirname(node.configFile), "node.key"), "utf8");
   const privateKeySeed = hexToBytes(key.trim());
   const signer = createVoteSigner(privateKeySeed);

@@ -46,7 +46,7 @@ export async function openAuthority(
   if (!existsSync(caFile)) {
     if (existsSync(keyFile))
       throw new Error(
-        `${caFile} is missing: put it back, or remove ${keyFile} to begin a new authority`,
+        `${caFile} is missing: put it back, or remove ${keyFile} to create a new certificate authority`,
       );
     const keys = await newKeys();
     const made = await x509.X509CertificateGenerator.createSelfSigned({

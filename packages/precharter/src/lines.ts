@@ -16,7 +16,8 @@ export async function* lineBatches(
     const lines = chunk.split("\n");
     lines[0] = rest + (lines[0] ?? "");
     rest = lines.pop() ?? "";
-    if (rest.length > LINE_CHARS_MAX) throw new MigrationError(`${name} has an endless line`);
+    if (rest.length > LINE_CHARS_MAX)
+      throw new MigrationError(`${name} has a line that is too long`);
     yield lines;
   }
 }

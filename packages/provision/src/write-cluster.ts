@@ -26,7 +26,7 @@ export async function writeCluster(
 ): Promise<void> {
   const target = resolve(directory);
   const notEmpty = new LocalClusterError(
-    `${target} is not empty; a cluster's keys are never written over. Name another directory or remove it yourself`,
+    `${target} is not empty; a cluster's keys are never overwritten. Choose another directory, or remove this one yourself`,
   );
   if (existsSync(target) && (await readdir(target)).length > 0) throw notEmpty;
   const unfinished = `${target}.new-${randomBytes(4).toString("hex")}`;
@@ -46,7 +46,7 @@ export async function writeCluster(
     const { code = "" } = error as NodeJS.ErrnoException;
     if (!UNFIT_PLACE.includes(code)) throw error;
     throw new LocalClusterError(
-      `${target} can't be created (${code}), because it is built beside its place and then renamed. Name a new directory inside a writable one, such as a folder below a mounted volume`,
+      `${target} can't be created (${code}), because it is first built in its parent directory and then renamed. Name a new directory inside a writable one, such as a folder below a mounted volume`,
     );
   }
 }

@@ -200,7 +200,7 @@ function problemsOf(
       const whole = `${within}${key}`;
       const paths = settings.map((setting) => setting.path);
       return paths.includes(whole)
-        ? { path: whole, message: `does not go with the other settings of ${path}` }
+        ? { path: whole, message: `can't be combined with the other settings of ${path}` }
         : { path: whole, message: `is not a setting of this program${didYouMean(whole, paths)}` };
     });
   const isMissing = issue.code === "invalid_type" && issue.message.endsWith("received undefined");

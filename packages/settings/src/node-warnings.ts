@@ -11,6 +11,6 @@ export function logNodeWarnings(logger: Logger): void {
   process.removeAllListeners("warning");
   process.on("warning", (warning) => {
     const code = "code" in warning ? warning.code : null;
-    if (code !== OF_NO_CONCERN) logger.warn("a warning of Node", { error: warning });
+    if (code !== OF_NO_CONCERN) logger.warn("Node.js warning", { error: warning });
   });
 }

@@ -81,7 +81,7 @@ async function runApp(name: string, app: App, shutdownMs: number): Promise<numbe
     logger.info("stopped");
   } catch (error) {
     clean = false;
-    logger.error("stopping was cut short", { error });
+    logger.error("the shutdown was cut short", { error });
   }
   await logger.flush();
   return end.kind === "signal" && clean ? 0 : 1;

@@ -66,7 +66,7 @@ const path = z
   .string()
   .meta({ isFile: true })
   .refine((text) => !/^(0x)?[0-9a-f]{32,}$|:\/\/|^qrt_|^(basic|bearer) |-----BEGIN/i.test(text), {
-    message: "must be the name of a file, not what the file holds",
+    message: "must be a file's path, not the file's content",
   });
 
 const whole = (min: number, max: number) => z.number().int().min(min).max(max);
@@ -78,7 +78,7 @@ const multiaddr = z.string().regex(/^\/(ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+(
 /** TLS and login settings for a server. */
 const access = {
   caFile: path.optional().meta({
-    help: "certificate (PEM) of the authority that signed the server's, when it is a private one",
+    help: "certificate (PEM) of the CA that signed the server's certificate, if that CA is private",
   }),
   certFile: path.optional().meta({ help: "this process's own certificate (PEM)" }),
   keyFile: path.optional().meta({ help: "the private key of that certificate (PEM)" }),
@@ -100,7 +100,11 @@ function checkAccess(
 ): void {
   for (const [given, other] of TOGETHER)
     if (server[given] !== undefined && server[other] === undefined)
-      context.addIssue({ code: "custom", path: [other], message: `is missing beside ${given}` });
+      context.addIssue({
+        code: "custom",
+        path: [other],
+        message: `is missing beside ${given}: set both or neither`,
+      });
 }
 
 /**
@@ -125,9 +129,9 @@ const chain = {
   rpcUrls: z
     .array(httpUrl)
     .min(1, {
-      message: "is missing: without an endpoint nothing that the contract holds can be verified",
+      message: "is missing: without an endpoint the contract's state can't be verified",
     })
-    .meta({ flag: "rpc", help: "EVM endpoints, better two of different providers" }),
+    .meta({ flag: "rpc", help: "EVM endpoints, ideally two from different providers" }),
   chainId: whole(1, Number.MAX_SAFE_INTEGER).meta({
     flag: "chain-id",
     help: "the chain's id; another chain is refused",
@@ -143,16 +147,18 @@ const chain = {
     help: "when a block counts as final: finalized, safe, or a number of confirmations",
   }),
   quiet,
-  pollMs: whole(50, 60_000).default(1_000).meta({ help: "how often a new head is looked for" }),
-  timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" }),
+  pollMs: whole(50, 60_000).default(1_000).meta({ help: "how often to poll for a new head" }),
+  timeoutMs: whole(100, 120_000)
+    .default(10_000)
+    .meta({ help: "timeout of one request to an endpoint" }),
 };
 
 const etcd = z.strictObject({
   hosts: z.array(httpUrl).min(1).meta({ flag: "etcd", help: "client URLs of etcd's members" }),
-  requestTimeoutMs: ms(60_000).default(5_000).meta({ help: "one request" }),
-  dialTimeoutMs: ms(60_000).default(5_000).meta({ help: "the first connection" }),
+  requestTimeoutMs: ms(60_000).default(5_000).meta({ help: "timeout of one request" }),
+  dialTimeoutMs: ms(60_000).default(5_000).meta({ help: "timeout of the first connection" }),
   quotaBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
-    help: "the members' --quota-backend-bytes, which etcd does not report: above a share of it the submitter purges early. If unset, it is estimated",
+    help: "the members' --quota-backend-bytes, which etcd does not report: when usage passes a share of it, the submitter purges early. If unset, it is estimated",
   }),
   ...access,
 });
@@ -162,10 +168,10 @@ const common = {
   clusterId: parsed(parseClusterId).meta({ flag: "cluster-id", help: "the cluster's name" }),
   charter: parsed(parseBytes32).meta({
     flag: "charter",
-    help: "fingerprint of the cluster's first charter, for the cluster's life: all later ones follow from it",
+    help: "fingerprint of the cluster's first charter, which never changes: all later charters are verified from it",
   }),
   chartersFile: path.default("charters.json").meta({
-    help: "the charters that this process has verified, so that a restart returns to none before them",
+    help: "file of the charters that this process has verified, so that a restart never falls back to an older one",
   }),
   etcd: etcd.superRefine(checkAccess),
   api: z
@@ -188,8 +194,8 @@ const common = {
       level: z
         .enum(["error", "warn", "info", "debug"])
         .default("info")
-        .meta({ flag: "log-level", help: "the least important lines that are written" }),
-      pretty: z.boolean().default(false).meta({ help: "lines for people instead of JSON" }),
+        .meta({ flag: "log-level", help: "the minimum level of the lines that are logged" }),
+      pretty: z.boolean().default(false).meta({ help: "log human-readable lines instead of JSON" }),
     })
     .prefault({}),
   tracing: z
@@ -198,7 +204,7 @@ const common = {
         help: "OTLP collector over HTTP, such as http://jaeger:4318; without it nothing is traced",
       }),
       sampleRatio: z.number().min(0).max(1).default(0).meta({
-        help: "share of transactions that are traced; the same in all processes, or traces have holes",
+        help: "share of transactions that are traced; the same in all processes, or traces have gaps",
       }),
     })
     .prefault({}),
@@ -222,7 +228,9 @@ const signer = z.discriminatedUnion(
       kind: kindOfSigner("remote"),
       url: httpUrl.meta({ help: "JSON-RPC of a remote signer (Web3Signer in eth1 mode)" }),
       address: parsed(parseEvmAddress).meta({ help: "account that the remote signer signs for" }),
-      timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one remote signature" }),
+      timeoutMs: whole(100, 120_000)
+        .default(10_000)
+        .meta({ help: "timeout of one remote signature" }),
       authorizationFile: path
         .optional()
         .meta({ help: "file with the remote signer's whole authorization header" }),
@@ -235,7 +243,7 @@ const signer = z.discriminatedUnion(
 );
 
 const leastTipGwei = z.number().min(0).max(1_000_000).optional().meta({
-  help: "no lower tip is offered, in gwei per gas; without it the chain says what is enough",
+  help: "the minimum priority fee, in gwei per gas; if unset, the chain's suggestion is used",
 });
 
 /** Schema building blocks that the observer's and the relay's settings reuse. */
@@ -257,36 +265,38 @@ export const FEE_CAP_GWEI_DEFAULT = 500;
 const sender = z.strictObject({
   batchMax: whole(1, LIMITS.chainBatchMax)
     .default(LIMITS.chainBatchMax)
-    .meta({ help: "results in one chain transaction" }),
+    .meta({ help: "maximum results in one chain transaction" }),
   windowMax: whole(1, LIMITS.nonceWindowMax)
     .default(LIMITS.nonceWindowDefault)
-    .meta({ help: "unconfirmed nonces at once" }),
-  batchWindowMs: ms(60_000).default(100).meta({ help: "how long results gather for one" }),
+    .meta({ help: "maximum unconfirmed nonces at once" }),
+  batchWindowMs: ms(60_000)
+    .default(100)
+    .meta({ help: "how long results are collected for one chain transaction" }),
   resendMs: whole(100, 86_400_000)
     .default(15_000)
-    .meta({ help: "the same bytes are sent again after so long" }),
+    .meta({ help: "a pending transaction is broadcast again, unchanged, after this time" }),
   bumpAfterMs: whole(100, 86_400_000).default(60_000).meta({
-    help: "an unmined transaction is replaced after so long by one that offers more",
+    help: "an unmined transaction is replaced after this time by one with higher fees",
   }),
   cancelAfterMs: ms(86_400_000).default(900_000).meta({
-    help: "an unmined transaction that offers enough is replaced after so long by an empty one; its results then go again",
+    help: "an unmined transaction whose fees are high enough is replaced after this time by an empty one; its results are then sent again",
   }),
   feeCapGwei: z.number().positive().max(1_000_000).default(FEE_CAP_GWEI_DEFAULT).meta({
-    help: "most ever offered as max fee, in gwei per gas; where it is reached a person must decide",
+    help: "the cap on a transaction's max fee, in gwei per gas; once it is reached, an operator must decide whether to raise it",
   }),
   requeuesMax: whole(0, 1_000).default(5).meta({
-    help: "a result that reverted so often is quarantined until a person has looked",
+    help: "a result that has reverted this many times is quarantined until an operator retries it",
   }),
 });
 
 const writtenNodeSender = sender
   .extend({
     bumpAfterMs: whole(100, 86_400_000).optional().meta({
-      help: "with order trustees: an unmined transaction is replaced after so long; without it after half of consensus.turnMs, from 5 s to 60 s",
+      help: "BFT mode: an unmined transaction is replaced after this time; if unset, after half of consensus.turnMs, from 5 s to 60 s",
     }),
     feeCapGwei: sender.shape.feeCapGwei.unwrap().optional().meta({
       default: FEE_CAP_GWEI_DEFAULT,
-      help: "with order trustees: most ever offered as max fee, in gwei per gas; the default holds only if the cluster's first charter has rules version 2 or later",
+      help: "BFT mode: the cap on a transaction's max fee, in gwei per gas; the default applies only if the cluster's first charter has rules version 2 or later",
     }),
   })
   .transform(({ feeCapGwei, ...rest }) => ({
@@ -313,7 +323,7 @@ const node = z.strictObject({
     .prefault({})
     .transform(({ hosts = [], ...rest }) => ({ hosts, ...rest })),
   order: z.enum(["etcd", "trustees"]).default("etcd").meta({
-    help: "who orders the votes: etcd, or the trustees by consensus, without etcd and submitter; the same for all nodes, for the cluster's life",
+    help: "the ordering mode: etcd, or trustees (BFT mode), which needs no etcd or submitter; the same for all nodes, and fixed for the cluster's lifetime",
   }),
   consensus: z
     .strictObject({
@@ -321,19 +331,19 @@ const node = z.strictObject({
         .array(multiaddr.regex(/\/p2p\//, { message: "must end with /p2p/ and the peer id" }))
         .default([])
         .meta({
-          help: "with order trustees: multiaddrs of the other trustees, each with /p2p/ and its peer id",
+          help: "BFT mode: multiaddrs of the other trustees, each with /p2p/ and its peer id",
         }),
       charterFile: path
         .default("charter.json")
-        .meta({ help: "with order trustees: the cluster's first charter" }),
+        .meta({ help: "BFT mode: the cluster's first charter" }),
       directory: path.default("blocks").meta({
-        help: "with order trustees: blocks, state and ledger; never restore it from a backup",
+        help: "BFT mode: directory of blocks, state and ledger; never restore it from a backup",
       }),
       delivers: z.boolean().default(true).meta({
-        help: "with order trustees: it brings results to the contract in its turn, and pays for that",
+        help: "BFT mode: whether this node sends results to the contract in its turn, and pays the gas",
       }),
       turnMs: whole(1_000, 3_600_000).default(30_000).meta({
-        help: "with order trustees: how long each trustee waits for the one before it to deliver",
+        help: "BFT mode: how long each trustee waits for the one before it to deliver",
       }),
     })
     .prefault({}),
@@ -344,40 +354,40 @@ const node = z.strictObject({
   }),
   keyFile: path.meta({ flag: "key-file", help: "file with the trustee's Ed25519 seed in hex" }),
   evmKeyFile: path.default("evm.key").meta({
-    help: "file with the trustee's EVM private key in hex: it signs what the contract checks, unless evmSigner names another place",
+    help: "file with the trustee's EVM private key in hex: it signs what the contract checks, unless evmSigner selects another signer",
   }),
   evmSigner: signer.prefault({ kind: "keyFile" }),
   payerKeyFile: path.optional().meta({
-    help: "with order trustees: file with the private key of the account that pays for deliveries, unless payerSigner names another place; without both the trustee's EVM key pays",
+    help: "BFT mode: file with the private key of the account that pays for deliveries, unless payerSigner selects another signer; if neither is set, the trustee's EVM key pays",
   }),
   payerSigner: signer.prefault({ kind: "keyFile" }),
   sender: nodeSender.prefault({}),
   journalFile: path.default("votes.journal").meta({
-    help: "what this trustee has signed, so that a restart can't make it vote twice",
+    help: "journal of the votes that this trustee has signed, so that a restart can't make it vote twice",
   }),
   oldIdsFile: path.default("old-ids.txt").meta({
     help: "only in a migrated cluster: the ids of the old cluster, whose hash the charter names",
   }),
   outcomesFile: path.default("outcomes.journal").meta({
-    help: "which result or abort this trustee has signed for each transaction, so that it never signs another",
+    help: "journal of the result or abort that this trustee has signed for each transaction, so that it never signs another",
   }),
   accusationsFile: path.default("accusations.journal").meta({
-    help: "what this node has found out and not yet seen recorded; verified bans are kept beside it, with .bans added to the name",
+    help: "journal of the violations that this node has detected but not yet seen recorded; verified bans are kept beside it, with .bans added to the name",
   }),
   network: z.strictObject({
     listen: z.array(multiaddr).min(1).meta({ flag: "listen", help: "multiaddrs to listen on" }),
     announce: z.array(multiaddr).default([]).meta({
-      help: "multiaddrs that other trustees dial instead of those: behind NAT, in a container",
+      help: "multiaddrs that other trustees dial instead of the listen addresses, such as behind NAT or in a container",
     }),
     relay: z.boolean().optional().meta({
-      help: "false: carry no connections for trustees that can't dial each other; on by default",
+      help: "whether to relay connections for trustees that can't dial each other; on by default",
     }),
   }),
   publisher: z
     .strictObject({
       frameVotesMax: whole(1, LIMITS.votesPerFrameMax)
         .default(LIMITS.votesPerFrameMax)
-        .meta({ help: "votes under one signature; 1 turns batching off" }),
+        .meta({ help: "maximum votes under one signature; 1 turns batching off" }),
       ...PUBLISHER_TUNING,
     })
     .prefault({}),
@@ -389,22 +399,24 @@ const node = z.strictObject({
       }),
       directory: path.default("ledger").meta({ help: "this trustee's copy of the ledger" }),
       anchorKeyFile: path.optional().meta({
-        help: "with order trustees: file with the private key of an account that pays only for anchors; without it this node sends none",
+        help: "BFT mode: file with the private key of an account that pays only for anchors; without it this node sends none",
       }),
       anchorMs: whole(1_000, 365 * 86_400_000)
         .optional()
-        .meta({ help: "with order trustees: between two anchors; an hour by default" }),
+        .meta({ help: "BFT mode: the time between two anchors; an hour by default" }),
     })
     .prefault({}),
   submitter: z
     .strictObject({
       url: urlWithoutPassword.optional().meta({
-        help: "the submitter's HTTP API; without it the page, status and doctor tell nothing of its health",
+        help: "the submitter's HTTP API; without it the page, status and doctor do not show its health",
       }),
-      tokenFile: path.optional().meta({ help: "file with a token that may read there" }),
+      tokenFile: path
+        .optional()
+        .meta({ help: "file with a token that may read the submitter's API" }),
       explorerUrl: urlWithoutPassword
         .optional()
-        .meta({ help: "where people look transactions up, before /tx/{hash}" }),
+        .meta({ help: "base URL of a block explorer, to which /tx/{hash} is appended" }),
     })
     .prefault({}),
 });
@@ -426,33 +438,33 @@ const ageMs = whole(1, 36_500 * 86_400_000);
 const periods = z.strictObject({
   intervalMs: ageMs
     .default(DEFAULT_RETENTION.intervalMs)
-    .meta({ help: "how often old data is collected" }),
+    .meta({ help: "how often old data is garbage-collected" }),
   votesMs: ageMs
     .default(DEFAULT_RETENTION.votesMs)
-    .meta({ help: "life of votes in etcd after the end of their transaction" }),
+    .meta({ help: "how long votes stay in etcd after their transaction has ended" }),
   recordsMs: ageMs
     .default(DEFAULT_RETENTION.recordsMs)
-    .meta({ help: "life of a transaction's status in etcd after its end" }),
+    .meta({ help: "how long a transaction's status stays in etcd after it has ended" }),
   earlyAfterMs: whole(5_000, 36_500 * 86_400_000)
     .default(DEFAULT_RETENTION.earlyAfterMs)
     .meta({
-      help: "shortest life of votes and status in etcd, which applies when it is nearly full",
+      help: "the minimum time that votes and status stay in etcd; it applies when etcd is nearly full",
     }),
   submissionsMs: ageMs
     .default(DEFAULT_RETENTION.submissionsMs)
     .meta({ help: "how long a confirmed submission stays among the active ones" }),
   voteHistoryMs: ageMs
     .default(DEFAULT_RETENTION.voteHistoryMs)
-    .meta({ help: "life of votes in PostgreSQL" }),
+    .meta({ help: "how long votes stay in PostgreSQL" }),
   voteHistory: z
     .enum(["delete", "archive"])
     .default(DEFAULT_RETENTION.voteHistory)
-    .meta({ help: "what becomes of older votes" }),
+    .meta({ help: "whether older votes are deleted or archived" }),
   deliveriesMs: ageMs.optional().meta({
-    help: "life of a confirmed result's certificate, signed transactions and nonce history in PostgreSQL; without it they stay for ever",
+    help: "how long a confirmed result's certificate, signed transactions and nonce history stay in PostgreSQL; if unset, for ever",
   }),
   receiptsMs: ageMs.optional().meta({
-    help: "life of receipts in PostgreSQL; without it they stay for ever",
+    help: "how long receipts stay in PostgreSQL; if unset, for ever",
   }),
   ...RETENTION_TUNING,
 });
@@ -500,9 +512,9 @@ const postgres = z
       .string()
       .regex(/^[a-z_][a-z0-9_]{0,62}$/, { message: "must be a name of a-z, 0-9 and _" })
       .optional()
-      .meta({ help: "schema to use; without it one of the cluster's own" }),
+      .meta({ help: "the schema to use; if unset, the cluster gets its own" }),
     capacityBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
-      help: "the disk space that the database may take, which PostgreSQL does not tell: only for the days until it is full",
+      help: "the disk space that the database may use, which PostgreSQL does not report; used only to estimate the days until it is full",
     }),
     overrideReadOnly: z.boolean().optional().meta({
       help: "write even where default_transaction_read_only is on; that setting then can't fence the server for a switchover",
@@ -540,17 +552,19 @@ export const submitterSchema = z
           help: "file with the ledger's Ed25519 seed in hex, the same for all submitters; without it no ledger is written",
         }),
         sources: z.array(urlWithoutPassword).default([]).meta({
-          help: "HTTP APIs of nodes, where a restored database gets the entries that it lacks",
+          help: "HTTP APIs of nodes, from which a restored database fetches the ledger entries that it lacks",
         }),
         anchorKeyFile: path.optional().meta({
           help: "file with the private key of another account, which pays for anchors; without it there are none",
         }),
         anchorMs: whole(1_000, 365 * 86_400_000)
           .default(3_600_000)
-          .meta({ help: "between two anchors" }),
+          .meta({ help: "the time between two anchors" }),
       })
       .prefault({}),
-    leaseTtlSeconds: whole(2, 3_600).default(10).meta({ help: "life of the leader's lease" }),
+    leaseTtlSeconds: whole(2, 3_600)
+      .default(10)
+      .meta({ help: "time to live of the leader's lease" }),
     ...SUBMITTER_TUNING,
   })
   .refine(({ signer, keyFile }) => signer.kind !== "keyFile" || keyFile !== undefined, {

@@ -114,5 +114,6 @@ class Credential {
  */
 function refuseIfCut(pem: string, name: string): void {
   const isCut = pem.includes("-----BEGIN") && !/-----END [\w ]+-----/.test(pem);
-  if (pem === "" || isCut) throw new SettingFileError(`${name} is empty or cut: copy it again`);
+  if (pem === "" || isCut)
+    throw new SettingFileError(`${name} is empty or truncated: copy it again`);
 }

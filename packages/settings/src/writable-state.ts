@@ -18,7 +18,7 @@ export function adviseOnState(
   const variables = closed.map(
     ({ setting, path }) => `${envNameOf(setting)}=/data/${basename(path)}`,
   );
-  return `this process can't write its state in ${directories}. Make that writable. Or mount a persistent volume, such as /data, move all state of earlier runs there, and set ${variables.join(" ")}`;
+  return `this process can't write its state in ${directories}. Make it writable. Or mount a persistent volume, such as /data, move all state of earlier runs there, and set ${variables.join(" ")}`;
 }
 
 interface Place {

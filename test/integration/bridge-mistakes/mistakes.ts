@@ -101,7 +101,7 @@ export const REFUSED: Row[] = [
     "source.where",
     undefined,
     "all messages of a Mailbox",
-    "must keep the adapter's messages",
+    "must match the adapter's messages",
     { setUp: () => ism() },
   ),
   wrong("source.finality", 12, "fewer confirmations than a DVN vouches for", "is 12.* 32", {
@@ -451,7 +451,7 @@ export const WARNED: Row[] = [
     "source.startBlock",
     21_000_000,
     "a block of another chain",
-    "only at block.*no deposit before the start",
+    "only at block.*deposits before the start",
   ),
   wrong("source.where", { to: vault6 }, "the vault as the recipient", "does not match to="),
   wrong("guard.mints", true, "a copy from a guard that mints", "from its own balance"),
@@ -508,7 +508,7 @@ export const CONFIRMED: Row[] = [
     "source.where",
     { to: KEY_ONLY },
     "the filter of a trial",
-    `unless it matches .*${KEY_ONLY}`,
+    `are those that match .*${KEY_ONLY}`,
   ),
   wrong(
     "source.sharedWith",
@@ -564,9 +564,14 @@ export const CONFIRMED: Row[] = [
 export const EDITED: Row[] = [
   wrong("deployment.address", vault6, "the vault", "no consumer there"),
   wrong("deployment.block", 21_000_000, "a block of another chain", "only at block"),
-  wrong("cluster.id", "prod", "another cluster", "has test, and the file prod"),
+  wrong("cluster.id", "prod", "another cluster", "has test, but the file has prod"),
   wrong("guard.owner", to.app, "an owner that was only announced", `the file ${to.app}`),
-  wrong("arguments.token", to.usd18, "another token", `has ${to.usd6}, and the file ${to.usd18}`),
+  wrong(
+    "arguments.token",
+    to.usd18,
+    "another token",
+    `has ${to.usd6}, but the file has ${to.usd18}`,
+  ),
 ];
 
 /** The file names a deployment that was not sent, and `deploy` refuses to continue it. */

@@ -62,7 +62,7 @@ const INCIDENTS: readonly Incident[] = [
     alert: "EtcdClusterUnhealthy",
     cause: /^trustee-1, etcd: no endpoint answers: /,
     etcdRemedy: DIAGNOSED_REMEDIES["etcd-unreachable"],
-    unknown: /[Nn]obody is banned|Bans\s*0|to spare/,
+    unknown: /[Nn]o trustee is banned|Bans\s*0|to spare/,
     begin: async ({ servers }) => {
       const member = servers.etcd.members[0]!;
       await member.pause();

@@ -73,7 +73,7 @@ async function voteAndRead(stage: Stage, { run }: OldCommandLine): Promise<void>
 
 async function readBan(stage: Stage, { run }: OldCommandLine): Promise<void> {
   stage.say("status and bans, after a double vote");
-  assert.equal(await run(0, "bans"), "nobody is banned");
+  assert.equal(await run(0, "bans"), "no trustee is banned");
   assertLines(await run(0, "vote", TARGET, "7"), [
     `trustee-1 voted 7 on ${TARGET}: RECORDED, status COLLECTING`,
   ]);

@@ -35,12 +35,24 @@ const crypto = { verify: verifyOnce(verifyEd25519), recover: recoverSigner };
 
 const auditCommand = command({
   inputs: {
-    source: argument<string | undefined>("[url or dir]", "a node, a submitter, or a copy"),
-    config: flag("-c, --config <file>", "in place of a URL: ask the process of this configuration"),
-    policy: flag("--policy <file>", "whose signatures you trust, as c2sp.org/tlog-policy"),
+    source: argument<string | undefined>(
+      "[url or dir]",
+      "the URL of a node or submitter, or a folder with a copy of the ledger",
+    ),
+    config: flag(
+      "-c, --config <file>",
+      "instead of a URL: ask the process that this configuration describes",
+    ),
+    policy: flag(
+      "--policy <file>",
+      "file of the keys whose signatures you trust, in the format c2sp.org/tlog-policy",
+    ),
     charter: flag("--charter <hash or file>", "the cluster's first charter, which you trust"),
-    rpc: flag("--rpc <url>", "an EVM endpoint: compare with the contract's events, both ways"),
-    fromBlock: flag("--from-block <number>", "a block not after the contract's deployment"),
+    rpc: flag(
+      "--rpc <url>",
+      "an EVM endpoint: check that the ledger and the contract's events match each other",
+    ),
+    fromBlock: flag("--from-block <number>", "a block at or before the contract's deployment"),
     since: flag("--since <url or dir>", "a copy that has passed before: the ledger must extend it"),
     copy: flag("--copy <dir>", "keep the files in this new folder if the ledger passes"),
     resume: flag(
@@ -48,7 +60,10 @@ const auditCommand = command({
       "your own copy: replay only what is new, and add it if it passes",
     ),
     proof: flag("--proof <file>", "verify only this proof of a decision; it needs --policy"),
-    selfTest: toggle("--self-test", "plant 20 changes into copies, and show that each is caught"),
+    selfTest: toggle(
+      "--self-test",
+      "tamper with copies of the ledger in 20 ways, and show that the audit catches each",
+    ),
   },
   examples: [
     "quorate audit http://127.0.0.1:7600 --policy ledger.policy --copy ledger-june",
@@ -92,7 +107,9 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
       runAudit(files, values, { ...options, onProgress, isCopy, recordsThrough }).catch(unfinished);
     let report = await attempt();
     if (report.retryThrough !== undefined) {
-      out.note("the contract has a record that the checkpoint lacks: waiting for a newer one");
+      out.note(
+        "the contract has a record that the checkpoint lacks: waiting for a newer checkpoint",
+      );
       await sleep(CHECKPOINT_MS);
       report = await attempt(BigInt(report.retryThrough));
     }
@@ -108,7 +125,7 @@ const isUrl = (source: string): boolean => /^https?:\/\//.test(source);
 async function open(source: string): Promise<LedgerFiles> {
   if (isUrl(source)) return await findLedger(source);
   if ((await stat(source).catch(() => null))?.isDirectory()) return createLedgerDirectory(source);
-  throw new Error(`${source} is neither a folder nor a URL of http or https`);
+  throw new Error(`${source} is neither a folder nor an http or https URL`);
 }
 
 /**
@@ -194,7 +211,8 @@ function render(report: AuditReport, { dataStyle: style }: Output): string {
 
 /** @param file a proof, or the API's JSON response that contains one */
 async function verifyProof(file: string, policy: Policy | undefined, out: Output): Promise<number> {
-  if (policy === undefined) throw new Error("--proof needs --policy: whose signatures you trust");
+  if (policy === undefined)
+    throw new Error("--proof needs --policy: the file of keys whose signatures you trust");
   const text = readSavedText("proof", file);
   const answer = text.trimStart().startsWith("{") ? parseSavedJson(text) : null;
   if (answer?.ok === false) throw new Error(`${file} ${answer.error}`);
@@ -207,14 +225,14 @@ async function verifyProof(file: string, policy: Policy | undefined, out: Output
   ];
   if (verified.ok && !entry.ok)
     throw new Error(
-      `entry ${index} is certified, but this release can't read it (${entry.error}): try a newer one`,
+      `entry ${index} is certified, but this release can't read it (${entry.error}): try a newer release`,
     );
   const claim = verified.ok && entry.ok ? entry.value.claim : null;
   const decisions = (claim?.type === "decisions" ? claim.decisions : []).map((one) => ({
     ...one,
     value: one.value?.toString() ?? null,
   }));
-  const why = verified.ok ? "its entry is no decision" : verified.error.message;
+  const why = verified.ok ? "the proof's ledger entry is not a decision" : verified.error.message;
   const [verdict, problem] =
     decisions.length > 0 ? (["PASS", null] as const) : (["FAIL", why] as const);
   const lines = decisions.map(

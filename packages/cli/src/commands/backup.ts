@@ -34,10 +34,10 @@ import type { Output } from "../terminal.ts";
 
 const backup = command({
   inputs: {
-    directory: flag("-o, --out <dir>", "directory to make; it must not exist"),
+    directory: flag("-o, --out <dir>", "directory to create; it must not exist"),
     config: flag(
       "-c, --config <file>",
-      "the submitter's configuration, which names all of the following",
+      "the submitter's configuration, which supplies all of the following options",
     ),
     etcd: flag("--etcd <urls>", "etcd endpoints, separated by commas", httpUrls),
     postgres: flag(
@@ -46,16 +46,19 @@ const backup = command({
       checkedPostgresUrl,
     ),
     clusterId: flag("--cluster-id <id>", "the cluster's id", parsedBy(parseClusterId)),
-    schema: flag("--schema <name>", "its schema in PostgreSQL (default: made of the id)"),
+    schema: flag(
+      "--schema <name>",
+      "the cluster's schema in PostgreSQL (default: derived from its id)",
+    ),
   },
   examples: [
     'quorate backup --config submitter.json --out "backup-$(date +%F)"',
     "quorate backup --etcd http://127.0.0.1:2379 --postgres postgres://… --cluster-id main --out my-backup",
     "quorate backup verify my-backup",
   ],
-  notes: `The directory appears when everything in it was written and read back. It holds what trustees voted
+  notes: `The directory appears once everything in it has been written and read back. It holds what trustees voted
 and the transactions that were signed, but no keys: each trustee's and the submitter's key files,
-and the trustees' vote journals, are backed up where they are. It needs pg_dump, at least as new as
+and the trustees' vote journals, must be backed up separately. It needs pg_dump, at least as new as
 the server, on PATH or in the directory QUORATE_PG_BIN.`,
   run: async ({ directory, config: file, ...given }, out) => {
     const loaded =
@@ -67,7 +70,7 @@ the server, on PATH or in the directory QUORATE_PG_BIN.`,
     const url = given.postgres ?? settings?.postgres.url;
     if (!directory || !clusterId || !hosts || !url)
       throw usageErrors([
-        ...(directory ? [] : ["--out is missing: the directory to make"]),
+        ...(directory ? [] : ["--out is missing: the directory to create"]),
         ...(clusterId ? [] : ["--config or --cluster-id is missing"]),
         ...(hosts ? [] : ["--config or --etcd is missing"]),
         ...(url ? [] : ["--config or --postgres is missing"]),
@@ -91,7 +94,7 @@ the server, on PATH or in the directory QUORATE_PG_BIN.`,
       onUnrecorded: (error: unknown) => {
         recorded = false;
         out.warn(
-          `the backup is whole, but PostgreSQL did not keep that it was made, and LastBackupTooOld goes by that: ${messageOf(error)} (the role needs INSERT on backup_made)`,
+          `the backup is complete, but could not be recorded in PostgreSQL, so the alert LastBackupTooOld will not know of it: ${messageOf(error)} (the role needs INSERT on backup_made)`,
         );
       },
     };
@@ -137,13 +140,13 @@ const restore = command({
     ),
     dataDir: flag(
       "--etcd-data-dir <dir>",
-      "make a member's data directory here; it must not exist",
+      "create an etcd member's data directory here; it must not exist",
     ),
     name: flagOr("default", "--etcd-name <name>", "the member's name"),
     peerUrl: flagOr(
       "http://localhost:2380",
       "--etcd-peer-url <url>",
-      "where other members reach it",
+      "the URL at which other members reach it",
       httpUrl,
     ),
     members: flag(
@@ -191,8 +194,8 @@ PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _K
       );
       const lines = [
         `PostgreSQL: ${postgres.rows} rows restored into ${postgres.schema}`,
-        ...(postgres.keptAs === null ? [] : [`what was there is kept as ${postgres.keptAs}`]),
-        "Start the submitter: it finds in the contract what was sent since the backup.",
+        ...(postgres.keptAs === null ? [] : [`the previous schema is kept as ${postgres.keptAs}`]),
+        "Start the submitter. It reads from the contract what was sent since the backup.",
       ];
       out.answer({ clusterId: manifest.clusterId, postgres, etcd }, lines.join("\n"));
     }),
@@ -224,7 +227,7 @@ async function restoreEtcd(
   else await restoreEtcdMember(own);
   if (tool === null)
     out.note(
-      "etcd was NOT restored: this machine has no etcdutl. Run this where it is (with etcd 3.4, write etcdctl):",
+      "etcd was NOT restored: this machine has no etcdutl. Run this on a machine that has it (with etcd 3.4, use etcdctl):",
     );
   else out.note(`etcd: ${dataDir} was made for ${member.name}`);
   if (tool !== null && commands.length > 0)

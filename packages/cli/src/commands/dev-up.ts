@@ -39,10 +39,16 @@ const TYPED: Input<Partial<ClusterShape>> = {
 };
 
 export const up = command({
-  about: "start Anvil, the trustees' nodes and what their order needs; Ctrl-C stops all",
+  about:
+    "start Anvil, the trustees' nodes and the servers that their ordering mode needs; Ctrl-C stops all",
   inputs: {
     trustees: flagOr(5, "--trustees <n>", "number of trustees", anyNumber),
-    threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),
+    threshold: flagOr(
+      4,
+      "--threshold <t>",
+      "how many trustees must vote for the same value to decide it",
+      anyNumber,
+    ),
     etcd: ETCD,
     order: ORDER,
     valueBits: VALUE_BITS,
@@ -50,16 +56,16 @@ export const up = command({
     rpc: flag("--rpc <url>", "use this chain, such as a Hardhat node, and start no Anvil", httpUrl),
     finality: flag(
       "--finality <depth>",
-      "with --rpc: finalized, safe or a number of confirmations; else what fits the chain",
+      "with --rpc: finalized, safe or a number of confirmations (default: chosen for the chain)",
       finalityFrom,
     ),
     payWith: flag(
       "--pay-with <file>",
-      `with --rpc, where no ether can be created: this key pays for the contract, and ${PAID.text} to each account`,
+      `with --rpc, on a chain that can't mint test ether: this key pays for the contract, and sends ${PAID.text} to each account`,
     ),
     basePort: flag(
       "--base-port <port>",
-      "submitter API; node i at base+i, its API at base+100+i; 0 takes free ports (default: 7600 if free)",
+      "the submitter's API port; node i uses base+i, and base+100+i for its API; 0 picks free ports (default: 7600 if free)",
       (text) => (text === "0" ? ANY_PORTS : basePortFrom(text)),
     ),
     keep: toggle("--keep", "resume the last cluster with its chain; without this it is deleted"),
@@ -134,15 +140,15 @@ export const up = command({
 });
 
 async function anewNotice(dir: string, keep: boolean): Promise<string> {
-  if (keep) return `beginning anew: ${dir} has no cluster to resume`;
+  if (keep) return `starting a new cluster: ${dir} has no cluster to resume`;
   if ((await runsIn(dir)).length === 0)
-    return "beginning anew, with new keys and a new contract; next time, --keep resumes this cluster";
-  return `beginning anew: the last cluster in ${dir} is deleted, with its Anvil's chain; use --keep to resume a cluster`;
+    return "starting a new cluster, with new keys and a new contract; next time, --keep resumes this cluster";
+  return `starting a new cluster: the last cluster in ${dir} is deleted, with its Anvil's chain; use --keep to resume a cluster`;
 }
 
 async function resumeNotice(last: DevSummary): Promise<string> {
   const notice = `resuming the cluster in ${last.directory}`;
   const seconds = await unsavedSeconds(last);
   if (seconds === 0) return notice;
-  return `${notice}\nwarning: Anvil was killed, and the blocks of its last ${seconds} s are lost. If they held results, later ones may never confirm: then begin anew, without --keep`;
+  return `${notice}\nwarning: Anvil was killed, and the blocks of its last ${seconds} s are lost. If they held results, later ones may never confirm: in that case start a new cluster, without --keep`;
 }

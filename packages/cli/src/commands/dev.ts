@@ -40,7 +40,7 @@ const down = command({
     if (stopped && !(await endsWithin(supervisor, STOP_TIMEOUT_MS))) {
       await signalProcess(supervisor, "SIGKILL");
       if (!(await endsWithin(supervisor, KILL_TIMEOUT_MS)))
-        throw new CliError(`the supervisor (process ${supervisor.pid}) can't be ended`);
+        throw new CliError(`the supervisor (process ${supervisor.pid}) could not be stopped`);
     }
     const killed: string[] = [];
     for (const component of components) {
@@ -51,7 +51,7 @@ const down = command({
     }
     const otherwise =
       killed.length > 0
-        ? `killed what a lost supervisor left behind: ${killed.join(", ")}`
+        ? `killed the processes that a dead supervisor left behind: ${killed.join(", ")}`
         : `no cluster runs in ${directory}`;
     out.answer(
       { directory, stopped, killed },
@@ -104,7 +104,7 @@ const restart = partCommand("restart", "restart a part; exit code 1 if it is unh
 
 const approve = command({
   about: "approve a proposal to the trustees with all keys of the local cluster",
-  inputs: { hash: argument("<hash>", "the whole hash of the proposal"), dir: DIR },
+  inputs: { hash: argument("<hash>", "the full hash of the proposal"), dir: DIR },
   examples: ["quorate dev approve 0x5d3c…"],
   run: async ({ hash, dir }, out) => {
     const summary = (await runningState(resolve(dir)))?.summary;
@@ -128,7 +128,7 @@ const approve = command({
       approval.showProposal(charter, out, cluster);
       if (!(await approval.signProposal(proposal, {}, out, cluster)))
         throw new CliError(
-          `the keys in ${home} are too few for charter ${hash} or can't pay, or its trustees are not ready`,
+          `charter ${hash} is not in force: ${home} has too few keys to approve it, or they can't pay for gas, or its trustees are not ready`,
         );
     });
   },
@@ -152,7 +152,7 @@ const attack = command({
     const kit = join(import.meta.dirname, "../../../..", KIT);
     if (!existsSync(kit))
       throw new CliError(
-        `the attack kit (${KIT}) is not here: it comes with the project's checkout and is in no installed package`,
+        `the attack kit (${KIT}) is missing: it is only in a checkout of the project, not in an installed package`,
       );
     const flags = [
       list && "--list",
@@ -184,7 +184,7 @@ const demo = command({
     "quorate demo --json 2>/dev/null | jq '.scenarios[] | [.name, .status]'",
   ],
   notes: `Scenarios (t = 4 of 5): consensus, minority-late, minority-first, double-vote, bad-signature,
-silent, split. Exit code 0 only if each ended as it must.`,
+silent, split. Exit code 0 only if each ended as expected.`,
   run: async (options, out) =>
     (await import("../demo/run-demo.ts")).runDemo({ ...options, json: out.json }, out),
 });
@@ -224,7 +224,7 @@ async function showParts(dir: string, out: Output) {
 async function healthOfPart({ name, kind, url, process: ref, logFile }: DevComponent, dir: string) {
   const start = `${COMMAND} dev restart ${name} ${dirFlag(dir)}`.trimEnd();
   if (!(await isAlive(ref)))
-    return { ok: false, detail: `does not run (log: ${logFile}); start it with: ${start}` };
+    return { ok: false, detail: `is not running (log: ${logFile}); start it with: ${start}` };
   if (kind === "node" || kind === "submitter") {
     const { ok, detail } = await askHealth(url, "/ready");
     return { ok, detail };

@@ -13,7 +13,10 @@ const HEADING_OR_CODE = /^ *```[^]*?^ *```|^(#+) (.+)$/gm;
 
 const docs = command({
   inputs: {
-    name: argument<string | undefined>("[page]", "a page, or page#section; else all are listed"),
+    name: argument<string | undefined>(
+      "[page]",
+      "a page, or page#section; without it, all pages are listed",
+    ),
   },
   examples: ["quorate docs", "quorate docs start/tutorial", "quorate docs build/clients#errors"],
   run: async ({ name }, out) => {

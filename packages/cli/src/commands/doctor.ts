@@ -13,7 +13,7 @@ const USUAL_FILES = ["node.json", "submitter.json", "observer.json", "relay.json
 const INPUTS = {
   config: flag(
     "-c, --config <file>",
-    "the configuration of a node, submitter, observer or relay; else its usual file here [QUORATE_CONFIG]",
+    "the configuration of a node, submitter, observer or relay (default: its usual file in this directory) [QUORATE_CONFIG]",
   ),
   set: repeated("--set <path=value>", "any setting by its path; repeatable"),
 };
@@ -26,7 +26,7 @@ const doctor = command({
     "quorate doctor --config observer.json",
     `quorate doctor --config node.json --json | jq '.checks[] | select(.level != "ok")'`,
   ],
-  notes: `Run it as the user, and on the machine, that the process runs as and on. It changes nothing and
+  notes: `Run it on the process's machine, and as the same user as the process. It changes nothing and
 sends nothing. Exit code 1 when a check failed; a warning alone is 0. It ends with the problems
 that the running process reports. A node reports those of its submitter too.`,
   run,

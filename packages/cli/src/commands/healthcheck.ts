@@ -14,13 +14,16 @@ const healthcheck = command({
   inputs: {
     node: NODE,
     submitter: SUBMITTER,
-    config: flag("-c, --config <file>", "ask the process of this configuration [QUORATE_CONFIG]"),
+    config: flag(
+      "-c, --config <file>",
+      "ask the process that this configuration describes [QUORATE_CONFIG]",
+    ),
     ready: toggle("--ready", "check readiness instead, and print each failing check"),
   },
   examples: ["quorate healthcheck", "quorate healthcheck --node http://127.0.0.1:7701 --ready"],
   notes: `Without a URL it asks the process of QUORATE_CONFIG's file, or else of node.json here.
-In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd serves and
-is not ready; to start it again would not help it, so a container's check asks without --ready.`,
+In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd is live, but
+not ready. A restart would not help it, so a container's check should not use --ready.`,
   run: async ({ node, submitter, config, ready }, out) => {
     if (node && submitter) throw usageError("give --node or --submitter, not both");
     if (config !== undefined && (node || submitter))
@@ -52,7 +55,7 @@ export async function askHealth(base: string, path: "/health" | "/ready"): Promi
     const { status, ready, reasons } = answer;
     // Check the body too, because another program on this port may answer 200 to any request.
     const isOurs = path === "/health" ? status === "ok" : ready !== undefined;
-    if (!isOurs) return { ok: false, detail: `what answers at ${base} is not Quorate` };
+    if (!isOurs) return { ok: false, detail: `the server at ${base} is not Quorate` };
     const checks = [answer["checks"] ?? []].flat().map(checkOf);
     const failing = checks.filter(({ ok }) => !ok).map(({ name }) => `"${name}"`);
     const fail =
@@ -87,7 +90,7 @@ function configuredUrl(env: Env, file: string | undefined): string {
   const usual = env["QUORATE_NODE"] === undefined ? ["node.json"] : [];
   const config = peekConfig(findConfigFile(file, usual) ?? "");
   if (file !== undefined && config === null)
-    throw usageError(`${file} is missing, or is no configuration`);
+    throw usageError(`${file} is missing, or is not a configuration file`);
   const api = config?.api;
   const host = env["QUORATE_API_HOST"] ?? api?.host ?? "127.0.0.1";
   const port = env["QUORATE_API_PORT"] ?? api?.port;

@@ -16,12 +16,12 @@ const observe = command({
   inputs: {
     config: flag(
       "-c, --config <file>",
-      "the observer's configuration; else observer.json here [QUORATE_CONFIG]",
+      "the observer's configuration (default: observer.json in this directory) [QUORATE_CONFIG]",
     ),
     set: repeated("--set <path=value>", "any setting by its path; repeatable"),
     isDry: toggle(
       "--dry-run",
-      "list the final events with the cluster's results, and end; casts and stores nothing",
+      "list the final events with the cluster's results, and exit; casts and stores nothing",
     ),
     fromBlock: flag(
       "--from-block <number>",
@@ -35,7 +35,7 @@ const observe = command({
     ),
     route: flag(
       "--route <name>",
-      "the one of several routes that --dry-run, --from-block or --lift-end is for",
+      "with several routes: the one that --dry-run, --from-block or --lift-end applies to",
     ),
   },
   json: "with --dry-run, print a line of JSON for each event; otherwise log JSON despite log.pretty",
@@ -107,7 +107,7 @@ function chooseRoutes(
   }
   if (!given.isDry && given.flag === null)
     throw usageError(
-      "--route goes with --dry-run or --from-block, or with --lift-end. An observer runs all its routes",
+      "--route needs --dry-run, --from-block or --lift-end. An observer runs all its routes",
     );
   const chosen = routes.filter(({ name }) => name === given.route);
   if (chosen.length === 0) throw usageError(`no route has that name. The routes are: ${names}`);

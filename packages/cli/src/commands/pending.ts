@@ -36,7 +36,7 @@ The others' values are left out, because each trustee must work out its own.`,
     const status = await client.status();
     if (status.checks.some(({ name, ok }) => !ok && (name === "etcd" || name === "log")))
       throw new CliError(
-        `${client.url} is cut off from the tally, so its list would be stale: see \`quorate status\``,
+        `${client.url} can't read the current votes, so its list would be stale: see \`quorate status\``,
       );
     const { nodeId } = status;
     const all = await listPending(client, nodeId);

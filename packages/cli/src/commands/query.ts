@@ -95,15 +95,16 @@ const receipts = command({
     "quorate receipts --reason bad_signature --by trustee-2 --limit 10",
     "quorate receipts --json | jq '[.receipts[].count] | add'",
   ],
-  notes: `A receipt is a node's signed word that it did not take a message. One may stand for many
+  notes: `A receipt is a node's signed statement that it refused a message. One may cover many
 messages of a flood: COUNT says for how many, and only what all of them have in common is shown.
-"via" is who passed on a message whose author is not authenticated.`,
+"via" is the peer that forwarded a message whose author is not authenticated.`,
   run: async ({ node, by, ...filter }, out) => {
     const client = nodeClientFrom(node);
     const list = await client.receipts({ ...filter, node: by });
     out.answer(list, renderReceipts(list.receipts, out.dataStyle));
     if (list.receipts.length === 0) out.note("no receipts");
-    if (!list.complete) out.note(`there may be more than ${client.url} could look through`);
+    if (!list.complete)
+      out.note(`there may be more receipts: ${client.url} could not search all of them`);
   },
 });
 
@@ -133,7 +134,7 @@ const bans = command({
     const headings = ["TRUSTEE", "SINCE", "REASON", "GRADE", "PEER", "EVIDENCE"];
     out.answer(
       list,
-      rows.length === 0 ? "nobody is banned" : table(headings, rows, out.dataStyle.dim),
+      rows.length === 0 ? "no trustee is banned" : table(headings, rows, out.dataStyle.dim),
     );
     if (!out.json && list.lifts !== undefined) {
       const lifts = list.lifts.map(({ nodeId, banReason, by, peerId }) => [

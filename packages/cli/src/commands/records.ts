@@ -7,7 +7,10 @@ import { command, flag, group, required } from "../command.ts";
 import { CliError, usageError } from "../failure.ts";
 import { table } from "../render/table.ts";
 
-const CONFIG = flag("-c, --config <file>", "the node's configuration; else node.json here");
+const CONFIG = flag(
+  "-c, --config <file>",
+  "the node's configuration (default: node.json in this directory)",
+);
 const STATES = ["unexplained", "unjudged", "acknowledged"] as const;
 /** Maximum number of records listed for each state. A thief could create any number of them. */
 const LISTED_MAX = 1_000;
@@ -34,7 +37,7 @@ one waits for a verdict: \`quorate status\` says why. It shows the oldest ${LIST
     const read =
       throughBlock === null
         ? "the node has read no final block yet"
-        : `the node judges records after block ${floor}, and has read through block ${throughBlock}`;
+        : `the node checks records after block ${floor}, and has read through block ${throughBlock}`;
     const totals = counts.map(([state, count]) => `${count} ${state}`).join(", ");
     const head = ["STATE", "BLOCK", "KEY", "VALUE", "TRANSACTION"];
     const listed = rows.length === 0 ? [] : [table(head, rows, out.dataStyle.dim)];
@@ -51,10 +54,10 @@ one waits for a verdict: \`quorate status\` says why. It shows the oldest ${LIST
 });
 
 const acknowledge = command({
-  about: "end this node's alert for the records up to a block",
+  about: "clear this node's alert for the records up to a block",
   inputs: {
     config: CONFIG,
-    through: required("--through <block>", "the last block whose records you have looked into"),
+    through: required("--through <block>", "the last block whose records you have investigated"),
   },
   examples: ["quorate records acknowledge --through 21000000"],
   notes: `It covers the unexplained and unjudged records that the node has found so far, and keeps them in
@@ -84,7 +87,7 @@ function withReview<T>(config: string | undefined, task: (file: ReviewFile) => T
   const path = reviewPathOf(settings.journalFile);
   if (!existsSync(path))
     throw new CliError(
-      `there is no ${path}: give this command where the node runs, after its first start`,
+      `there is no ${path}: run this command on the node's machine, after the node has started once`,
     );
   const file = createReviewFile(path, { cluster: settings.charter }, "guest");
   file.open();

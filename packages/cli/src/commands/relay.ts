@@ -20,7 +20,7 @@ const ATTEMPTS_DEFAULT = 1_000;
 
 /** The text for each stage. Each begins with the stage's name, which `quorate deposit` uses too. */
 const WORDS: Readonly<Record<LogReport["stage"], string>> = {
-  new: "new: not looked at",
+  new: "new: not checked yet",
   unrecorded: "unrecorded: the trustees' observers must vote on it first",
   recorded: "recorded",
   sent: "sent, waiting for a block",
@@ -44,7 +44,7 @@ const relay = command({
     repeats: toggle("--again", "with a hash: have a QuorateRepeatableDvn verify its packets again"),
     config: flag(
       "-c, --config <file>",
-      "the relay's configuration; else relay.json here [QUORATE_CONFIG]",
+      "the relay's configuration (default: relay.json in this directory) [QUORATE_CONFIG]",
     ),
     set: repeated("--set <path=value>", "any setting by its path; repeatable"),
     liftEnd: flag(
@@ -77,7 +77,7 @@ const relay = command({
     },
     "payerKeyFile": "relay.key"
   }
-For a consumer that is no guard, name its function in destination.function.
+For a consumer that is not a guard, name its function in destination.function.
 docs/build/relay.md explains it. With a hash it exits with 0 if each log is paid, by any relay.
 At an adapter, paid means attested: quorate deposit says whether the bridge has delivered it.`,
   run: async ({ transactionHash, follows, repeats, config, set, liftEnd, attemptsMax }, out) => {

@@ -86,7 +86,7 @@ const result = command({
     "quorate result tx-1 --config node.json --json | jq -r .value",
   ],
   notes: `It needs no node and no token. Without --contract it reads a configuration, or that of \`dev up\`.
-The chain knows no aborts: \`quorate tx\` says why an id has no result.
+Aborts are not recorded on the chain: \`quorate tx\` says why an id has no result.
 Exit code 0: the result is final, 1: there is none, it is not final, or the chain can't be read.`,
   run: async ({ txId, wait, timeout, ...given }, out) => {
     const place = await findPlace(given);
@@ -149,7 +149,7 @@ function explainerOf(chain: FullChain): () => Promise<string> {
     const { number } = await chain.head();
     if (number !== head.number) head = { number, sinceMs: performance.now() };
     if (performance.now() - head.sinceMs < STILL_MS) return "waiting until it is final…";
-    return `waiting for blocks on top of it, but the chain stands still at block ${number}. If it never has reorgs and mines only for transactions, like Hardhat and Ganache, give --finality 0, and set the cluster's chain.finality to 0`;
+    return `waiting for blocks on top of it, but the chain is stalled at block ${number}. If it never has reorgs and mines only for transactions, like Hardhat and Ganache, give --finality 0, and set the cluster's chain.finality to 0`;
   };
 }
 

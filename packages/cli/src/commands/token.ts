@@ -14,11 +14,11 @@ import { CliError } from "../failure.ts";
 import { readSavedText } from "../signed-files.ts";
 
 const create = command({
-  about: "make a token: it is shown once, and its file keeps only its hash",
+  about: "create a token: it is shown once, and its file keeps only its hash",
   inputs: {
     name: required("--name <name>", "who it is for", tokenName),
     role: required("--role <role>", `one of ${API_ROLES.join(", ")}`, tokenRole),
-    file: flag("--file <file>", "add it to this token file, which is made if it is not there"),
+    file: flag("--file <file>", "add it to this token file, which is created if it is missing"),
   },
   examples: [
     "quorate token create --name grafana --role read --file tokens.json",

@@ -37,7 +37,10 @@ const INPUTS = {
   ),
   file: flag("-f, --file <file>", "cast each row of a CSV or JSON Lines file; - is standard input"),
   idColumn: flag("--id-column <name>", 'with --file: the column of the ids, if not "id"'),
-  valueColumn: flag("--value-column <name>", 'with --file: that of the values, if not "value"'),
+  valueColumn: flag(
+    "--value-column <name>",
+    'with --file: the column of the values, if not "value"',
+  ),
   asWritten: toggle(
     "--as-written",
     "with --file: read a row such as a,1,500 as three cells; check with --dry-run first",
@@ -76,7 +79,7 @@ A file's hash: quorate vote report-7 --hash report.pdf
 
 One vote decides nothing: each trustee votes through its own node. An id is used once.
 A vote can't be changed, and one against the deciding majority gets the trustee banned.
-To say no, do not vote. With --all, the exit code is 1 when a node did not take its vote.`,
+To say no, do not vote. With --all, the exit code is 1 when a node did not accept its vote.`,
   run: async (given, out) => {
     checkFlags(given);
     const { file, yes, timeout } = given;
@@ -205,7 +208,7 @@ async function cast(client: NodeClient, { txId, value, timeout, park }: Ballot, 
     if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
     const what =
       cause.code === "TX_ABORTED"
-        ? `the vote is recorded by ${client.url} and counts as evidence, but gives no result (TX_ABORTED)`
+        ? `the vote is recorded by ${client.url} and counts as evidence, but the id is aborted and gets no result (TX_ABORTED)`
         : `the vote was refused (${cause.code}) by ${client.url}`;
     throw new CliError(`${what}: ${cause.message}`, { cause });
   });

@@ -12,7 +12,7 @@ const WAIT_TOLD_MS = 500;
 
 /** A scenario's output, which is buffered until all earlier scenarios have been printed. */
 class Story {
-  waitsFor = "its turn: other clusters start first";
+  waitsFor = "its turn, because other clusters start first";
   #held: string[] = [];
   #out: Theatre["say"] | null = null;
 
@@ -84,7 +84,7 @@ async function tell(
     told = story.waitsFor;
   }, WAIT_TOLD_MS);
   const result = await playing.finally(() => clearInterval(timer));
-  const verdict = result.ok ? `${style.good("✔")} as it must` : `${style.bad("✘")} it must end`;
+  const verdict = result.ok ? `${style.good("✔")} as expected` : `${style.bad("✘")} expected`;
   say(`  ${verdict}: ${expected.words}`);
   for (const deviation of result.deviations) say(`    ${style.bad(deviation)}`);
   return result;

@@ -124,7 +124,7 @@ async function perform(
       if (peer?.nodeId !== nodeId) throw new CliError(`no peer has taken ${nodeId}'s place`);
       const peers = await peer.publish(txId, unwrap(parseValue(value)), { tampered });
       const what = tampered
-        ? `publishes ${value} with a spoiled signature`
+        ? `publishes ${value} with an invalid signature`
         : `signs ${value} and publishes it`;
       say(`${nodeId} ${what} to ${peers} peers`);
     },

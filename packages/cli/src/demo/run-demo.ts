@@ -49,9 +49,9 @@ export function chooseScenarios(only: string | undefined): readonly Scenario[] {
 /** Starts the servers, runs the scenarios, and tears everything down. */
 export async function runDemo(options: DemoOptions, terminal: Terminal): Promise<number> {
   if (options.bridge && options.only !== undefined)
-    throw usageError("--bridge plays one scenario of its own: leave out --only");
+    throw usageError("--bridge runs its own scenario: leave out --only");
   if (options.theft && (options.bridge || options.only !== undefined))
-    throw usageError("--theft plays a story of its own: leave out --bridge and --only");
+    throw usageError("--theft runs its own scenario: leave out --bridge and --only");
   const scenarios = chooseScenarios(options.only);
   const out = outputOf(terminal, options.json === true);
   const { say, style } = out.json
@@ -96,7 +96,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
             ledger: options.keep && { anchorMs: 3_600_000 },
             programOf: options.programOf,
             onDeath: (app, end) =>
-              say(`  ${name}: ${app.name} ended by itself (${end.code ?? end.signal})`),
+              say(`  ${name}: ${app.name} exited unexpectedly (${end.code ?? end.signal})`),
           });
         const theatre = { servers, signal, say, style, awaitsLedger: options.keep || !hasEtcd };
         if (options.theft) {
@@ -112,7 +112,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         const ok = good === results.length;
         out.answer({ components, scenarios: results, ok }, `\n${renderResults(results, style)}`);
         const seconds = ((performance.now() - startedMs) / 1_000).toFixed(0);
-        const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
+        const verdict = `${good} of ${results.length} scenarios ended as expected, in ${seconds} s`;
         say(ok ? style.good(verdict) : style.bad(verdict));
         const ledger = join(directory, results[0]?.name ?? "", "trustee-1", "ledger");
         const audit = `${COMMAND} audit ${shellWord(ledger)} --charter ${shellWord(join(ledger, "../../charter.json"))}`;

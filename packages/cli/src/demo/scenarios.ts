@@ -149,7 +149,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     ...IMPOSTOR,
     name: "bad-signature",
-    title: "one trustee publishes a vote with a spoiled signature",
+    title: "one trustee publishes a vote with an invalid signature",
     expected: {
       ...PAID,
       ...caught("INVALID_SIGNATURE"),
@@ -160,7 +160,9 @@ export const SCENARIOS: readonly Scenario[] = [
       await castAll(stage, FOUR.slice(0, 2), "1");
       await stage.publish(LAST, "1", { tampered: true });
       await stage.banned(LAST);
-      stage.say("the transaction goes on without it: else one forger could end any transaction");
+      stage.say(
+        "the transaction continues without that vote; otherwise one forger could abort any transaction",
+      );
       await castAll(stage, FOUR.slice(2), "1");
     },
   },

@@ -20,7 +20,7 @@ const RUN_PREFIX = "run-";
  * logs a block every second, and saves the chain just before it exits.
  */
 const SAVE_DELAY_MS_MAX = 1_000;
-const BEGIN_ANEW = "Without --keep, dev up deletes this cluster and begins anew";
+const BEGIN_ANEW = "Without --keep, dev up deletes this cluster and starts a new one";
 
 /** The flags of `dev up` that can't change when a cluster is resumed. */
 export interface ClusterShape {

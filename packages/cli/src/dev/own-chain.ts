@@ -78,7 +78,7 @@ async function createdEther(node: DevNode, chain: string): Promise<Funding> {
     for (const account of accounts)
       if (!(await node.setBalance(account, CREATED_WEI)))
         throw usageError(
-          `${chain} does not create ether as Hardhat, Ganache and Anvil do, so it may be a real network. Nothing was sent. To pay for the contract and ${PAID.text} an account, add --pay-with FILE. For a cluster that lasts, use \`quorate cluster create\``,
+          `${chain} does not create ether as Hardhat, Ganache and Anvil do, so it may be a real network. Nothing was sent. To pay for the contract and ${PAID.text} an account, add --pay-with FILE. For a permanent cluster, use \`quorate cluster create\``,
         );
   };
   const deployer = makeEvmKey();
@@ -119,6 +119,6 @@ export async function requireContract(rpcUrl: string, address: EvmAddress): Prom
   if (hasCode === null) throw new CliError(`${where} does not answer: start it, and try again`);
   if (!hasCode)
     throw new CliError(
-      `${where} no longer has the contract ${address}: it was restarted or reset. Without --keep, dev up --rpc begins anew`,
+      `${where} no longer has the contract ${address}: it was restarted or reset. Without --keep, dev up --rpc starts a new cluster`,
     );
 }

@@ -42,7 +42,7 @@ export async function readState(directory: string): Promise<DevState | null> {
   const newer = json.ok ? whyNewer(json.value, "devState", file) : null;
   if (newer !== null) throw new CliError(newer);
   if (json.ok && isState(json.value)) return json.value;
-  const why = json.ok ? "is no state file" : json.error.why;
+  const why = json.ok ? "is not a valid state file" : json.error.why;
   throw new CliError(`${file} ${why}; remove it if nothing runs there`);
 }
 

@@ -44,7 +44,7 @@ export function supervise(
   onReady: (summary: DevSummary) => void,
 ): Promise<void> {
   const onSignal = (name: NodeJS.Signals): Error => {
-    terminal.note(`\n${name}: stopping everything (again to end at once)…`);
+    terminal.note(`\n${name}: stopping everything (repeat to exit at once)…`);
     return new Error("stopped while it was starting");
   };
   return interruptible(onSignal, async (signal) => {
@@ -52,7 +52,7 @@ export function supervise(
     const { warnings, ...given } = options.place;
     const isOwnChain = last === null ? given.chain !== undefined : last.chain.isOwn;
     const supervisor = await processRef(process.pid);
-    if (supervisor === null) throw new CliError("this system does not tell when a process started");
+    if (supervisor === null) throw new CliError("can't read a process's start time on this system");
     const directory = last?.directory ?? (await beginRun(dir));
     let state: DevState = { phase: "starting", supervisor, components: [] };
     const update = (now: Partial<DevState>) => writeState(dir, (state = { ...state, ...now }));
@@ -120,7 +120,7 @@ export function supervise(
 }
 
 async function reportDeath(app: LocalApp, { code, signal }: ProcessExit, terminal: Terminal) {
-  const ended = terminal.style.bad(`${app.name} ended by itself (${code ?? signal})`);
+  const ended = terminal.style.bad(`${app.name} exited unexpectedly (${code ?? signal})`);
   terminal.note(`${ended}; its log is ${app.logFile}:\n${await app.logTail()}`);
 }
 
@@ -133,7 +133,7 @@ async function watchServers(running: Set<Part>, out: Terminal, signal: AbortSign
     for (const part of running) {
       const { name, own } = part;
       if ("restart" in own && (await processRef(own.pid)) === null && running.delete(part))
-        out.note(`${out.style.bad(`${name} ended by itself`)}; its log is ${own.logFile}`);
+        out.note(`${out.style.bad(`${name} exited unexpectedly`)}; its log is ${own.logFile}`);
     }
 }
 
@@ -167,6 +167,6 @@ async function startAgain(part: Part, signal: AbortSignal): Promise<DevComponent
 
 async function componentOf({ own: { pid, logFile }, ...part }: Part): Promise<DevComponent> {
   const ref = await processRef(pid ?? -1);
-  if (ref === null) throw new CliError(`${part.name} ended just after its start; see ${logFile}`);
+  if (ref === null) throw new CliError(`${part.name} exited just after it started; see ${logFile}`);
   return { ...part, process: ref, logFile };
 }

@@ -63,7 +63,7 @@ export async function checkCertificates(
   if (refusals.length > 0 && !hasEnded)
     return [check(NAME, isReached ? "warn" : "fail", refusals.join("; "))];
   if (first === undefined || !(isReached || isDue(first.certificate, nowMs)))
-    return [notChecked(NAME, "etcd can't be asked")];
+    return [notChecked(NAME, "etcd can't be queried")];
   const day = first.certificate.validToDate.toISOString().slice(0, 10);
   const detail = `${first.name} ${hasEnded ? "has expired" : "expires first"}, on ${day}`;
   if (!isDue(first.certificate, nowMs)) return [check(NAME, "ok", detail)];

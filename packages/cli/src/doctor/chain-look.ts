@@ -136,8 +136,8 @@ function checkEndpoint({ clock, quiet, head: newest }: Look, report: EndpointRep
   const { ok, warn, fail } = verdicts(`rpc ${endpoint}`);
   if (problem !== null || head === null)
     return fail(
-      problem ?? "it gave no head",
-      "see chain.rpcUrls and chain.chainId; with one endpoint less, reads that decide for good need the others",
+      problem ?? "it returned no latest block",
+      "see chain.rpcUrls and chain.chainId. Without this endpoint, reads that need agreement depend on the remaining ones",
     );
   const detail = [
     `head ${head.number}`,
@@ -148,7 +148,7 @@ function checkEndpoint({ clock, quiet, head: newest }: Look, report: EndpointRep
   if (!quiet && ageMsOf(head, clock) > HEAD_AGE_WARN_MS)
     return but(
       `its head is ${Math.round(ageMsOf(head, clock) / 1_000)} s old`,
-      "the endpoint has stopped following the chain, or this machine's clock is wrong; a chain that makes blocks only for transactions may rest so",
+      "the endpoint has stopped following the chain, or this machine's clock is wrong. This is normal on an idle chain that makes blocks only for transactions",
     );
   const lag = (newest ?? head).number - head.number;
   if (lag > HEAD_LAG_WARN_BLOCKS)
@@ -156,14 +156,18 @@ function checkEndpoint({ clock, quiet, head: newest }: Look, report: EndpointRep
   if (finalized !== null && ageMsOf(finalized, clock) > FINALITY_AGE_WARN_MS)
     return but("finality lags", "nothing is lost: results stay INCLUDED until the chain finalizes");
   if (latencyMs !== null && latencyMs > LATENCY_WARN_MS)
-    return but("it is slow", "the process follows the chain only as fast as it is answered");
+    return but(
+      "it is slow",
+      "the process can follow the chain only as fast as its endpoints answer",
+    );
   return ok(detail);
 }
 
 /** Compares the endpoints' block hashes at a height that all of them have reached. */
 async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck> {
   const { ok, fail, skip } = verdicts("agreement");
-  if (endpoints.length === 1) return ok("one endpoint only: its word is taken for everything");
+  if (endpoints.length === 1)
+    return ok("one endpoint only: its answers are trusted without a cross-check");
   const usable = reports.flatMap(({ endpoint, problem, head, finalized }, i) => {
     // Prefer the final block, because healthy endpoints may briefly disagree about the head.
     const [chain, deepest] = [endpoints[i], finalized ?? head];
@@ -196,8 +200,8 @@ async function checkFinality({ chain, finality, head, reports, clock, ask }: Loo
     return finality.kind === "confirmations"
       ? warn(`${setting}: the chain has only ${head.number} blocks yet`)
       : fail(
-          `the chain names no ${finality.kind} block, so no result would ever be confirmed`,
-          "set chain.finality to a number of confirmations that this chain never takes back; a chain that has just begun may name one soon",
+          `the chain reports no ${finality.kind} block, so no result would ever be confirmed`,
+          "set chain.finality to a number of confirmations that is deeper than any reorg of this chain. A new chain may report such a block soon",
         );
   const detail = `${setting}: block ${final.number}, ${head.number - final.number} behind the head`;
   const ownFinal = await ask((signal) => chain.finalizedHead({ kind: "finalized" }, { signal }));
@@ -205,13 +209,13 @@ async function checkFinality({ chain, finality, head, reports, clock, ask }: Loo
   const isPublic = !DEVELOPMENT_CHAINS.includes(chain.chainId);
   if (isPublic && own !== null && own.number < final.number)
     return warn(
-      `${detail}; the chain itself calls final only what is ${head.number - own.number} behind`,
-      "a reorg could take back what was confirmed: set chain.finality to finalized",
+      `${detail}; the chain's own finalized block is ${head.number - own.number} blocks behind the head`,
+      "a reorg could undo confirmed results: set chain.finality to finalized",
     );
   if (final.number < head.number && ageMsOf(head, clock) > HEAD_AGE_WARN_MS)
     return warn(
-      `${detail}; no new block comes, and the last results wait for some`,
-      "where blocks are made only for transactions and never taken back set chain.finality to 0",
+      `${detail}; no new blocks are being mined, so the latest results can't become final`,
+      "if the chain mines only for transactions and never has reorgs, set chain.finality to 0",
     );
   return ok(detail);
 }
@@ -223,14 +227,14 @@ async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorC
   const blocks = newest < RECENT_BLOCKS ? newest : RECENT_BLOCKS;
   const earlier = await ask((signal) => chain.blockAt(newest - blocks, { signal }));
   if (!earlier.ok) return skip(earlier.problem);
-  const every = `a new head is looked for every ${pollMs} ms`;
+  const every = `polls for a new head every ${pollMs} ms`;
   if (head === null || earlier.value === null || blocks === 0n) return ok(every);
   const seconds = Number(head.timestampSeconds - earlier.value.timestampSeconds) / Number(blocks);
   const detail = `${every}; a block takes ${Number(seconds.toPrecision(2))} s`;
   const tooOften = pollMs < POLL_WARN_MS && seconds * 1_000 > LOOKS_PER_BLOCK_WARN * pollMs;
   if (!tooOften || DEVELOPMENT_CHAINS.includes(chain.chainId)) return ok(detail);
   const betterMs = Math.round((seconds * 1_000) / 3);
-  return warn(detail, `providers refuse who asks too often: set chain.pollMs to ${betterMs}`);
+  return warn(detail, `providers rate-limit frequent requests: set chain.pollMs to ${betterMs}`);
 }
 
 function checkFees(
@@ -257,12 +261,12 @@ function checkFees(
   if (costWei > COST_CAP_WEI)
     return warn(
       `${detail}; a full batch may cost ${etherOf(costWei)} ETH, and geth refuses more than 1`,
-      "smaller batches are sent then; on your own node raise --rpc.txfeecap",
+      "smaller batches are sent in that case; if you run the chain node, raise its --rpc.txfeecap",
     );
   if (feeCapWei === NO_FEE_CAP_WEI)
     return warn(
       `${detail}; this node has no fee cap, and pays whatever gas costs`,
-      "set sender.feeCapGwei: the default holds only in a cluster that began with rules version 2",
+      "set sender.feeCapGwei: the default applies only in a cluster that began with rules version 2",
     );
   return ok(detail);
 }
@@ -275,16 +279,16 @@ function checkBalance(
 ) {
   const { ok, warn, fail, skip } = verdicts("balance");
   const balanceWei = highestOf(reports.map((report) => report.balanceWei));
-  if (balanceWei === null) return skip(hasKey ? "no endpoint tells it" : NO_KEY);
+  if (balanceWei === null) return skip(hasKey ? "no endpoint reports the balance" : NO_KEY);
   const has = `${etherOf(balanceWei)} ETH`;
   if (fees.ok && fees.value.maxFeePerGasWei === 0n) return ok(`${has}; gas costs nothing here`);
-  if (balanceWei === 0n) return fail("0 ETH", "send money to this account");
+  if (balanceWei === 0n) return fail("0 ETH", "fund this account");
   if (!fees.ok) return warn(`${has}; fees are unknown: ${fees.problem}`);
   if (batchGas === null) return skip(`${has}; no endpoint estimates the gas of a result`);
   const batches = balanceWei / (batchGas * fees.value.maxFeePerGasWei + dataWei);
   const detail = `${has}, enough for about ${batches} full batches at present fees`;
   if (batches >= BATCHES_WARN) return ok(detail);
-  return (batches === 0n ? fail : warn)(detail, "send money to this account");
+  return (batches === 0n ? fail : warn)(detail, "fund this account");
 }
 
 /** Converts wei to ether, truncated to six decimal places. */

@@ -4,7 +4,7 @@ import { probe } from "./check.ts";
 
 test("a part that never answers is given up", async () => {
   const found = await probe(() => new Promise(() => {}), 1);
-  expect(found).toEqual({ ok: false, problem: "it does not answer in time" });
+  expect(found).toEqual({ ok: false, problem: "it did not answer in time" });
 });
 
 test("a question that throws at once leaves nothing that could fail later", async () => {

@@ -59,7 +59,7 @@ export async function probe<T>(
 
 function problemOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  if (error.name === "TimeoutError") return "it does not answer in time";
+  if (error.name === "TimeoutError") return "it did not answer in time";
   // A failed `fetch` has only a generic message. The reason is in the error's `cause`.
   return error.name === "TypeError" && error.cause instanceof Error
     ? reasonOf(error)

@@ -47,7 +47,10 @@ export function checkClock(readings: readonly ClockReading[]): DoctorCheck {
   const { clockSkewRejectedMs: rejectedMs, clockSkewToleratedMs: toleratedMs } = LIMITS;
   const advice = "set this machine's clock (chronyd or systemd-timesyncd)";
   if (off > rejectedMs)
-    return fail(said, `${advice}: gossip more than ${rejectedMs / 1_000} s off is refused`);
+    return fail(
+      said,
+      `${advice}: gossip is refused if clocks differ by more than ${rejectedMs / 1_000} s`,
+    );
   if (off > toleratedMs) return warn(said, advice);
   const strays = readings.flatMap(({ source, offsetMs }) => {
     const by = Math.abs(offsetMs - middle);
@@ -58,7 +61,7 @@ export function checkClock(readings: readonly ClockReading[]): DoctorCheck {
   if (strays.length > 0)
     return warn(
       strays.join(", "),
-      "tell their operators; this machine's clock agrees with the rest",
+      "tell the operators of those machines; this machine's clock agrees with the rest",
     );
   return ok(`within ${seconds(Math.max(off, 1_000))} s of ${readings.length} others`);
 }

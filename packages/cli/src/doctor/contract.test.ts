@@ -11,7 +11,7 @@ it.each([
   ["of this version", recorderAddressOf(first), first.fingerprint, "ok", null],
   ["that is not there yet", recorderAddressOf(first), null, "fail", "cluster deploy-contract"],
   ["of another cluster", OTHER, null, "fail", "set chain.contractAddress"],
-  ["of another version", OTHER, first.fingerprint, "fail", "go on with the version that deployed"],
+  ["of another version", OTHER, first.fingerprint, "fail", "keep using the version that deployed"],
 ])("of a contract %s it says what to do", async (_name, contractAddress, held, level, advice) => {
   const settings = {
     charter: first.fingerprint,

@@ -23,14 +23,14 @@ export async function checkContract(
       // Do not print the stored charter's fingerprint. An operator might copy it into the
       // configuration, and so trust anyone who can write to etcd.
       `the stored cluster did not begin with charter ${settings.charter}, which this configuration names`,
-      "compare the setting charter with another trustee's; or see clusterId, and etcd.hosts or consensus.directory",
+      "compare the setting charter with another trustee's; or check clusterId, and etcd.hosts or consensus.directory",
     );
   const expected = recorderAddressOf(first, factoryAddress);
   const held = await probe((signal) => chain.charterAt(first.epoch, "latest", { signal }));
   if (expected !== contractAddress && held.ok && held.value === first.fingerprint)
     return fail(
       `another version of Quorate has deployed ${contractAddress}, or its code was altered before the deployment`,
-      "go on with the version that deployed it, or begin a new cluster: quorate cluster create. A new contract knows no earlier result",
+      "keep using the version that deployed it, or create a new cluster: quorate cluster create. A new contract has none of the earlier results",
     );
   if (expected !== contractAddress)
     return fail(

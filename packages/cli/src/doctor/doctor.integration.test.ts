@@ -41,12 +41,14 @@ it("finds nothing wrong with a running node, nor with a running submitter", asyn
   await expect.poll(() => ofNode(), within(30_000)).toMatchObject(calm);
   const healthy = await ofNode();
   expect(healthy.text).toMatch(/ etcd version: 127\.0\.0\.1:\d+ runs 3\.\d+\.\d+/);
-  expect(healthy.text).toContain("ok problems: the process reports none");
-  expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);
+  expect(healthy.text).toContain("ok problems: the process reports no problems");
+  expect(healthy.text).toMatch(/ports: .*this process, which is running[^]*1 live nodes reached/);
   const printed = await quorate("doctor", "--config", submitter.configFile, "--json");
   expect(printed).toMatchObject({ code: 0, stderr: "" });
   expect(JSON.parse(printed.stdout).ok).toBe(true);
-  expect(printed.stdout).toMatch(new RegExp(`signs as ${cluster.submitterAddress}[^]*, with etcd`));
+  expect(printed.stdout).toMatch(
+    new RegExp(`signs as ${cluster.submitterAddress}[^]*, up to date with etcd`),
+  );
 });
 
 it("names a key file that others can read", async () => {
@@ -129,7 +131,7 @@ it("names an account without enough money", async () => {
   await setBalance("0x2540be400");
   const { failed } = await ofSubmitter();
   await setBalance("0x8ac7230489e80000");
-  expect(failed).toEqual(only(/^fail balance: .*send money to this account/));
+  expect(failed).toEqual(only(/^fail balance: .*fund this account/));
 });
 
 it("names a node that runs another release", async () => {
@@ -140,7 +142,9 @@ it("names a node that runs another release", async () => {
     const addresses = [node(2).address];
     const presence = { peerId, nodeId, addresses, apiUrl: null, version: "0.0.9", startedAtMs: 1 };
     store.announce(presence, 10, {}).catch(() => {});
-    const warned = only(/^warn versions: .*node-001 runs 0\.0\.9 → bring all to one release/);
+    const warned = only(
+      /^warn versions: .*node-001 runs 0\.0\.9 → upgrade all nodes to the same release/,
+    );
     await expect.poll(() => ofNode(), within(10_000)).toMatchObject({ failed: [], warned });
   });
 });
@@ -176,7 +180,7 @@ it("names a node that is dead, at once and when etcd has dropped it", async () =
   expect((await ofNode()).failed).toEqual(only(/^fail process/));
   await expect
     .poll(() => ofNode(), within(60_000))
-    .toMatchObject({ failed: only(/process: .*does not run/) });
+    .toMatchObject({ failed: only(/process: .*is not running/) });
 });
 
 it("names a port that another program has", async () => {
@@ -198,7 +202,7 @@ it("needs no running submitter, and names a projector that stands still", async 
     .toMatchObject({ failed: [], warned: only(/ leader:/) });
   await createNodeClient(node(1)).vote("tx-1", "7");
   const { failed } = await ofSubmitter();
-  expect(failed).toEqual(only(/projector: .*stands still at revision \d+.*no submitter leads/));
+  expect(failed).toEqual(only(/projector: .*is stalled at revision \d+.*no submitter leads/));
 });
 
 it("prints each part that is away with what to do", async () => {

@@ -59,7 +59,7 @@ export async function lookAtEtcd(
   const isUp = faults.every(({ stopsWork }) => !stopsWork) || config.ok || uninitialised;
   const presence = config.ok
     ? await probe((signal) => tally.readPresence({ signal }))
-    : unasked(isUp ? "the cluster is not known" : "etcd can't be asked");
+    : unasked(isUp ? "the cluster is not known" : "etcd can't be queried");
   const live = presence.ok ? presence.value : [];
   const others = live.filter(({ peerId }) => peerId !== self);
   const clocks = await readClocks(others, clock);
@@ -68,7 +68,7 @@ export async function lookAtEtcd(
     etcd: [...checkEtcdMembers(faults, settings.etcd.hosts.length), ...etcdVersions],
     cluster: isUp
       ? await checkCluster(settings, config, uninitialised)
-      : notChecked("cluster", "etcd can't be asked"),
+      : notChecked("cluster", "etcd can't be queried"),
     clock: checkClock(readings.flatMap((reading) => (reading.ok ? [reading.value] : []))),
     versions: presence.ok ? checkVersions(others) : notChecked("versions", presence.problem),
     config,
@@ -119,13 +119,13 @@ async function checkCluster(
     ? await Promise.any(etcd.hosts.map(clustersIn)).catch(() => null)
     : null;
   if (!uninitialised || others?.includes(clusterId))
-    return fail(config.problem, config.remedy ?? "see what is stored below /quorate/ in etcd");
+    return fail(config.problem, config.remedy ?? "inspect the keys under /quorate/ in etcd");
   const held = others === null ? "" : `; it holds ${others.join(", ") || "no cluster yet"}`;
   return fail(
     `etcd holds no cluster called ${clusterId}${held}`,
     others === null || others.length === 0
       ? "if the cluster is new, write its first charter once: quorate cluster init DIR. If etcd has lost its data, restore a backup instead"
-      : "see clusterId in the configuration, and whether etcd.hosts leads to the right etcd",
+      : "check clusterId in the configuration, and whether etcd.hosts leads to the right etcd",
   );
 }
 
@@ -161,6 +161,6 @@ export function checkVersions(live: readonly Presence[]): DoctorCheck {
   const names = others.map(({ nodeId, version }) => `${nodeId} runs ${version}`).join(", ");
   return warn(
     `this is ${VERSION}; ${names}`,
-    "bring all to one release, one node after the other; see docs/operate/upgrade.md",
+    "upgrade all nodes to the same release, one at a time; see docs/operate/upgrade.md",
   );
 }

@@ -53,7 +53,7 @@ export async function checkKeptFiles(
 }
 
 export function checkCharters(path: string): Promise<DoctorCheck> {
-  return withContent(named("file of charters", path), async () => {
+  return withContent(named("charters file", path), async () => {
     await createCharterFile(path).load();
   });
 }
@@ -103,7 +103,7 @@ async function checkLedger({ ledger }: NodeSettings): Promise<readonly DoctorChe
 }
 
 function named(name: string, path: string): DoctorCheck {
-  return check(name, "ok", existsSync(path) ? path : `${path} will be made`);
+  return check(name, "ok", existsSync(path) ? path : `${path} will be created`);
 }
 
 /**

@@ -30,7 +30,7 @@ export async function checkSecretFile(
   const octal = (file.mode & 0o777).toString(8).padStart(4, "0");
   if (isExposed(file, process.getuid?.()))
     return fail(
-      `${path} has permissions ${octal}: others than its owner can use it`,
+      `${path} has permissions ${octal}: users other than its owner can access it`,
       `chmod 600 ${path}; if others may have read it, change the key`,
     );
   const content = await probe(async () => read(path, name));
@@ -51,7 +51,7 @@ export async function checkJournal(name: string, path: string): Promise<DoctorCh
   const advice = "the user that the node runs as must be able to write there";
   if (missing !== "ENOENT") return fail(`${path} can't be written (${missing})`, advice);
   const closed = await accessProblem(dirname(path), constants.W_OK);
-  if (closed === null) return ok(`${path} will be made`);
+  if (closed === null) return ok(`${path} will be created`);
   const why = closed === "ENOENT" ? "does not exist" : `can't be written (${closed})`;
   return fail(`${dirname(path)} ${why}`, advice);
 }
@@ -70,8 +70,9 @@ export async function checkVoteJournal(path: string): Promise<DoctorCheck> {
     (error: unknown) => codeOf(error) === "ENOENT",
   );
   if (isUsable || place.level !== "ok") return place;
-  const advice = "see journalFile, or move it and its -wal file aside: etcd completes a new one";
-  return check(place.name, "fail", `${path} is no SQLite database`, advice);
+  const advice =
+    "check journalFile, or move the file and its -wal file aside: the node then rebuilds the journal from etcd";
+  return check(place.name, "fail", `${path} is not a SQLite database`, advice);
 }
 
 const accessProblem = (path: string, mode: number) => access(path, mode).then(() => null, codeOf);
@@ -96,5 +97,7 @@ export async function checkSubmitterToken({ url, tokenFile }: NodeSettings["subm
   const role = await probe(async () => roleOfToken(readSecret(tokenFile, "token file")));
   if (role.ok && role.value === "read") return [ok(tokenFile)];
   const problem = role.ok ? `${tokenFile} holds no token with the role read` : role.problem;
-  return [fail(problem, "get one from the submitter's operator, or leave submitter.url out")];
+  return [
+    fail(problem, "get such a token from the submitter's operator, or leave submitter.url out"),
+  ];
 }

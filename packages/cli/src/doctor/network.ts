@@ -54,12 +54,12 @@ export async function reach({ nodeId, addresses }: Pick<Presence, "nodeId" | "ad
 export function checkPeers(live: readonly Awaited<ReturnType<typeof reach>>[]): DoctorCheck {
   const { ok, warn, fail } = verdicts("peers");
   const open =
-    "let this machine dial the others' network ports (firewall, DNS), and see network.announce of theirs";
+    "allow this machine to dial the other nodes' network ports (firewall, DNS), and check their network.announce";
   const away = live.filter(({ reachable }) => !reachable);
   const names = away.map(({ name, addresses }) => `${name} (${addresses.join(" ")})`).join(", ");
   if (live.length === 0)
     return warn(
-      "no other node is up, as far as etcd tells",
+      "no other node is up, according to etcd",
       "start the others; a node alone waits for them",
     );
   if (away.length === live.length)
@@ -77,8 +77,8 @@ export function checkAnnounced(network: NodeSettings["network"]): readonly Docto
 
 const LISTEN_PROBLEMS: Readonly<Record<string, string>> = {
   EADDRINUSE: "is taken by another program",
-  EADDRNOTAVAIL: "is no address of this machine",
-  EACCES: "needs rights that this user has not",
+  EADDRNOTAVAIL: "is not an address of this machine",
+  EACCES: "needs privileges that this user lacks",
 };
 
 /** Checks that the process's ports are free, or are held by the running process itself. */
@@ -97,14 +97,15 @@ export async function lookAtPorts(api: NodeSettings["api"], listen: readonly str
   const [first] = bad;
   if (first === undefined) return { runsHere, ports: ok(`${names} free`) };
   if (runsHere && bad.every(({ problem }) => problem === "EADDRINUSE"))
-    return { runsHere, ports: ok(`${names}: this process runs and has them`) };
+    return { runsHere, ports: ok(`${names}: in use by this process, which is running`) };
   const said = bad.map(
     ({ setting, host, port, problem }) =>
       `${setting} ${host}:${port} ${LISTEN_PROBLEMS[problem] ?? `can't be listened on (${problem})`}`,
   );
   const advice = {
-    EADDRINUSE: `ss -ltnp 'sport = :${first.port}' tells which; end it, or change ${first.setting}`,
-    EADDRNOTAVAIL: "listen on an address of this machine, or 0.0.0.0, and announce the other",
+    EADDRINUSE: `ss -ltnp 'sport = :${first.port}' shows which program; stop it, or change ${first.setting}`,
+    EADDRNOTAVAIL:
+      "listen on an address of this machine, or 0.0.0.0, and announce the external address",
   }[first.problem];
   return { runsHere, ports: fail(said.join(", "), advice ?? `change ${first.setting}`) };
 }
@@ -122,7 +123,7 @@ export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck
     problemList.parse(await (await fetch(`${ownUrl(api)}/ready`, { signal })).json()),
   );
   const problems = answer.ok ? answer.value.problems : unknownProblems(new Error(answer.problem));
-  if (problems.length === 0) return [check("problems", "ok", "the process reports none")];
+  if (problems.length === 0) return [check("problems", "ok", "the process reports no problems")];
   return problems.map(({ alert, severity, cause, remedy, since }) => {
     const detail = since === null ? cause : `${cause}, since ${since}`;
     const level = severity === "critical" ? "fail" : "warn";

@@ -47,7 +47,7 @@ it.each([
 it.each([
   [[true, true], /^ok peers: .* → null$/],
   [[true, false], /^warn peers: not reached: trustee-1 .*network\.announce/],
-  [[false, false], /^fail peers: none of 2 live nodes .* → let .*\(firewall/],
+  [[false, false], /^fail peers: none of 2 live nodes .* → allow .*\(firewall/],
   [[], /^warn peers: no other node is up.* → start the others/],
 ])("nodes that are not reached are named, with what to change: %j", (reached, said) => {
   const live = reached.map((reachable, i) => ({ name: `trustee-${i}`, reachable, addresses: [] }));
@@ -58,13 +58,13 @@ const at = useScratch();
 
 it("says of a journal whether it can be kept, and where its directory is missing", async () => {
   const journal = async (path: string) => lineOf(await checkVoteJournal(at(path)));
-  expect(await journal("votes.journal")).toContain("will be made");
+  expect(await journal("votes.journal")).toContain("will be created");
   expect(await journal("away/votes.journal")).toMatch(/^fail .*away does not exist/);
   using held = new DatabaseSync(at("held"));
   held.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; CREATE TABLE t (a)");
   expect(await journal("held")).toMatch(/^ok/);
   writeFileSync(at("text"), "some text");
-  expect(await journal("text")).toContain("is no SQLite database");
+  expect(await journal("text")).toContain("is not a SQLite database");
 });
 
 it("says why an address could not be asked, in words", async () => {

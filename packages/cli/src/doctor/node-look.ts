@@ -120,11 +120,11 @@ async function checkProcess(runsHere: boolean, own: Presence | undefined, journa
   const hasRun = existsSync(journalFile);
   if (own === undefined)
     return hasRun
-      ? fail("the node does not run, or does not answer", start)
+      ? fail("the node is not running, or does not answer", start)
       : warn("the node has not run here yet", "start it once no check fails");
   const where = own.addresses.join(" ") || "an unknown address";
   const twin =
-    "two processes with one key and two journals can sign two values, and that ban is for good";
+    "two processes with one key and two journals can sign two values, which gets the trustee banned permanently";
   if (hasRun && !(await reach(own)).reachable)
     return fail(
       `the node does not answer, but etcd still lists it at ${where}`,
@@ -152,7 +152,7 @@ async function checkMembership(
   if (ban !== undefined)
     return fail(
       `${peerId} is banned: ${ban.reason}`,
-      "see: quorate bans; a ban for a minority vote ends with quorate ban lift, one with proof with a new key only",
+      "see: quorate bans; a ban for a minority vote can be lifted with quorate ban lift, but a ban with proof needs a new key",
     );
   const { set } = config.value;
   const [trustee, named] = [set.byPeerId.get(peerId), set.byNodeId.get(nodeId)];
@@ -165,10 +165,10 @@ async function checkMembership(
   if (named !== undefined)
     return fail(
       `the charter has another key for ${nodeId}: ${named.peerId}, not ${peerId}`,
-      "see keyFile; to change a trustee's key see docs/operate/trustee.md#replace-the-keys",
+      "check keyFile; to change a trustee's key see docs/operate/trustee.md#replace-the-keys",
     );
   return warn(
-    `${nodeId} is no trustee: it has no connections and no vote`,
+    `${nodeId} is not a trustee: it has no connections and no vote`,
     "hand its card.json to a trustee, who proposes it: quorate trustee add card.json",
   );
 }

@@ -30,8 +30,8 @@ export async function checkProjector(
     const { id, revision } = await tally.lineage({ signal });
     if (known.id !== null && (known.id !== id || (position ?? 0n) > revision))
       return warn(
-        "history is of another etcd than the one that is there",
-        "a submitter that starts begins a new lineage; see docs/operate/recovery.md#restore-etcd-or-postgresql",
+        "the history in PostgreSQL was copied from a different etcd cluster, or etcd was restored",
+        "at its next start, the submitter begins a new history lineage for this etcd; see docs/operate/recovery.md#restore-etcd-or-postgresql",
       );
     const pending = await firstAfter(tally, position ?? 0n, signal);
     const isBehind = (): boolean => pending !== null && (position ?? 0n) < pending;
@@ -43,21 +43,24 @@ export async function checkProjector(
     if (!isBehind())
       return ok(
         position === null
-          ? "nothing to project yet"
-          : `history is at revision ${position}, with etcd`,
+          ? "nothing to copy from etcd yet"
+          : `history is at revision ${position}, up to date with etcd`,
       );
     if (!leader.ok) return skip(leader.problem);
-    const detail = `history stands still at revision ${position ?? 0n}; etcd has changes from ${pending} on`;
+    const detail = `history is stalled at revision ${position ?? 0n}; etcd has changes from ${pending} on`;
     if (leader.value !== null)
       return fail(
         detail,
-        `${leader.value} leads and does not project: see its log and PostgreSQL's`,
+        `${leader.value} is the leader, but does not copy etcd's changes to PostgreSQL: check its log and PostgreSQL's`,
       );
     if (position === null)
-      return warn("no submitter has projected anything yet", "start a submitter");
+      return warn(
+        "no submitter has copied anything from etcd to PostgreSQL yet",
+        "start a submitter",
+      );
     return fail(
       `${detail}, and no submitter leads`,
-      "start a submitter, and see its log; while history stands still nothing is lost, but etcd is not purged",
+      "start a submitter, and check its log. While history is stalled nothing is lost, but etcd is not purged",
     );
   });
   if (verdict.ok) return verdict.value;

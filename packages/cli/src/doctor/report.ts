@@ -15,7 +15,7 @@ export function reportChecks(checks: readonly DoctorCheck[], out: Output): numbe
     [name, { ok: good, warn, fail: bad }[level](level), detail],
     ...(advice === null ? [] : [["", "", dim(`→ ${advice}`)]]),
   ]);
-  const sum = `${count("ok")} ok, ${count("warn")} to look at, ${count("fail")} failed`;
+  const sum = `${count("ok")} ok, ${count("warn")} with warnings, ${count("fail")} failed`;
   const text = `${table(["CHECK", "", "DETAIL"], rows, dim)}\n\n${(ok ? good : bad)(sum)}`;
   out.answer({ ok, checks }, text);
   return exitCodeIf(ok);

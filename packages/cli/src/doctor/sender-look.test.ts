@@ -116,7 +116,11 @@ test.each<[ChainKind, Partial<SenderWorld>, RegExp]>([
     FINALIZED,
     /^fail finality: .*no finalized block.* → set chain.fi/,
   ],
-  [MAINNET, confirmations(2), /^warn finality: .*only what is 64 behind → .*finality to finalized/],
+  [
+    MAINNET,
+    confirmations(2),
+    /^warn finality: .*finalized block is 64 blocks behind the head → .*finality to finalized/,
+  ],
   [MAINNET, { pollMs: 250 }, /^warn polling: .* → .*set chain.pollMs to 4000/],
   // On a chain for development anything may count as final, at any pace.
   [{}, confirmations(2), /^ok finality/],
@@ -179,13 +183,13 @@ test.each<[string, (world: World, lease: Lease) => unknown, ...RegExp[]]>([
     /^fail nonces: .*1 transactions of this account/,
   ],
   [
-    "a signed transaction in no pool",
+    "a signed transaction in no mempool",
     async ({ store, enqueue }, lease) => {
       const { id, certificate } = certifiedBatch([await enqueue("a")]);
       await store.certify(lease, certificate);
       await store.reserve(lease, { batch: id, windowMax: 8, gasLimit: 1n });
     },
-    /^warn nonces: .*in no pool/,
+    /^warn nonces: .*in no mempool/,
   ],
   [
     "a frozen sender",

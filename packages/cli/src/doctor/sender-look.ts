@@ -43,13 +43,13 @@ export async function lookAtSender(world: SenderWorld) {
       ? await probe((signal) =>
           election.leader(`submitter/${chain.chainId}/${key.value}`, { signal }),
         )
-      : unasked(election === null ? "etcd can't be asked" : NO_KEY);
+      : unasked(election === null ? "etcd can't be queried" : NO_KEY);
   const postgres = checkSchema(schema, world.schemaName);
   const isPostgresUp = postgres.level === "ok";
   const all: readonly DoctorCheck[] = [
     key.ok
       ? check("key", "ok", `signs as ${key.value}`)
-      : check("key", "fail", key.problem, "see the submitter's keyFile or signer settings"),
+      : check("key", "fail", key.problem, "check the submitter's keyFile or signer settings"),
     postgres,
     ...(isPostgresUp ? await checkSequences(world) : []),
     ...checks,
@@ -77,7 +77,7 @@ function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
   if (!schema.ok) return fail(schema.problem, schema.remedy ?? "see postgres.url");
   const state = schema.value;
   if (state.kind === "other")
-    return fail(state.problem, "see postgres.schema and quorate --version");
+    return fail(state.problem, "check postgres.schema and quorate --version");
   if (state.kind === "older" && state.obstacles !== undefined)
     return fail(
       `schema ${name} has version ${state.version}, and objects of your own stop its migration`,
@@ -92,8 +92,8 @@ function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
   return fail(
     `schema ${name} was not created yet`,
     state.mayCreate
-      ? "a submitter that starts creates it"
-      : `this user may not: a database administrator runs CREATE SCHEMA ${name} AUTHORIZATION the user of postgres.url, or gives it the schema`,
+      ? "the submitter creates it when it starts"
+      : `this user may not create it: have a database administrator run CREATE SCHEMA ${name} AUTHORIZATION with the user of postgres.url, or give that user the schema`,
   );
 }
 
@@ -107,7 +107,7 @@ async function checkSequences(world: SenderWorld): Promise<readonly DoctorCheck[
   return [
     fail(
       `the sequences of ${tables.value.join(", ")} are behind their rows, as after logical replication`,
-      `raise them as the owner of the tables: psql URL -v schema=${world.schemaName} -f sql/raise-sequences.sql`,
+      `advance the sequences as the owner of the tables: psql URL -v schema=${world.schemaName} -f sql/raise-sequences.sql`,
     ),
   ];
 }
@@ -132,8 +132,8 @@ async function checkSender(
       return ok(
         `no submitter has led with this account yet; it would begin at nonce ${pending ?? "unknown"}`,
       );
-    if (latest === null || pending === null) return skip("no endpoint tells the account's nonce");
-    const detail = `next ${nextNonce}, on the chain ${latest}, with the pools ${pending}`;
+    if (latest === null || pending === null) return skip("no endpoint reports the account's nonce");
+    const detail = `next ${nextNonce}, on the chain ${latest}, including mempools ${pending}`;
     if (pending > nextNonce)
       return fail(
         `${detail}: ${unknownTransactions(pending - nextNonce)}`,
@@ -145,17 +145,17 @@ async function checkSender(
     if (gaps.ok && gaps.value.length > 0)
       return warn(
         `${detail}; nothing is signed for ${gaps.value.join(", ")}`,
-        "a leading submitter fills gaps with empty transactions; see its log if this stays",
+        "a leading submitter fills gaps with empty transactions; see its log if this persists",
       );
     if (nextNonce === pending) return ok(detail);
     return warn(
-      `${detail}: ${nextNonce - pending} signed transactions are in no pool`,
-      "a leading submitter sends the same bytes again within a few blocks; see its log if this stays",
+      `${detail}: ${nextNonce - pending} signed transactions are in no mempool`,
+      "a leading submitter sends the same bytes again within a few blocks; see its log if this persists",
     );
   };
   const { ok, fail } = verdicts("frozen");
   const advice =
-    "look into the reason, then: quorate submissions unfreeze --reason TEXT (it shows what differs first)";
+    "investigate the reason, then: quorate submissions unfreeze --reason TEXT (it shows what differs first)";
   return [
     await checkNonces(),
     frozen ? fail(`since ${isoTime(frozen.sinceMs)}: ${frozen.reason}`, advice) : ok("no"),
@@ -182,7 +182,7 @@ async function checkQueue({ submissions, clock }: SenderWorld): Promise<readonly
     QUARANTINED === 0
       ? quarantine.ok("empty")
       : quarantine.warn(
-          `${QUARANTINED} submissions wait for a person`,
+          `${QUARANTINED} submissions are quarantined, and need an operator`,
           `${list} QUARANTINED; then: quorate submissions retry TX --reason TEXT`,
         ),
   ];

@@ -38,7 +38,7 @@ test.each([
   [/^ok .* 48 days until full$/, 2, collectedHourly, 100],
   [/^ok .* 48 days until full$/, 2, awayForAWhile, 100],
   [/^warn .* 3.0 days until full$/, 2, steady, 10],
-  [/^ok .* 4.5 days until full, by less than a day/, 0.5, steady, 10],
+  [/^ok .* 4.5 days until full, estimated from less than a day/, 0.5, steady, 10],
   [/^warn it is full/, 0.5, () => 11, 10],
   [/^ok .* known after a minute/, 0, steady, 10],
   [/^ok grows by 2.0 GiB .* postgres.capacityBytes/, 0.5, steady, null],

@@ -43,11 +43,13 @@ function forecast(
   isYoung: boolean,
 ): DoctorCheck {
   const { ok, warn } = verdicts(`${store} space`);
-  const advice = "enlarge it, or keep less: see docs/operate/cluster.md#disk";
+  const advice = "enlarge it, or retain less data: see docs/operate/cluster.md#disk";
   const growth = `grows by ${sizeOf(bytesPerDay)} a day`;
   if (Number.isNaN(freeBytes)) {
     const setting = CAPACITY_SETTINGS.get(store);
-    const why = setting ? `they need ${setting} and a server that answers` : "it can't be measured";
+    const why = setting
+      ? `the estimate needs ${setting} and a server that answers`
+      : "it can't be measured";
     return ok(`${bytesPerDay > 0 ? `${growth}; ` : ""}days until full are unknown: ${why}`);
   }
   if (freeBytes === 0) return warn("it is full", advice);
@@ -56,7 +58,7 @@ function forecast(
   if (bytesPerDay <= 0) return ok(`${free}, and it does not grow`);
   const days = freeBytes / bytesPerDay;
   const detail = `${free}, ${growth}: ${days.toFixed(days < WARN_DAYS ? 1 : 0)} days until full`;
-  if (isYoung) return ok(`${detail}, by less than a day's trend`);
+  if (isYoung) return ok(`${detail}, estimated from less than a day of data`);
   return days < WARN_DAYS ? warn(detail, advice) : ok(detail);
 }
 

@@ -13,7 +13,7 @@ const JSON_LIMIT_DEFAULT = 10_000;
 const INPUTS = {
   format: choice("--format <format>", "the default is csv", ["csv", "jsonl"]),
   limit: flag("-l, --limit <count>", "maximum number of results", wholeNumber(1, 2 ** 48)),
-  after: flag("--after <cursor>", "continue after an earlier export, which printed this"),
+  after: flag("--after <cursor>", "continue an earlier export, from the cursor that it printed"),
   node: NODE,
   submitter: SUBMITTER,
 };
@@ -28,7 +28,7 @@ const exportResults = command({
     "quorate export --submitter http://127.0.0.1:7600",
   ],
   notes: `It reads a node's ledger, or the submitter's history, and trusts that process.
-Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. Programs take jsonl.`,
+Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
   run: async (given, out) => {
     if (out.json && given.format !== undefined)
       throw usageError("give --json or --format, not both");
@@ -53,7 +53,9 @@ Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text.
       }
     } catch (error) {
       if (count > 0 && !out.json && !(error instanceof OutputError))
-        out.warn(`the export broke off after ${count} results; continue with --after ${cursor}`);
+        out.warn(
+          `the export was interrupted after ${count} results; continue with --after ${cursor}`,
+        );
       throw error;
     }
     if (count === 0) writeHeader();

@@ -20,7 +20,8 @@ export interface FinalResult {
 
 /** The submitter's maximum page size. */
 const SUBMITTER_PAGE = 500;
-const WRONG_CURSOR = "--after must be what an earlier export from the same source printed";
+const WRONG_CURSOR =
+  "--after must be the cursor that an earlier export from the same source printed";
 
 /**
  * Yields the ledger's results in the order in which they became final, up to the certified
@@ -41,7 +42,9 @@ export async function* resultsInLedger(
       `${files.name} has no certified ledger yet. If a cluster with etcd keeps none, export from its submitter: --submitter URL`,
     );
   if (fromYear > head.year || (fromYear === head.year && fromEntry >= head.size))
-    throw new CliError(`${files.name} ends before --after: it is behind, or another cluster's`);
+    throw new CliError(
+      `${files.name} ends before --after: it is behind, or belongs to another cluster`,
+    );
   for (const shard of await shardsOf(files, head, { fromYear })) {
     const { year } = shard.head;
     for await (const { entry, index } of shard.entries(year === fromYear ? fromEntry : 0)) {
@@ -83,7 +86,9 @@ export async function* resultsAtSubmitter(
         yield { ...result, cursor: `s${from}-${i + 1}` };
       } else if (!hasWarned) {
         hasWarned = true;
-        warn(`${txId} is not final yet. It and others like it are left out, also after --after`);
+        warn(
+          `${txId} is not final yet. It and others like it are left out, and a later export with --after skips them too`,
+        );
       }
     }
     from = page.next;

@@ -61,7 +61,7 @@ test("a founding trustee names its signer with the printed command, and only for
   const words = /trustee set-signer .*/.exec(stderr)[0].split(" ");
   const before = readFileSync(at("anna/node.json"), "utf8");
   const other = await startSigner(1);
-  expect(await quorate(...words, ...other.flags)).toEqual(failure(2, "would not count"));
+  expect(await quorate(...words, ...other.flags)).toEqual(failure(2, "would be invalid"));
   expect(await quorate(...words, "--signer", other.url)).toEqual(failure(1, "does not serve"));
   expect(readFileSync(at("anna/node.json"), "utf8")).toBe(before);
   await done(...words);

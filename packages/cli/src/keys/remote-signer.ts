@@ -33,7 +33,7 @@ export const SIGNER = {
     "--signer-authorization <file>",
     "file with the signer's whole authorization header",
   ),
-  caFile: flag("--signer-ca <file>", "the private authority of the signer's TLS certificate"),
+  caFile: flag("--signer-ca <file>", "the private CA that issued the signer's TLS certificate"),
   certFile: flag("--signer-cert <file>", "your TLS client certificate"),
   certKeyFile: flag("--signer-cert-key <file>", "the key of that certificate"),
 };

@@ -45,7 +45,7 @@ export function changesOf(before: Charter, after: Charter): readonly string[] {
   return [
     ...names(after, before).map((id) => `+${id}`),
     ...names(before, after).map((id) => `-${id}`),
-    ...after.trustees.filter(isRekeyed).map(({ nodeId }) => `${nodeId} gets other keys`),
+    ...after.trustees.filter(isRekeyed).map(({ nodeId }) => `${nodeId} gets new keys`),
     ...(sizes[0] === sizes[1] ? [] : [`threshold ${sizes.join(" → ")}`]),
     ...rules,
     ...(after.restart ? [`restart the log after block ${after.restart.height}`] : []),
@@ -77,7 +77,7 @@ function abortWarnings(before: Charter, { threshold, signers }: Charter): readon
   if (threshold > free) return [];
   const advice =
     free < signers.length ? `use ${free + 1} or more` : "change fewer trustees at a time";
-  const text = `trustees who did not sign an abort under charter ${before.epoch}, with those who are new (up to ${free}), could pay it later: a threshold of ${threshold} is enough for that; ${advice}`;
+  const text = `an id that was aborted under charter ${before.epoch} could still be paid by new trustees and those who did not sign the abort (up to ${free} together): a threshold of ${threshold} is enough for that; ${advice}`;
   return [{ loud: true, text }];
 }
 
@@ -97,7 +97,7 @@ function sizeWarnings(charter: Charter): readonly Warning[] {
 
 export function boundsText({ trustees, threshold }: Charter): string {
   const { safety, liveness } = faultBounds(trustees.length, threshold);
-  return `safety ${safety} (liars), liveness ${liveness} (absent)`;
+  return `safety ${safety} (Byzantine trustees), liveness ${liveness} (offline trustees)`;
 }
 
 export const sizeOf = ({ threshold, trustees }: Charter) => `${threshold} of ${trustees.length}`;

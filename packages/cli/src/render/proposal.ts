@@ -48,7 +48,10 @@ export function describeProgress(
   return fields([
     ["approved", `${approved.length} of ${needed} needed${names}`],
     ["missing", missing.join(", ") || null],
-    ["then", `charter ${charter.epoch - 1} still counts for a day: so long its trustees can sign`],
+    [
+      "then",
+      `charter ${charter.epoch - 1} stays valid for a day, during which its trustees can still sign`,
+    ],
   ]);
 }
 

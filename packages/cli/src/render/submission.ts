@@ -50,7 +50,7 @@ export function renderSubmission(submission: SubmissionDetailView, style: Style)
       "archived",
       submission.archivedAt === null
         ? null
-        : `${submission.archivedAt} (it was archived: the same id is refused for ever)`,
+        : `${submission.archivedAt} (it was archived: the same id is refused permanently)`,
     ],
   ]);
   const attempts = table(
@@ -114,7 +114,7 @@ export function renderSender(sender: SenderView, style: Style): string {
     [
       "on the chain",
       chain.problem === null
-        ? `${chain.latestNonce}, with the pools ${chain.pendingNonce}`
+        ? `${chain.latestNonce}, including mempools ${chain.pendingNonce}`
         : style.warn(`unknown: ${chain.problem}`),
     ],
     ["not final", sender.liveNonces.length === 0 ? null : sender.liveNonces.join(", ")],

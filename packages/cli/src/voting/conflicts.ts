@@ -89,7 +89,7 @@ function describeDissent(tx: TransactionView, value: string, status: NodeStatus)
   if (tx.epoch !== status.epoch) return `${fact} may get ${nodeId} banned`;
   if (2 * threshold <= totalNodes) return `${fact} may abort the id`;
   if (count >= threshold) return `${fact} gets ${nodeId} banned`;
-  return `${fact} gets ${nodeId} banned if they become ${threshold}`;
+  return `${fact} gets ${nodeId} banned if their number reaches ${threshold}`;
 }
 
 /** Shows the conflicts, if there are any, and asks once. @throws CliError unless the answer is yes */

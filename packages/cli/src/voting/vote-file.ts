@@ -67,7 +67,7 @@ export async function voteFile(
   if (options.asks) await confirmConflicts(await findConflicts(client, votes, out), out);
   if (votes.length > WINDOW && clients.length < status.threshold)
     out.note(
-      `A file of this size is cast in step with the other trustees: ${status.threshold} must start it within the deadline of ${formatDuration(status.rules.deadlineMs)}.`,
+      `A file of this size is cast in step with the other trustees: ${status.threshold} of them must start casting it within the deadline of ${formatDuration(status.rules.deadlineMs)}.`,
     );
 
   return await interruptible(

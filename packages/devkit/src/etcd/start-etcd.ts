@@ -68,7 +68,7 @@ export async function startEtcd(parameters: StartEtcdParameters): Promise<EtcdCl
   if (stored !== null && stored.members.length !== size)
     throw new DevkitError(
       "DATA_DIR_MISMATCH",
-      `${dataDir} holds an etcd cluster of ${stored.members.length}, ${size} asked for`,
+      `${dataDir} holds an etcd cluster of ${stored.members.length} members, but ${size} were requested`,
     );
   const token = stored?.token ?? `quorate-${randomBytes(6).toString("hex")}`;
   const start = async (attempt: number) => {

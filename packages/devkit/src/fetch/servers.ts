@@ -87,7 +87,8 @@ function fetchEtcd(options: FetchOptions): Promise<void> {
   const directory = join(CACHE_DIR, "etcd");
   const verify = async (root: string): Promise<void> => {
     const version = await versionOf(join(root, "usr/bin/etcd"));
-    if (!isEtcdSupported(version)) throw new Error(`this system's archive has only ${version}`);
+    if (!isEtcdSupported(version))
+      throw new Error(`this system's package archive has only ${version}`);
   };
   return fetchFromDebian({ name: "etcd", packages, directory, verify }, options);
 }

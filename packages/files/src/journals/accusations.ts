@@ -8,7 +8,7 @@ import { readBytes } from "../read-file.ts";
  * journal protects this trustee from signing twice.
  */
 export const ACCUSATIONS_REMEDY =
-  "stop the node, keep a copy of the file as evidence, and delete only the unreadable lines: recorded bans come back from the cluster";
+  "stop the node, keep a copy of the file as evidence, and delete only the unreadable lines: recorded bans are restored from the cluster";
 
 export interface SavedAccusations {
   readonly accusations: Accusation[];

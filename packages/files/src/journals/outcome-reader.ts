@@ -19,7 +19,7 @@ const CHUNK_BYTES = 64 * 1024;
  */
 const TORN_BYTES_MAX = 1024 * 1024;
 
-const MISSING = "is missing or empty, though this trustee has run before";
+const MISSING = "is missing or empty, although this trustee has run before";
 
 /** The start of a line, as the number of bytes and of lines before it. */
 export interface Position {
@@ -29,7 +29,7 @@ export interface Position {
 
 function lost(path: string, what: string): Error {
   return new Error(
-    `the outcome journal ${path} ${what}: without all of it, this trustee could sign the opposite of what it has signed. Put the whole, current file back, and remove no other file. If it is lost, give the trustee new keys (docs/operate/trustee.md#replace-the-keys)`,
+    `the outcome journal ${path} ${what}: without all of it, this trustee could sign an outcome that contradicts one that it has already signed. Put the whole, current file back, and remove no other file. If it is lost, give the trustee new keys (docs/operate/trustee.md#replace-the-keys)`,
   );
 }
 

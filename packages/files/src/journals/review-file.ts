@@ -6,7 +6,7 @@ import type { ReviewFile } from "@quorate/ports/internal";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import type { JournalOwner } from "./vote-journal.ts";
 
-const RESET = "move it and its -wal file aside: the node then judges only newer records";
+const RESET = "move it and its -wal file aside: the node then checks only newer records";
 
 export const reviewPathOf = (journalFile: string): string => `${journalFile}.records`;
 

@@ -12,7 +12,7 @@ export const VOTE_JOURNAL: SqliteFormat = {
   name: "the vote journal",
   migrations: [SCHEMA],
   remedies: {
-    damaged: "move it and its -wal file aside: the node then completes a new one from etcd",
+    damaged: "move it and its -wal file aside: the node then rebuilds the journal from etcd",
     locked: "another process runs with this key and this journal. Stop it first",
     other: 'check its disk, "journalFile" and "charter"',
   },

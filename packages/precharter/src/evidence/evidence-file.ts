@@ -73,7 +73,7 @@ export function verifyEvidenceFile(
   const needed = neededSets(evidence, tally, exportedBy.peerId, sets.value);
   if (!needed.ok) return needed;
   if (needed.value.length !== sets.value.size)
-    return err("the file holds a trustee set that it has no use for");
+    return err("the file contains a trustee set that its evidence does not need");
   const claim: Claim = {
     id: id.value,
     evidence,
@@ -137,7 +137,8 @@ function checkExporter(
   const member = [...sets.values()]
     .map((set) => set.byPeerId.get(peerId))
     .find((trustee) => trustee?.nodeId === nodeId);
-  if (member === undefined) return err("who exported the file is in none of its trustee sets");
+  if (member === undefined)
+    return err("the node that exported the file is in none of its trustee sets");
   const bytes = fromBase64(signature);
   if (bytes === null || !verify(member.publicKey, signedBytes(content), bytes))
     return err(`the file is not as ${nodeId} exported it: its signature is not valid`);
@@ -162,7 +163,7 @@ function neededSets(
   const needed = new Map<Epoch, TrusteeSet>();
   for (const epoch of epochsOf(evidence, tally)) {
     const set = available.get(epoch);
-    if (set === undefined) return err(`the trustee set of epoch ${epoch} is not there`);
+    if (set === undefined) return err(`the trustee set of epoch ${epoch} is missing`);
     needed.set(epoch, set);
   }
   const newestFirst = [...available.values()].sort((a, b) => b.epoch - a.epoch);
@@ -179,7 +180,7 @@ function neededSets(
     );
   }
   if (!include((set) => set.byPeerId.has(exporter)))
-    return err(`the exporting node ${exporter} is a trustee in no epoch that is known`);
+    return err(`the exporting node ${exporter} is not a trustee in any known epoch`);
   return ok([...needed.values()].sort((a, b) => a.epoch - b.epoch));
 }
 
@@ -212,7 +213,7 @@ type Statement = Pick<EvidenceFile, "id" | "accused" | "type" | "grade" | "rule"
 function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   const { evidence, tally, sets } = claim;
   const { type } = claim.id;
-  if (evidence.type !== type) return err(`the evidence is of ${evidence.type}, not of ${type}`);
+  if (evidence.type !== type) return err(`the evidence is for ${evidence.type}, not for ${type}`);
   if (needsTally(type) !== (tally !== null))
     return err(`evidence of ${type} must come ${tally === null ? "with" : "without"} the tally`);
   if (tally !== null) {
@@ -229,7 +230,7 @@ function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   assert(member !== undefined, "who is found guilty is in one of the sets");
   // Valid evidence may prove a different violation than the one that the file names.
   const id = evidenceIdText({ txId, peerId, type });
-  if (id !== evidenceIdText(claim.id)) return err(`the evidence is of ${id}`);
+  if (id !== evidenceIdText(claim.id)) return err(`the evidence is for ${id}`);
   return ok({
     id,
     accused: { nodeId, peerId, publicKey: bytesToHex(member.publicKey) },

@@ -132,7 +132,7 @@ export const evidenceOf: Reader<Evidence> = (input, at) => {
   const type = VIOLATION_TYPES.find(
     (t) => typeof input === "object" && input !== null && "type" in input && input.type === t,
   );
-  return type === undefined ? err(`${at} is of no known type`) : EVIDENCE[type](input, at);
+  return type === undefined ? err(`${at} has an unknown type`) : EVIDENCE[type](input, at);
 };
 
 const ABORT_REASONS: readonly AbortReason[] = [

@@ -28,10 +28,10 @@ export function checkTally(
 ): Result<null, string> {
   const { epoch } = tally.record;
   const set = sets.get(epoch);
-  if (set === undefined) return err(`the trustee set of epoch ${epoch} is not there`);
+  if (set === undefined) return err(`the trustee set of epoch ${epoch} is missing`);
   let last = "";
   for (const { nodeId, vote } of tally.votes) {
-    if (nodeId <= last) return err("the tally's votes are not one a trustee, sorted by name");
+    if (nodeId <= last) return err("the tally must list one vote per trustee, sorted by name");
     last = nodeId;
     const good = checkVote(nodeId, vote, txId, set, verify);
     if (!good.ok) return good;
@@ -41,7 +41,7 @@ export function checkTally(
   const named = [evidence.vote, ...evidence.majority];
   return named.every((vote) => recorded.has(JSON.stringify(vote)))
     ? ok(null)
-    : err("the tally does not hold the votes that the evidence is made of");
+    : err("the tally does not hold the votes on which the evidence is based");
 }
 
 function checkVote(
@@ -90,11 +90,13 @@ export function silenceFinding(
   if (evidence.openedAtMs !== record.openedAtMs || evidence.deadlineAtMs !== record.deadlineAtMs)
     return err("the evidence and the decision record differ in the transaction's times");
   if (record.excluded.includes(nodeId))
-    return err(`${nodeId} was banned when ${txId} opened, and nobody waited for its vote`);
+    return err(`${nodeId} was banned when ${txId} opened, so its vote was not expected`);
   if (absent === null || !absent.includes(nodeId))
     return err(`the decision record does not name ${nodeId} as absent`);
   if (absent.length > set.trustees.length - set.threshold)
-    return err(`${absent.length} trustees were absent: an outage is held against nobody`);
+    return err(
+      `${absent.length} trustees were absent: that is an outage, for which no trustee is blamed`,
+    );
   if (evidence.voted.some((voter) => absent.some((name) => name === voter)))
     return err("a trustee is named both as a voter and as absent");
   const voters = new Set(evidence.voted);
@@ -102,7 +104,7 @@ export function silenceFinding(
   const votes = new Map(tally.votes.map((entry) => [entry.nodeId as string, entry.vote]));
   for (const voter of voters)
     if (!votes.has(voter))
-      return err(`there is no vote that ${voter}, who is said to have voted, signed`);
+      return err(`${voter} is listed as a voter, but there is no vote that it signed`);
   const own = votes.get(nodeId);
   const late = own === undefined ? "" : `; its vote, signed at ${own.timestamp}, came later`;
   const deadline = isoTime(record.deadlineAtMs);

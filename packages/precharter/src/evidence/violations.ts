@@ -110,7 +110,7 @@ function verifyMinority(
     if (!good.ok) return err(`a majority vote: ${good.error}`);
     const other = good.value.vote;
     if (other.txId !== vote.txId) return err("a majority vote is for another transaction");
-    if (other.epoch !== vote.epoch) return err("a majority vote is of another epoch");
+    if (other.epoch !== vote.epoch) return err("a majority vote is from another epoch");
     if (value !== null && other.value !== value) return err("the majority votes differ");
     value = other.value;
     voters.add(other.nodeId);
@@ -138,7 +138,7 @@ function verifyInvalidSignature(
   if (from === null || data === null || sequenceNumber === null || signature === null)
     return err("the envelope is not readable");
   const frame = decodeFrame(data);
-  if (frame === null) return err("the published bytes are no vote");
+  if (frame === null) return err("the published bytes are not a vote");
   const named = frame.vote;
   const set = sets.get(named.epoch);
   if (set === undefined) return err(`the trustee set of epoch ${named.epoch} is not known`);

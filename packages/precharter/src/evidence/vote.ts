@@ -148,7 +148,7 @@ export function voteFromJson(input: unknown, at = "the vote"): Result<StoredVote
     path.push(siblings.slice(start, start + HASH_BYTES));
   const { index, size } = json;
   const root = size > LIMITS.votesPerFrameMax ? null : rootFromPath(leaf, index, size, path);
-  if (root === null) return err(`${at} has an inclusion path that does not fit`);
+  if (root === null) return err(`${at} has an inclusion path that does not verify`);
   return ok({ vote: vote.value, json, signature, signedBytes: rootSigningBytes(size, root) });
 }
 
@@ -156,7 +156,7 @@ export function voteFromJson(input: unknown, at = "the vote"): Result<StoredVote
 export function voterOf(vote: Vote, set: TrusteeSet): Result<Trustee, string> {
   if (vote.clusterId !== set.clusterId) return err(`vote is for cluster ${vote.clusterId}`);
   if (vote.epoch !== set.epoch)
-    return err(`vote is for epoch ${vote.epoch}, the set is of ${set.epoch}`);
+    return err(`vote is for epoch ${vote.epoch}, but the trustee set is for epoch ${set.epoch}`);
   const trustee = set.byNodeId.get(vote.nodeId);
   return trustee === undefined
     ? err(`${vote.nodeId} is not a trustee of epoch ${set.epoch}`)

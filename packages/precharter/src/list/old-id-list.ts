@@ -124,7 +124,7 @@ export class OldIdList {
         count++;
       }
     if (count !== this.header.ids)
-      throw this.#malformed(`it has ${count} ids, and announces ${this.header.ids}`);
+      throw this.#malformed(`it has ${count} ids, but its header says ${this.header.ids}`);
   }
 
   #firstFrom(prefix: bigint): number {

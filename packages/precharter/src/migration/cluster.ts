@@ -50,7 +50,7 @@ export interface ClusterReport {
 }
 
 const STILL_RUNS =
-  "etcd lists a node or submitter of the old cluster, which could use more ids: stop them all. A killed one is listed until its lease ends";
+  "etcd still lists a running node or submitter of the old cluster, which could use more ids: stop them all. A killed one is listed until its lease ends";
 
 /**
  * Migration step 2, run by the operator: copies the old cluster's data, and makes the list of old
@@ -129,7 +129,7 @@ async function copyStores(
   if (backup !== undefined) {
     await copyBackup(history, { directory: backup, clusterId }, say);
     const warning =
-      "the cluster ran during this backup: later ids are known only from the journals and the contract";
+      "the cluster was running during this backup: later ids are known only from the journals and the contract";
     return hasRunningProcess(history) ? [warning] : [];
   }
   await copyEtcd(history, { hosts: etcd.hosts, clusterId }, say);
@@ -162,11 +162,11 @@ async function verifyEarlierRun(
     );
   const sha256 = charter.precharter?.oldIdsSha256;
   if (sha256 === undefined || sha256 !== planned.precharter?.oldIdsSha256)
-    throw differs("other old ids");
+    throw differs("different old ids");
   if (charter.document !== planned.document || charter.threshold !== planned.threshold)
-    throw differs("other trustees or terms");
+    throw differs("different trustees or terms");
   const submitterFile = join(out, "submitter", "submitter.json");
-  if (existsSync(submitterFile) !== (order === "etcd")) throw differs("the other order");
+  if (existsSync(submitterFile) !== (order === "etcd")) throw differs("the other ordering mode");
   if (order === "etcd") {
     const written = readSettings(submitterFile);
     const asked = { "etcd.hosts": etcd, "postgres.url": postgres, "chain.rpcUrls": rpc };

@@ -75,7 +75,7 @@ export async function joinCluster(request: JoinRequest, say: Progress): Promise<
   const joined = existsSync(joinedFile) ? must(loadCharter(joinedFile)).charter : charter;
   if (joined.fingerprint !== charter.fingerprint)
     throw new MigrationError(
-      `${out} has joined charter ${joined.fingerprint} already. Two clusters could each pay the same new id. If that one is given up, prepare a new directory`,
+      `${out} has joined charter ${joined.fingerprint} already. Two clusters could each pay the same new id. If that cluster has been abandoned, prepare a new directory`,
     );
   const { trustee: self, address } = readOwnCard(old, out);
   const files = planNodeFiles(old, folder, charter, { rpcUrls: request.rpc, address });
@@ -149,7 +149,9 @@ async function reviewAll(
   const { header } = list;
   const trusted = cluster === undefined ? undefined : must(loadClusterFile(cluster));
   if (trusted !== undefined && trusted.clusterId !== clusterId)
-    throw new MigrationError(`${cluster} is of cluster ${trusted.clusterId}, not of ${clusterId}`);
+    throw new MigrationError(
+      `${cluster} belongs to cluster ${trusted.clusterId}, not to ${clusterId}`,
+    );
   using scratch = scratchFor(join(out, HISTORY_FILE));
   using history = History.create(join(scratch.path, HISTORY_FILE));
   if (backup === undefined) await copyEtcd(history, { hosts: etcd.hosts, clusterId }, say);
@@ -167,11 +169,11 @@ async function reviewAll(
   // Keys are derived from the cluster's name, so under another name the list would block the wrong
   // ids.
   if (header.clusterId !== clusterId)
-    faults.push(`the list is of cluster ${header.clusterId}, not of ${clusterId}`);
+    faults.push(`the list of old ids belongs to cluster ${header.clusterId}, not to ${clusterId}`);
   if (header.chainId !== charter.chainId)
-    faults.push("the list and the charter name different chains");
+    faults.push("the list of old ids and the charter name different chains");
   if (String(header.bans.map(({ peerId }) => peerId)) !== String(charter.precharter?.banned))
-    faults.push("the list and the charter name different bans");
+    faults.push("the list of old ids and the charter name different bans");
   const changes = [
     ...changedTrustees(trustees.set, trusted),
     ...changedTerms(charter, trustees, protocol),
@@ -187,7 +189,7 @@ async function reviewAll(
   changes.push(...journals.warnings);
   if (backup === undefined && hasRunningProcess(history))
     changes.push(
-      "a node or submitter of the old cluster runs, and could use ids that the list lacks",
+      "a node or submitter of the old cluster is still running, and could use ids that the list lacks",
     );
   return { faults, changes, unknownIds: ids.unknownIds };
 }

@@ -95,13 +95,13 @@ export function planNodeFiles(
     chain.finality.kind === "confirmations" ? chain.finality.blocks : chain.finality.kind;
   const changes: string[] = [];
   if (typeof finality === "number")
-    changes.push(`the operator lets a block count as final after ${finality} confirmations`);
+    changes.push(`the operator treats a block as final after ${finality} confirmations`);
   const isOwn = (one: string): boolean => one.replace(/\/p2p\/.*/, "") === address;
   if (address !== null && ![...network.announce, ...network.listen].some(isOwn)) {
     settings.set("network.announce", [address]);
     if (!network.listen.some((one) => portOf(one) === portOf(address)))
       changes.push(
-        `the others dial ${address}, but your node listens on another port: forward it, or change network.listen`,
+        `other nodes dial ${address}, but your node listens on another port: forward it, or change network.listen`,
       );
   }
   let { given } = old;

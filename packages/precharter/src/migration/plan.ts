@@ -58,8 +58,10 @@ export function chooseMembers(
     if (without.includes(nodeId) || proven.some((ban) => ban.peerId === peerId)) continue;
     const own = handovers.filter(({ trustee }) => trustee.peerId === peerId);
     if (own.length === 0)
-      problems.push(`the handover of ${nodeId} is missing: name it, or go on --without ${nodeId}`);
-    if (own.length > 1) problems.push(`${nodeId} has ${own.length} handovers: name one`);
+      problems.push(
+        `the handover of ${nodeId} is missing: add its folder to the command, or continue with --without ${nodeId}`,
+      );
+    if (own.length > 1) problems.push(`${nodeId} has ${own.length} handovers: give only one`);
     if (order === "trustees" && own[0]?.address === null)
       problems.push(
         `the card of ${nodeId} has no address: it must run \`quorate migrate prepare\` with --address`,
@@ -67,7 +69,9 @@ export function chooseMembers(
     members.push(...own);
   }
   if (order === "trustees" && members.length < 4)
-    problems.push("--order trustees needs four trustees: among fewer, one liar can split the log");
+    problems.push(
+      "--order trustees needs four trustees: with fewer, one Byzantine node can fork the log",
+    );
   if (problems.length > 0) throw new MigrationError(problems.join("\n"));
   return members;
 }
@@ -120,7 +124,7 @@ export function planNewCluster(
     () => ({ nodes, submitterApi: ANY_API }),
   );
   if (!planned.ok)
-    throw new MigrationError(`there can be no such charter: ${planned.error.join("; ")}`);
+    throw new MigrationError(`the new charter would be invalid: ${planned.error.join("; ")}`);
   const { charter, place } = planned.value;
   const files = new Map(planned.value.files.map((file) => [file.path, file]));
   const shared = [

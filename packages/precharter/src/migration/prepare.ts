@@ -54,7 +54,7 @@ export async function prepareTrustee(request: PrepareRequest): Promise<PrepareRe
   const warnings = [...journals.warnings];
   if (old.settings.api.tokensFile === undefined)
     warnings.push(
-      "no old API token comes along: if the old node had any, set QUORATE_API_TOKENS_FILE and prepare a new directory",
+      "no API tokens were migrated: if the old node had any, set QUORATE_API_TOKENS_FILE and prepare a new directory",
     );
   const counts = { votes: journals.votes.length, accusations: journals.accusations.length };
   return { nodeId, address, ...counts, handover: join(out, HANDOVER), warnings };

@@ -60,11 +60,11 @@ export async function reviewIds(list: OldIdList, collected: CollectedIds): Promi
       ...misreported.describe("the list differs from the old contract's records"),
       ...unseen.describe("the list has records that the logs of your endpoints lack"),
       ...denied.describe(
-        "the list calls decided ids open or aborted, so they could be paid again under new ids",
+        "the list marks decided ids as open or aborted, so they could be paid again under new ids",
       ),
     ],
     changes: [
-      ...unknown.describe("the list bars ids that your sources do not know"),
+      ...unknown.describe("the list blocks ids that your sources do not know"),
       ...unrecorded.describe(
         "the named contract lacks confirmed results, so it may be the wrong one",
       ),
@@ -93,7 +93,7 @@ export function reviewMembers(
   for (const trustee of charter.trustees) {
     const { nodeId, peerId } = trustee;
     if (old.set.byNodeId.get(nodeId)?.peerId !== peerId)
-      faults.push(`the key of ${nodeId} was no trustee of the old cluster`);
+      faults.push(`the key of ${nodeId} did not belong to a trustee of the old cluster`);
     else if (!hasSameKeys(readCard(join(folder, cardPathOf(nodeId))).trustee, trustee))
       faults.push(`the EVM account of ${nodeId} is not the one that its card names`);
   }

@@ -17,7 +17,8 @@ export function changedTerms(
   for (const { nodeId, peerId } of set.trustees) {
     const stays = charter.byPeerId.has(peerId);
     if (!stays && !offenders.has(peerId)) changes.push(`${nodeId} is left out`);
-    if (stays && unproven.has(peerId)) changes.push(`the ban of ${nodeId} has no proof, and ends`);
+    if (stays && unproven.has(peerId))
+      changes.push(`the ban of ${nodeId} has no proof, and is lifted`);
   }
   for (const peerId of charter.precharter?.banned ?? [])
     if (!offenders.has(peerId))

@@ -41,7 +41,7 @@ export async function copyBackup(
   say(`reading the backup of ${manifest.createdAt}`);
   for (const { file, sha256 } of [etcd, ...postgres.tables])
     if ((await sha256OfFile(join(directory, file))) !== `0x${sha256}`)
-      throw damaged(join(directory, file), "its SHA-256 is not the manifest's");
+      throw damaged(join(directory, file), "its SHA-256 does not match the manifest");
   copySnapshot(history, join(directory, etcd.file), etcdRootOf(clusterId));
   for (const { name, columns, file, rows } of postgres.tables) {
     const path = join(directory, file);
@@ -65,7 +65,7 @@ function readManifest(path: string): z.output<typeof manifestSchema> {
     );
   const { digest, ...rest } = json.value;
   if (digest !== hash("sha256", JSON.stringify(rest)))
-    throw damaged(path, "its digest does not fit its content");
+    throw damaged(path, "its digest does not match its content");
   return manifest.data;
 }
 

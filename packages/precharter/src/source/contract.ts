@@ -48,7 +48,7 @@ export async function copyContract(
     const found = digest.digest("hex");
     if (agreed !== null && agreed !== found)
       throw new MigrationError(
-        `${hostOf(rpcUrl)} reports other records of the old contract than the first endpoint: wait until its last transaction is final, or name endpoints that keep all logs with --rpc`,
+        `${hostOf(rpcUrl)} reports different records of the old contract than the first endpoint: wait until its last transaction is final, or name endpoints that keep all logs with --rpc`,
       );
     agreed = found;
   }

@@ -45,7 +45,7 @@ export function* writesInSnapshot(path: string): Generator<readonly [string, str
 function openTree(file: number): { readonly readPage: ReadPage; readonly root: Buffer } {
   const { size } = fstatSync(file);
   const read = (position: number, length: number): Buffer => {
-    if (position + length > size) throw new Error("a page lies beyond its end");
+    if (position + length > size) throw new Error("a page lies beyond the end of the file");
     const bytes = Buffer.alloc(length);
     readSync(file, bytes, 0, length, position);
     return bytes;
@@ -59,7 +59,7 @@ function openTree(file: number): { readonly readPage: ReadPage; readonly root: B
   const meta = transactionOf(second) > transactionOf(first) ? second : first;
   const seen = new Set<bigint>();
   const readPage: ReadPage = (id) => {
-    if (seen.has(id)) throw new Error("its pages form no tree");
+    if (seen.has(id)) throw new Error("its pages do not form a tree");
     seen.add(id);
     const position = Number(id) * pageBytes;
     const page = read(position, pageBytes);

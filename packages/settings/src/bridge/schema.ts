@@ -34,7 +34,7 @@ function seconds(daysMax: number): z.ZodType<number> {
 }
 
 const NEEDS_UNIT =
-  'must be an amount with its unit and without commas, such as "30000 tokens", "0.5 USDC" or "500 units" of the smallest kind';
+  'must be an amount with its unit and without commas, such as "30000 tokens", "0.5 USDC" or "500 units" in the smallest unit';
 
 const allowance = z.strictObject({
   asset: z.preprocess((text) => (text === "native" ? ZERO_ADDRESS : text), address),
@@ -61,7 +61,7 @@ const guard = z.strictObject({
   mints: z.boolean().optional(),
   guardians: z
     .record(z.string(), account)
-    .refine((all) => Object.keys(all).length > 0, { message: "must name at least one" })
+    .refine((all) => Object.keys(all).length > 0, { message: "must have at least one entry" })
     .refine((all) => areDistinct(Object.values(all)), { message: "names an address twice" }),
   allowances: z.array(allowance).refine((all) => areDistinct(all.map(({ asset }) => asset)), {
     message: "names an asset twice",
@@ -131,7 +131,7 @@ function whyUnknown(key: string, group: readonly PropertyKey[]): string {
     return "does not belong in a public file: each party names its own, with --rpc and --source-rpc";
   if (key.startsWith("approval"))
     return "is not a key of a bridge file: write the number of approvals as arguments.approvalsRequired";
-  return `is no key of a bridge file${didYouMean(key, keysAt(group))}`;
+  return `is not a key of a bridge file${didYouMean(key, keysAt(group))}`;
 }
 
 function keysAt(path: readonly PropertyKey[]): readonly string[] {

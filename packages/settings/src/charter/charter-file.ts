@@ -36,10 +36,10 @@ export function createCharterFile(path: string): CharterFile {
 }
 
 function loadCharters(path: string): KeptCharters {
-  const name = `the file of charters ${path}`;
+  const name = `the charters file ${path}`;
   const damaged = (why: string): SettingFileError =>
     new SettingFileError(
-      `${name} is damaged: ${why}. Remove it, and no other file. Then start this process while its chain endpoints answer: it verifies the charters anew`,
+      `${name} is damaged: ${why}. Remove it, and no other file. Then start this process while its chain endpoints answer: it verifies the charters again`,
     );
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.kept });
   if (!text.ok) {

@@ -75,7 +75,7 @@ export function loadRoutes(request: Request): Loaded<Routes> {
     if (first !== route)
       problem(
         `routes.${route.name}.stateFile`,
-        `is that of ${first?.name} too: each needs its own`,
+        `is that of ${first?.name} too: each route needs its own state file`,
       );
   }
   const [first, ...others] = routes;

@@ -28,9 +28,11 @@ const endpoints = z
 const quorum = whole(1, 100)
   .optional()
   .meta({ help: "how many endpoints must give the same answer. If unset, more than half" });
-const timeoutMs = whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" });
+const timeoutMs = whole(100, 120_000)
+  .default(10_000)
+  .meta({ help: "timeout of one request to an endpoint" });
 const rangeBlocksMax = whole(1, 1_000_000).default(10_000).meta({
-  help: "the most blocks in one eth_getLogs; a provider's lower limit is found by trying",
+  help: "the maximum number of blocks in one eth_getLogs; a provider's lower limit is detected automatically",
 });
 
 function isMajority(group: { quorum?: number | undefined; rpcUrls: readonly string[] }): boolean {
@@ -67,7 +69,7 @@ const where = z.preprocess(
 const source = z
   .strictObject({
     rpcUrls: endpoints.meta({
-      help: "endpoints of the source chain, best three of different providers",
+      help: "endpoints of the source chain, ideally three from different providers",
     }),
     quorum,
     chainId: chainId.meta({ help: "the source chain's id; another chain is refused" }),
@@ -76,10 +78,10 @@ const source = z
       .string()
       .meta({ help: "the event's signature, such as Deposit(address indexed to, uint256 amount)" }),
     startBlock: whole(0, Number.MAX_SAFE_INTEGER).meta({
-      help: "the first block whose events count, usually that of the contract's deployment",
+      help: "the first block whose events are read, usually that of the contract's deployment",
     }),
     endBlock: whole(0, Number.MAX_SAFE_INTEGER).optional().meta({
-      help: "the last block whose events count; all trustees set the same future one to end a route",
+      help: "the last block whose events are read; to end a route, all trustees set the same future block",
     }),
     where: where.optional().meta({
       help: 'keeps only logs with these indexed arguments, such as {"to": "0x…"}; a list allows several values',
@@ -93,11 +95,11 @@ const source = z
     quiet,
     pollMs: whole(50, 60_000)
       .default(2_000)
-      .meta({ help: "how often a new final block is looked for" }),
+      .meta({ help: "how often to poll for a new final block" }),
     timeoutMs,
     rangeBlocksMax,
     recheckMs: whole(0, 86_400_000).default(600_000).meta({
-      help: "the least time until a block is read a second time, for omitted logs; 0 turns that off",
+      help: "the minimum time before a block is read a second time, to catch omitted logs; 0 turns that off",
     }),
   })
   .refine(isMajority, {
@@ -106,13 +108,14 @@ const source = z
   })
   .refine(({ startBlock, endBlock = startBlock }) => endBlock >= startBlock, {
     path: ["endBlock"],
-    message: "must be at least source.startBlock. Give a route's end in that route, not to all",
+    message:
+      "must be at least source.startBlock. Set endBlock in the route that it ends, not in the settings shared by all routes",
   });
 
 const watch = z
   .strictObject({
     rpcUrls: endpoints.meta({
-      help: "endpoints of the guard's chain, best three of different providers. With them the watch is on",
+      help: "endpoints of the guard's chain, ideally three from different providers. Setting them turns the watch on",
     }),
     quorum,
     startBlock: whole(0, Number.MAX_SAFE_INTEGER).meta({
@@ -127,12 +130,12 @@ const watch = z
       .positive()
       .max(1_000_000)
       .default(2_000)
-      .meta({ help: "most ever offered for a pause, in gwei per gas" }),
+      .meta({ help: "the maximum fee offered for a pause, in gwei per gas" }),
     leastTipGwei,
     marginMs: whole(0, 7 * 86_400_000)
       .default(600_000)
       .meta({
-        help: "a missing transaction refutes a payment once the source's final block is so much later; it covers the two chains' clocks",
+        help: "a missing transaction refutes a payment once the source's final block is this much later than the payment; it allows for clock differences between the two chains",
       }),
     approvalGasPerHour: whole(100_000, 1_000_000_000_000).optional().meta({
       help: "the gas that approvals may use in an hour, counted as 30,000 for each transaction and each hold. If unset, 10,000,000",
@@ -144,7 +147,7 @@ const watch = z
       help: "the guard mints what it pays, so a low balance raises no alert",
     }),
     quiet,
-    pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often a new block is looked for" }),
+    pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often to poll for a new block" }),
     timeoutMs,
     rangeBlocksMax,
   })
@@ -168,7 +171,9 @@ export const observerSchema = z.strictObject({
   source,
   destination: z.strictObject({
     chainId: chainId.meta({ help: "the id of the cluster's chain" }),
-    consumer: parsed(parseEvmAddress).meta({ help: "the contract there that acts on the results" }),
+    consumer: parsed(parseEvmAddress).meta({
+      help: "the contract on that chain that acts on the results",
+    }),
     allowMismatch: z
       .array(
         z.enum([
@@ -183,7 +188,7 @@ export const observerSchema = z.strictObject({
   }),
   watch: watch.optional(),
   stateFile: path.default("observer.db").meta({
-    help: "the cursor and the events; before a start without it, check source.startBlock and source.endBlock, or deposits could be paid twice",
+    help: "database of the cursor and the events; before you start without it, check source.startBlock and source.endBlock, or deposits could be paid twice",
   }),
   api: z
     .strictObject({

@@ -14,9 +14,9 @@ export const IGNORED_SETTINGS: Readonly<Record<string, string>> = {
   "protocol.profile": NO_SILENCE_BAN,
   "protocol.silenceStreakMax": NO_SILENCE_BAN,
   "network.bootstrap": "nodes find each other in etcd, or by consensus.peers",
-  "steps.directory": "the processes record no steps",
+  "steps.directory": "processes no longer record traces",
   "chain.deployedAtBlock": "the submitter no longer imports the contract's events",
-  "sender.resendHeads": "resending goes by time: see sender.resendMs",
+  "sender.resendHeads": "transactions are now resent after a set time: see sender.resendMs",
 };
 
 /** Where settings come from, besides the file. */

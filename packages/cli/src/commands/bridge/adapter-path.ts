@@ -71,6 +71,11 @@ export function checkMailboxFilter(
   const where = JSON.stringify({ sender, destination: Number(path.get("destination")) });
   const advice = `write ${where}, with the event ${DISPATCH}`;
   return [
-    check("source.where", "fail", "must keep the adapter's messages, and no stranger's", advice),
+    check(
+      "source.where",
+      "fail",
+      "must match the adapter's messages, and no other sender's",
+      advice,
+    ),
   ];
 }

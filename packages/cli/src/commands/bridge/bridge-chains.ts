@@ -77,7 +77,10 @@ export async function openChains(
       if (!(error instanceof ChainError)) throw error;
       if (error.code !== "WRONG_CHAIN") return out.warn(`${hostOf(url)} fails: ${error.message}`);
       const flag = side === "source" ? "--source-rpc" : "--rpc";
-      problems.push({ path: `${side}.chainId`, message: `does not fit ${flag}: ${error.message}` });
+      problems.push({
+        path: `${side}.chainId`,
+        message: `does not match ${flag}: ${error.message}`,
+      });
     }
   };
   await Promise.all([

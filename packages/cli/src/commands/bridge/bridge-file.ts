@@ -17,7 +17,10 @@ import {
 import { argument } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
 
-export const FILE = argument<string | undefined>("[file]", "the bridge file; else bridge.json");
+export const FILE = argument<string | undefined>(
+  "[file]",
+  "the bridge file (default: bridge.json)",
+);
 
 export type Tree = Readonly<Record<string, unknown>>;
 
@@ -89,10 +92,10 @@ function* contradictions({ source, guard, destination }: Bridge): Iterable<Bridg
     yield {
       path: "guard",
       message:
-        "is missing. For a consumer that is no guard, set destination.function to the name of its function that takes a log",
+        "is missing. For a consumer that is not a guard, set destination.function to the name of its function that takes a log",
     };
   if (guard !== undefined && destination.function !== undefined)
-    yield { path: "destination.function", message: "goes only with a consumer that is no guard" };
+    yield { path: "destination.function", message: "is only for a consumer that is not a guard" };
 }
 
 /** A key's location, such as "line 7, guard.delay". A missing key gets the line of its parent. */
@@ -128,7 +131,7 @@ export function withGroups(file: BridgeFile, groups: Tree): BridgeFile {
 export async function saveBridgeFile(file: BridgeFile): Promise<BridgeFile> {
   if (readBridgeText(file.path) !== file.text)
     throw new CliError(
-      `${file.path} has changed meanwhile, and nothing was sent: repeat the command`,
+      `${file.path} changed while the command ran, and nothing was sent: repeat the command`,
     );
   const text = `${JSON.stringify(file.tree, null, 2)}\n`;
   await replaceFile(file.path, text);

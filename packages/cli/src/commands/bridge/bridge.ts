@@ -27,7 +27,7 @@ const check = command({
       "--artifact <file>",
       "your own build of the consumer, to compare the deployed code",
     ),
-    contract: flag("--contract <name>", "one of several consumers in that file"),
+    contract: flag("--contract <name>", "the consumer's name, if that file has several contracts"),
     observer: flag(
       "--observer <file>",
       "an observer's configuration, to look for overlapping routes",
@@ -76,7 +76,7 @@ Exit code 1 if anything differs, or an account can't pay for one call.`,
       tellNext(out, isSame ? funds : [], [
         isSame
           ? "confirm each warning above. Then make a small deposit, and follow it: see docs/operate/bridge.md"
-          : "send no money there until you know why it differs. After an owner's change, update the file",
+          : "send no money to the contract until you know why it differs from the file. After an owner's change, update the file",
       ]);
     return exitCode;
   },

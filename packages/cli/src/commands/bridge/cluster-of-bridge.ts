@@ -33,7 +33,7 @@ export async function openCluster(directory: string, file: BridgeFile): Promise<
   const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
   if (valueBitsOf(charter) !== 256)
     throw usageError(
-      `the cluster in ${directory} has 64-bit values, which hold no hash and can't be widened. Make a new one from the same cards: ${COMMAND} cluster create --value-bits 256`,
+      `the cluster in ${directory} has 64-bit values, which are too small for a hash and can't be widened. Create a new cluster from the same cards: ${COMMAND} cluster create --value-bits 256`,
     );
   insistOnCluster(file, settings, directory);
   const trustees = charter.trustees.map(

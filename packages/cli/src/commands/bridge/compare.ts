@@ -97,7 +97,7 @@ export async function checkPlan(
         "source.startBlock",
         "warn",
         `chain ${source.chainId} is only at block ${newest}`,
-        "no deposit before the start is ever paid",
+        "deposits before the start block are never paid",
       ),
     );
   if (source.endBlock !== undefined && source.endBlock < newest)
@@ -130,7 +130,12 @@ export async function checkPlan(
     );
   for (const [name, value] of Object.entries(bridge.arguments))
     if (isAddress(value) && !(await hasCode(chains.source, value)))
-      await expectCode(`arguments.${name}`, value, "warn", "nor has the source chain");
+      await expectCode(
+        `arguments.${name}`,
+        value,
+        "warn",
+        "the source chain has no contract there either",
+      );
   checks.push(...checkFinality(source, integerOf(bridge.arguments["confirmationsMax"])));
   if (guard === undefined) return checks;
   await expectCode(
@@ -159,13 +164,13 @@ export async function checkPlan(
     );
   for (const { key, asset } of allowances)
     if (asset !== NATIVE_ASSET)
-      await expectCode(`${key}.asset`, asset, "warn", "so it is no token");
+      await expectCode(`${key}.asset`, asset, "warn", "so it is not a token");
   if (guard.delay < DELAY_SECONDS_ADVISED)
     checks.push(
       check(
         "guard.delay",
         "warn",
-        "it leaves the watches little time",
+        "the delay leaves the watches little time to detect a theft",
         "see docs/operate/theft.md",
       ),
     );
@@ -189,7 +194,7 @@ function same(key: string, found: string | null | undefined, expected: string): 
   return found === expected
     ? ok(expected)
     : fail(
-        `the contract has ${found ?? "none"}, and the file ${expected}`,
+        `the contract has ${found ?? "none"}, but the file has ${expected}`,
         "the other parties rely on the file. If the contract is right, as after an owner's change, update the file",
       );
 }
@@ -232,7 +237,7 @@ export async function checkDeployment(access: BridgeAccess): Promise<readonly Do
       check(
         "guard",
         "fail",
-        isGuard ? "is missing, but the contract is a guard" : "the contract is no guard",
+        isGuard ? "is missing, but the contract is a guard" : "the contract is not a guard",
       ),
     ];
   if (guard === undefined) return checks;
@@ -305,7 +310,7 @@ async function checkArguments(
   if (unseen.length === 0) return checks;
   return [
     ...checks,
-    notChecked("arguments", `no view of the same name shows ${unseen.join(", ")}`),
+    notChecked("arguments", `the contract has no view function to read ${unseen.join(", ")}`),
   ];
 }
 
@@ -355,6 +360,8 @@ async function checkGuard(
   }
   for (const { asset, capacity } of limits)
     if (capacity > 0n && !allowances.some((one) => one.asset === asset))
-      checks.push(check("guard.allowances", "fail", `the contract also has one for ${asset}`));
+      checks.push(
+        check("guard.allowances", "fail", `the contract also has an allowance for ${asset}`),
+      );
   return checks;
 }

@@ -56,7 +56,10 @@ export function observerConfig(
   for (const other of routes.filter((route) => route !== old)) {
     if (isSameConsumer(file, other))
       throw refusal(file, [
-        { path: "name", message: `observer.json has this bridge as ${String(other["name"])}` },
+        {
+          path: "name",
+          message: `observer.json already has this bridge, under the name ${String(other["name"])}`,
+        },
       ]);
     if (own.key !== null && "watch" in other && keyOf(groupOf(other["watch"])) === keyOf(own.key))
       throw usageError(
@@ -105,7 +108,7 @@ export function relayConfig(
   refuseOtherConsumer(
     file,
     before,
-    "relay.json is for another consumer, and a relay serves one: name another directory with --dir",
+    "relay.json is for another consumer, and a relay serves only one: name another directory with --dir",
   );
   const { leastTipGwei, ...destination } = groupOf(file.tree["destination"]);
   const sender = { ...groupOf(before["sender"]), ...defined({ leastTipGwei }) };
@@ -136,7 +139,7 @@ function sourceOf(file: BridgeFile, { sourceRpc, warn }: Own, before: Tree): Tre
   const source: Tree = { ...old, ...written, rpcUrls: sourceRpc, startBlock };
   for (const key of ["startBlock", "endBlock"].filter((one) => source[one] !== written[one]))
     warn(
-      `your source.${key} stays ${String(source[key])}, although ${file.path} takes more blocks`,
+      `your source.${key} stays ${String(source[key])}, although ${file.path} covers more blocks`,
     );
   const [was, agreed] = [finality, written["finality"] ?? "finalized"].map(String);
   if (finality !== undefined && was !== agreed)

@@ -38,13 +38,13 @@ import { writeRoutes } from "./routes/write-routes.ts";
 const apiPortOr = (usual: number): ReturnType<typeof flag<number>> =>
   flag(
     "--api-port <port>",
-    `for /health, /ready and /metrics; else ${usual}`,
+    `the port for /health, /ready and /metrics (default: ${usual})`,
     wholeNumber(0, 65_535),
   );
 
 const OBSERVER_PORT = 7_801;
 const RELAY_PORT = 7_901;
-const IF_NO_GUARDIAN = ". If you are no guardian, add --without-watch";
+const IF_NO_GUARDIAN = ". If you are not a guardian, add --without-watch";
 
 const verifyWatchStep = (config: string): string =>
   `verify the watch, and tell the guard's owner the result: ${COMMAND} doctor --config ${shellWord(config)}`;
@@ -56,14 +56,14 @@ const observer = command({
     directory: flagOr(".", "--dir <dir>", "the trustee's directory, with node.json"),
     home: flag(
       "--out <dir>",
-      "the observer's own directory, which the node must not read; else that of --dir",
+      "the observer's own directory, which the node must not read (default: that of --dir)",
     ),
     ...ENDPOINTS,
     key: flag(
       "--key <file>",
-      "the guardian's key; else the route's present one, or guardian.key in the observer's directory",
+      "the guardian's key (default: the route's current key, or guardian.key in the observer's directory)",
     ),
-    isUnwatched: toggle("--without-watch", "for a trustee that is no guardian"),
+    isUnwatched: toggle("--without-watch", "for a trustee that is not a guardian"),
     ...SIGNER,
     apiPort: apiPortOr(OBSERVER_PORT),
   },
@@ -143,7 +143,7 @@ const watch = command({
     ...ENDPOINTS,
     key: flag(
       "--key <file>",
-      "the guardian's key; else the route's present one, or guardian.key in that directory",
+      "the guardian's key (default: the route's current key, or guardian.key in that directory)",
     ),
     ...SIGNER,
     apiPort: apiPortOr(OBSERVER_PORT),
@@ -197,7 +197,7 @@ const relay = command({
     ...ENDPOINTS,
     key: flag(
       "--key <file>",
-      "the key that pays for gas; else the present one, or relay.key in that directory",
+      "the key that pays for gas (default: the current key, or relay.key in that directory)",
     ),
     ...SIGNER,
     apiPort: apiPortOr(RELAY_PORT),
@@ -218,7 +218,7 @@ const relay = command({
     const address = await addressOf(key, file.bridge.destination.chainId);
     if (guardiansOf(file.bridge).some((guardian) => guardian.address === address))
       throw usageError(
-        `${key.name} is a guardian's key, whose pause must not wait behind payments. Make another`,
+        `${key.name} is a guardian's key, and a pause must not queue behind payments. Create a separate key for the relay`,
       );
     const access = await verify(file, given, out);
 
@@ -255,7 +255,7 @@ async function verify(
 function readNode(file: string): NodeSettings {
   if (!existsSync(file))
     throw usageError(
-      `${file} is missing: copy all that the coordinator has sent into your directory, and name that with --dir`,
+      `${file} is missing: copy everything that the coordinator sent into your directory, and give that directory with --dir`,
     );
   const loaded = loadSettings({ schema: nodeSchema, file, env: process.env });
   if (loaded.ok) return loaded.value;

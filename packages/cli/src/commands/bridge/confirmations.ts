@@ -66,7 +66,10 @@ function* onSource({ source }: Bridge): Iterable<Confirmation> {
       `a successor pays the deposits after block ${endBlock}, or there are none`,
     ];
   if (where !== undefined)
-    yield ["source.where", `no log needs paying unless it matches ${JSON.stringify(where)}`];
+    yield [
+      "source.where",
+      `the only logs that need paying are those that match ${JSON.stringify(where)}`,
+    ];
   if (sharedWith.length > 0)
     yield ["source.sharedWith", `${sharedWith.join(", ")} may pay the same deposits a second time`];
 }
@@ -144,7 +147,7 @@ function* onAdapter({ topic, bridge }: BridgeFile): Iterable<Confirmation> {
   if (argumentNamed(bridge.arguments, "remoteBridge") !== undefined)
     yield [
       "installation",
-      "the token's owner can change its links, or the gateway can never be replaced",
+      "the token's owner is able to change its links; otherwise the gateway can never be replaced",
     ];
   if (topic === JOB_TOPIC)
     yield [
@@ -155,7 +158,7 @@ function* onAdapter({ topic, bridge }: BridgeFile): Iterable<Confirmation> {
   const tool = topic === DISPATCH_TOPIC ? "hyperlane warp apply" : "lz:oapp:wire";
   yield [
     "installation",
-    `once the adapter is installed, the configuration of ${tool} lists it, or that tool removes it`,
+    `once the adapter is installed, the configuration of ${tool} lists it, because otherwise that tool removes it`,
   ];
   yield [
     "installation",

@@ -77,14 +77,14 @@ function* unusedValues(
   if (showsEvent && lacks(topic))
     yield {
       path: "source.event",
-      message: `is ${source.event}, which is not the event that ${name} takes, so it would refuse every log. Copy the event's declaration from the source contract`,
+      message: `is ${source.event}, which is not the event that ${name} accepts, so it would refuse every log. Copy the event's declaration from the source contract`,
     };
   const addresses = { "source.address": source.address, "cluster.recorder": cluster?.recorder };
   for (const [path, address] of Object.entries(addresses))
     if (address !== undefined && lacks(address))
       yield {
         path,
-        message: `is ${address}, but ${name} would be deployed with another address, and would pay no deposit. Its constructor takes that address under another name: write the same one in "arguments"`,
+        message: `is ${address}, but ${name} would be deployed with another address, and would pay no deposit. Its constructor takes that address under another name: write the same address in "arguments"`,
       };
 }
 
@@ -107,7 +107,7 @@ function misfitOf(
   if (isGuard !== (guard !== undefined))
     return {
       path: "guard",
-      message: isGuard ? `is missing, but ${name} is a guard` : `${name} is no guard`,
+      message: isGuard ? `is missing, but ${name} is a guard` : `${name} is not a guard`,
     };
   if (isGuard || presenters.includes(destination.function ?? "")) return null;
   const message = `must name a function of ${name} that takes a log and an attempt: ${presenters.join(", ") || "it has none"}`;

@@ -52,7 +52,7 @@ import { sendCreation } from "./send-creation.ts";
 const INPUTS = {
   path: FILE,
   artifact: required("--artifact <file>", "the compiled consumer, from Foundry, Hardhat or solc"),
-  contract: flag("--contract <name>", "one of several consumers in that file"),
+  contract: flag("--contract <name>", "the consumer's name, if that file has several contracts"),
   sendLibrary: flag(
     "--send-library <address>",
     "deploy QuorateDvnSource on the source chain, for this send library of LayerZero",
@@ -60,12 +60,15 @@ const INPUTS = {
   ),
   allowsShallowFinality: ALLOW_SHALLOW_FINALITY,
   cluster: CLUSTER,
-  payWith: required("--pay-with <file>", "private key that pays; a guard gives it no rights"),
+  payWith: required(
+    "--pay-with <file>",
+    "file with the private key that pays for gas; it gets no rights in a guard",
+  ),
   ...ENDPOINTS,
-  dryRun: toggle("--dry-run", "check all and print the address, but send and write nothing"),
+  dryRun: toggle("--dry-run", "run all checks and print the address, but send and write nothing"),
   isSourceFuture: toggle("--future-source", "the source contract is deployed later"),
   succeeds: flag("--succeeds <file>", "start at the block after the end of this older bridge file"),
-  isAnother: toggle("--another", "deploy although another consumer takes the same deposits"),
+  isAnother: toggle("--another", "deploy even if another consumer pays the same deposits"),
   threshold: THRESHOLD,
   allowsFewApprovals: ALLOW_FEW_APPROVALS,
   allowedMismatches: ALLOW_MISMATCH,
@@ -241,12 +244,12 @@ async function refuseSecond(
   // The search below sees only mined deployments, so refuse while a transaction is pending.
   if (nonce > 0 && (await creator.stateOf({ payer, nonce: nonce - 1 })) === "open")
     throw new CliError(
-      `a transaction of ${withChecksum(payer)} is not mined yet, and may be an earlier deployment. Nothing was sent: repeat the command once it is`,
+      `a transaction of ${withChecksum(payer)} is not mined yet, and may be an earlier deployment. Nothing was sent: repeat the command once that transaction is mined`,
     );
   const { file } = access;
   const [address] = await findEarlierConsumers(access, { payer, nonce }, cleared);
   if (address !== undefined)
     throw new CliError(
-      `this key has deployed ${withChecksum(address)} for the same source, and two consumers would pay each deposit twice from source.startBlock ${file.bridge.source.startBlock} on. Take the copy of ${file.path} that names it. For a successor, give that copy to --succeeds. If both may act on the same logs, add that address to the list source.sharedWith. --another deploys anyway, but declares nothing to the observers`,
+      `this key has deployed ${withChecksum(address)} for the same source, and two consumers would pay each deposit twice from source.startBlock ${file.bridge.source.startBlock} on. Use the copy of ${file.path} that names it. For a successor, give that copy to --succeeds. If both may act on the same logs, add that address to the list source.sharedWith. --another deploys anyway, but declares nothing to the observers`,
     );
 }

@@ -58,7 +58,7 @@ async function minimumBalanceOf(
   const approvalWei = await costOfCall(chains.sending, APPROVAL, toolDependencies());
   return {
     costWei: approvalWei + GUARDIAN_GAS.reservedPauses * costWei,
-    purpose: "each hold costs an approval. The first one and the reserve for a pause",
+    purpose: "each hold costs an approval. The first approval plus the reserve for a pause",
   };
 }
 
@@ -73,7 +73,7 @@ export async function checkAccounts(
     for (const { name, address } of some) {
       const wei = await access.chains.destination.balanceWei(address, {});
       const detail = `${withChecksum(address)} has ${inCoins(wei)}`;
-      const advice = `${purpose} may need ${inCoins(costWei)} now, and far more in a rush`;
+      const advice = `${purpose} may need ${inCoins(costWei)} now, and far more when gas prices spike`;
       checks.push(
         wei >= costWei
           ? check(`${role} ${name}`, "ok", detail)

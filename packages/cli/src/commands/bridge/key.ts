@@ -11,7 +11,7 @@ import { warnIfBesideNode } from "../../keys/directories.ts";
 import { tellNext } from "./funds.ts";
 
 export const key = command({
-  about: "make the key of a guardian, a relay or a deployer, and print its address",
+  about: "create the key of a guardian, a relay or a deployer, and print its address",
   inputs: { file: argument("<file>", "the key's file; an existing one is only read") },
   examples: ["quorate bridge key anna-observer/guardian.key", "quorate bridge key relay.key"],
   notes: "Keep the file outside a node's directory, so that an intruder on the node can't read it.",

@@ -60,7 +60,8 @@ export async function chooseChain(given: {
   if ("problem" in look) {
     const { problem, mayComeLater } = look;
     if (!mayComeLater) throw usageError(problem);
-    const { ifSilent = "if it is to answer later only, name the chain with --chain-id" } = given;
+    const { ifSilent = "if the endpoint is not running yet, give the chain's id with --chain-id" } =
+      given;
     if (given.chainId === undefined) throw usageError(`${problem}; ${ifSilent}`);
     const finality = given.finality ?? "finalized";
     return { chainId: given.chainId, finality, why: [`could not be asked: ${problem}`] };
@@ -72,7 +73,7 @@ export async function chooseChain(given: {
     return await forDevelopment(chainId, given.rpc, given.finality);
   if (given.finality === undefined && !namesFinal)
     throw usageError(
-      `chain ${chainId} names no final block: say after how many confirmations one is final, such as --finality 30`,
+      `chain ${chainId} reports no finalized block: give the number of confirmations that make a block final, such as --finality 30`,
     );
   return { chainId, finality: given.finality ?? "finalized", ...paceOf(look) };
 }
@@ -86,7 +87,7 @@ export async function forDevelopment(
   rpc: readonly string[],
   finality?: Finality,
 ): Promise<ChainChoice> {
-  const choice = { chainId, pollMs: 250, why: ["a chain for development"] };
+  const choice = { chainId, pollMs: 250, why: ["a development chain"] };
   const answers = await Promise.all(devNodesAt(rpc).map((node) => node.minesOnDemand()));
   if (!answers.includes(true)) return { ...choice, finality: finality ?? 2 };
   const why = [...choice.why, "which mines only for transactions"];

@@ -21,7 +21,7 @@ import { readCharterFile } from "../../signed-files.ts";
 export const directoryOf = (path: string): string =>
   ["cluster.json", "charter.json"].includes(basename(path)) ? dirname(path) : path;
 
-export const DIRECTORY = argument("<dir>", "as made by `cluster create`", directoryOf);
+export const DIRECTORY = argument("<dir>", "the directory that `cluster create` made", directoryOf);
 
 export type ClusterDirectory = Awaited<ReturnType<typeof openClusterDirectory>>;
 
@@ -42,7 +42,7 @@ export async function openClusterDirectory(directory: string, needs: "etcd" | "c
   const nodeConfig = needsNodeFile ? readConfig(nodeFile) : peekConfig(nodeFile);
   const hasSubmitter = Object(nodeConfig).order !== "trustees";
   if (!hasSubmitter && needs === "etcd")
-    throw new CliError(`the cluster in ${directory} has no etcd: leave this step out`);
+    throw new CliError(`the cluster in ${directory} has no etcd: skip this step`);
   const loaded = hasSubmitter
     ? loadSettings({ schema: submitterSchema, file, env: process.env })
     : loadSettings({ schema: nodeSchema, file: nodeFile, env: process.env });

@@ -24,7 +24,7 @@ const init = command({
     directory: DIRECTORY,
     hosts: flag(
       "--etcd <urls>",
-      "etcd endpoints, separated by commas; else the submitter's",
+      "etcd endpoints, separated by commas (default: the submitter's)",
       httpUrls,
     ),
   },
@@ -54,16 +54,23 @@ const init = command({
 const deployContract = command({
   about: "deploy the cluster's contract, at the address derived from the first charter",
   inputs: {
-    named: argument<string | undefined>("[dir]", "as made by `cluster create`", directoryOf),
-    payWith: required("--pay-with <file>", "private key that pays; it gets no rights"),
+    named: argument<string | undefined>(
+      "[dir]",
+      "the directory that `cluster create` made",
+      directoryOf,
+    ),
+    payWith: required(
+      "--pay-with <file>",
+      "file with the private key that pays for gas; it gets no rights",
+    ),
     rpc: flag(
       "--rpc <urls>",
-      "EVM endpoints, separated by commas; else the configured ones",
+      "EVM endpoints, separated by commas (default: the configured ones)",
       httpUrls,
     ),
     expectedChain: flag(
       "--chain-id <number>",
-      "refuse a cluster of another chain",
+      "fail unless the cluster is for this chain",
       wholeNumber(1, 2 ** 48),
     ),
     update: flag(
@@ -85,7 +92,7 @@ const deployContract = command({
     const expected = recorderAddressOf(charter, factoryAddress);
     if (expected !== contractAddress)
       throw new CliError(
-        `another version of Quorate has made ${directory}: the contract there is ${contractAddress}, and this version would deploy ${expected}, which knows no earlier result. Go on with that version, or begin a new cluster: quorate cluster create`,
+        `another version of Quorate created ${directory}: the contract there is ${contractAddress}, and this version would deploy ${expected}, which has none of the earlier results. Go on with that version, or create a new cluster: quorate cluster create`,
       );
     out.note(`deploying to chain ${chainId} and waiting for a block…`);
     // On a chain without the well-known factory, an earlier run of this command deployed its own.
@@ -106,7 +113,7 @@ const deployContract = command({
     const movedFrom = address === contractAddress ? null : contractAddress;
     if (movedFrom !== null)
       out.warn(
-        `the contract's address is ${address}, not the planned ${movedFrom}: the chain lacks the usual CREATE2 factory, so one was deployed at ${factory}. The ${configs.size} configurations in ${directory} are rewritten: hand them out only now`,
+        `the contract's address is ${address}, not the planned ${movedFrom}: the chain lacks the usual CREATE2 factory, so one was deployed at ${factory}. The ${configs.size} configurations in ${directory} were rewritten: hand out these new ones`,
       );
     out.answer({ chainId, address, factory, movedFrom, ...made }, address);
   },
@@ -115,7 +122,9 @@ const deployContract = command({
 function directoryToDeploy(named: string | undefined, update: string | undefined): string {
   const directory = named ?? (update && join(dirname(update), ".."));
   if (!directory)
-    throw usageError("name the cluster's directory: the contract is made for its first charter");
+    throw usageError(
+      "give the cluster's directory: the contract is deployed for its first charter",
+    );
   if (update !== undefined && resolve(update) !== resolve(directory, "submitter", "submitter.json"))
     throw usageError(
       "--update must be the file submitter/submitter.json of the cluster's directory",

@@ -51,50 +51,58 @@ const INPUTS = {
     "[cards...]",
     "each trustee's card.json, from `trustee create`",
   ),
-  threshold: required("-t, --threshold <t>", "identical votes that decide", anyNumber),
-  out: required("--out <dir>", "directory to make; must not exist or be empty"),
+  threshold: required(
+    "-t, --threshold <t>",
+    "how many trustees must vote for the same value to decide it",
+    anyNumber,
+  ),
+  out: required("--out <dir>", "directory to create; it must be absent or empty"),
   name: flagOr("quorate", "--name <id>", "the cluster's id"),
   order: ORDER,
   valueBits: VALUE_BITS,
   etcd: flag(
     "--etcd <urls>",
-    "etcd endpoints, separated by commas; else on this machine",
+    "etcd endpoints, separated by commas (default: on this machine)",
     httpUrls,
   ),
-  postgres: flag("--postgres <url>", "PostgreSQL of the submitter; else on this machine"),
-  rpc: flag("--rpc <urls>", "EVM endpoints, separated by commas; else on this machine", httpUrls),
+  postgres: flag("--postgres <url>", "the submitter's PostgreSQL URL (default: on this machine)"),
+  rpc: flag(
+    "--rpc <urls>",
+    "EVM endpoints, separated by commas (default: on this machine)",
+    httpUrls,
+  ),
   chainId: flag(
     "--chain-id <number>",
-    "the chain's id; else what the endpoint says",
+    "the chain's id (default: read from the endpoint)",
     wholeNumber(1, 2 ** 48),
   ),
   finality: flag(
     "--finality <depth>",
-    "finalized, safe or a number of confirmations; else what fits the chain",
+    "finalized, safe or a number of confirmations (default: chosen for the chain)",
     finalityFrom,
   ),
   ...RULES,
   basePort: flagOr(
     BASE_PORT_DEFAULT,
     "--base-port <port>",
-    "for cards without addresses: submitter API; node i at base+i, its API at base+100+i",
+    "for cards without addresses: the submitter's API port; node i uses base+i, and base+100+i for its API",
     basePortFrom,
   ),
   trustees: flag(
     "--trustees <n>",
-    "in place of cards, a rehearsal: this machine makes the keys of so many",
+    "for a rehearsal without cards: create the keys of this many trustees on this machine",
     anyNumber,
   ),
   containers: toggle("--containers", "each node runs in a container whose DNS name is its node id"),
   compose: toggle(
     "--compose",
-    "for docker-compose.yml, a rehearsal: this machine makes all keys itself",
+    "for a rehearsal with docker-compose.yml: create all keys on this machine",
   ),
 };
 type CreateOptions = ValuesOf<typeof INPUTS>;
 
 export const createCluster = command({
-  about: "make the first charter and all configurations in a new directory",
+  about: "create the first charter and all configurations in a new directory",
   inputs: INPUTS,
   examples: [
     "quorate cluster create cards/*.json --threshold 4 --out my-cluster",
@@ -208,7 +216,7 @@ function addressesOf(cards: readonly Card[], size: number, basePort: number): Ad
     throw usageErrors(
       without.map(
         ({ trustee }) =>
-          `the card of ${trustee.nodeId} does not say where its node is: it must be made with --address`,
+          `the card of ${trustee.nodeId} has no address for its node: create the card with --address`,
       ),
     );
   return {
@@ -229,7 +237,7 @@ async function completeCompose(options: CreateOptions, terminal: Output): Promis
   const files = await writeComposeFiles(options.out);
   terminal.answer(
     { clusterId, directory: options.out, files },
-    `${options.out}: cluster ${clusterId} stands as it was made; ${files.length === 0 ? "nothing was missing" : `written: ${files.join(", ")}`}`,
+    `${options.out}: cluster ${clusterId} exists already and is unchanged; ${files.length === 0 ? "nothing was missing" : `written: ${files.join(", ")}`}`,
   );
   terminal.note(composeSteps(options));
 }
@@ -259,15 +267,19 @@ function checkCreate(
   const problems = [...thresholdProblems(size, threshold)];
   const hasAddresses = cards.some(({ address }) => address !== null);
   if (hasAddresses && options.containers)
-    problems.push("--containers goes without cards that have an address");
+    problems.push("--containers can't be used with cards that have an address");
   if (hasAddresses)
     for (const server of ["etcd", "rpc"] as const)
       if (options[server] === undefined && (server === "rpc" || options.order === "etcd"))
-        problems.push(`--${server} is missing: on a trustee's machine 127.0.0.1 is that machine`);
+        problems.push(
+          `--${server} is missing: the default of 127.0.0.1 would point each trustee at its own machine`,
+        );
   if (options.order === "trustees" && (options.etcd || options.postgres))
-    problems.push("--order trustees goes without --etcd and --postgres");
+    problems.push("--order trustees can't be used with --etcd or --postgres");
   if (options.order === "trustees" && size < 4)
-    problems.push("--order trustees needs four trustees: among fewer, one liar can split the log");
+    problems.push(
+      "--order trustees needs four trustees: with fewer, one Byzantine node can fork the log",
+    );
   const clusterId = parseClusterId(name);
   if (!clusterId.ok) problems.push(clusterId.error.message);
   const postgresUrl = parsePostgresUrl(postgres);
@@ -282,7 +294,7 @@ function nextSteps({ out, order }: CreateOptions): string {
     `${COMMAND} cluster secure-etcd ${out} --certificates           then start etcd with them`,
     `${COMMAND} cluster secure-etcd ${out}`,
     `${COMMAND} cluster init ${out}`,
-    `hand each trustee its own directory of ${out}: all in it goes beside the keys`,
+    `hand each trustee its own directory of ${out}: the trustee copies its contents next to its keys`,
     `${COMMAND} node --config node.json                             each trustee`,
     `${COMMAND} submitter --config ${join(out, "submitter", "submitter.json")}`,
   ];

@@ -35,7 +35,7 @@ export async function writeCertificates(
   const authorities = join(directory, AUTHORITIES);
   if ((etcd.caFile ?? etcd.certFile) !== undefined && !existsSync(authorities))
     throw new CliError(
-      `the configurations name certificates already, and ${authorities} is not there: put it back, or leave --certificates out if you have an authority of your own`,
+      `the configurations name certificates already, and ${authorities} is missing: restore it, or leave --certificates out if you have your own certificate authority`,
     );
   const hosts = etcd.hosts.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ""));
   const wanted = [

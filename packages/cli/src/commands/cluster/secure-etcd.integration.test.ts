@@ -28,7 +28,7 @@ beforeAll(async () => {
   const etcd = await startEtcd({ dataDir: scratch("etcd"), members: 1, tls });
   for (const file of ["anna/node.json", "submitter/submitter.json"])
     await updateConfig(at(file), "etcd", { hosts: [etcd.members[0]?.tlsUrl] });
-  expect(await secure()).toContain("etcd asks for a user now");
+  expect(await secure()).toContain("etcd now requires authentication, with these users");
   expect(await saidBy("cluster", "init", at())).toContain("written");
   return () => etcd.stop();
 });
@@ -57,7 +57,7 @@ it("a trustee that comes later needs only the files of --also, and can't be root
   const said = await saidBy("doctor", "--config", `${home}/node.json`);
   expect(said).toMatch(/^cluster +ok/m);
   expect(said).toMatch(/^etcd certificates +ok/m);
-  expect(await secure("--also", "root")).toContain("take another name");
+  expect(await secure("--also", "root")).toContain("choose another name");
 });
 
 it("a revoked user stays out, whatever its files and later runs say", async () => {
@@ -68,8 +68,8 @@ it("a revoked user stays out, whatever its files and later runs say", async () =
   const { clusterId } = (await openClusterDirectory(at())).charter;
   const [fault] = await findMemberFaults({ etcd: anna, clusterId }, systemClock());
   expect(fault?.text).toContain("does not know this user");
-  expect(await secure("--revoke", "submitter")).toContain("take another name");
-  expect(await secure("--revoke", "anna", "--certificates")).toContain("must ask etcd");
+  expect(await secure("--revoke", "submitter")).toContain("choose another name");
+  expect(await secure("--revoke", "anna", "--certificates")).toContain("needs to connect to etcd");
 });
 
 it("a root password that is offline is asked for, and no other is written", async () => {
@@ -179,7 +179,7 @@ it("a running process takes up other certificate files", async () => {
 it("certificates of an authority that is not here are used, and never replaced", async () => {
   const before = await readFile(at("anna/etcd.pem"));
   await rename(at("etcd-authorities"), scratch("offline"));
-  expect(await secure()).toContain("etcd asks for a user now");
-  expect(await secure("--certificates")).toContain("an authority of your own");
+  expect(await secure()).toContain("etcd now requires authentication, with these users");
+  expect(await secure("--certificates")).toContain("your own certificate authority");
   expect(await readFile(at("anna/etcd.pem"))).toEqual(before);
 });

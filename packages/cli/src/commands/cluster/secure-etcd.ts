@@ -23,7 +23,7 @@ const INPUTS = {
   directory: DIRECTORY,
   certificates: toggle(
     "--certificates",
-    "only make or renew the certificates, which etcd needs to start",
+    "only create or renew the certificates, which etcd needs to start",
   ),
   also: flagOr<readonly string[]>(
     [],
@@ -33,7 +33,7 @@ const INPUTS = {
   revoke: flagOr<readonly string[]>(
     [],
     "--revoke <names...>",
-    "delete these users; no later run makes them again",
+    "delete these etcd users; later runs do not recreate them",
   ),
 };
 
@@ -46,7 +46,8 @@ export const secure = command({
     "quorate cluster secure-etcd my-cluster --also frida",
     "quorate cluster secure-etcd my-cluster --revoke ben",
   ],
-  notes: "Certificates and passwords go into files beside each configuration. May be given again.",
+  notes:
+    "Certificates and passwords go into files beside each configuration. The command is idempotent.",
   run,
 });
 
@@ -56,16 +57,16 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   const { charter, settings, configs } = cluster;
   for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke])
     if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
-      throw usageError(`${name} can't be a trustee's user of etcd: take another name`);
+      throw usageError(`${name} can't be a trustee's user name in etcd: choose another name`);
   if (certificates === true && revoke.length > 0)
-    throw usageError("--revoke must ask etcd: leave --certificates out");
+    throw usageError("--revoke needs to connect to etcd: leave --certificates out");
   const authorities = join(directory, AUTHORITIES);
   const isIssuer = certificates === true || existsSync(authorities);
   const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
   if (certificates === true) {
     out.answer({ issued }, `issued: ${issued.join(", ") || "none"}`);
     return out.note(
-      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operate/etcd.md#etcd). Then give this command without --certificates.`,
+      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operate/etcd.md#etcd). Then run this command without --certificates.`,
     );
   }
   const names = [...configs.keys(), ...also];
@@ -98,7 +99,7 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   const given = names.filter((name) => !revoked.includes(name));
   out.answer(
     { users: given, revoked, others, issued, rolesHold },
-    `etcd asks for a user now: ${given.join(", ")}`,
+    `etcd now requires authentication, with these users: ${given.join(", ")}`,
   );
   if (revoked.length > 0) out.note(`revoked: ${revoked.join(", ")}`);
   if (others.length > 0)
@@ -107,11 +108,12 @@ async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
   if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
   if (!rolesHold)
     out.warn(
-      "this release of etcd does not hold trustees to their roles (CVE-2026-33343): take 3.5.36, 3.6.14, 3.7.5 or later",
+      "this release of etcd does not enforce the trustees' roles (CVE-2026-33343): upgrade to 3.5.36, 3.6.14, 3.7.5 or later",
     );
-  if (etcd.certFile === undefined) out.warn("etcd asks for no certificate: see --certificates");
+  if (etcd.certFile === undefined)
+    out.warn("etcd does not require client certificates: see --certificates");
   else if (!isIssuer && also.length > 0)
-    out.warn(`no certificate was issued, since ${authorities} is not there`);
+    out.warn(`no certificate was issued, because ${authorities} is missing`);
   if (issued.length > 0) out.note(`issued: ${issued.join(", ")}`);
   const offline = [rootFile, ...(isIssuer ? [authorities] : [])];
   out.note(

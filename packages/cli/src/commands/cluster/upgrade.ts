@@ -33,7 +33,7 @@ export const upgradeCluster = command({
     "quorate cluster upgrade --config submitter.json --without trustee-5",
   ],
   notes:
-    "The cluster keeps running, and the command is safe to repeat. Afterwards no node may be rolled back.\nExit code 1: a process is not ready, and nothing was switched.",
+    "The cluster keeps running, and the command is idempotent. Afterwards no node may be rolled back.\nExit code 1: a process is not ready, and nothing was switched.",
   run: ({ config, ...request }, out) =>
     withCluster(config, out, (cluster) => upgradeAction(request, out, cluster)),
 });
@@ -51,7 +51,9 @@ export async function upgradeAction(
       "this cluster has no etcd, so there is nothing to switch: upgrade each node",
     );
     if (config.set.rules.version < RULES_VERSION)
-      out.note(`Then raise the rules: quorate trustee rules --rules-version ${RULES_VERSION}`);
+      out.note(
+        `Then raise the rules version: quorate trustee rules --rules-version ${RULES_VERSION}`,
+      );
     return EXIT.ok;
   }
   const from = config.dataVersion ?? DATA_VERSIONS.oldest;
@@ -76,7 +78,7 @@ export async function upgradeAction(
   }
   if (!(await etcd.mayRaiseDataVersion())) {
     const problem =
-      "this user of etcd may not switch the cluster: give --config the submitter's configuration";
+      "this etcd user may not switch the cluster: give --config the submitter's configuration";
     if (!dryRun) throw usageError(problem);
     out.warn(problem);
   }

@@ -5,7 +5,7 @@ import { flagOr } from "../../command.ts";
 export const VALUE_BITS = flagOr<ValueBits>(
   64,
   "--value-bits <bits>",
-  "width of values, for the cluster's life: 64, or 256 for hashes and amounts in wei",
+  "width of values, fixed for the cluster's lifetime: 64, or 256 for hashes and amounts in wei",
   (text) => {
     if (text === "64") return 64;
     if (text === "256") return 256;

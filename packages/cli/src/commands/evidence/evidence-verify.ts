@@ -62,8 +62,8 @@ export const verifyFiles = command({
     "quorate evidence verify old.evidence.json --cluster old-cluster/cluster.json",
     "quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'",
   ],
-  notes: `The charter inside a file may be made up. Without one to compare with, the answer names the
-fingerprint under which it holds; with --charter every charter of the file must be one that you
+  notes: `The charter inside a file may be forged. Without --charter, the output gives the charter
+fingerprint under which the evidence is valid; with --charter every charter of the file must be one that you
 named. Exit code 0: every file is good, 1: one is not, 2: one needs a newer release.`,
   run: async ({ files, charter, setFingerprint, cluster }, out) => {
     const named = [...(await charterPins(charter)), ...(await setPins(setFingerprint, cluster))];

@@ -36,8 +36,11 @@ const list = command({
   inputs: {
     tx: flag("--tx <tx>", "only this transaction's", parsedBy(parseTxId)),
     trustee: flag("--trustee <id>", "only this trustee's: its node id or its peer id"),
-    history: toggle("--history", "only from the submitter, in the order of recording"),
-    grouped: toggle("--group-absences", "the same, with one row for each stretch of absence"),
+    history: toggle(
+      "--history",
+      "list only the submitter's records, in the order in which they were recorded",
+    ),
+    grouped: toggle("--group-absences", "the same, with one row for each period of absence"),
     limit: flagOr(1_000, "--limit <n>", "maximum number of rows", wholeNumber(1, 100_000)),
     node: NODE,
   },
@@ -60,7 +63,7 @@ const list = command({
       const page = await client.evidence({ after, tx, node: trustee, limit: left, ...view });
       found.push(...page.evidence);
       if (page.lacking !== undefined)
-        out.warn(`silences that have left etcd are not listed: ${page.lacking}`);
+        out.warn(`missed votes that were already purged from etcd are not listed: ${page.lacking}`);
       after = page.next ?? undefined;
     } while (after !== undefined && found.length < limit);
     const more = after !== undefined || found.length > limit;
@@ -112,7 +115,7 @@ const exportFile = command({
   about: "write a file that proves the violation without the cluster",
   inputs: {
     id: ID,
-    file: flag("-o, --out <file>", "file to make; without it the file goes to stdout"),
+    file: flag("-o, --out <file>", "file to create; without it the file goes to stdout"),
     force: toggle("-f, --force", "replace the file if it exists"),
     node: flag("-n, --node <url>", "node to ask, which signs the file [QUORATE_NODE]", httpUrl),
   },

@@ -54,7 +54,7 @@ export async function statusAction(out: Output, cluster: ClusterAccess): Promise
   const list = table(["NAME", "ROLE", "STATE", "BLOCK", "JOURNAL"], cells, out.dataStyle.dim);
   const advice = restartAdvice(survey, (peer) => nameOf(peer, cluster, proposed));
   out.answer({ final, locked, ready, needed, nodes: rows, advice }, `${summary}\n\n${list}`);
-  if (advice !== null) out.note(`\nThe log stands still: ${advice}`);
+  if (advice !== null) out.note(`\nThe log is stalled: ${advice}`);
 }
 
 export async function haltAction(out: Output, cluster: ClusterAccess): Promise<void> {
@@ -66,8 +66,7 @@ export async function haltAction(out: Output, cluster: ClusterAccess): Promise<v
     const ready = committee.filter((peer) => stateOfNode(nodes.get(peer)) === "ready").length;
     if (ready >= quorumSizeOf(committee.length)) {
       out.warn(`${ready} trustees can sign blocks, so the log needs no restart`);
-      if (!(await out.confirm("Halt this node all the same?")))
-        throw new CliError("nothing is halted");
+      if (!(await out.confirm("Halt this node anyway?"))) throw new CliError("nothing is halted");
     }
     writeHalt(blocks, cluster.config.set.epoch);
   }
@@ -100,7 +99,7 @@ export async function resumeAction(out: Output, cluster: ClusterAccess): Promise
         `${risk}. Complete it, or wait until it has expired: see ${COMMAND} proposals`,
       );
     out.warn(risk);
-    if (!(await out.confirm("Resume all the same?"))) throw new CliError("the node stays halted");
+    if (!(await out.confirm("Resume anyway?"))) throw new CliError("the node stays halted");
   }
   writeHalt(blocks, null);
   await awaitNode(cluster);
@@ -127,14 +126,14 @@ export async function restartAction(
   const { set, signed } = cluster.config;
   const known = signed.flatMap(({ charter }): string[] => [...charter.byNodeId.keys()]);
   const unknown = options.without.find((name) => !known.includes(name));
-  if (unknown !== undefined) throw usageError(`--without: ${unknown} is no trustee`);
+  if (unknown !== undefined) throw usageError(`--without: ${unknown} is not a trustee`);
   const { restart, missing, mayLoseBlocks } = ownPlan(set, cluster);
   const awaited = missing
     .map((peer) => nameOf(peer, cluster))
     .filter((name) => !options.without.includes(name));
   if (awaited.length > 0)
     throw new CliError(
-      `not halted at this node's last block: ${awaited.join(", ")}. Each must start its node and run ${COMMAND} log halt. Watch ${COMMAND} log status, or leave one out with --without NAME`,
+      `these trustees are not halted at this node's last block: ${awaited.join(", ")}. Each must start its node and run ${COMMAND} log halt. Watch ${COMMAND} log status, or leave one out with --without NAME`,
     );
   if (mayLoseBlocks && options.acceptLoss !== true)
     throw new CliError(

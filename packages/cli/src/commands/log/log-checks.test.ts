@@ -45,19 +45,21 @@ test.each([
   ["rhhhh", {}, "log halt first"],
   ["hhh--", {}, "needs 1 more of node-004, node-005"],
   ["lllhh", { locked: { ...FINAL, height: 10 } }, "this node finds block 10"],
-  ["lllhh", { atMs: 0 }, "node reports nothing"],
+  ["lllhh", { atMs: 0 }, "node has reported no recent status"],
 ])("no restart is signed with the nodes %s and %o", (states, more, why) => {
   expect(() => checkRestart(RESTART, recordingTerminal(), clusterWith(states, more))).toThrow(why);
 });
 
 test("no restart is signed where etcd orders the votes", () => {
-  expect(() => checkRestart(RESTART, recordingTerminal(), {})).toThrow("etcd orders");
+  expect(() => checkRestart(RESTART, recordingTerminal(), {})).toThrow(
+    "this cluster runs in etcd mode",
+  );
 });
 
 test.each([
   [[], "last block: node-005."],
   [["node-005"], "--accept-loss"],
-  [["nemo"], "nemo is no trustee"],
+  [["nemo"], "nemo is not a trustee"],
 ])("a restart that lacks a survivor is not proposed without %j", async (without, why) => {
   await expect(
     restartAction({ without }, recordingTerminal(), clusterWith("lllh-")),

@@ -27,12 +27,12 @@ const TRUSTEES_MIN = 4;
 const RESTARTS_RESERVED = 3;
 
 export const LOSS =
-  "too many journals of blocks are lost or missing, so the newest final blocks may be lost too";
+  "too many block journals are lost or missing, so the newest final blocks may be lost too";
 
 /** @throws CliError */
 export function logOf({ log }: ClusterAccess): LogFiles {
   if (log !== undefined) return log;
-  throw new CliError("etcd orders this cluster's votes, so it has no log of the trustees");
+  throw new CliError("this cluster runs in etcd mode, so it has no consensus log");
 }
 
 function freshStatus(log: LogFiles): Survey | null {
@@ -45,7 +45,7 @@ export function statusOf(cluster: ClusterAccess): Survey {
   const status = freshStatus(logOf(cluster));
   if (status !== null) return status;
   throw new CliError(
-    "this trustee's node reports nothing: start it with this release, and repeat the command",
+    "this trustee's node has reported no recent status: start it with this release, and repeat the command",
   );
 }
 
@@ -78,7 +78,7 @@ export function checkLogSize({ trustees }: Charter, { log, config }: ClusterAcce
   const shrinks = trustees.length < config.set.trustees.length;
   if (log !== undefined && shrinks && trustees.length < TRUSTEES_MIN)
     throw new CliError(
-      `the trustees' order needs four trustees: among ${trustees.length}, one liar can split the log. Add a trustee first, or swap one with ${COMMAND} trustee replace NAME CARD`,
+      `BFT mode needs four trustees: with ${trustees.length}, one Byzantine node can fork the log. Add a trustee first, or swap one with ${COMMAND} trustee replace NAME CARD`,
     );
 }
 
@@ -108,7 +108,7 @@ export function checkRestart(charter: Charter, out: Output, cluster: ClusterAcce
     );
   if (signersLacking > 0)
     throw new CliError(
-      `the restarted log could make no block: it needs ${signersLacking} more of ${names}, halted and caught up`,
+      `the restarted log could not produce blocks: it needs ${signersLacking} more of ${names}, halted and caught up`,
     );
   if (missing.length > 0) out.warn(`the restart goes ahead without ${names}`);
   if (mayLoseBlocks) out.note(out.style.bad(`WARNING: ${LOSS}`));
@@ -123,7 +123,7 @@ export function whyHeldBack(charter: Charter, out: Output, { log }: ClusterAcces
   const status = freshStatus(log);
   if (status === null) {
     out.warn(
-      "this trustee's node reports nothing, so it is unknown whether the next trustees are ready",
+      "this trustee's node has reported no recent status, so it is unknown whether the next trustees are ready",
     );
     return null;
   }

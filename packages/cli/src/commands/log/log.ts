@@ -19,18 +19,18 @@ const halt = command({
 });
 
 const resume = command({
-  about: "undo `log halt`, when the trustees have given up the restart",
+  about: "undo `log halt`, when the trustees have abandoned the restart",
   inputs: { config: CONFIG },
   examples: ["quorate log resume"],
   run: onCluster((_given, ...rest) => resumeAction(...rest)),
 });
 
 const restart = command({
-  about: "propose a charter that restarts a log which has lost too many disks",
+  about: "propose a charter that restarts the log after too many nodes have lost their disks",
   inputs: {
     ...PROPOSING,
     without: repeated("--without <name>", "do not wait for this trustee; may be repeated"),
-    acceptLoss: toggle("--accept-loss", "go on even if the newest final blocks may be lost"),
+    acceptLoss: toggle("--accept-loss", "continue even if the newest final blocks may be lost"),
   },
   examples: ["quorate log restart --dry-run", "quorate log restart --without trustee-5"],
   notes: "First each trustee runs `quorate log halt`. Afterwards the others run `quorate approve`.",

@@ -31,7 +31,7 @@ import { renderCluster, renderJoin, renderLookUp } from "./render.ts";
 const DRY_RUN = toggle("--dry-run", "read and check everything, and keep nothing");
 const OLD_NODE = required(
   "-c, --config <file>",
-  "the old node's configuration; its QUORATE_ variables count too",
+  "the old node's configuration; its QUORATE_ variables apply too",
 );
 const blockNumber = wholeNumber(0, Number.MAX_SAFE_INTEGER);
 
@@ -47,15 +47,20 @@ const exitingOnSignal = <T>(task: () => Promise<T>): Promise<T> =>
   handlingSignals((name) => process.exit(exitCodeAfter(name)), task);
 
 const prepare = command({
-  about: "step 1, each trustee: make its new directory, and a handover that holds no key",
+  about:
+    "step 1, each trustee: create its new directory, and a handover folder that holds no private key",
   inputs: {
     config: OLD_NODE,
     out: required("--out <dir>", "the node's new directory"),
-    address: flag("--address <addr>", "where others reach the node; else as configured"),
+    address: flag(
+      "--address <addr>",
+      "the address at which others reach the node (default: as configured)",
+    ),
     dryRun: DRY_RUN,
   },
   examples: ["quorate migrate prepare --config old/node.json --out anna"],
-  notes: "Stop the old node first. A repetition keeps the keys, and copies the journals again.",
+  notes:
+    "Stop the old node first. Running the command again keeps the keys, and copies the journals again.",
   run: async ({ config, dryRun = false, ...given }, out) => {
     if (given.address !== undefined) checkAddress(given.address);
     const report = await prepareTrustee({
@@ -80,21 +85,33 @@ const cluster = command({
     handovers: argument<readonly string[]>("<handovers...>", "each trustee's folder from step 1"),
     config: required(
       "-c, --config <file>",
-      "the old submitter's configuration; its QUORATE_ variables count too",
+      "the old submitter's configuration; its QUORATE_ variables apply too",
     ),
     out: required("--out <dir>", "the new cluster's directory"),
     backup: flag("--backup <dir>", "read this old backup instead of etcd and PostgreSQL"),
     order: ORDER,
-    etcd: flag("--etcd <urls>", "the new cluster's etcd; else the old one, with --name", httpUrls),
+    etcd: flag(
+      "--etcd <urls>",
+      "the new cluster's etcd (default: the old one, which needs a new --name)",
+      httpUrls,
+    ),
     postgres: flag(
       "--postgres <url>",
-      "the new cluster's PostgreSQL; else a new schema in the old one",
+      "the new cluster's PostgreSQL (default: a new schema in the old one)",
     ),
-    rpc: flag("--rpc <urls>", "EVM endpoints, separated by commas; else the old ones", httpUrls),
-    name: flag("--name <id>", "the new cluster's id; else the old one", parsedBy(parseClusterId)),
+    rpc: flag(
+      "--rpc <urls>",
+      "EVM endpoints, separated by commas (default: the old ones)",
+      httpUrls,
+    ),
+    name: flag(
+      "--name <id>",
+      "the new cluster's id (default: the old one)",
+      parsedBy(parseClusterId),
+    ),
     threshold: flag(
       "-t, --threshold <t>",
-      "identical votes that decide; else as before",
+      "how many trustees must vote for the same value (default: as before)",
       wholeNumber(1, 100),
     ),
     valueBits: VALUE_BITS,
@@ -105,15 +122,16 @@ const cluster = command({
     "quorate migrate cluster handovers/* --config old/submitter.json --etcd https://etcd-new:2379 --out new",
     "quorate migrate cluster handovers/* --config old/submitter.json --backup last --order trustees --out new",
   ],
-  notes: "It only reads the old cluster. A repetition verifies the directory, and changes nothing.",
+  notes:
+    "It only reads the old cluster. Running it again verifies the directory, and changes nothing.",
   run: async ({ config, dryRun = false, ...given }, out) => {
     const old = readOldSubmitter(config, process.env);
     const { order, etcd, postgres, name = old.settings.clusterId, out: directory } = given;
     if (order === "trustees" && (etcd ?? postgres) !== undefined)
-      throw usageError("--order trustees goes without --etcd and --postgres");
+      throw usageError("--order trustees can't be used with --etcd or --postgres");
     if (order === "etcd" && etcd === undefined && name === old.settings.clusterId)
       throw usageError(
-        `the old etcd keeps its keys of cluster ${name}: give the new cluster another --etcd or another --name, or use --order trustees`,
+        `the old etcd still holds the data of cluster ${name}: give the new cluster another --etcd or another --name, or use --order trustees`,
       );
     const report = await exitingOnSignal(() => migrateCluster({ ...given, dryRun, old }, out.note));
     for (const warning of report.warnings) out.warn(warning);
@@ -167,7 +185,7 @@ const joinCommand = command({
     ),
     acceptChanges: toggle(
       "--accept-changes",
-      "join despite the changes that a run without it lists",
+      "accept the changes that a run without this flag lists",
     ),
     dryRun: DRY_RUN,
   },
@@ -190,7 +208,7 @@ const joinCommand = command({
     if (report.outcome === "written")
       sayNext(out, [
         "compare the charter and the old contract above with the other trustees",
-        `if the trustees order the votes, fund ${account}`,
+        `with --order trustees, fund ${account}`,
         `${COMMAND} node --config ${join(given.out, "node.json")}`,
       ]);
     return exitCodeIf(report.outcome !== "refused" && report.outcome !== "unaccepted");

@@ -16,7 +16,7 @@ export const THRESHOLD = flag(
 
 export const ALLOW_FEW_APPROVALS = toggle(
   "--allow-few-approvals",
-  "accept a number of approvals that stolen trustees could reach alone",
+  "accept a number of approvals that a thief with the trustees' keys could reach alone",
 );
 
 export const OVERRIDE_ADVICE = "To accept that risk, add --allow-few-approvals";

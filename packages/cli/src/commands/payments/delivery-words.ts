@@ -18,7 +18,7 @@ export const NEXT_DELIVERY_STEP: Readonly<Record<DeliveryState, string | null>> 
     "the other verifiers attest it, and the bridge's executor delivers it. To deliver it by hand, see docs/build/adapters.md",
   delivered: null,
   unknown: "look it up in the bridge's explorer",
-  blocked: "if that lasts, see deploy/runbooks/ChannelBlocked.md",
+  blocked: "if this persists, see deploy/runbooks/ChannelBlocked.md",
   suspended:
     "each verifier must verify it again. For a QuorateRepeatableDvn, run `quorate relay --again` with the same hash",
   discarded: "it will never be delivered: ask the application's owner for a refund",

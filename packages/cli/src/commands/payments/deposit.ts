@@ -39,7 +39,8 @@ const NEXT: Readonly<Record<Stage, string | null>> = {
   paid: null,
 };
 
-const NEXT_IF_REFUSED = "it can't be paid while that lasts. A relay tries again every few minutes";
+const NEXT_IF_REFUSED =
+  "it can't be paid while the refusal persists. A relay tries again every few minutes";
 const NEXT_IF_UNFUNDED =
   "the consumer lacks funds. Its owner rules out a theft with `quorate guard check`, and funds it. A relay then pays within a few minutes";
 const NEXT_IF_DISPLACED_WITHOUT_GUARD =

@@ -150,7 +150,7 @@ async function firstRecorderOf(
   const before = move && (await history.guard.status(move.at.block - 1).catch(() => null));
   if (move !== undefined && !before)
     out.note(
-      `The endpoints lack the state before the move of block ${move.at.block}. What came before it counts as old, which is wrong if the recorder was ${status.recorder} then too.`,
+      `The endpoints lack the state before the move of block ${move.at.block}. Everything before the move is treated as old, which is wrong if the recorder was ${status.recorder} then too.`,
     );
   return before?.recorder ?? null;
 }
@@ -178,7 +178,7 @@ function judgeOf(access: GuardAccess): (claim: PaymentEvent) => Promise<CheckVer
 export function renderCheck(checked: Check, out: Output): string {
   const text = renderFindings(checked, out);
   if (checked.incomplete === null) return text;
-  return `${text}\n${out.dataStyle.bad("This rules out no theft:")} ${checked.incomplete}`;
+  return `${text}\n${out.dataStyle.bad("This does not rule out a theft:")} ${checked.incomplete}`;
 }
 
 function renderFindings({ fromBlock, compared, findings }: Check, out: Output): string {
@@ -203,7 +203,9 @@ function renderFindings({ fromBlock, compared, findings }: Check, out: Output): 
   const isDisplacing = old.some(blocksDeposit);
   return [
     `Old, from before the owner moved or resumed the guard:\n${tableOf(old)}`,
-    ...(isDisplacing ? ["A deposit is still displaced: move again to the same cluster."] : []),
+    ...(isDisplacing
+      ? ["A deposit is still displaced: move the guard again to the same cluster."]
+      : []),
     ...(recent.length === 0 ? [] : [`${out.dataStyle.bad("New:")}\n${explained}`]),
     `${summary} Of the others, ${old.length} are old and ${recent.length} are new.`,
   ].join("\n\n");

@@ -12,7 +12,7 @@ import type { GuardAccess } from "./route-access.ts";
 
 export const FROM_BLOCK = flag(
   "--from-block <number>",
-  "search the guard's events from this block on; else from its deployment",
+  "search the guard's events from this block on (default: from its deployment)",
   wholeNumber(0, Number.MAX_SAFE_INTEGER),
 );
 

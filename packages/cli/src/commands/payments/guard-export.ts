@@ -58,7 +58,7 @@ const INPUTS = {
   toDay: flag("--to-date <date>", "list deposits made up to the end of this day, in UTC", parseDay),
   fromSourceBlock: flag(
     "--from-source-block <number>",
-    "list the deposits from this block on; else from the guard's first source block",
+    "list the deposits from this block on (default: the guard's first source block)",
     wholeNumber(0, Number.MAX_SAFE_INTEGER),
   ),
   fromBlock: FROM_BLOCK,
@@ -91,7 +91,7 @@ The "logged" columns are the source's, if its event has such arguments. Those fr
 "sender" has signed the deposit's transaction. For a contract wallet, that is not the wallet's address.
 An approval guard adds the column "settled". If it is true, the state is paid, but the owner pays by hand.
 A reorg can undo a recent settlement, so pay only once \`quorate deposit\` says that it is final.
-Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. Programs take jsonl.`,
+Each CSV cell begins with an apostrophe, so that a spreadsheet keeps it as text. For programs, use jsonl.`,
   run,
 });
 
@@ -132,7 +132,7 @@ async function run(given: Given, out: Output): Promise<void> {
       const remedy = canContinue
         ? `continue with --after ${formatCursor(cursorAt(next))}`
         : "discard it, and repeat the command";
-      out.warn(`the export broke off after ${sheet.count} deposits: ${remedy}`);
+      out.warn(`the export was interrupted after ${sheet.count} deposits: ${remedy}`);
     }
     throw error;
   }
@@ -169,7 +169,7 @@ function refuseContradictions(given: Given, out: Output): void {
   const { format, after, fromDay, toDay, fromSourceBlock, fromBlock } = given;
   if (out.json && format !== undefined) throw usageError("give --json or --format, not both");
   if (given.hasNumbers && (out.json || format === "jsonl"))
-    throw usageError("--numbers goes only with CSV");
+    throw usageError("--numbers works only with CSV");
   if ([after, fromDay, fromSourceBlock].filter((start) => start !== undefined).length > 1)
     throw usageError("give only one of --after, --from-date and --from-source-block");
   if (fromDay !== undefined && toDay !== undefined && toDay < fromDay)

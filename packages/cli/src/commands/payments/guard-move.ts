@@ -69,7 +69,7 @@ in JSON "startBlock". docs/operate/theft.md has the whole recovery.`,
       out.warn("the guard is not paused, so this list of forged payments may still grow");
     if (paid.some(({ verdict }) => verdict === "missing" || verdict === "unverified"))
       out.warn(
-        "missing and unverified payments stay spent. If one turns out to displace a true log, move again to the same cluster",
+        "missing and unverified payments stay spent. If one turns out to displace a true log, move the guard again to the same cluster",
       );
     const forged = paymentsToUnspend(checked?.findings ?? []);
     const { status } = access;
@@ -112,11 +112,13 @@ async function checkCluster(
   const { recorder, clusterId } = next;
   if (!(await history.isWideRecorder(recorder)))
     throw new CliError(
-      `${recorder} is no recorder of a 256-bit cluster. Create the cluster with --value-bits 256, and deploy its contract first`,
+      `${recorder} is not the recorder of a 256-bit cluster. Create the cluster with --value-bits 256, and deploy its contract first`,
     );
   const isSameRecorder = recorder === status.recorder;
   if (isSameRecorder)
-    out.warn("the guard has this recorder already: keys that can write to it keep their power");
+    out.warn(
+      "the guard has this recorder already: keys that can write to it can still authorize payments",
+    );
   if (next.charter === undefined) {
     if (isSameRecorder && clusterId === status.clusterId) return;
     return out.warn(

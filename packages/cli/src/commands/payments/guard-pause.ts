@@ -43,7 +43,7 @@ const INPUTS = {
   ...KEY,
   feeCapGwei: flag(
     "--fee-cap-gwei <gwei>",
-    `most offered for a unit of gas; else watch.feeCapGwei, or ${FEE_CAP_GWEI}`,
+    `the maximum fee per gas, in gwei (default: watch.feeCapGwei, or ${FEE_CAP_GWEI})`,
     wholeNumber(1, 1_000_000),
   ),
   timeout: flagOr(
@@ -71,7 +71,7 @@ export const pause = command({
     "quorate guard pause --rpc https://… --guard 0x… --key-file guardian.json --password-file password",
   ],
   notes: `Without a flag for the key it takes the watch's, from the observer's configuration.
-If the endpoints fail or differ, it sends through each alone, at that one's price up to the cap.
+If the endpoints fail or differ, it sends through each one separately, at that endpoint's gas price up to the cap.
 Only the owner can end a pause. The guardian can't pause again until the owner re-arms it.
 Exit code 0: each guard is paused, by this guardian or another.`,
   run: async (given, out) => {
@@ -115,7 +115,8 @@ async function pauseRoute(given: Given, accounts: Accounts, out: Output): Promis
 }
 
 function describePause({ by, hasSent }: Paused): string {
-  if (by === null && !hasSent) return "is paused already. This guardian is not used up.";
+  if (by === null && !hasSent)
+    return "is paused already. This guardian sent nothing, and has not spent its pause.";
   const where = by === null ? "" : ` in transaction ${by.transactionHash}, block ${by.block}`;
   return `is paused${where}\nTell its owner. The recovery is in docs/operate/theft.md`;
 }

@@ -64,7 +64,7 @@ test("each command finds the events that only one of the watch's endpoints lists
   expect((await read("guard", "export")).deposits[0].paymentTransaction).toBe(hash);
   expect((await read("deposit", paid.transactionHash)).logs[0].payment.transactionHash).toBe(hash);
   const resume = await askWith(destination.rpcUrl, undefined, "guard", "resume");
-  expect(resume).toEqual(failure(1, "a forged payment or hold stands"));
+  expect(resume).toEqual(failure(1, "a forged payment or hold remains"));
   expect(resume.stderr).toMatch(/endpoint 1 at \S+ omits logs/);
 
   const broken = await endpoint(() => refusal("out of order"));

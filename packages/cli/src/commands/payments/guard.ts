@@ -46,7 +46,7 @@ const secondsUpTo = (max: number) => (text: string) => {
 };
 
 const resume = printing(
-  "ends a pause, unless a forgery stands",
+  "ends a pause, unless a forged payment or hold remains",
   "quorate guard resume",
   {
     ...SOURCE,
@@ -79,7 +79,7 @@ async function requireNoForgery(
     out.warn(
       "the payments are NOT compared with the source: give --source-rpc or --config. After a theft, never resume before the move",
     );
-    if (await out.confirm("Print the call all the same?")) return;
+    if (await out.confirm("Print the call anyway?")) return;
     throw new CliError("nothing was printed");
   }
   const checked = await compareWithSource(access, { fromBlock, isOfPresentCluster: true }, out);
@@ -88,22 +88,28 @@ async function requireNoForgery(
   if (standing.length === 0 && checked.incomplete === null) return;
   if (standing.length === 0)
     throw new CliError(
-      `a theft is not ruled out: ${checked.incomplete}. --skip-check prints the call all the same`,
+      `a theft is not ruled out: ${checked.incomplete}. --skip-check prints the call anyway`,
     );
   const why = standing.every(({ verdict }) => verdict === "unverified")
     ? "a payment or hold can't be verified, so a theft is not ruled out. Repeat this once the source is final and its endpoints agree"
-    : "a forged payment or hold stands, and resuming would let the theft go on. Move the guard first: see docs/operate/theft.md";
-  throw new CliError(`${why}. --skip-check prints the call all the same`);
+    : "a forged payment or hold remains, and resuming would let the theft continue. Move the guard first: see docs/operate/theft.md";
+  throw new CliError(`${why}. --skip-check prints the call anyway`);
 }
 
 const rearm = printing(
   "lets guardians pause again",
   "quorate guard rearm",
-  { named: argument("[guardians...]", "their addresses; else all that have paused", addresses) },
+  {
+    named: argument(
+      "[guardians...]",
+      "the guardians' addresses (default: all that have paused)",
+      addresses,
+    ),
+  },
   async ({ named }, access) => {
     const guardians = await access.history.guard.guardians(access.block);
     const stranger = named.find((one) => !guardians.some((guardian) => guardian.address === one));
-    if (stranger !== undefined) throw new CliError(`${stranger} is no guardian`);
+    if (stranger !== undefined) throw new CliError(`${stranger} is not a guardian`);
     const used = guardians.flatMap((one) => (one.isArmed ? [] : [one.address]));
     const chosen = named.length > 0 ? named : used;
     if (chosen.length === 0) throw new CliError("all guardians are armed");
@@ -125,7 +131,7 @@ const cancel = printing(
 );
 
 const revoke = printing(
-  "takes an announcement back",
+  "revokes an announced call",
   "quorate guard revoke 0x…",
   { callHash: argument("<hash>", "the call's hash, as `status` shows it", hashOf("call's hash")) },
   async ({ callHash }, access) => {
@@ -142,10 +148,14 @@ const setAllowance = printing(
     asset: ASSET,
     capacity: required(
       "--capacity <amount>",
-      'most at once: in the smallest unit, or whole such as "0.5 tokens" or "50000 USDC"',
+      'the maximum paid at once: in the smallest unit, or in whole tokens such as "0.5 tokens" or "50000 USDC"',
       amountText,
     ),
-    refillSeconds: required("--refill <duration>", "from empty to full", secondsUpTo(UINT32_MAX)),
+    refillSeconds: required(
+      "--refill <duration>",
+      "how long the allowance takes to refill from empty to full",
+      secondsUpTo(UINT32_MAX),
+    ),
   },
   async ({ asset, capacity, refillSeconds }, access, out) => {
     const { history, block } = access;

@@ -172,7 +172,7 @@ export class DepositLookUp {
     const kept = found.logs.filter((log) => isKept(log, this.#filter));
     if (kept.length === 0)
       throw new OtherRoute(
-        `the transaction is no deposit: source.where keeps only logs with ${this.#filter?.text}`,
+        `the transaction is not a deposit: source.where keeps only logs with ${this.#filter?.text}`,
       );
     const read = this.#chain.contractReader({ signal });
     const facts = await readConsumerFacts(read, routeOf(this.#place), this.#source.topic, number);
@@ -377,7 +377,7 @@ export class DepositLookUp {
     );
     if (deposits.length > 0)
       return new CliError(
-        `that transaction is no deposit: it has presented one on chain ${destination.chainId}. Ask for ${[...new Set(deposits)].join(" or ")}`,
+        `that transaction is not a deposit: it presented a deposit for payment on chain ${destination.chainId}. Look up ${[...new Set(deposits)].join(" or ")}`,
       );
     if (found.kind !== "unknown") {
       const { message, concernsSource } = await explainNonDeposit(
@@ -390,10 +390,10 @@ export class DepositLookUp {
     }
     if (events !== null && destination.chainId !== source.chainId)
       return new CliError(
-        `that transaction is of chain ${destination.chainId}, the destination. Give the deposit's transaction on chain ${source.chainId}`,
+        `that transaction is on chain ${destination.chainId}, the destination. Give the deposit's transaction on chain ${source.chainId}`,
       );
     return new UnknownTransaction(
-      `the source chain ${source.chainId} has no such transaction. It is of another chain, or not mined yet, or the endpoints have pruned it. If the guard has paid or holds it, see \`quorate guard check\``,
+      `the source chain ${source.chainId} has no such transaction. It is on another chain, or not mined yet, or the endpoints have pruned it. If the guard has paid or holds it, see \`quorate guard check\``,
     );
   }
 }

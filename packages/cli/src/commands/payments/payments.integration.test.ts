@@ -167,9 +167,9 @@ describe("quorate deposit", () => {
     const stranded = await send(bridge.route.source, { value: "0xde0b6b3a7640000" });
     for (const [hash, code, words] of [
       [NO_HASH.slice(0, -1), 2, "0x and 64 hexadecimal digits"],
-      [NO_HASH, 1, "chain 1001 has no such transaction. It is of another chain"],
-      [record, 1, "is of chain 1002, the destination"],
-      [payment, 1, `Ask for ${log.transactionHash}`],
+      [NO_HASH, 1, "chain 1001 has no such transaction. It is on another chain"],
+      [record, 1, "is on chain 1002, the destination"],
+      [payment, 1, `Look up ${log.transactionHash}`],
       [other.transactionHash, 1, "belongs to another route"],
       [reverted, 1, "It has reverted"],
       [unrelated, 1, `It succeeded, and was sent to ${RECIPIENT}`],
@@ -416,7 +416,7 @@ describe("quorate guard", () => {
 
     await bridge.carryOut("pause", "--print");
     expect(await bridge.ask("guard", "resume")).toEqual(
-      failure(1, "a forged payment or hold stands"),
+      failure(1, "a forged payment or hold remains"),
     );
     expect((await bridge.read("guard", "resume", "--skip-check")).calls).toHaveLength(1);
     const place = ["--guard", bridge.route.consumer, "--rpc", destination.rpcUrl];
@@ -465,7 +465,7 @@ describe("quorate guard", () => {
     await bridge.carryOut("pause", "--print");
     await bridge.carryOut("cancel", logHashOf(bridge.route, forged));
     expect(await bridge.ask("guard", "resume")).toEqual(
-      failure(1, "forged payment or hold stands"),
+      failure(1, "forged payment or hold remains"),
     );
   });
 
@@ -581,7 +581,7 @@ describe("quorate guard", () => {
       Array.from(raise.stdout.matchAll(/^data +(\w+)/gm), ([, data]) => [data]),
     );
     expect(await allow("native", "20 tokens", "--safe", scratch("raise.json"))).toEqual(
-      failure(1, "raise.announce.json is of an earlier call"),
+      failure(1, "raise.announce.json belongs to an earlier call"),
     );
     expect(await allow("native", "1,500 tokens")).toEqual(failure(2, "without commas"));
     expect((await allow(RECIPIENT, "5")).stderr).toContain("has no code");
@@ -629,7 +629,11 @@ describe("quorate guard", () => {
       [`cancel ${NO_HASH}`, 1, "no log with that hash is held"],
       ["set-delay 3600", 2, "such as 24h"],
       [`set-owner 0xAB${RECIPIENT.slice(4)}`, 2, "wrong checksum"],
-      [`move --recorder ${RECIPIENT} --cluster-id x`, 1, "is no recorder of a 256-bit cluster"],
+      [
+        `move --recorder ${RECIPIENT} --cluster-id x`,
+        1,
+        "is not the recorder of a 256-bit cluster",
+      ],
     ])
       expect(await ask("guard", ...words.split(" "))).toEqual(failure(code, said));
   });

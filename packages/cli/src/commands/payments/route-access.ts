@@ -45,7 +45,7 @@ import { Units } from "./units.ts";
 const ROUTE = {
   config: flag(
     "-c, --config <file>",
-    "a relay's or an observer's configuration, or a bridge file with --rpc; else relay.json, observer.json or bridge.json here [QUORATE_CONFIG]",
+    "a relay's or an observer's configuration, or a bridge file with --rpc (default: relay.json, observer.json or bridge.json in this directory) [QUORATE_CONFIG]",
   ),
   route: flag("--route <name>", "only one of an observer's several routes"),
   rpc: flag(
@@ -133,7 +133,7 @@ function findConfig(config: string | undefined): FoundConfig {
   const tree = file === null ? {} : peekConfig(file);
   if (tree !== null && ("nodeId" in tree || "postgres" in tree))
     throw usageError(
-      `${file} is a node's or the submitter's, and has no route: give --config with a relay's or an observer's configuration. With compose, use the observer's container`,
+      `${file} is a node's or the submitter's configuration, and has no route: give --config with a relay's or an observer's configuration. With compose, use the observer's container`,
     );
   if (file === null)
     throw usageError(
@@ -292,7 +292,7 @@ export const transferIn = (
 
 const lacksSource = ({ sourceChainId }: GuardOrigin): CliError =>
   usageError(
-    `it needs endpoints of the source chain ${sourceChainId}: give --source-rpc or --config`,
+    `this command needs endpoints of the source chain ${sourceChainId}: give --source-rpc or --config`,
   );
 
 /**
@@ -389,7 +389,7 @@ export async function warnOfStalls(
   if (problem === null) return null;
   out.warn(problem);
   return (await heads.isQuorumBehind({}))
-    ? "stalled endpoints hide the newest blocks. Give current ones with --rpc"
+    ? "stalled endpoints hide the newest blocks. Give up-to-date endpoints with --rpc"
     : null;
 }
 

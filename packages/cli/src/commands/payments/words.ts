@@ -24,7 +24,7 @@ export const hashOf =
   (text: string): Hex => {
     const digits = /^0x([0-9a-f]{64})$/.exec(text.trim().toLowerCase())?.[1];
     if (digits !== undefined) return `0x${digits}`;
-    throw usageError(`that is no ${what}, which is 0x and 64 hexadecimal digits`);
+    throw usageError(`that is no ${what}: it must be 0x and 64 hexadecimal digits`);
   };
 
 /**

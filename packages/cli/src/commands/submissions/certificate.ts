@@ -17,12 +17,8 @@ const certificate = command({
   inputs: {
     txId: TX,
     submitter: SUBMITTER,
-    node: flag(
-      "-n, --node <url>",
-      "ask this node instead, where the trustees order the votes",
-      httpUrl,
-    ),
-    file: flag("--out <file>", "write it there, for `quorate deliver`"),
+    node: flag("-n, --node <url>", "ask this node instead, in BFT mode", httpUrl),
+    file: flag("--out <file>", "write the certificate to this file, for `quorate deliver`"),
   },
   json: "print one JSON document, as the certificate itself is one",
   examples: [
@@ -47,7 +43,7 @@ const certificate = command({
 /** Sends a certificate to the recorder. Harmless if the results have already been delivered. */
 const deliver = command({
   inputs: {
-    file: argument("<file>", "as `quorate certificate` writes it"),
+    file: argument("<file>", "a certificate file, as `quorate certificate` writes it"),
     config: CONFIG,
     payWith: PAY_WITH,
   },
@@ -61,18 +57,18 @@ const deliver = command({
     const charter = config.signed.find((s) => s.charter.fingerprint === batch.charter)?.charter;
     if (charter === undefined)
       throw new CliError(
-        `${file} is signed under charter ${batch.charter}, which is none of this cluster`,
+        `${file} is signed under charter ${batch.charter}, which does not belong to this cluster`,
       );
     const checked = checkCertificate({ batch, signatures }, charter, chain.domain, recoverSigner);
-    if (!checked.ok) throw new CliError(`${file} is no certificate: ${checked.error}`);
+    if (!checked.ok) throw new CliError(`${file} is not a certificate: ${checked.error}`);
     const payer = payWith ?? openOwnKey();
     if (payer === null)
-      throw usageError("--pay-with is missing: a call of the contract costs money");
+      throw usageError("--pay-with is missing: calling the contract needs a key that pays for gas");
     const data = chain.encodeDelivery({ certificate: { batch, signatures }, charter });
     const { hash, blockNumber, events } = await send(data, payer).catch((cause: unknown) => {
       if (!(cause instanceof ChainError) || cause.code !== "REVERTED") throw cause;
       throw new CliError(
-        `the contract refuses ${file}: charter ${charter.epoch} counts no more (the one in force is ${config.set.epoch}), so its trustees must sign anew, which the submitter asks for by itself`,
+        `the contract refuses ${file}: charter ${charter.epoch} is no longer valid (the one in force is ${config.set.epoch}), so the trustees must sign again. The submitter requests that automatically`,
         { cause },
       );
     });
@@ -84,7 +80,11 @@ const deliver = command({
       `${recorded} recorded in block ${blockNumber} by ${hash}; ${standing} were there already`,
     );
     if (otherValues > 0)
-      out.note(out.style.bad(`WARNING: ${otherValues} stand there with another value`));
+      out.note(
+        out.style.bad(
+          `WARNING: the contract already holds a different value for ${otherValues} of the ids`,
+        ),
+      );
   }),
 });
 

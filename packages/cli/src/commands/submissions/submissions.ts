@@ -24,14 +24,14 @@ const DECISION = {
   submitter: SUBMITTER,
   reason: required(
     "-r, --reason <text>",
-    `why, up to ${LIMITS.reasonCharsMax} characters; recorded`,
-    filled("--reason must say why"),
+    `the reason, up to ${LIMITS.reasonCharsMax} characters; it is recorded`,
+    filled("--reason must not be empty"),
   ),
   operator: flagOr(
     operatorDefault(),
     "--operator <name>",
     "who decides; recorded",
-    filled("--operator must say who"),
+    filled("--operator must not be empty"),
   ),
 };
 
@@ -39,7 +39,11 @@ const list = command({
   about: "list submissions that are not archived: unfinished first, then by age",
   inputs: {
     submitter: SUBMITTER,
-    states: flag("--state <states>", `only these, with commas: ${STATES}`, statesFrom),
+    states: flag(
+      "--state <states>",
+      `only these states, separated by commas: ${STATES}`,
+      statesFrom,
+    ),
     limit: flagOr(50, "--limit <n>", "maximum number of rows", wholeNumber(1, LIST_LIMIT_MAX)),
     after: flag("--after <next>", "continue after the previous page"),
   },
@@ -83,7 +87,7 @@ const retry = command({
   about: "put a quarantined submission back into the queue",
   inputs: { txId: TX, ...DECISION },
   examples: ['quorate submissions retry tx-1 --reason "the account has money again"'],
-  notes: "Refused for what is not quarantined.",
+  notes: "Only a quarantined submission can be retried.",
   run: async ({ txId, submitter, ...request }, out) => {
     const client = submitterClientFrom(submitter);
     const done = await client.retry(txId, request).catch(refusedAs("nothing was retried"));
@@ -95,7 +99,7 @@ const retry = command({
 });
 
 const freeze = command({
-  about: "sign nothing new; what was signed before goes on to finality",
+  about: "stop signing new transactions; those already signed continue until they are final",
   inputs: DECISION,
   examples: ['quorate submissions freeze --reason "the key may be known to others"'],
   run: async ({ submitter, ...request }, out) => {
@@ -104,7 +108,7 @@ const freeze = command({
     out.answer(sender, renderSender(sender, out.dataStyle));
     if (!out.json)
       out.note(
-        "no new nonce is taken; what was signed before goes on to finality. To resume: quorate submissions unfreeze --reason TEXT",
+        "no new nonce is used; transactions already signed continue until they are final. To resume: quorate submissions unfreeze --reason TEXT",
       );
   },
 });
@@ -131,9 +135,9 @@ const unfreeze = command({
       out.note("beyond that, nothing differs between the database and the chain");
     else if (!accept)
       throw new CliError(
-        "it stays frozen; look into what differs, and repeat with --accept-differences to resume all the same",
+        "the sender stays frozen; investigate the differences, and repeat with --accept-differences to resume anyway",
       );
-    const sender = await client.unfreeze(request).catch(refusedAs("it stays frozen"));
+    const sender = await client.unfreeze(request).catch(refusedAs("the sender stays frozen"));
     out.answer({ outcome: "unfrozen", differences, sender }, renderSender(sender, out.dataStyle));
     // The leading submitter freezes the sender again if it finds that finality is broken.
     if (sender.frozen !== null && !out.json) out.note(`frozen again: ${sender.frozen.reason}`);
@@ -148,10 +152,10 @@ const lowerNonce = command({
     'quorate submissions lower-nonce --reason "rpc.example.org named nonce 9007199254740990"',
   ],
   notes: `Refused unless the sender is frozen and chain endpoints agree on the nonces that were used.
-The leader ends, and the next one begins at the chain's next nonce.`,
+The leading submitter stops, and the next leader starts at the chain's next nonce.`,
   run: async ({ submitter, ...request }, out) => {
     const client = submitterClientFrom(submitter);
-    const sender = await client.lowerNonce(request).catch(refusedAs("the next nonce stays"));
+    const sender = await client.lowerNonce(request).catch(refusedAs("the next nonce is unchanged"));
     out.answer(sender, renderSender(sender, out.dataStyle));
   },
 });

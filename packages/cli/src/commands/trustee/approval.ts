@@ -89,7 +89,7 @@ export async function approveAction(
 /** @throws CliError if no open proposal has this hash, or it can no longer come into force */
 export async function findProposal(hash: string, cluster: ClusterAccess): Promise<CharterProposal> {
   const parsed = parseBytes32(hash);
-  if (!parsed.ok) throw usageError(`name the proposal by its whole hash: ${COMMAND} proposals`);
+  if (!parsed.ok) throw usageError(`name the proposal by its full hash: ${COMMAND} proposals`);
   const fingerprint = parsed.value;
   const proposals = await cluster.store.readProposals();
   const found = proposals.find(({ charter }) => charter.fingerprint === fingerprint);
@@ -152,8 +152,10 @@ export async function offerProposal(
     if (!(error instanceof StoreError)) throw error;
     const text = `etcd does not take the proposal: ${error.message}`;
     if (out === undefined)
-      throw new CliError(`${text}. With --out FILE it can be handed on`, { cause: error });
-    terminal.warn(`${text}. Hand on ${out}`);
+      throw new CliError(`${text}. Use --out FILE to pass it to the other trustees as a file`, {
+        cause: error,
+      });
+    terminal.warn(`${text}. Pass ${out} to the other trustees`);
   }
 }
 
@@ -201,7 +203,7 @@ export async function signProposal(
   const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
   if (block !== null)
     terminal.data(
-      `in force since block ${block}: every node goes by it once that block is final, within a minute`,
+      `in force since block ${block}: every node applies it once that block is final, within a minute`,
     );
   else if (heldBack !== null)
     terminal.note(
@@ -211,7 +213,7 @@ export async function signProposal(
     terminal.note(`\nNext, each of the others from its own directory:\n  ${approve}`);
   else
     terminal.note(
-      `\nEnough have signed. To put it in force, name a key with money:\n  ${approve} --pay-with FILE`,
+      `\nEnough have signed. To put it in force, give a funded key:\n  ${approve} --pay-with FILE`,
     );
   return block !== null;
 }
@@ -268,7 +270,7 @@ async function putInForce(
     }
     if (taken === fingerprint) return (await chain.head()).number;
     throw new CliError(
-      `the contract refuses charter ${next.charter.epoch} (${next.charter.fingerprint}): another one was first, its time is over, or another trustee is sending it. See ${COMMAND} proposals`,
+      `the contract refuses charter ${next.charter.epoch} (${next.charter.fingerprint}): another charter came into force first, this one has expired, or another trustee is sending it. See ${COMMAND} proposals`,
       { cause },
     );
   }
@@ -295,7 +297,7 @@ async function joinApprovals(
 
 async function readApprovals(file: string): Promise<SignedCharter> {
   if (!existsSync(file))
-    throw usageError(`${file} does not exist: name a proposal by its whole hash or by a file`);
+    throw usageError(`${file} does not exist: name a proposal by its full hash or by a file`);
   const read = loadCharter(file, "proposal");
   if (read.ok) return read.value;
   throw new CliError(read.error);

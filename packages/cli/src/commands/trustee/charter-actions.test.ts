@@ -151,7 +151,7 @@ describe("a change of the charter", () => {
     const trustees = first.trustees.map((t) => (t.nodeId === "ben" ? { ...t, evmAddress } : t));
     await propose((now, terms) => makeCharter({ ...unwrap(renewCharter(now, terms)), trustees }));
     await proposalsAction(terminal, await as("cleo"));
-    expect(terminal.stdout()).toMatch(/^changes +ben gets other keys$/m);
+    expect(terminal.stdout()).toMatch(/^changes +ben gets new keys$/m);
     expect(terminal.stdout()).toContain(`${evmAddress} (before: ${accountOf("ben")})`);
   });
 
@@ -177,7 +177,9 @@ describe("a change of the charter", () => {
     const file = (name: string): string => at(`${name}.json`);
     const offer = async (options: object) =>
       proposeAction(ADD_FRIDA, { ...OPTIONS, ...options }, terminal, await as("anna", alone));
-    await expect(offer({})).rejects.toThrow("With --out FILE it can be handed on");
+    await expect(offer({})).rejects.toThrow(
+      "Use --out FILE to pass it to the other trustees as a file",
+    );
     await offer({ out: file("anna") });
     for (const name of ["ben", "cleo"])
       await approve(name, file("anna"), { out: file(name) }, alone);
@@ -198,10 +200,10 @@ describe("a change of the charter", () => {
       await proposeAction(edit, { ...OPTIONS, threshold, dryRun: true }, said, await as("anna"));
       return said.stderr();
     };
-    expect(await warningsAt(1)).toContain("WARNING: trustees who did not sign an abort");
+    expect(await warningsAt(1)).toContain("WARNING: an id that was aborted under charter 1");
     expect(await warningsAt(2)).not.toContain("abort");
     // Who is new knows of no abort, and may sign with them.
-    expect(await warningsAt(2, ADD_FRIDA)).toContain("(up to 2), could pay it later");
+    expect(await warningsAt(2, ADD_FRIDA)).toContain("(up to 2 together)");
     expect(await warningsAt(3, ADD_FRIDA)).not.toContain("abort");
   });
 
@@ -225,7 +227,7 @@ describe("a change of the charter", () => {
       charterAt: async () => first.fingerprint,
     });
     await expect(approve("dora", hash, {}, { send, chain })).rejects.toThrow(
-      "another one was first",
+      "another charter came into force first",
     );
     await proposalsAction(terminal, await as("dora"));
     expect(terminal.stderr()).toMatch(new RegExp(`is not in force yet.* approve ${hash}`));
@@ -265,7 +267,7 @@ describe("proposals", () => {
     expect(terminal.stdout()).toContain(hash);
     expect(terminal.stdout()).toContain(rival);
     expect(terminal.stdout()).toMatch(/^approved +1 of 4 needed: anna$/m);
-    expect(terminal.stderr()).toContain("2 proposals are rivals");
+    expect(terminal.stderr()).toContain("2 proposals compete");
     const later = await as("dora", { nowSeconds: NOW_SECONDS + 8 * 86_400 });
     const then = recordingTerminal();
     await proposalsAction(then, later);
@@ -335,7 +337,7 @@ describe("trustee replace", () => {
     const [{ charter }] = await store.readProposals();
     expect(charter).toMatchObject({ epoch: 2, threshold: 4 });
     expect(charter.trustees).toEqual(first.trustees.with(1, NEW_BEN));
-    expect(terminal.stdout()).toMatch(/^changes +ben gets other keys$/m);
+    expect(terminal.stdout()).toMatch(/^changes +ben gets new keys$/m);
     expect(terminal.stderr()).toContain("trustee renew");
 
     const cluster = await as("anna");
@@ -476,7 +478,7 @@ describe("trustee drain", () => {
     const drain = (name: string) => drainAction(idOf(name), terminal, { ...cluster, config });
     await drain("ben");
     expect(terminal.stdout()).toContain("its node may be stopped");
-    await expect(drain("anna")).rejects.toThrow("anna is a trustee");
+    await expect(drain("anna")).rejects.toThrow("anna is still a trustee");
     await expect(drain("frida")).rejects.toThrow("never was a trustee");
   });
 });

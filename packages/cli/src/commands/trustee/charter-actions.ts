@@ -115,7 +115,9 @@ export async function proposeAction(
   const validUntilSeconds = cluster.nowSeconds + Math.round(validFor * DAY_SECONDS);
   const next = edit(current, { validUntilSeconds, threshold });
   if (!next.ok)
-    throw new CliError(`nothing is proposed to charter ${current.epoch}: ${next.error.join("; ")}`);
+    throw new CliError(
+      `no change is proposed to charter ${current.epoch}: ${next.error.join("; ")}`,
+    );
   const charter = next.value;
   showProposal(charter, out, cluster);
   await warnOfLeavers(charter, out, cluster);
@@ -142,7 +144,7 @@ export async function liftAction(
 ): Promise<void> {
   const { trustees, epoch } = cluster.config.set;
   const trustee = trustees.find(({ nodeId, peerId }) => nodeId === name || peerId === name);
-  if (trustee === undefined) throw new CliError(`${name} is no trustee of charter ${epoch}`);
+  if (trustee === undefined) throw new CliError(`${name} is not a trustee of charter ${epoch}`);
   const ban = cluster.bans.get(trustee.peerId);
   if (ban === undefined) throw new CliError(`${name} is not banned`);
   if (ban.grade === "PROOF")
@@ -175,7 +177,7 @@ export async function proposalsAction(
     const state = fits.ok ? describeProgress(charter, progress) : out.dataStyle.bad(fits.error);
     return `${describeProposal(current, charter, bans)}\n${state}\n`;
   });
-  const text = texts.join("\n") || `nothing is proposed to charter ${current.epoch}`;
+  const text = texts.join("\n") || `no change is proposed to charter ${current.epoch}`;
   out.answer({ epoch: current.epoch, proposals: documents }, text);
   for (const { charter, fits, progress } of proposals)
     if (fits.ok && progress.complete !== null)
@@ -184,7 +186,7 @@ export async function proposalsAction(
       );
   if (open > 1 && !out.json)
     out.note(
-      `${open} proposals are rivals: the contract takes the one that is complete first, and the others end with it`,
+      `${open} proposals compete: the contract accepts the first that has all its approvals, and the others become invalid`,
     );
 }
 
@@ -204,7 +206,7 @@ export async function drainAction(
         peerId !== successor?.peerId || evmAddress !== successor.evmAddress,
     );
   if (trustee === undefined && successor !== undefined)
-    throw new CliError(`${nodeId} is a trustee: propose first to go on without it`);
+    throw new CliError(`${nodeId} is still a trustee: first propose to remove it`);
   if (trustee === undefined) throw new CliError(`${nodeId} never was a trustee`);
   // If only the EVM key changed, the same node keeps running, and must sign with the old key until
   // the earlier results are delivered.

@@ -38,7 +38,7 @@ export async function replaceAction(
   await proposeAction(edit, options, out, cluster);
   if (!out.json)
     out.note(
-      `\nThe contract takes the old keys for a day after the change. If they are stolen, end that day\nas soon as the change is in force:\n  ${COMMAND} trustee renew`,
+      `\nThe contract accepts the old keys for a day after the change. If they are stolen, end that grace period\nas soon as the change is in force:\n  ${COMMAND} trustee renew`,
     );
 }
 

@@ -23,7 +23,10 @@ import { readConfig } from "../cluster/cluster-directory.ts";
 export const setSigner = command({
   about: "test a remote signer that has this trustee's EVM key, and name it in node.json",
   inputs: {
-    config: flag("-c, --config <file>", "the node's configuration; else node.json here"),
+    config: flag(
+      "-c, --config <file>",
+      "the node's configuration (default: node.json in this directory)",
+    ),
     ...SIGNER,
   },
   examples: [
@@ -71,6 +74,6 @@ async function refuseOtherAccount(cardFile: string, address: EvmAddress): Promis
   const { evmAddress } = (await readCard(cardFile)).trustee;
   if (evmAddress !== address)
     throw usageError(
-      `--signer-address is ${withChecksum(address)}, but ${cardFile} has ${withChecksum(evmAddress)}, so its signatures would not count. To change the account, see docs/operate/trustee.md#replace-the-keys`,
+      `--signer-address is ${withChecksum(address)}, but ${cardFile} has ${withChecksum(evmAddress)}, so its signatures would be invalid. To change the account, see docs/operate/trustee.md#replace-the-keys`,
     );
 }

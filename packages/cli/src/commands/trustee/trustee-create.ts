@@ -32,12 +32,15 @@ import { CERTIFICATE_FILES, PASSWORD_FILE } from "../cluster/etcd-credentials.ts
 
 const INPUTS = {
   nodeId: argument("<name>", "its name in the cluster", parsedBy(parseNodeId)),
-  out: required("--out <dir>", "directory to make; must not exist or be empty"),
-  address: flag("--address <addr>", "where others reach its node: /dns4/node.example/tcp/4001"),
+  out: required("--out <dir>", "directory to create; it must be absent or empty"),
+  address: flag(
+    "--address <addr>",
+    "the address at which others reach its node, such as /dns4/node.example/tcp/4001",
+  ),
   like: flag("--like <file>", "another node's configuration, to join its cluster"),
   rpc: flag(
     "--rpc <urls>",
-    "its own EVM endpoints, separated by commas; else those of --like",
+    "its own EVM endpoints, separated by commas (default: those of --like)",
     httpUrls,
   ),
   cluster: flag(
@@ -46,8 +49,16 @@ const INPUTS = {
     directoryOf,
   ),
   etcd: flag("--etcd <urls>", "with --like: other etcd endpoints, separated by commas", httpUrls),
-  listen: flag("--listen <addr>", "with --like: the multiaddr to listen on; else all interfaces"),
-  apiPort: flagOr(7_701, "--api-port <port>", "with --like: of its API", wholeNumber(1, 65_535)),
+  listen: flag(
+    "--listen <addr>",
+    "with --like: the multiaddr to listen on (default: all interfaces)",
+  ),
+  apiPort: flagOr(
+    7_701,
+    "--api-port <port>",
+    "with --like: the port of its API",
+    wholeNumber(1, 65_535),
+  ),
   ...SIGNER,
 };
 
@@ -79,7 +90,9 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   if (like !== undefined && address === undefined)
     throw usageError("--address is missing: the others could not reach this node");
   if (rpc !== undefined && like === undefined)
-    throw usageError("--rpc goes with --like: a new cluster's endpoints are named by its maker");
+    throw usageError(
+      "--rpc goes with --like: a new cluster's endpoints are set by `cluster create`",
+    );
   const joined = like === undefined ? null : settingsLike(like);
   if (joined?.order === "trustees" && given.etcd !== undefined)
     throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
@@ -123,7 +136,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   if (joined !== null && rpc === undefined) {
     const hosts = joined.chain.rpcUrls.map(hostOf).join(", ");
     terminal.warn(
-      `${like} chooses the endpoints too (${hosts}), and with them the chain that this node sees: name your own with --rpc, or in chain.rpcUrls`,
+      `${like} chooses the endpoints too (${hosts}), so its author controls what this node sees of the chain: give your own with --rpc, or in chain.rpcUrls`,
     );
   }
   if (signer === null && joined?.nodeId === nodeId && joined.evmSigner.kind === "remote")
@@ -137,8 +150,8 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   const steps =
     joined === null
       ? [
-          `hand ${card} to the one who makes the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
-          `put all that comes back into ${out}, folders too, and let it replace none of yours`,
+          `hand ${card} to the person who creates the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
+          `copy all files and folders that you get back into ${out}, without overwriting any of yours`,
           ...(signer === null ? [] : [setSignerStep(signer, out)]),
           `for a bridge, make a guardian's key outside the node's directory, and also send its address: ${COMMAND} bridge key ${shellWord(join(observerDirectoryOf(out), "guardian.key"))}`,
         ]
@@ -243,7 +256,7 @@ export function checkAddress(address: string): void {
 function settingsLike(file: string): NodeSettings {
   const loaded = loadSettings({ schema: nodeSchema, file, env: {} });
   if (loaded.ok) return loaded.value;
-  throw new CliError(`${file} is no node's configuration: ${describeProblems(loaded.error)}`);
+  throw new CliError(`${file} is not a node's configuration: ${describeProblems(loaded.error)}`);
 }
 
 /** The same kinds of credentials as the other node has, in the files that `secure-etcd` makes. */

@@ -29,12 +29,12 @@ import { createTrustee } from "./trustee-create.ts";
 const NAME = argument("<name>", "the trustee's name", parsedBy(parseNodeId));
 const THRESHOLD = flag(
   "-t, --threshold <t>",
-  "identical votes that decide from then on",
+  "the new threshold: how many trustees must vote for the same value",
   anyNumber,
 );
 const WITHOUT = repeated(
   "--without <name>",
-  "raise the rules' version without waiting for this process; may be repeated",
+  "raise the rules version without waiting for this process; may be repeated",
 );
 const SIGNING = {
   config: CONFIG,
@@ -75,7 +75,7 @@ const list = command({
     // In the pre-charter release, -c was short for --cluster.
     if (etcd !== undefined)
       return await listFromEtcd(etcd, cluster ?? config ?? "quorate", { epochs }, out);
-    if (cluster !== undefined) throw usageError("--cluster goes with --etcd");
+    if (cluster !== undefined) throw usageError("--cluster needs --etcd");
     await withCluster(config, out, (access) => listTrustees({ epochs }, out, access));
   },
 });
@@ -124,7 +124,7 @@ const replace = command({
     "quorate trustee replace trustee-2 card.json",
   ],
   notes:
-    "The contract takes the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped. If only the EVM key changes, the node keeps the old one until then.",
+    "The contract accepts the old keys for another day. If they are stolen, follow with\n`quorate trustee renew`. Otherwise leave the old node running until `quorate trustee drain` says\nthat it may be stopped. If only the EVM key changes, the node keeps the old one until then.",
   run: onCluster(async (given, ...rest) => {
     const { trustee } = await readCard(given.card);
     await replaceAction(given.name, trustee, given, ...rest);
@@ -132,11 +132,11 @@ const replace = command({
 });
 
 const renew = command({
-  about: "propose the same charter again, which ends the day of grace of the one before",
+  about: "propose the same charter again, which ends the previous charter's one-day grace period",
   inputs: PROPOSING,
   examples: ["quorate trustee renew --dry-run", "quorate trustee renew"],
   notes:
-    "The contract takes signatures under the last two charters only. Ids that are still open under the\none before may never be recorded: `quorate trustee drain NAME` waits for them.",
+    "The contract accepts signatures under the last two charters only. Ids that are still open under the\none before may never be recorded: `quorate trustee drain NAME` waits for them.",
   run: onCluster((given, ...rest) => proposeAction(renewCharter, given, ...rest)),
 });
 
@@ -149,7 +149,10 @@ const drain = command({
 
 const threshold = command({
   about: "propose a new threshold",
-  inputs: { t: argument("<t>", "identical votes that decide", anyNumber), ...PROPOSING },
+  inputs: {
+    t: argument("<t>", "how many trustees must vote for the same value to decide it", anyNumber),
+    ...PROPOSING,
+  },
   examples: ["quorate trustee threshold 4 --dry-run"],
   run: onCluster(({ t: threshold, ...given }, ...rest) =>
     proposeAction((now, terms) => changeThreshold(now, { ...terms, threshold }), given, ...rest),
@@ -191,7 +194,7 @@ const approve = command({
   inputs: {
     named: argument<readonly string[]>(
       "<proposal...>",
-      "its whole hash, or files that other trustees have signed",
+      "its full hash, or files that other trustees have signed",
     ),
     ...SIGNING,
     without: WITHOUT,
@@ -202,8 +205,7 @@ const approve = command({
     "quorate approve 0x5d3c… --out frida.json          also as a file, for when etcd loses proposals",
     "quorate approve frida.json ben.json               joins what others have signed, and signs it too",
   ],
-  notes:
-    "A signature can't be taken back: the proposal may come into force until its time is over.",
+  notes: "A signature can't be taken back: the proposal may come into force until it expires.",
   run: onCluster((given, ...rest) => approveAction(given.named, given, ...rest)),
 });
 

@@ -185,7 +185,7 @@ export class GuardedStage {
   until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     const check = async (): Promise<boolean> => {
       const dead = this.observers.find((observer) => observer.exit() !== null);
-      if (dead) throw new CliError(`an observer has ended: ${await dead.logTail()}`);
+      if (dead) throw new CliError(`an observer has exited: ${await dead.logTail()}`);
       return await holds();
     };
     return waitUntil(check, { what, timeoutMs: WAIT_MS, pollMs: POLL_MS, signal: this.signal });

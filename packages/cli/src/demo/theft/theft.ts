@@ -89,7 +89,7 @@ export async function playTheft(
   const small = thieves.invent(first, AMOUNTS.small * ETHER);
   const large = thieves.invent(first, AMOUNTS.large * ETHER);
   await thieves.record([small, large], FIRST_ATTEMPT);
-  tell("the recorder takes two results that have four signatures and no vote");
+  tell("the recorder accepts two results that have four signatures and no vote");
   await present(small, "paid");
   await present(large, "held");
   await thieves.approve([large]);

@@ -25,7 +25,7 @@ export async function checkGuardBalance(
   if (!found.ok) return [skip(found.problem)];
   return found.value.map(({ asset, capacity, balance, unit }) => {
     if (balance === null)
-      return warn(`${asset} tells no balance`, "check that this asset is a token on this chain");
+      return warn(`${asset} reports no balance`, "check that this asset is a token on this chain");
     const detail = `it has ${formatAmount(balance, unit)}, and its allowance is ${formatAmount(capacity, unit)}`;
     return isLowBalance(balance, capacity)
       ? warn(

@@ -80,7 +80,7 @@ async function lookAtStandaloneWatch(
   const { clock } = environment;
   const topic = eventTopicOf(source.event);
   if (!topic.ok) return [check("config", "fail", `source.event ${topic.error}`)];
-  const advice = "add endpoints: the only one can make this watch approve a forged hold";
+  const advice = "add endpoints: a single endpoint can make this watch approve a forged hold";
   const checks = await Promise.all([
     ...source.rpcUrls.map((url) =>
       checkEndpoint(url, source, { topic: topic.value, clock }, advice),
@@ -96,7 +96,7 @@ export async function checkEndpoint(
   url: string,
   source: ObserverSettings["source"],
   connections: { readonly topic: Hex; readonly clock: Clock },
-  aloneAdvice = "add endpoints: a wrong log from the only one can get this trustee banned",
+  aloneAdvice = "add endpoints: a wrong log from a single endpoint can get this trustee banned",
 ): Promise<DoctorCheck> {
   const { ok, warn, fail } = verdicts(`source ${hostOf(url)}`);
   const { address, startBlock, finality, timeoutMs } = source;
@@ -142,7 +142,7 @@ async function checkNode(
 ): Promise<readonly DoctorCheck[]> {
   const { ok, fail } = verdicts("node");
   const status = await probe((signal) => readStatus(node, signal));
-  if (!status.ok) return [fail(status.problem, "see node.url and node.tokenFile")];
+  if (!status.ok) return [fail(status.problem, "check node.url and node.tokenFile")];
   const spread = await probe((signal) => knownSpreadMs(source, clock, signal));
   const problem = deadlineProblem(status.value.rules.deadlineMs, spread.ok ? spread.value : 0);
   const deadline = problem === null ? [] : [check("deadline", "warn", problem)];

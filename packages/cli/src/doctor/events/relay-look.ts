@@ -52,7 +52,7 @@ export async function lookAtRelay(
   const composed = await probe(async () => composeRelay(settings, outlastingLag(environment)));
   if (!composed.ok) return [check("config", "fail", composed.problem)];
   const { source, destination } = settings;
-  const aloneAdvice = "add endpoints: a log that the only one omits is not paid";
+  const aloneAdvice = "add endpoints: a log that a single endpoint omits is not paid";
   const checks = await Promise.all([
     ...source.rpcUrls.map((url) => checkEndpoint(url, source, composed.value, aloneAdvice)),
     ...destination.rpcUrls.map((url) => checkDestination(url, destination, composed.value)),
@@ -81,10 +81,10 @@ async function checkDestination(
   const { ok, warn, fail } = verdicts(`destination ${hostOf(url)}`);
   const chain = new AgreedChain({ ...destination, rpcUrls: [url] }, connections, 1);
   const final = await probe((signal) => chain.finalBlock(destination.finality, { signal }));
-  if (!final.ok) return fail(final.problem, "see destination.rpcUrls and destination.chainId");
+  if (!final.ok) return fail(final.problem, "check destination.rpcUrls and destination.chainId");
   if (final.value !== null) return ok(`its final block is ${final.value.number}`);
   return warn(
-    "it names no final block, so paid logs stay open",
+    "it reports no final block, so paid logs stay open",
     "if the chain has no such tag, set destination.finality to a number of confirmations",
   );
 }
@@ -101,7 +101,7 @@ async function checkConsumer(
   });
   if (!found.ok) return fail(found.problem);
   const { facts, terms } = found.value;
-  const detail = `${facts.isGuard ? "a guard" : "no guard"}, which reads cluster ${terms.clusterId} at ${terms.recorder}`;
+  const detail = `${facts.isGuard ? "a guard" : "not a guard"}, which reads cluster ${terms.clusterId} at ${terms.recorder}`;
   if (terms.isPaused) return warn(`${detail}. It is paused`, "payments wait for its owner");
   const advice = startBlockAdvice(settings.source.startBlock, facts);
   return advice === null ? ok(detail) : warn(detail, advice);

@@ -36,7 +36,7 @@ export async function lookAtWatch(
     ),
   );
   if (!composed.ok)
-    return [check("watch", "fail", composed.problem, "see watch.keyFile and watch.signer")];
+    return [check("watch", "fail", composed.problem, "check watch.keyFile and watch.signer")];
   const connections = composed.value;
   const looks = await Promise.all([
     ...watch.rpcUrls.map((url, place) => checkEndpoint(url, place, watch, connections)),
@@ -97,10 +97,10 @@ async function checkEndpoint(
     await logs.readBlock(route.consumer, BigInt(startBlock));
     return block;
   });
-  if (!newest.ok) return fail(newest.problem, "see watch.rpcUrls and watch.startBlock");
+  if (!newest.ok) return fail(newest.problem, "check watch.rpcUrls and watch.startBlock");
   const detail = `its newest block is ${newest.value}, and it serves block ${startBlock}`;
   if (rpcUrls.length > 1) return ok(detail);
-  return warn(detail, "add endpoints: the only one can hide a theft, or cause a pause");
+  return warn(detail, "add endpoints: a single endpoint can hide a theft, or cause a pause");
 }
 
 async function checkGuardian({ guard, guardian }: WatchConnections): Promise<DoctorCheck> {

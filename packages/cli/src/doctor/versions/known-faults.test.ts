@@ -35,7 +35,10 @@ test("doctor names the members with holes, also where they demand a certificate"
     { level: "ok", detail: `${mended} runs 3.5.36` },
   ]);
   expect(await ask(mended, old)).toMatchObject([
-    { level: "warn", detail: `${old} runs 3.5.33, in which a trustee can get past its role` },
+    {
+      level: "warn",
+      detail: `${old} runs 3.5.33, in which a trustee can bypass its role's permissions`,
+    },
   ]);
 });
 

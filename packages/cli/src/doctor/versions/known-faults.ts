@@ -39,8 +39,8 @@ export async function checkEtcdVersions(etcd: NodeSettings["etcd"]): Promise<Doc
   const list = (some: typeof members): string =>
     some.map(({ host, version }) => `${host} runs ${version}`).join(", ");
   if (faulty.length === 0) return [check("etcd version", "ok", list(members))];
-  const detail = `${list(faulty)}, in which a trustee can get past its role`;
-  const advice = `take ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
+  const detail = `${list(faulty)}, in which a trustee can bypass its role's permissions`;
+  const advice = `upgrade to ${ETCD_MENDED.join(", ")} or later: see docs/operate/etcd.md#which-to-run`;
   return [check("etcd version", "warn", detail, advice)];
 }
 
@@ -56,7 +56,7 @@ async function askVersion(url: string, etcd: NodeSettings["etcd"], signal: Abort
     get(target, { ca, cert, key, signal, agent: false }, resolve).on("error", reject);
   });
   const [version] = /^\d+\.\d+\.\d+/.exec(String(Object(await json(response)).etcdserver)) ?? [];
-  if (version === undefined) throw new Error("it names no version");
+  if (version === undefined) throw new Error("etcd did not report its version");
   return version;
 }
 

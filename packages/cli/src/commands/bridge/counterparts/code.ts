@@ -31,7 +31,10 @@ export async function checkCode(
   if (!data.ok) {
     const problems = data.error.map(({ path, message }) => `${path} ${message}`).join("; ");
     return [
-      fail(`${name} does not fit the file (${problems})`, "give the deployed contract's artifact"),
+      fail(
+        `${name} does not match the bridge file (${problems})`,
+        "give the deployed contract's artifact",
+      ),
     ];
   }
   const transaction = { from: deployment.payer, data: data.value };

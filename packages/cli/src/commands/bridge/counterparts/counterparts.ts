@@ -15,7 +15,7 @@ import { compareTokens } from "./tokens.ts";
 
 export const ALLOW_MISMATCH = flag(
   "--allow-mismatch <keys>",
-  "only warn if these keys of the file, separated by commas, do not fit the other contracts",
+  "only warn if these keys of the file, separated by commas, do not match the other contracts",
 );
 
 export interface CounterpartOptions {

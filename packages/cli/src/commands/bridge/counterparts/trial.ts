@@ -56,7 +56,7 @@ async function simulateBoth(
     return unknown("there is no consumer to simulate");
   const deposit = { source: source.address, topic: file.topic, asset };
   const log = await simulateDeposit(chains.source, deposit);
-  if (log === null) return unknown("the source took no simulated deposit");
+  if (log === null) return unknown("the source contract did not accept a simulated deposit");
 
   const assets: TrialAsset[] = [];
   for (const address of new Set([paidAsset ?? [], allowances.map((one) => one.asset)].flat())) {

@@ -43,12 +43,15 @@ function* contradictions(
   for (const key of differing)
     yield {
       path: `source.${key}`,
-      message: `is ${source[key]}, but ${old.bridge.source[key]} in ${old.path}, whose later deposits would stay unpaid. For another source, leave out --succeeds`,
+      message: `is ${source[key]}, but ${old.bridge.source[key]} in ${old.path}, so that file's later deposits would stay unpaid. For another source, leave out --succeeds`,
     };
   if (name === old.bridge.name)
     yield { path: "name", message: `is ${name} in ${old.path} too, and each route needs its own` };
   if (deployment?.address === old.bridge.deployment?.address)
-    yield { path: "deployment", message: `is that of ${old.path}: remove it from the new file` };
+    yield {
+      path: "deployment",
+      message: `is the same as in ${old.path}: remove it from the new file`,
+    };
   if (source.startBlock > endBlock + 1)
     yield {
       path: "source.startBlock",

@@ -58,6 +58,6 @@ export async function verifyCursor(cursor: Cursor, access: GuardAccess): Promise
     );
   if ((await cursorsAt(access, paidBlock))(sourceBlock).checksum !== checksum)
     throw new CliError(
-      `the cursor is mistyped or of another guard, or a reorg has replaced block ${paidBlock}. After a reorg, discard the export that printed this cursor, and repeat that export`,
+      `the cursor is mistyped or belongs to another guard, or a reorg has replaced block ${paidBlock}. After a reorg, discard the export that printed this cursor, and repeat that export`,
     );
 }

@@ -60,7 +60,7 @@ test("a cursor is refused after a reorg, at another guard, and with a wrong digi
   const { cursor } = await bridge.read("guard", "export");
   const after = (one, text) => one.ask("guard", "export", "--after", text);
   expect((await after(bridge, cursor)).code).toBe(0);
-  expect(await after(other, cursor)).toEqual(failure(1, "of another guard"));
+  expect(await after(other, cursor)).toEqual(failure(1, "belongs to another guard"));
   expect(await after(bridge, `1${cursor}`)).toEqual(failure(1, "mistyped"));
   expect(await after(bridge, "67")).toEqual(failure(2, "the cursor that the last export"));
   await askRpc(destination.rpcUrl, "evm_revert", [snapshot]);

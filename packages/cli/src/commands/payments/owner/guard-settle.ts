@@ -91,7 +91,7 @@ async function findFinalLog(
     );
   if (found.kind === "not final")
     throw new CliError(
-      `the transaction is in block ${found.block}, but the source is final only up to block ${found.final}: repeat this later`,
+      `the transaction is in block ${found.block}, but the source is final only up to block ${found.final}: repeat the command later`,
     );
   const filter = filterOf(place.source);
   const logs = found.logs.filter((log) => isKept(log, filter));

@@ -14,7 +14,7 @@ export const withdraw = printing(
     asset: ASSET,
     text: required(
       "--amount <amount>",
-      'in the smallest unit, or whole such as "0.5 tokens" or "50000 USDC"',
+      'in the smallest unit, or in whole tokens such as "0.5 tokens" or "50000 USDC"',
       amountText,
     ),
     to: required("--to <address>", "the account that receives the funds", address),

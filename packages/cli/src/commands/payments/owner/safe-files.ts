@@ -43,13 +43,15 @@ export function writeSafeFiles(
   });
   for (const { file } of files)
     if (existsSync(file) && !isReplaceable(file))
-      throw new CliError(`${file} exists, and is no file for a Safe: give --safe another name`);
+      throw new CliError(
+        `${file} exists, and is not a Safe transaction file: give --safe another name`,
+      );
   const leftOver = [".announce", ".2.announce", `.${number}.announce`, `.${number}`]
     .map((parts) => `${stem}${parts}.json`)
     .find((name) => existsSync(name) && !files.some(({ file }) => file === name));
   if (leftOver !== undefined)
     throw new CliError(
-      `${leftOver} is of an earlier call, and signers could take it for a part of this one: remove it, or give --safe another name`,
+      `${leftOver} belongs to an earlier call, and signers could mistake it for a part of this one: remove it, or give --safe another name`,
     );
   return files.map(({ content, ...written }) => {
     try {
