@@ -65,7 +65,8 @@ function linesOf({ name, processes, trusteeCallsPerMinute }): string[] {
 }
 
 async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptions) {
-  const { nodes = 4, warm = 30, seconds = 60 } = options;
+  // Readers need several source blocks to learn the block time.
+  const { nodes = 4, warm = 75, seconds = 60 } = options;
   const { signal } = context;
   const metered = await startMeteredCluster(context, plan, nodes);
   const { cluster, rpc } = metered;

@@ -28,7 +28,7 @@ await handle.close();
 
 // Each message is one `send` on a libp2p stream. A bundle does not export the streams' class, so
 // it is taken from the first stream that dispatches an event.
-const { dispatchEvent } = EventTarget.prototype;
+const dispatchEvent = Reflect.get(EventTarget.prototype, "dispatchEvent");
 EventTarget.prototype.dispatchEvent = function (event) {
   if (String(this.protocol).startsWith("/meshsub") && typeof this.send === "function") {
     countCalls(Object.getPrototypeOf(this), "send", "messages");
