@@ -156,3 +156,9 @@ export {
 } from "./transaction-facts.ts";
 export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
 export { StallMonitor, stallGauges } from "./stalls/stall-monitor.ts";
+export { countRpcCalls, rpcCallCounter } from "./rpc/call-counter.ts";
+export {
+  type HeadersFile,
+  requireHeadersFile,
+  useHeadersFile,
+} from "./rpc/headers/headers-file.ts";

@@ -40,6 +40,7 @@ import { type ListedGuard, readListedGuards } from "./commands/trustee/listed-gu
 import { CliError, usageError } from "./failure.ts";
 import { peekConfig } from "./find-tokens.ts";
 import type { ApiKind } from "./options.ts";
+import { useRpcHeaders } from "./rpc-headers/use-headers.ts";
 import type { Output } from "./terminal.ts";
 
 /** The store, chain and keys that the charter and certificate commands use. */
@@ -165,11 +166,14 @@ export async function withCluster<T>(
   }
 }
 
-/** Loads a node's or the submitter's configuration. @throws CliError */
+/** Loads a node's or the submitter's configuration, and uses its RPC headers. @throws CliError */
 export function settingsIn(file: string): NodeSettings | SubmitterSettings {
   const schema = kindOf(file) === "node" ? nodeSchema : submitterSchema;
   const loaded = loadSettings({ schema, file, env: process.env });
-  if (loaded.ok) return loaded.value;
+  if (loaded.ok) {
+    useRpcHeaders(loaded.value);
+    return loaded.value;
+  }
   if (!existsSync(file))
     throw usageError(
       `there is no configuration in ${file}: name a node's or the submitter's with --config`,

@@ -6,6 +6,7 @@ import { appInvocation } from "./commands/app.ts";
 import { CliError, describeError, EXIT } from "./failure.ts";
 import { nameConfig, nameTokenFile } from "./find-tokens.ts";
 import { addPrecharterFlags } from "./precharter.ts";
+import { addHeadersFlags, readHeadersFlag } from "./rpc-headers/flag.ts";
 import type { Terminal } from "./terminal.ts";
 
 type Load = () => Promise<{ readonly COMMANDS: Commands }>;
@@ -149,9 +150,11 @@ export async function buildProgram(
       "--token-file <file>",
       "file with the API token, if none is found automatically [QUORATE_TOKEN_FILE]",
     )
-    .hook("preAction", (root, command) => {
+    .hook("preAction", async (root, command) => {
       nameTokenFile(root.opts<{ tokenFile?: string }>().tokenFile);
       nameConfig(command.opts<{ config?: string }>().config);
+      if (readHeadersFlag(command, terminal))
+        (await import("./rpc-headers/use-headers.ts")).useRpcHeaders();
     })
     .configureOutput({
       writeOut: (text) => terminal.data(text.trimEnd()),
@@ -206,6 +209,7 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
       (await import("./commands/doctor.ts")).submitterDoctor(app.command("doctor"), context);
   }
   addConfigFlags(program);
+  addHeadersFlags(program);
   addPrecharterFlags(program, terminal);
   return program;
 }

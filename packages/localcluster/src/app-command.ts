@@ -47,12 +47,12 @@ function bundledForTests(): Readonly<Record<string, string>> {
 
 /**
  * The environment without `NODE_OPTIONS` and the `QUORATE_*` settings, which would override a
- * configuration file. Tracing settings stay, because they apply to all processes and name no
- * cluster.
+ * configuration file. Tracing settings and the RPC headers file stay, because they apply to all
+ * processes and name no cluster.
  */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
-    ([name]) => !/^QUORATE_(?!TRACING_)/.test(name) && name !== "NODE_OPTIONS",
+    ([name]) => !/^QUORATE_(?!TRACING_|RPC_HEADERS_FILE$)/.test(name) && name !== "NODE_OPTIONS",
   );
   return Object.fromEntries(kept);
 }

@@ -7,7 +7,12 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
-import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
+import {
+  countRpcCalls,
+  requireHeadersFile,
+  stallGauges,
+  StallMonitor,
+} from "@quorate/chain-evm/internal";
 import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
@@ -92,6 +97,8 @@ export function composeNode(
   const logger = createLogger({ ...settings.log, base: { clusterId, nodeId } });
   const metrics = createMetrics();
   const shared = { clock, logger, metrics, problems: new Problems({ clock, logger }) };
+  requireHeadersFile(settings, shared);
+  countRpcCalls({ chain: settings.chain }, shared);
   const self = { clusterId, nodeId, version };
   const tracing = createTracing({
     ...settings.tracing,

@@ -1,3 +1,4 @@
+import { countRpcCalls, requireHeadersFile } from "@quorate/chain-evm/internal";
 import { eventTopicOf } from "@quorate/chain-evm/source";
 import { messageOf } from "@quorate/deposits/internal";
 import { createOpsServer } from "@quorate/http";
@@ -52,6 +53,7 @@ export async function runObserver(settings: ObserverSettings, options: RunOption
 export async function runRoutes(routes: Routes, options: RoutesOptions): Promise<void> {
   const { logger, clock = systemClock() } = options;
   refuseTwins(routes);
+  requireHeadersFile(routes[0].settings, { clock, logger });
   const metrics = new RouteMetrics(createMetrics());
   const flagsOf = ({ name }: RouteSettings): Pick<RunOptions, "fromBlock" | "liftEnd"> =>
     (options.route ?? name) === name ? options : {};
@@ -71,6 +73,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
       onGuardTransaction: inbox.addGuardTransaction.bind(inbox),
     };
     const { watch } = settings;
+    countRpcCalls({ source: settings.source, watch }, environment);
     const openWatch = (watched: WatchedSettings): WatchRunner => {
       const runner = new WatchRunner(name, watched, environment);
       runner.open();

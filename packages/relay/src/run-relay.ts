@@ -1,3 +1,4 @@
+import { countRpcCalls, requireHeadersFile } from "@quorate/chain-evm/internal";
 import { nameOfRoute } from "@quorate/deposits/internal";
 import { createOpsServer } from "@quorate/http";
 import type { Logger } from "@quorate/ports";
@@ -23,7 +24,10 @@ export interface RelayOptions {
 export async function runRelay(settings: RelaySettings, options: RelayOptions): Promise<void> {
   const { logger } = options;
   const metrics = createMetrics();
-  const connections = composeRelay(settings, { clock: systemClock(), logger, metrics });
+  const environment = { clock: systemClock(), logger, metrics };
+  requireHeadersFile(settings, environment);
+  countRpcCalls({ source: settings.source, destination: settings.destination }, environment);
+  const connections = composeRelay(settings, environment);
   const { route, topic, payer, health } = connections;
   const subject = nameOfRoute(route, topic);
   const state = new RelayState(settings.stateFile, settings.source.startBlock, subject);

@@ -131,7 +131,7 @@ const chain = {
     .min(1, {
       message: "is missing: without an endpoint the contract's state can't be verified",
     })
-    .meta({ flag: "rpc", help: "EVM endpoints, ideally two from different providers" }),
+    .meta({ flag: "rpc", help: "EVM endpoints, ideally three from different providers" }),
   chainId: whole(1, Number.MAX_SAFE_INTEGER).meta({
     flag: "chain-id",
     help: "the chain's id; another chain is refused",
@@ -163,6 +163,10 @@ const etcd = z.strictObject({
   ...access,
 });
 
+const rpcHeadersFile = path.optional().meta({
+  help: "file with API keys of endpoints, one on each line: URL, a space, and a header such as x-api-key: KEY",
+});
+
 /** Settings that the node and the submitter share. */
 const common = {
   clusterId: parsed(parseClusterId).meta({ flag: "cluster-id", help: "the cluster's name" }),
@@ -173,6 +177,7 @@ const common = {
   chartersFile: path.default("charters.json").meta({
     help: "file of the charters that this process has verified, so that a restart never falls back to an older one",
   }),
+  rpcHeadersFile,
   etcd: etcd.superRefine(checkAccess),
   api: z
     .strictObject({
@@ -255,6 +260,7 @@ export const FIELDS = {
   parsed,
   path,
   quiet,
+  rpcHeadersFile,
   signer,
   urlWithoutPassword,
   whole,
@@ -529,6 +535,7 @@ const postgres = z
 export const etcdSchema = z.object({ etcd: common.etcd });
 export const postgresSchema = z.object({ postgres });
 export const chainSchema = z.object({ chain: z.object({ rpcUrls: chain.rpcUrls }) });
+export const rpcHeadersSchema = z.object({ rpcHeadersFile });
 
 /** All settings of the submitter. */
 export const submitterSchema = z

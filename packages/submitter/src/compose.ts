@@ -10,7 +10,12 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
-import { stallGauges, StallMonitor } from "@quorate/chain-evm/internal";
+import {
+  countRpcCalls,
+  requireHeadersFile,
+  stallGauges,
+  StallMonitor,
+} from "@quorate/chain-evm/internal";
 import { DATA_VERSIONS, DEFAULT_RETENTION, RULES_VERSION } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
@@ -121,6 +126,8 @@ export async function composeSubmitter(
   const metrics = createMetrics();
   const problems = new Problems({ clock, logger });
   const shared = { clock, logger, metrics, problems };
+  requireHeadersFile(settings, shared);
+  countRpcCalls({ chain: settings.chain }, shared);
   const self = { clusterId, version };
   const candidate = `${hostname()}/${process.pid}/${randomUUID()}`;
   const tracing = createTracing({

@@ -1,4 +1,4 @@
-import { stallGauges } from "@quorate/chain-evm/internal";
+import { rpcCallCounter, stallGauges } from "@quorate/chain-evm/internal";
 import {
   deliveryMetrics,
   garbageMetrics,
@@ -90,6 +90,11 @@ const SOURCES: readonly Source[] = [
     subject: "Chain endpoints",
     apps: ["node", "submitter", "observer", "relay"],
     declare: stallGauges,
+  },
+  {
+    subject: "Chain endpoints",
+    apps: ["node", "submitter", "observer", "relay"],
+    declare: rpcCallCounter,
   },
   { subject: "Source events", apps: ["observer"], declare: observerCounters },
   { subject: "Source events", apps: ["observer"], declare: observerGauges },

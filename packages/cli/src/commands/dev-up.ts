@@ -20,6 +20,7 @@ import { type DevSummary, dirFlag, renderSummary } from "../dev/summary.ts";
 import { supervise } from "../dev/supervise.ts";
 import { CliError, usageError, usageErrors } from "../failure.ts";
 import { anyNumber, DEV_DIRECTORY_DEFAULT, httpUrl, ORDER, RULES, rulesFrom } from "../options.ts";
+import { HEADERS_VARIABLE, headersFlag } from "../rpc-headers/flag.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
 import { finalityFrom } from "./cluster/chain-choice.ts";
 import { basePortFrom } from "./cluster/create-cluster.ts";
@@ -88,6 +89,9 @@ export const up = command({
     const { keep, detach, typed, rpc, finality, payWith, basePort } = given;
     if (rpc === undefined && (finality ?? payWith) !== undefined)
       throw usageError("--finality and --pay-with need --rpc");
+    // The cluster's processes inherit the variable, and would resolve it in their own directories.
+    const headersFile = headersFlag().path ?? process.env[HEADERS_VARIABLE];
+    if (headersFile !== undefined) process.env[HEADERS_VARIABLE] = resolve(headersFile);
     const dir = resolve(given.dir);
     const running = await runningState(dir);
     if (running !== null)

@@ -7,6 +7,7 @@ import { command, flag, repeated, toggle } from "../command.ts";
 import { CliError, describeError, EXIT, exitCodeIf, usageError } from "../failure.ts";
 import { findProcessFile } from "../find-tokens.ts";
 import { blockNumber } from "../options.ts";
+import { useRpcHeaders } from "../rpc-headers/use-headers.ts";
 import { closeLog, interruptible } from "../signals.ts";
 import type { Output } from "../terminal.ts";
 
@@ -75,6 +76,7 @@ or if a route contradicts the cluster or its consumer. A consumer that is not de
       flag: flagForOneRoute(fromBlock, liftEnd),
     });
     const [{ settings }] = routes;
+    if (isDry) useRpcHeaders(settings);
     const pretty = !out.json && (isDry ?? settings.log.pretty);
     const logger = createLogger({ level: settings.log.level, pretty, destination: "stderr" });
     return await interruptible(

@@ -8,6 +8,7 @@ import { argument, command, flag, flagOr, repeated, toggle } from "../command.ts
 import { CliError, EXIT, exitCodeIf, usageError } from "../failure.ts";
 import { findProcessFile } from "../find-tokens.ts";
 import { blockNumber } from "../options.ts";
+import { useRpcHeaders } from "../rpc-headers/use-headers.ts";
 import { closeLog, interruptible } from "../signals.ts";
 import type { Output } from "../terminal.ts";
 import { hashOf } from "./payments/words.ts";
@@ -90,6 +91,7 @@ At an adapter, paid means attested: quorate deposit says whether the bridge has 
     const loaded = loadSettings({ schema: relaySchema, file, env: process.env, set });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
     const settings = loaded.value;
+    if (hash !== null) useRpcHeaders(settings);
     const logger = createLogger({
       level: hash !== null && settings.log.level === "info" ? "warn" : settings.log.level,
       pretty: !out.json && (hash !== null || settings.log.pretty),

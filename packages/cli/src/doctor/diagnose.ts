@@ -16,7 +16,7 @@ import {
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
-import { loadRoutes, relaySchema } from "@quorate/settings/internal";
+import { loadRoutes, relaySchema, rpcHeadersSchema } from "@quorate/settings/internal";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
@@ -29,6 +29,8 @@ import { checkHeads } from "./events/heads.ts";
 import { lookAtNode } from "./node-look.ts";
 import { isObserverConfig, lookAtObserver } from "./events/observer-look.ts";
 import { isRelayConfig, lookAtRelay } from "./events/relay-look.ts";
+import { askRpcCalls } from "./rpc/rpc-calls.ts";
+import { checkRpcHeaders } from "./rpc/rpc-headers.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
 
 /** The sources of a process's settings: a file, `--set` flags and the environment. */
@@ -78,7 +80,9 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
     return [
       check("config", "ok", `${who} (${originOf(schema, given)})`),
       ...ignored,
-      ...(await lookAtProcess(settings, clock)),
+      ...(await withRpcChecks(settings, settings.chain.rpcUrls, clock, () =>
+        lookAtProcess(settings, clock),
+      )),
       ...(await checkCertificates(settings.etcd, clock.nowMs())),
     ];
   } catch (error) {
@@ -94,9 +98,16 @@ async function diagnoseObserver(given: Given, clock: Clock): Promise<readonly Do
     return loaded.error.map(({ path, message, source }) =>
       fail(`${path}: ${message}`, `see ${source}`),
     );
+  const routes = loaded.value;
+  const rpcUrls = routes.flatMap(({ settings: { source, watch } }) => [
+    ...source.rpcUrls,
+    ...(watch?.rpcUrls ?? []),
+  ]);
   return [
     ok(`observer (${originOf(observerSchema, given)})`),
-    ...(await lookAtObserver(loaded.value, clock)),
+    ...(await withRpcChecks(routes[0].settings, rpcUrls, clock, () =>
+      lookAtObserver(routes, clock),
+    )),
   ];
 }
 
@@ -107,10 +118,30 @@ async function diagnoseRelay(given: Given, clock: Clock): Promise<readonly Docto
     return loaded.error.map(({ path, message, source }) =>
       fail(`${path}: ${message}`, `see ${source}`),
     );
+  const settings = loaded.value;
+  const rpcUrls = [...settings.source.rpcUrls, ...settings.destination.rpcUrls];
   return [
     ok(`relay (${originOf(relaySchema, given)})`),
-    ...(await lookAtRelay(loaded.value, clock)),
+    ...(await withRpcChecks(settings, rpcUrls, clock, () => lookAtRelay(settings, clock))),
   ];
+}
+
+/** Runs a process's checks with its RPC headers, and adds the checks that all processes share. */
+async function withRpcChecks(
+  {
+    rpcHeadersFile,
+    api,
+  }: {
+    readonly rpcHeadersFile?: string | undefined;
+    readonly api: { readonly host: string; readonly port: number };
+  },
+  rpcUrls: readonly string[],
+  clock: Clock,
+  lookAt: () => Promise<readonly DoctorCheck[]>,
+): Promise<readonly DoctorCheck[]> {
+  const headers = checkRpcHeaders(rpcHeadersFile, rpcUrls, clock);
+  const [calls, own] = await Promise.all([askRpcCalls(api, clock.nowMs()), lookAt()]);
+  return [...headers, ...calls, ...own];
 }
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {
@@ -186,6 +217,11 @@ async function lookAtServers({ file, set, env }: Given, clock: Clock, hasPostgre
   };
   const order: unknown = env["QUORATE_ORDER"] ?? (file && Object(peekConfig(file)).order);
   const chain = load(chainSchema);
+  const headersFile = load(rpcHeadersSchema);
+  const headers =
+    chain.ok && headersFile.ok
+      ? checkRpcHeaders(headersFile.value.rpcHeadersFile, chain.value.chain.rpcUrls, clock)
+      : [];
   const checks = await Promise.all([
     ...(order === "trustees" ? [] : [etcd()]),
     ...(hasPostgres ? [postgres()] : []),
@@ -193,5 +229,5 @@ async function lookAtServers({ file, set, env }: Given, clock: Clock, hasPostgre
       ? chain.value.chain.rpcUrls.map(endpoint)
       : [Promise.resolve(notChecked("rpc", UNREADABLE))]),
   ]);
-  return checks.flat();
+  return [...headers, ...checks.flat()];
 }

@@ -153,6 +153,15 @@ test("servers are looked at although the contract's address is missing", async (
   ]);
 });
 
+test.each([
+  [SECRET, /^fail rpc headers: .*line 1 must be a URL/],
+  [`https://other.example x-api-key: ${SECRET}`, /^warn rpc headers: no line of .* matches/],
+])("a headers file that gives no endpoint a key is named", async (line, said) => {
+  await writeFile(at("headers.txt"), line, { mode: 0o600 });
+  const told = await doctor("submitter.json", "--set", "rpcHeadersFile=headers.txt");
+  expect(told).toContainEqual(expect.stringMatching(said));
+});
+
 test("a file that is not there is the only thing that is told", async () => {
   const said = expect.stringContaining("fail config: (file): does not exist");
   expect(await doctor("nowhere.json")).toEqual([said]);

@@ -129,6 +129,8 @@ function problemsOf(issue: z.core.$ZodIssue): readonly BridgeProblem[] {
 function whyUnknown(key: string, group: readonly PropertyKey[]): string {
   if (key === "rpcUrls")
     return "does not belong in a public file: each party names its own, with --rpc and --source-rpc";
+  if (key === "rpcHeadersFile")
+    return "does not belong in a public file: each party names its own, with --rpc-headers-file";
   if (key.startsWith("approval"))
     return "is not a key of a bridge file: write the number of approvals as arguments.approvalsRequired";
   return `is not a key of a bridge file${didYouMean(key, keysAt(group))}`;

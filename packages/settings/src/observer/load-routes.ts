@@ -12,7 +12,7 @@ import { type ObserverSettings, observerSchema } from "./schema.ts";
 export interface RouteSettings {
   /** Null in a configuration without the list `routes`. */
   readonly name: string | null;
-  /** `node`, `api` and `log` are the same for all routes. */
+  /** `node`, `rpcHeadersFile`, `api` and `log` are the same for all routes. */
   readonly settings: ObserverSettings;
   /** The addresses in their original letter case, which encodes their checksum. */
   readonly written: { readonly source: string; readonly consumer: string };

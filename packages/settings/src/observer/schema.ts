@@ -187,6 +187,7 @@ export const observerSchema = z.strictObject({
       .meta({ help: "checks of an adapter's installation that may fail without an alert" }),
   }),
   watch: watch.optional(),
+  rpcHeadersFile: FIELDS.rpcHeadersFile,
   stateFile: path.default("observer.db").meta({
     help: "database of the cursor and the events; before you start without it, check source.startBlock and source.endBlock, or deposits could be paid twice",
   }),

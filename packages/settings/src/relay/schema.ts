@@ -73,6 +73,7 @@ const sender = z
 export const relaySchema = z.strictObject({
   source: observerSchema.shape.source,
   destination,
+  rpcHeadersFile: FIELDS.rpcHeadersFile,
   payerKeyFile: path.optional().meta({
     help: "file with the private key of the account that pays for gas, unless payerSigner selects another signer",
   }),

@@ -68,7 +68,7 @@ async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptio
   // Readers need several source blocks to learn the block time.
   const { nodes = 4, warm = 75, seconds = 60 } = options;
   const { signal } = context;
-  const metered = await startMeteredCluster(context, plan, nodes);
+  const metered = await startMeteredCluster(context, plan, { nodes, valueBits: 256 });
   const { cluster, rpc } = metered;
   const { observer, relay, source } = await startBridge(context, plan, metered);
   // A process that has stopped working would make few calls too.

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { DEFAULT_RULES } from "@quorate/core";
+import { DEFAULT_RULES, type ValueBits } from "@quorate/core";
 import { startLocalServers } from "@quorate/localcluster";
 import {
   buildRelease,
@@ -53,7 +53,7 @@ export const nameOf = ({ order, release }: CostPlan): string => `${order}, ${rel
 export async function startMeteredCluster(
   context: ScenarioContext,
   { order, release }: CostPlan,
-  nodes: number,
+  { nodes, valueBits }: { readonly nodes: number; readonly valueBits: ValueBits },
 ): Promise<MeteredCluster> {
   const directory = join(context.directory, `${order}-${release.version}`);
   const servers = await startLocalServers({
@@ -71,7 +71,7 @@ export async function startMeteredCluster(
     servers,
     trustees: nodes,
     threshold: thresholdOf(nodes),
-    valueBits: 256,
+    valueBits,
     ledger: true,
     protocol: { deadlineMs: DEFAULT_RULES.deadlineMs },
     stepsDirectory: null,

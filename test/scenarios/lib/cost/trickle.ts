@@ -57,7 +57,7 @@ export const trickle: Part = {
 async function run(context: ScenarioContext, plan: CostPlan, options: BenchOptions) {
   const { nodes, rate, warm = 15, seconds = 60 } = options;
   const { signal } = context;
-  const metered = await startMeteredCluster(context, plan, nodes);
+  const metered = await startMeteredCluster(context, plan, { nodes, valueBits: 64 });
   const { cluster } = metered;
 
   context.say(`${nameOf(plan)}: ${rate} ids a second for ${warm + seconds} s`);

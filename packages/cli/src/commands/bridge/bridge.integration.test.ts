@@ -23,6 +23,7 @@ import { eventTopicOf } from "@quorate/chain-evm/source";
 import { startAnvil } from "@quorate/devkit";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { done, failure, quorate, readJson, serve, useScratch } from "../../testing/fixtures.ts";
+import { startKeyedProvider } from "../../testing/keyed-provider.ts";
 import { startSigner } from "../../testing/web3signer.ts";
 
 const scratch = useScratch();
@@ -386,6 +387,27 @@ describe("with a deployed guard", () => {
       { level: "ok" },
       { level: "ok" },
     ]);
+  });
+
+  test("an observer and its new node get a copy of the RPC headers, which a repeat uses", async () => {
+    const provider = await startKeyedProvider(() => rpcUrl, "first-key");
+    onTestFinished(provider.stop);
+    const [node, own] = [scratch("prod/trustee-3"), scratch("prod/trustee-3-observer")];
+    const endpoints = ["--source-rpc", provider.url, "--rpc", provider.url];
+    const words = ["--dir", node, "--out", own, "--without-watch", ...endpoints];
+    const headers = scratch("headers.txt");
+    writeFileSync(headers, provider.headersText(), { mode: 0o600 });
+    const first = await configure(file, ...words, "--rpc-headers-file", headers);
+    expect(first.code, first.stderr).toBe(0);
+    for (const config of [`${node}/node.json`, `${own}/observer.json`]) {
+      const copy = `${dirname(config)}/${readJson(config).rpcHeadersFile}`;
+      expect(readFileSync(copy, "utf8")).toBe(provider.headersText());
+      expect(statSync(copy).mode & 0o777).toBe(0o600);
+    }
+
+    provider.key = "second-key";
+    writeFileSync(`${own}/rpc-headers.txt`, provider.headersText());
+    expect((await configure(file, ...words)).stderr).toContain("observer.json is unchanged");
   });
 
   test("doctor has a theft ruled out before an empty guard is funded", async () => {

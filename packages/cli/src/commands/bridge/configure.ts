@@ -2,7 +2,7 @@
 // against the chains.
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { withChecksum } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
@@ -16,6 +16,7 @@ import { secretFilesOf } from "../../keys/secret-files.ts";
 import { addressOf, chooseKey, type SendingKey } from "../../keys/sending-key.ts";
 import { wholeNumber } from "../../options.ts";
 import { shellWord } from "../../render/shell-word.ts";
+import { copyHeaders, headersSetting, useRpcHeaders } from "../../rpc-headers/use-headers.ts";
 import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
 import { updateConfig } from "../cluster/cluster-directory.ts";
@@ -85,6 +86,7 @@ you have added stay.`,
     const directory = chooseObserverDirectory(given, out);
     const config = join(directory, "observer.json");
     const before = readExistingConfig(config);
+    const headers = chooseHeaders(directory, before);
     const oldWatch = watchIn(before, file);
     const hadWatch = Object.keys(oldWatch).length > 0;
     const key = watchKey(given, directory, oldWatch);
@@ -99,8 +101,13 @@ you have added stay.`,
       node,
       key: isWatched ? key.settings : null,
     };
-    const written = observerConfig(file, own, { api: { port: OBSERVER_PORT }, ...before });
+    const written = observerConfig(file, own, {
+      api: { port: OBSERVER_PORT },
+      ...before,
+      ...headers,
+    });
     await writeRoutes(config, written, file, out);
+    await copyHeaders(directory, out.note);
     await giveVoteToken(given.directory, directory, written, out);
     if (isWatched) warnIfExposed(key, out, node);
     const keyFlag =
@@ -110,7 +117,13 @@ you have added stay.`,
         `the watch of ${file.bridge.name} is removed, so you no longer approve payments or pause a theft. To restore it, repeat the command with ${keyFlag} in place of --without-watch`,
       );
     if (!existsSync(node.outcomesFile)) {
-      await updateConfig(nodeFile, "chain", { rpcUrls: given.rpc });
+      await copyHeaders(given.directory, out.note);
+      await updateConfig(
+        nodeFile,
+        "chain",
+        { rpcUrls: given.rpc },
+        headersSetting(given.directory),
+      );
       out.note(`${nodeFile} has your endpoints: ${given.rpc.map(hostOf).join(", ")}`);
     } else if (node.chain.rpcUrls.some((url) => !given.rpc.includes(url)))
       out.note(`${nodeFile} keeps its own endpoints in chain.rpcUrls, because the node has run`);
@@ -162,6 +175,7 @@ This watch approves and pauses, but does not vote or report to a node, so monito
       throw refusal(file, [{ path: "guard", message: "is missing, and only a guard has a watch" }]);
     const config = join(directory, "observer.json");
     const before = readExistingConfig(config);
+    const headers = chooseHeaders(directory, before);
     if ("node" in before || existsSync(join(directory, "node.json")))
       throw usageError(
         `${directory} is a trustee's directory, and a watch without a node would not vote. Use ${COMMAND} bridge configure observer, or another --dir`,
@@ -171,8 +185,13 @@ This watch approves and pauses, but does not vote or report to a node, so monito
     const access = await verify(file, given, out);
 
     const own = { ...given, warn: out.warn, node: null, key: key.settings };
-    const written = observerConfig(file, own, { api: { port: OBSERVER_PORT }, ...before });
+    const written = observerConfig(file, own, {
+      api: { port: OBSERVER_PORT },
+      ...before,
+      ...headers,
+    });
     await writeRoutes(config, written, file, out);
+    await copyHeaders(directory, out.note);
     warnIfExposed(key, out);
     reportChanges(config, before, written, out);
     if (given.sourceRpc.length < 3)
@@ -213,6 +232,7 @@ const relay = command({
     const file = readBridgeFile(given.path);
     const config = join(directory, "relay.json");
     const before = readExistingConfig(config);
+    const headers = chooseHeaders(directory, before);
     const configured = { keyFile: before["payerKeyFile"], signer: before["payerSigner"] };
     const key = chooseKey(given, directory, configured, "relay.key");
     const address = await addressOf(key, file.bridge.destination.chainId);
@@ -223,10 +243,11 @@ const relay = command({
     const access = await verify(file, given, out);
 
     const own = { ...given, warn: out.warn, key: key.settings };
-    const written = relayConfig(file, own, { api: { port: RELAY_PORT }, ...before });
+    const written = relayConfig(file, own, { api: { port: RELAY_PORT }, ...before, ...headers });
     await writeConfig(config, written, (draft) =>
       loadSettings({ schema: relaySchema, file: draft, env: {} }),
     );
+    await copyHeaders(directory, out.note);
     warnIfExposed(key, out);
     reportChanges(config, before, written, out);
 
@@ -239,6 +260,19 @@ const relay = command({
 export const configure = group({ observer, watch, relay }, (self) => {
   self.description("write a party's configuration from the bridge file");
 });
+
+/**
+ * The setting for a given RPC headers file. Without one, the configuration keeps its own file, and
+ * the command uses that.
+ * @throws CliError
+ */
+function chooseHeaders(directory: string, before: Tree): Tree {
+  const setting = headersSetting(directory);
+  const { rpcHeadersFile } = before;
+  if (setting.rpcHeadersFile === undefined && typeof rpcHeadersFile === "string")
+    useRpcHeaders({ rpcHeadersFile: resolve(directory, rpcHeadersFile) });
+  return setting;
+}
 
 /** @throws CliError if the chain differs from the file */
 async function verify(

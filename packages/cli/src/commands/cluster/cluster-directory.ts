@@ -12,6 +12,7 @@ import {
 import { argument } from "../../command.ts";
 import { CliError } from "../../failure.ts";
 import { peekConfig } from "../../find-tokens.ts";
+import { useRpcHeaders } from "../../rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../signed-files.ts";
 
 /**
@@ -47,6 +48,7 @@ export async function openClusterDirectory(directory: string, needs: "etcd" | "c
     ? loadSettings({ schema: submitterSchema, file, env: process.env })
     : loadSettings({ schema: nodeSchema, file: nodeFile, env: process.env });
   if (!loaded.ok) throw new CliError(describeProblems(loaded.error));
+  useRpcHeaders(loaded.value);
   const configs = new Map<string, string>(nodes);
   if (hasSubmitter) configs.set("submitter", file);
   return { charter, settings: loaded.value, configs };
@@ -55,14 +57,16 @@ export async function openClusterDirectory(directory: string, needs: "etcd" | "c
 /**
  * Merges settings into a section of a configuration. The write is atomic, because a process may be
  * reading the file.
+ * @param topLevel settings outside any section, which are written too
  */
 export async function updateConfig(
   file: string,
   section: "chain" | "etcd",
   change: Readonly<Record<string, unknown>>,
+  topLevel: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
   const config = readConfig(file);
-  const updated = { ...config, [section]: { ...Object(config[section]), ...change } };
+  const updated = { ...config, ...topLevel, [section]: { ...Object(config[section]), ...change } };
   // Skip the write if nothing changes, because the file may be mounted read-only.
   if (JSON.stringify(updated) === JSON.stringify(config)) return;
   await replaceFile(file, `${JSON.stringify(updated, null, 2)}\n`);

@@ -23,6 +23,7 @@ import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
 import { COMMAND } from "../../command-name.ts";
 import { usageError, usageErrors } from "../../failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../options.ts";
+import { useRpcHeaders } from "../../rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
 import type { Output } from "../../terminal.ts";
@@ -164,6 +165,10 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
   await writeCluster(planned.value, options.out);
   const composeFiles = isCompose ? await writeComposeFiles(options.out) : [];
   for (const { text } of warningsOf(charter)) terminal.warn(text);
+  if (useRpcHeaders() !== null)
+    terminal.warn(
+      "your RPC headers file is not in the configurations, because other trustees receive them. Set rpcHeadersFile for each process that needs it",
+    );
   if (isRehearsal && !isCompose)
     terminal.warn(
       `${options.out} holds the keys of all trustees, so this machine alone can decide anything. For a real cluster, each trustee runs: ${COMMAND} trustee create`,

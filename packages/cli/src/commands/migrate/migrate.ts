@@ -22,6 +22,7 @@ import { COMMAND } from "../../command-name.ts";
 import { CliError, exitCodeIf, usageError } from "../../failure.ts";
 import { httpUrls, ORDER, parsedBy, TX, wholeNumber } from "../../options.ts";
 import { charterSummary, warningsOf } from "../../render/charter.ts";
+import { useRpcHeaders } from "../../rpc-headers/use-headers.ts";
 import { exitCodeAfter, handlingSignals } from "../../signals.ts";
 import type { Output } from "../../terminal.ts";
 import { VALUE_BITS } from "../cluster/value-bits.ts";
@@ -209,6 +210,7 @@ const joinCommand = command({
       sayNext(out, [
         "compare the charter and the old contract above with the other trustees",
         `with --order trustees, fund ${account}`,
+        ...(useRpcHeaders() === null ? [] : ["set rpcHeadersFile in the new node.json"]),
         `${COMMAND} node --config ${join(given.out, "node.json")}`,
       ]);
     return exitCodeIf(report.outcome !== "refused" && report.outcome !== "unaccepted");

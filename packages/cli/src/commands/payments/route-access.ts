@@ -37,6 +37,7 @@ import { flag, type ValuesOf } from "../../command.ts";
 import { CliError, usageError } from "../../failure.ts";
 import { findConfigFile, isBridgeFile, peekConfig } from "../../find-tokens.ts";
 import { httpUrls, parsedBy } from "../../options.ts";
+import { useRpcHeaders } from "../../rpc-headers/use-headers.ts";
 import type { Output } from "../../terminal.ts";
 import { readBridgeFile } from "../bridge/bridge-file.ts";
 import { chainIdAt } from "../cluster/chain-id.ts";
@@ -163,6 +164,7 @@ function loadRoute({ file, kind }: FoundConfig, { route, rpc }: Given): RoutePla
     if (route !== undefined) throw usageError("a relay has one route: leave out --route");
     const loaded = loadSettings({ schema: relaySchema, file, env });
     if (!loaded.ok) throw usageError(describeProblems(loaded.error));
+    useRpcHeaders(loaded.value);
     const { source, destination, sender } = loaded.value;
     const rpcUrls = rpc ?? destination.rpcUrls;
     const sending = { leastTipGwei: sender.leastTipGwei, gasMax: BigInt(sender.paymentGasMax) };
@@ -177,6 +179,7 @@ function loadRoute({ file, kind }: FoundConfig, { route, rpc }: Given): RoutePla
     const names = loaded.value.map(({ name }) => name).join(", ") || "none";
     throw usageError(`--route must name one of the routes of ${file}. They are: ${names}`);
   }
+  useRpcHeaders(chosen.settings);
   const { source, destination, watch = null } = chosen.settings;
   const rpcUrls = rpc ?? watch?.rpcUrls;
   if (rpcUrls === undefined)

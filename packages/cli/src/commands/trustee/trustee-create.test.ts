@@ -32,6 +32,18 @@ async function annasCluster(...more: readonly string[]): Promise<readonly string
 }
 
 describe("trustee create", () => {
+  it("gives a joining node a copy of its RPC headers, and writes nothing for a bad file", async () => {
+    const flags = [...(await annasCluster()), "--rpc-headers-file", at("keys.txt")];
+    await writeFile(at("keys.txt"), "a-bare-key", { mode: 0o600 });
+    expect(await create("frida", ...flags)).toMatchObject(failure(2, "line 1 must be a URL"));
+    expect(await readdir(at())).not.toContain("frida");
+    const line = "https://rpc.frida.example x-api-key: a-bare-key\n";
+    await writeFile(at("keys.txt"), line);
+    expect((await create("frida", ...flags)).code).toBe(0);
+    const { rpcHeadersFile } = readJson(at("frida/node.json"));
+    expect(await readFile(at("frida", rpcHeadersFile), "utf8")).toBe(line);
+  });
+
   it("makes keys that only their owner can read, and shows none of them", async () => {
     const made = await create("anna", "--json");
     expect(made.code, made.stderr).toBe(0);

@@ -25,6 +25,7 @@ import {
 } from "../../keys/remote-signer.ts";
 import { httpUrls, parsedBy, wholeNumber } from "../../options.ts";
 import { shellWord } from "../../render/shell-word.ts";
+import { copyHeaders, headersSetting } from "../../rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../signed-files.ts";
 import type { Output } from "../../terminal.ts";
 import { directoryOf } from "../cluster/cluster-directory.ts";
@@ -96,6 +97,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   const joined = like === undefined ? null : settingsLike(like);
   if (joined?.order === "trustees" && given.etcd !== undefined)
     throw usageError(`the cluster of ${like} has no etcd: leave --etcd out`);
+  const headers = joined === null ? {} : headersSetting(out);
   const signer = signerFrom(given);
   if (signer !== null && joined?.order === "trustees")
     await checkSignsTransactions(signer, joined.chain.chainId);
@@ -110,6 +112,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
           {
             place: {
               ...placeOf(joined, rpc),
+              ...headers,
               ...(joined.order === "etcd"
                 ? { etcd: { ...etcdLike(joined, nodeId), hosts: given.etcd ?? joined.etcd.hosts } }
                 : { order: joined.order, consensus: { peers: joined.consensus.peers } }),
@@ -123,6 +126,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
           evmSigner,
         );
   await writeCluster({ files }, out);
+  if (joined !== null) await copyHeaders(out, terminal.note);
   // A node of a migrated cluster needs the list of old ids, and verifies it against the charter.
   if (joined !== null && existsSync(joined.oldIdsFile))
     await copyFile(joined.oldIdsFile, join(out, LIST_FILE));
