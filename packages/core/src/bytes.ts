@@ -118,7 +118,10 @@ export function toBase64(bytes: Uint8Array, length = bytes.length): string {
   return copy.toString("base64", 0, Math.min(length, bytes.length));
 }
 
-/** A separate buffer from `scratch`, whose bytes a caller may still be reading. */
+/**
+ * A reused buffer for `hashToHex`. It can't share `scratch`, whose bytes a caller may still be
+ * reading.
+ */
 const word = Buffer.alloc(32);
 
 /**

@@ -10,12 +10,18 @@ function prefixOf(format: FormatName): string {
   return `quorate-${format.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}/`;
 }
 
-/** The mark of the newest version that this release knows. */
+/**
+ * Returns the format's name with the newest version that this release knows, such as
+ * "quorate-card/1".
+ */
 export function formatMark(format: FormatName): string {
   return `${prefixOf(format)}${FORMATS[format]}`;
 }
 
-/** The version that a parsed file names. Null if it has no mark of this format. */
+/**
+ * The format version that a parsed JSON file declares under "format". Null if that key does not
+ * name this format.
+ */
 export function markedVersion(json: unknown, format: FormatName): number | null {
   const mark = isRecord(json) ? json["format"] : null;
   if (typeof mark !== "string" || !mark.startsWith(prefixOf(format))) return null;

@@ -26,9 +26,12 @@ export const FORMATS = {
 
 /** Versions of a cluster's keys in etcd. `quorate cluster upgrade` raises a cluster's version. */
 export const DATA_VERSIONS = {
-  /** The version that release 0.1.0 reads and writes. */
+  /** The data version that release 0.1.0 reads and writes. */
   oldest: 2,
-  /** From this version on, the index of open ids is filled, confirmed results may leave etcd, and votes may share their proofs. */
+  /**
+   * The first data version that keeps etcd small: undecided ids are indexed, confirmed results may
+   * be deleted, and votes may share one Merkle proof.
+   */
   bounded: 3,
   /** The version of a newly created cluster. */
   newest: 3,

@@ -11,7 +11,10 @@ const TEXTS_MAX = 32;
  */
 const LONG_FIGURE = /\d{5,}/g;
 
-/** Decides when a problem that lasts is logged: at once, whenever its text changes, and again each minute. */
+/**
+ * Rate-limits the logging of a persistent problem: it is logged at once, whenever its text changes,
+ * and again each minute.
+ */
 export class LogPace {
   readonly #saidMs = new Map<string, number>();
 

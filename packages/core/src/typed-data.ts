@@ -23,7 +23,7 @@ export function typeHash(definition: string): Uint8Array {
   return keccak256(utf8(definition));
 }
 
-/** An unsigned number in one word. */
+/** Encodes an unsigned number as a 32-byte EVM word. */
 export function wordOfNumber(value: bigint | number): Uint8Array {
   const number = BigInt(value);
   assert(number >= 0n && number < 2n ** 256n, "a word holds 0 to 2^256 - 1");
@@ -33,7 +33,7 @@ export function wordOfNumber(value: bigint | number): Uint8Array {
   return word;
 }
 
-/** An address in one word. */
+/** Encodes an address as a 32-byte EVM word. */
 export function wordOfAddress(address: EvmAddress): Uint8Array {
   return hexToBytes(address.slice(2).padStart(2 * WORD_BYTES, "0"));
 }
@@ -42,7 +42,7 @@ export function wordOfHash(hash: Bytes32): Uint8Array {
   return hexToBytes(hash.slice(2));
 }
 
-/** A list inside a struct: the hash of its words joined. */
+/** Encodes an array member of an EIP-712 struct: the hash of its concatenated 32-byte words. */
 export function hashOfWords(words: readonly Uint8Array[]): Uint8Array {
   return keccak256(concatBytes(...words));
 }

@@ -1,6 +1,7 @@
 /**
- * A longer list of logs may be truncated. Some providers silently stop at 1,000 logs, and this
- * limit is lower because a caller may count only some of the logs it received.
+ * An `eth_getLogs` response with more logs than this is treated as possibly truncated. Some
+ * providers silently stop at 1,000 logs. The margin allows for callers that count only some of the
+ * logs received.
  */
 const LOGS_TRUSTED_MAX = 900;
 /**

@@ -35,8 +35,9 @@ export function bumpFees(previous: FeeOffer, market: FeeOffer, capWei: bigint): 
 }
 
 /**
- * Whether an offer can be raised `times` more times and still cost at most twice the market price.
- * If a transaction is not mined at that price, its fee is not the cause.
+ * Whether the fees can be raised `times` more times and still be at most twice the market price.
+ * Going higher is pointless: a transaction that is not mined at that price is stuck for another
+ * reason.
  * @param market the market's fees, whose max fee is twice the base fee plus the tip
  */
 export function mayRaise(offered: FeeOffer, market: FeeOffer, times: number): boolean {

@@ -51,15 +51,15 @@ export interface Unmined {
    * The reaction to the endpoints' reply to the newest transaction. Null if they have not replied.
    */
   readonly reaction: Reaction | null;
-  /** The nonce's newest transaction is an empty transfer. */
+  /** True if the nonce's newest transaction is a zero-value transfer that carries no results. */
   readonly isEmpty: boolean;
   /** The transaction's batch can be split and sent again if it needs too much gas. */
   readonly isDivisible: boolean;
-  /** All lower nonces are used. */
+  /** True if all lower nonces are used, so that this nonce is the next to be mined. */
   readonly isHead: boolean;
   /** The nonce's newest transaction has waited for `bumpAfterMs`. */
   readonly isLate: boolean;
-  /** The nonce has waited for `cancelAfterMs`. */
+  /** True if the nonce has been unmined for `cancelAfterMs`. */
   readonly isOverdue: boolean;
 }
 
@@ -70,7 +70,8 @@ export interface Unmined {
 export function chooseReplacement(unmined: Unmined, market: FeeOffer): "BUMP" | "CANCEL" | null {
   const { offered, reaction, isHead } = unmined;
   const again = unmined.isEmpty ? "CANCEL" : "BUMP";
-  // Free the nonce. A smaller batch will fit, but it needs a new nonce.
+  // The batch needs too much gas. Cancel this transaction, so that its results can be resent in
+  // smaller batches with new nonces.
   if (reaction === "less-gas" && again === "BUMP" && unmined.isDivisible) return "CANCEL";
   const isGivenUp = isHead && unmined.isOverdue;
   if (reaction === "more-gas" || reaction === "less-gas") return isGivenUp ? "CANCEL" : again;
@@ -81,7 +82,7 @@ export function chooseReplacement(unmined: Unmined, market: FeeOffer): "BUMP" | 
   // Higher fees cannot help while a lower nonce is unmined, or on a chain where gas is free.
   if (!isHead || market.maxFeePerGasWei === 0n || !unmined.isLate) return null;
   if (isGivenUp && again === "BUMP") return "CANCEL";
-  // A bump leaves room for the cancellation that may have to outbid it.
+  // A fee bump must leave room for a second raise, in case a cancellation has to outbid it later.
   if (!mayRaise(offered, market, again === "BUMP" ? 2 : 1)) return null;
   return reaction === "be-patient" && !isGivenUp ? null : again;
 }

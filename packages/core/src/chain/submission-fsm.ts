@@ -36,7 +36,8 @@ export type AttemptKind = (typeof ATTEMPT_KINDS)[number];
 export const ATTEMPT_KINDS = ["ORIGINAL", "BUMP", "CANCEL", "GAPFILL"] as const;
 
 /**
- * Whether an attempt of this kind carries the slot's batch. The other kinds are empty transfers.
+ * Whether a signed transaction of this kind carries its nonce's batch of results. The other kinds
+ * are zero-value transfers.
  */
 export function carriesBatch(kind: AttemptKind): boolean {
   return kind === "ORIGINAL" || kind === "BUMP";
@@ -62,9 +63,13 @@ export const SUBMISSION_MOVES: Readonly<Record<SubmissionState, readonly Submiss
   QUARANTINED: ["QUEUED"],
 };
 
-/** The allowed transitions of a nonce slot. Finalized states are terminal. */
+/**
+ * The allowed state transitions of a slot, which is one nonce of the sending account. Finalized
+ * states are terminal.
+ */
 export const SLOT_MOVES: Readonly<Record<SlotState, readonly SlotState[]>> = {
-  // No transaction was sent for a reserved nonce, so only a foreign transaction can use it up.
+  // Nothing has been sent for a reserved nonce, so it can become final only through another
+  // program's transaction from the same account.
   RESERVED: ["SIGNED", "FINALIZED_FOREIGN"],
   SIGNED: ["INCLUDED", ...FINAL_SLOTS],
   INCLUDED: ["SIGNED", ...FINAL_SLOTS],

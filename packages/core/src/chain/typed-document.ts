@@ -20,7 +20,9 @@ export interface TypedDocument {
   /** The struct's hash. */
   readonly id: Bytes32;
   readonly type: string;
-  /** Numbers are decimal strings, since JSON would round them. */
+  /**
+   * Returns the struct's EIP-712 fields. Numbers are decimal strings, since JSON would round them.
+   */
   readonly fields: () => readonly Field[];
 }
 

@@ -26,7 +26,7 @@ import {
  */
 export interface SignedCharter {
   readonly charter: Charter;
-  /** Sorted by signer address. */
+  /** The signatures of the previous charter's trustees, sorted by signer address. */
   readonly signatures: readonly Signature[];
 }
 
@@ -98,7 +98,7 @@ export const charterJson = objectOf({
   epoch: epochNumber,
   previous: parsedBy(parseBytes32),
   threshold: wholeNumber,
-  /** In seconds since the Unix epoch. */
+  /** The last block time at which the contract accepts this charter, in Unix seconds. */
   validUntil: wholeNumber,
   document: documentJson,
   signatures: listOf(parsedBy(parseSignature), LIMITS.trusteesMax),

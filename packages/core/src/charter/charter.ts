@@ -27,7 +27,10 @@ export interface Trustee {
   readonly evmAddress: EvmAddress;
 }
 
-/** What a cluster inherits from the pre-charter cluster that it replaces. */
+/**
+ * The data that `quorate migrate` carries over from a cluster of the legacy release, which had no
+ * charters.
+ */
 export interface Precharter {
   /** The SHA-256 of the list of old ids, which must never be used again. */
   readonly oldIdsSha256: Bytes32;
@@ -48,9 +51,15 @@ export interface CharterTerms {
   readonly threshold: number;
   readonly trustees: readonly Trustee[];
   readonly rules: Rules;
-  /** The same in all charters of a cluster. Absent means 64: read it with `valueBitsOf`. */
+  /**
+   * The width of voted values, in bits, which is the same in all charters of a cluster. Absent
+   * means 64, so read it with `valueBitsOf`.
+   */
   readonly valueBits?: ValueBits | undefined;
-  /** Only after `quorate migrate`, and then the same in all charters of the cluster. */
+  /**
+   * Data inherited from a legacy cluster. Present only after `quorate migrate`, and then the same
+   * in all charters of the cluster.
+   */
   readonly precharter?: Precharter | undefined;
   /**
    * Present only in a charter that restarts the consensus log of BFT mode. Later charters do not
@@ -70,7 +79,7 @@ export interface CharterTerms {
  * Its successor needs `quorumOf` signatures, and must be accepted by the contract.
  */
 export interface Charter extends CharterTerms {
-  /** Sorted by node id. */
+  /** The committee's members, sorted by node id. */
   readonly trustees: readonly Trustee[];
   readonly byNodeId: ReadonlyMap<NodeId, Trustee>;
   readonly byPeerId: ReadonlyMap<PeerId, Trustee>;
@@ -225,7 +234,10 @@ function addressProblems(trustees: readonly Trustee[]): readonly string[] {
   });
 }
 
-/** Signatures that a next charter or an anchor needs: t, or a majority of N if that is more. */
+/**
+ * The number of trustees that must sign a new charter or an on-chain ledger checkpoint: the
+ * threshold t, or a majority if that is more.
+ */
 export function quorumOf({ threshold, trustees }: Pick<Charter, "threshold" | "trustees">): number {
   return Math.max(threshold, Math.floor(trustees.length / 2) + 1);
 }
@@ -248,7 +260,10 @@ export function thresholdProblems(trusteeCount: number, threshold: number): read
 
 /** The faults that a cluster with N trustees and threshold t tolerates (R8). */
 export interface FaultBounds {
-  /** ⌊(N−t)/2⌋, a cautious tolerance. No rule uses it. */
+  /**
+   * A cautious bound on the number of Byzantine trustees: ⌊(N−t)/2⌋, for N trustees and threshold
+   * t. No voting rule depends on it.
+   */
   readonly specified: number;
   /**
    * The maximum number of Byzantine trustees for which two values cannot both reach t: 2t−N−1. If

@@ -4,8 +4,8 @@ import { epochNumber, objectOf, type Reader, textLike, wholeNumber } from "../st
 /** The block after which a charter restarts the consensus log of BFT mode. */
 export interface LogRestart {
   /**
-   * The epoch of the previous restart, under which the block was signed. It is 1 if there was no
-   * earlier restart.
+   * The epoch of the charter that last restarted the consensus log before this block, or 1 if the
+   * log was never restarted. The block was signed under that epoch.
    */
   readonly segment: Epoch;
   readonly height: number;

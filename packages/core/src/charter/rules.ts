@@ -32,8 +32,9 @@ export interface Rules {
 }
 
 /**
- * The version stays 1, so that a charter which a program builds from these keeps its fingerprint.
- * The commands that create a cluster set `RULES_VERSION`.
+ * The default voting rules. `version` stays 1, so that a charter which a program builds from these
+ * defaults keeps its fingerprint. The commands that create a cluster override it with
+ * `RULES_VERSION`.
  */
 export const DEFAULT_RULES: Rules = {
   version: 1,

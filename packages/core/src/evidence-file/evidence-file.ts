@@ -80,7 +80,7 @@ export function parseEvidenceId(
 
 /**
  * The transaction id that the evidence itself names. Null if the evidence is unreadable, or is of a
- * silence, which names no id.
+ * missed deadline, which names no id.
  */
 export function evidenceTxId(evidence: Evidence): TxId | null {
   return namedVotes(evidence).at(-1)?.txId ?? null;
@@ -104,7 +104,8 @@ export interface EvidenceFileInput {
   /** All known charters. Only those that the evidence needs go into the file. */
   readonly sets: Charters;
   /**
-   * One read of the transaction's tally. It goes into the file for a minority vote or a silence.
+   * A snapshot of the transaction's voting state. It is included in the file only for a minority
+   * vote or a missed deadline.
    */
   readonly tally: { readonly snapshot: TxSnapshot; readonly revision: bigint };
   /**
@@ -320,8 +321,8 @@ interface Claim {
 }
 
 /**
- * The fields in which a file describes its evidence. Each must equal the value that `prove`
- * derives.
+ * The fields in which a file summarises its evidence. The verifier recomputes each one with
+ * `prove`, and requires a match.
  */
 const STATED = ["id", "type", "grade", "rule", "finding", "accused"] as const;
 type Statement = Pick<EvidenceFile, (typeof STATED)[number]>;

@@ -10,11 +10,11 @@ export interface Absence {
 }
 
 /**
- * Updates a trustee's newest period of absence for one more missed deadline (a silence). `missed`
- * is 1 if the silence begins a new period.
+ * Updates a trustee's newest period of absence for one more missed deadline. The result's `missed`
+ * is 1 if a new period begins.
  *
- * A silence is recorded at its id's deadline, so silences keep arriving after the trustee has
- * resumed voting. They belong to the old period if their id opened before the trustee returned.
+ * A miss is recorded only when the id's deadline ends, so misses keep arriving after the trustee
+ * has resumed voting. They belong to the old period if their id opened before the trustee returned.
  */
 export function absenceAfterSilence(
   newest: Absence | undefined,

@@ -71,7 +71,7 @@ export function minorityEvidence(
   };
 }
 
-/** What verified evidence proves, in one sentence, and against whom. */
+/** The result of verifying evidence: the offender, and one sentence that describes the offence. */
 export interface Finding {
   readonly nodeId: NodeId;
   readonly peerId: PeerId;

@@ -19,13 +19,13 @@ import {
  * because it is used as a metric label.
  */
 export const REFUSAL_REASONS = [
-  // Dropped before anything was verified.
+  // Reasons for dropping a message before any signature is verified.
   "author_not_trustee",
   "author_banned",
   "oversized",
   "malformed_envelope",
   "rate_limited",
-  // Refused because of the message's content.
+  // Reasons that concern the message's content.
   "malformed",
   "stale",
   "wrong_cluster",
@@ -35,10 +35,10 @@ export const REFUSAL_REASONS = [
   "quota",
   "bad_signature",
   "queue_full",
-  // Refused by the voting rules, given the recorded tally.
+  // Reasons that come from the voting rules, given the votes already recorded.
   "equivocation",
   "archived",
-  // Refused to a local caller.
+  // Reasons for refusing a vote that this node's own client asked it to cast.
   "already_voted",
   "not_a_trustee",
   "journal_failed",
@@ -124,7 +124,9 @@ const readFields = fieldsOf(FIELDS);
  */
 export type Receipt = ReadBy<typeof readFields>;
 
-/** A receipt before it is signed. */
+/**
+ * The fields of a receipt (a node's statement that it refused a message), without the signature.
+ */
 type ReceiptFields = Omit<Receipt, "signature">;
 
 /** The text form of a refused message's hash. */

@@ -6,8 +6,8 @@ const DAY_MS = 86_400_000;
 /** The parameters of the reputation formula. docs/reference/rules.md has a worked example. */
 export const REPUTATION = {
   /**
-   * The half-life of a penalty, in ms. One bad day fades within a few weeks, but a bad week does
-   * not.
+   * The half-life of a reputation penalty, in ms. The penalty for a brief outage fades within a few
+   * weeks.
    */
   halfLifeMs: 7 * DAY_MS,
   /**
@@ -15,12 +15,13 @@ export const REPUTATION = {
    */
   silencePenalty: 0.1,
   /**
-   * The penalty is multiplied by this for each decided transaction in which the trustee voted for
-   * the decided value.
+   * The penalty is multiplied by this factor each time the trustee votes for the value that is then
+   * decided.
    */
   goodConductFactor: 0.99,
   /**
-   * Once good conduct brings a penalty below this, it is set to 0, because it is too small to show.
+   * When correct votes bring a penalty below this value, the penalty is set to 0, because it is too
+   * small to display.
    */
   forgottenBelow: 1e-6,
 } as const;
@@ -32,9 +33,15 @@ export interface ReputationState {
    * 1 − P.
    */
   readonly penalty: number;
-  /** In ms since the Unix epoch; 0 while there has been no penalty. */
+  /**
+   * The time at which `penalty` was computed, in ms since the Unix epoch. It is 0 until the first
+   * penalty.
+   */
   readonly penaltyAtMs: number;
-  /** True after a violation of grade PROOF, which makes the score 0 permanently. */
+  /**
+   * True once the peer's own signatures have proven a violation (grade PROOF). Its score is then 0
+   * permanently.
+   */
   readonly proven: boolean;
 }
 

@@ -9,13 +9,16 @@ export const VIOLATION_TYPES = [
 ] as const;
 
 /**
- * How conclusive a violation's evidence is (R7). PROOF consists of signatures that only the
- * offender could have made, and its ban is permanent. OPINION is a violation that an honest node
- * can also commit, so its ban, if any, ends with the charter.
+ * How conclusive a violation's evidence is (R7). PROOF evidence consists of signatures that only
+ * the offender could have made, and leads to a permanent ban. OPINION evidence can also arise
+ * against an honest node, so any resulting ban ends when the charter is replaced.
  */
 export type EvidenceGrade = "PROOF" | "OPINION";
 
-/** Why a peer is banned. Silence leaves no signed evidence, so it never causes a ban. */
+/**
+ * The violations for which a peer can be banned. A missed deadline leaves no signed evidence, so it
+ * never causes a ban.
+ */
 export type BanReason = (typeof BAN_REASONS)[number];
 
 export const BAN_REASONS = ["DOUBLE_VOTING", "MINORITY_VOTE", "INVALID_SIGNATURE"] as const;

@@ -24,7 +24,10 @@ const DOMAIN = "quorate/card/v1";
  */
 export type CardJson = ReadBy<typeof cardJson>;
 
-/** A card's content, after both signatures have been verified. */
+/**
+ * A trustee's public identity from its card file, after both of the file's signatures have been
+ * verified.
+ */
 export interface Card {
   readonly trustee: Trustee;
   readonly address: string | null;
@@ -50,7 +53,10 @@ export function makeCard(
   return { ...card, evmSignature: evm.sign(keccak256(message)) };
 }
 
-/** A card that lacks only `evmSignature`. The EVM key must sign the Keccak-256 hash of `message`. */
+/**
+ * Builds a trustee's identity file (card), except for `evmSignature`. The EVM key must then sign
+ * the Keccak-256 hash of the returned `message`.
+ */
 export function beginCard(
   { nodeId, evmAddress, address }: Pick<CardJson, "nodeId" | "evmAddress" | "address">,
   node: CardKeys["node"],
@@ -74,7 +80,11 @@ const cardJson = objectOf({
   evmSignature: parsedBy(parseSignature),
 });
 
-/** Reads a card file, if both keys have signed it. @param at names the file in the error */
+/**
+ * Parses a trustee's identity file (card), and verifies that its node key and its EVM key have both
+ * signed it.
+ * @param at names the file in the error
+ */
 export function parseCardFile(
   text: string,
   at: string,

@@ -21,7 +21,8 @@ export interface ChangeTerms {
 }
 
 /**
- * The next charter with one trustee more. The threshold stays unless another one is given.
+ * Builds the next charter with one trustee added. The threshold is unchanged unless `terms` sets
+ * it.
  */
 export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): CharterChange {
   const problems: string[] = [];
@@ -34,7 +35,7 @@ export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): 
         : `${nodeId} is a trustee of epoch ${set.epoch} already, with another key (${named.peerId}): replace it, or take another name`,
     );
   const keyed = set.byPeerId.get(peerId);
-  // Two names for one key would be two votes for one party.
+  // Refuse a key that is already listed under another name, because its owner would get two votes.
   if (keyed !== undefined && keyed !== named)
     problems.push(`peer id ${peerId} is that of trustee ${keyed.nodeId} already`);
   const { evmAddress } = trustee;
@@ -45,8 +46,8 @@ export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): 
 }
 
 /**
- * The next charter without one trustee. The threshold stays unless another one is given, and
- * is refused when it is more than the trustees that are left.
+ * Builds the next charter with one trustee removed. The threshold is unchanged unless `terms` sets
+ * it, and must not exceed the number of remaining trustees.
  */
 export function removeTrustee(set: Charter, nodeId: NodeId, terms: ChangeTerms): CharterChange {
   if (!set.byNodeId.has(nodeId)) {

@@ -6,8 +6,8 @@ import { voteFromJson } from "../vote/vote-json.ts";
 import type { Ban, Violation } from "./tally.ts";
 
 /**
- * Makes `nodeId` nullable. An offender is identified by its key, and may not be listed in the
- * charter of the id.
+ * Makes `nodeId` nullable, because an offender is identified by its key, and may have no node id in
+ * the transaction's charter.
  */
 type MaybeNamed<T> = Omit<T, "nodeId"> & { readonly nodeId: NodeId | null };
 
@@ -19,7 +19,10 @@ export function epochOfBan({ evidence }: Pick<Ban, "evidence">): Epoch | null {
   return evidence.type === "MINORITY_VOTE" ? unwrap(voteFromJson(evidence.vote)).vote.epoch : null;
 }
 
-/** Whether a verified ban has ended with its charter. */
+/**
+ * Whether a verified ban has expired. A ban for a minority vote lasts only until its charter is
+ * replaced.
+ */
 export function hasEnded(ban: Pick<Ban, "evidence">, { set }: { readonly set: Charter }): boolean {
   return (epochOfBan(ban) ?? set.epoch) < set.epoch;
 }

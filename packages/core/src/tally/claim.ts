@@ -53,9 +53,9 @@ export function votedUnder(
 }
 
 /**
- * Checks whether the validly signed votes support the transaction's value. Before the claim, the
- * value must have t votes, match the recorded value, and under `strict-abort` have no dissent.
- * After the claim, only the t votes are required.
+ * Checks whether the validly signed votes support the transaction's value. Until the value is
+ * claimed for submission, it must have t votes, match the recorded value, and under `strict-abort`
+ * have no dissent. Afterwards only the t votes are required.
  */
 export function backing(snapshot: TxSnapshot, set: Charter, verify: Verify): Backing {
   const { record, claim } = snapshot;
@@ -74,7 +74,8 @@ export function backing(snapshot: TxSnapshot, set: Charter, verify: Verify): Bac
   const winner = reached.length === 1 ? reached[0] : undefined;
   if (record === null || winner === undefined || record.value !== winner[0]) {
     const most = Math.max(0, ...counts.map(([, count]) => count));
-    // If t trustees signed the value and some of them also voted twice, the status was not forged.
+    // Tell dissent from forgery: if t trustees did sign the value and some of them also voted
+    // twice, the stored status was honest.
     const value = record?.value ?? null;
     const signed = value === null ? 0 : (countVotes(valid).get(value) ?? 0);
     if (winner === undefined && reached.length === 0 && signed >= set.threshold)
@@ -103,8 +104,8 @@ export function decideClaim(snapshot: TxSnapshot, set: Charter, verify: Verify):
   const backed = backing(snapshot, set, verify);
   if (backed.kind !== "backed") return backed;
   const writes = statusWrites(snapshot.txId, transition(snapshot.status, "SubmitSuccess"), {
-    // Rewrite the unchanged record, because the history learns of a status change from a write to
-    // the record.
+    // Write the record although it is unchanged, because the PostgreSQL history notices a status
+    // change only when the record is written.
     record: snapshot.record,
     decision: { kind: "SUBMIT", value: backed.value },
   });

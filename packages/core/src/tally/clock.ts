@@ -15,8 +15,8 @@ export function votersForClock({ threshold, trustees }: Charter): number {
 }
 
 /**
- * The first voters, for any value, whose signatures verify. It stops once there are enough to start
- * the deadline.
+ * Lists trustees that have a validly signed vote on the id, for any value. It stops as soon as
+ * there are enough to start the id's deadline.
  */
 export function clockVoters(
   { txId, votes }: Votes,

@@ -1,7 +1,7 @@
 import type { SignedVote } from "../vote/vote.ts";
 
 export interface Conflict {
-  /** A vote for another value in the same trustee's name. */
+  /** The same trustee's other vote on this id, which has a different value. */
   readonly rival: SignedVote;
   /**
    * True if two votes of this trustee are already queued. Another would prove nothing new, and only

@@ -33,7 +33,10 @@ export interface DecideInput {
   /** Verified votes for this transaction, in any order, repetitions allowed. */
   readonly votes: readonly VerifiedVote[];
   readonly nowMs: number;
-  /** True when the deadline sweep asks for silence to be judged. */
+  /**
+   * True if the transaction's deadline has passed, so that `decide` should record which trustees
+   * failed to vote.
+   */
   readonly deadlinePassed: boolean;
   /**
    * True if, as far as this node knows, the tally was unwritable for part of the transaction's
@@ -45,7 +48,10 @@ export interface DecideInput {
 export interface DecideContext {
   /** The charter of the transaction's epoch. */
   readonly set: Charter;
-  /** Only bans whose evidence the caller has verified. */
+  /**
+   * The banned peers, with the grade of each ban. Include only bans whose evidence the caller has
+   * verified.
+   */
   readonly bans: ReadonlyMap<PeerId, EvidenceGrade>;
   readonly verify: Verify;
   /**
@@ -94,8 +100,8 @@ export interface Decision {
    */
   readonly more: boolean;
   /**
-   * True if the deadline was judged but no trustee is blamed, because too many were absent or the
-   * tally was unwritable.
+   * True if trustees missed the deadline but none is blamed, because too many were absent or the
+   * tally store was unwritable.
    */
   readonly outage: boolean;
 }
@@ -203,9 +209,9 @@ function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
 }
 
 /**
- * The stored votes that count. Any other is treated as absent, and its trustee's real vote
- * overwrites it. Signatures are verified only if a forgery could cause an accusation or an abort,
- * or keep a real vote out. While all votes agree that work is skipped, because the submitter
+ * Selects the stored votes that count. Any other vote is treated as absent, and its trustee's real
+ * vote overwrites it. Signatures are verified only if a forgery could cause an accusation or an
+ * abort, or block a real vote. While all votes agree, that work is left to the submitter, which
  * verifies them before anything reaches the chain.
  */
 function standingVotes(
@@ -267,7 +273,10 @@ function effectiveVotes(draft: Draft): readonly SignedVote[] {
 type Winner =
   | { readonly kind: "none" }
   | { readonly kind: "one"; readonly value: Value }
-  /** Possible only when t is at most half of N. */
+  /**
+   * Several values have reached the threshold, which is possible only if it is at most half of the
+   * trustees.
+   */
   | { readonly kind: "several" };
 
 function winningValue({ snapshot, set }: Draft, effective: readonly SignedVote[]): Winner {
@@ -383,7 +392,8 @@ function nextRecord(
   const offenders = [...draft.guilty]
     .filter(([, types]) => types.has("DOUBLE_VOTING") || types.has("MINORITY_VOTE"))
     .map(([node]) => node)
-    // Stored violations may be forged under any name, and readers bound this list.
+    // Keep only the charter's trustees. Forged violations could name any number of nodes, and
+    // readers reject a list of offenders that is too long.
     .filter((node) => set.byNodeId.has(node))
     .sort();
   const reached = verdict.value !== null;

@@ -1,8 +1,8 @@
 import type { TxRecord, TxWrites } from "./tally.ts";
 
 /**
- * Whether the id still waits for a trustee's vote: it is not unanimous, and its deadline has not
- * been judged.
+ * Whether the id still waits for a trustee's vote: the votes are not unanimous, and the expiry of
+ * its deadline has not been recorded.
  */
 export function awaitsVotes({ unanimous, absent }: TxRecord): boolean {
   return !unanimous && absent === null;

@@ -51,29 +51,30 @@ export const DEFAULT_RETENTION: RetentionOptions = {
   submissionsMs: 30 * DAY_MS,
   voteHistoryMs: 90 * DAY_MS,
   voteHistory: "delete",
-  // Ten times the default deadline. The collector waits longer where a charter's deadline is later.
+  // Five minutes is ten times the default voting deadline. Garbage collection waits longer if a
+  // charter sets a longer deadline.
   earlyAfterMs: 300_000,
   highMark: 0.7,
   lowMark: 0.55,
-  // A few seconds of a busy cluster's revisions. A node that lags further would lose its watch
-  // position at a restart anyway.
+  // A busy cluster writes this many etcd revisions in a few seconds. A node that lags further would
+  // lose its watch position at a restart anyway.
   compactionMarginRevisions: 10_000,
 };
 
 /**
- * Whether a transaction's votes have been purged, leaving its decision. A decision without votes
- * implies this, because no transaction is decided without a vote. An abort's decision stays
- * forever. For a result that was retired from etcd, a node rebuilds the decision from its index of
- * spent keys.
+ * Whether a transaction's votes have been purged, leaving only its decision. No transaction is
+ * decided without a vote, so a decision without votes implies a purge. An abort's decision is kept
+ * forever. If a confirmed result was deleted from etcd, a node rebuilds the decision from its local
+ * copy of the contract's records.
  */
 export function isArchived(snapshot: Pick<TxSnapshot, "decision" | "votes">): boolean {
   return snapshot.decision !== null && snapshot.votes.size === 0;
 }
 
 /**
- * The write-once decision that a confirmed or aborted transaction must have before any of its data
- * is purged. Null for any other status, or if the record lacks the value or reason. A claim takes
- * precedence over the record.
+ * The write-once decision that must be stored before a confirmed or aborted transaction's data is
+ * purged. A value that was claimed for submission takes precedence over the record. Null for any
+ * other status, or if the record lacks the value or the abort's reason.
  */
 export function decisionOf({
   status,

@@ -3,7 +3,9 @@ import type { TxRecord, Violation } from "./tally.ts";
 import type { Draft } from "./draft.ts";
 
 export interface SilenceJudgement {
-  /** The trustees that had not voted by the deadline. Null until the deadline is judged. */
+  /**
+   * The trustees that had not voted by the deadline. Null until the deadline's expiry is recorded.
+   */
   readonly absent: readonly NodeId[] | null;
   readonly violations: readonly Violation[];
   /** True if no trustee is blamed, because too many were absent or the tally was unwritable. */
@@ -11,10 +13,10 @@ export interface SilenceJudgement {
 }
 
 /**
- * Records which trustees missed the deadline, once per transaction. Silence never causes a ban. If
- * more than N−t trustees are absent or banned, or the tally was unwritable, it counts as an outage
- * and no trustee is blamed. A transaction that was aborted before its deadline is not judged,
- * because there was nothing left to vote on.
+ * Records which trustees missed the deadline, once per transaction. This never causes a ban. If
+ * more than N−t trustees are absent or banned, or the tally store was unwritable, it counts as an
+ * outage and no trustee is blamed. Nor is anyone blamed if the transaction was aborted before its
+ * deadline.
  */
 export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): SilenceJudgement {
   const none = { violations: [], outage: false };
@@ -55,11 +57,10 @@ export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): Silen
 
 /**
  * Whether a missed deadline is excused because the trustee was banned when the id opened. The ban
- * has since ended, but perhaps too late for a vote, and an evidence file cannot be made for such a
- * silence.
+ * has since ended, but perhaps too late for a vote, and no evidence file can be made for this case.
  *
- * `decide` still reports the violation, because the state hash of rules version 2 covers it. Both
- * ordering modes filter it out afterwards.
+ * `decide` still reports the violation, because dropping it would change the state hash under rules
+ * version 2. Both ordering modes filter it out afterwards.
  */
 export function isExcusedSilence(
   { type, nodeId }: { readonly type: Violation["type"]; readonly nodeId: NodeId | null },

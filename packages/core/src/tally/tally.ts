@@ -33,17 +33,19 @@ export interface TxRecord {
    * process times the deadline on its own clock.
    */
   readonly deadlineAtMs: number | null;
-  /** The value that reached t; null while none has, and after an abort. */
+  /** The value that reached the threshold. Null until a value does, and after an abort. */
   readonly value: Value | null;
   /**
-   * True if all expected trustees voted for the value, so that it can be submitted without a settle
-   * window.
+   * True if all expected trustees voted for the value, so that it can be submitted without waiting
+   * for dissent.
    */
   readonly unanimous: boolean;
   readonly thresholdAtMs: number | null;
   readonly reason: AbortReason | null;
   readonly offenders: readonly NodeId[];
-  /** The trustees that had not voted by the deadline. Null until the deadline is judged. */
+  /**
+   * The trustees that had not voted by the deadline. Null until the deadline's expiry is recorded.
+   */
   readonly absent: readonly NodeId[] | null;
   readonly chain: { readonly txHash: string; readonly blockNumber: string } | null;
 }
@@ -72,8 +74,8 @@ export interface TxSnapshot {
 }
 
 /**
- * Treats a claimed transaction as SUBMITTED unless it is CONFIRMED, even if its stored status was
- * overwritten.
+ * Corrects a snapshot's status. Once a value is claimed for submission, the status is SUBMITTED or
+ * CONFIRMED, even if the stored status was overwritten.
  */
 export function withClaim<S extends Pick<TxSnapshot, "claim" | "status">>(snapshot: S): S {
   const { claim, status } = snapshot;
@@ -82,7 +84,10 @@ export function withClaim<S extends Pick<TxSnapshot, "claim" | "status">>(snapsh
     : { ...snapshot, status: "SUBMITTED" };
 }
 
-/** The value that a commit claims for submission. Null if the commit is not a claim. */
+/**
+ * The value that these writes commit to submitting on the chain. Null unless they contain a SUBMIT
+ * decision.
+ */
 export function claimOf({ decision }: Pick<TxWrites, "decision">): Value | null {
   return decision?.kind === "SUBMIT" ? decision.value : null;
 }
@@ -105,8 +110,8 @@ export function applyWrites(before: TxSnapshot, writes: TxWrites): TxSnapshot {
 }
 
 /**
- * Whether a commit must be rejected if its transaction is already claimed. That applies to a second
- * claim and to any abort.
+ * Whether these writes must be rejected if the transaction's value is already claimed for
+ * submission. That applies to a second claim and to any abort.
  */
 export function needsNoClaim(writes: Pick<TxWrites, "decision" | "status">): boolean {
   return claimOf(writes) !== null || writes.status === "ABORTED_BYZANTINE";
@@ -190,10 +195,10 @@ export type FinalDecision =
 export interface TxWrites {
   readonly txId: TxId;
   readonly newVotes: readonly VerifiedVote[];
-  /** New totals of the values that `newVotes` touch. */
+  /** The updated number of votes for each value that occurs in `newVotes`. */
   readonly counts: ReadonlyMap<Value, number>;
   readonly status: TxStatus;
-  /** Null when the stored record stays as it is. */
+  /** The new decision record, or null if the stored record is unchanged. */
   readonly record: TxRecord | null;
   readonly decision: FinalDecision | null;
   readonly violations: readonly Violation[];
@@ -201,10 +206,9 @@ export interface TxWrites {
 }
 
 /**
- * The peers whose ban keys guard a commit, so that it fails if its writer missed a ban of one of
- * them. They are the voters that it records, which makes bans linearizable, and the peers that it
- * bans with grade OPINION. Otherwise an OPINION ban could overwrite an unseen PROOF ban, and would
- * end with the charter.
+ * The peers whose ban keys a commit must check, so that it fails if one was banned without the
+ * writer's knowledge. These are the voters of the new votes, and the peers that get a temporary
+ * (OPINION) ban, which must not overwrite a permanent (PROOF) ban.
  */
 export function guardedPeers(writes: Pick<TxWrites, "newVotes" | "bans">): readonly PeerId[] {
   const opinions = writes.bans.filter((ban) => ban.grade === "OPINION");

@@ -31,8 +31,8 @@ export type VoteEvent =
 type Moves = Readonly<Partial<Record<VoteEvent, TxStatus>>>;
 
 /**
- * The transitions of a settled status. Late votes are still recorded and judged, but the status
- * does not change.
+ * The transitions of a status whose outcome is fixed. Late votes are still recorded and checked for
+ * violations, but the status does not change.
  */
 const stays = (status: TxStatus): Moves => ({
   VoteReceived: status,
@@ -52,10 +52,12 @@ const MOVES: Readonly<Record<TxStatus, Moves>> = {
     DeadlinePassed: "ABORTED_BYZANTINE",
   },
   THRESHOLD_REACHED: {
-    // Further votes are still recorded. If one changes the outcome, that is a separate event.
+    // Votes after the threshold leave the status unchanged. A vote that changes the outcome
+    // triggers a separate event.
     VoteReceived: "THRESHOLD_REACHED",
     ThresholdLost: "COLLECTING",
-    // Dissent inside the settle window still aborts (R5).
+    // A dissenting vote still aborts the id during the wait between reaching the threshold and
+    // submission (R5).
     ByzantineDetected: "ABORTED_BYZANTINE",
     QuorumImpossible: "ABORTED_BYZANTINE",
     DeadlinePassed: "THRESHOLD_REACHED",

@@ -26,7 +26,7 @@ export function rootSigningBytes(size: number, root: Uint8Array): Uint8Array {
   return concatBytes(BATCH_DOMAIN, u16(size), root);
 }
 
-/** Votes of one trustee under one signature, as gossip carries them. */
+/** A frame: a batch of one trustee's votes under one signature, sent as one gossip message. */
 export interface VoteFrame {
   readonly signature: Uint8Array;
   readonly leaves: readonly Uint8Array[];

@@ -51,7 +51,7 @@ export interface TreePlace {
 }
 
 interface InnerNode extends TreePlace {
-  /** The hashes of both children. */
+  /** The hashes of the parent node's two children, concatenated. */
   readonly children: Binary;
 }
 

@@ -12,7 +12,7 @@ export function isSameVote(one: SignedVote, other: SignedVote): boolean {
   if (a.index !== b.index || a.size !== b.size || !equalBytes(a.signature, b.signature))
     return false;
   const [root, otherRoot] = [knownRootOf(one), knownRootOf(other)];
-  // The same root and index imply the same leaf and path.
+  // The indexes are equal, so equal Merkle roots imply the same leaf and path.
   if (root !== null && otherRoot !== null) return equalBytes(root, otherRoot);
   return a.leaf === b.leaf && a.path === b.path;
 }

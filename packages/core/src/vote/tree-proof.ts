@@ -14,7 +14,8 @@ export class TreeProof implements VoteProof {
   declare readonly path: string;
   declare readonly signature: Uint8Array;
   readonly #vote: Vote;
-  // The leaf's `TreePlace`, inlined to save an object, because a node keeps 100,000 proofs.
+  // This field and `#isLeft` are copied from the leaf's `TreePlace`. That saves one object per
+  // proof, and a node keeps 100,000 proofs.
   readonly #parent: TreePlace["parent"];
   readonly #isLeft: boolean;
   readonly #root: Uint8Array;

@@ -16,7 +16,7 @@ const HEX = /^0x[0-9a-fA-F]{1,64}$/;
  */
 const SHOWN_AS_HEX_FROM = 2n ** 128n;
 
-/** The width that a charter or a node's status names. Where it is absent, it is 64. */
+/** The width of values, in bits, according to a charter or a node's status. Defaults to 64. */
 export function valueBitsOf(holder: { readonly valueBits?: ValueBits | undefined }): ValueBits {
   return holder.valueBits ?? 64;
 }
@@ -25,7 +25,7 @@ export function fitsValueBits(value: bigint, bits: ValueBits): boolean {
   return value <= (bits === 64 ? LIMITS.valueMax : LIMITS.wideValueMax);
 }
 
-/** Whether the values of all these votes or results fit. */
+/** Whether the value of every vote or result in the list fits in the given number of bits. */
 export function allFitValueBits(
   items: readonly { readonly value: bigint }[],
   bits: ValueBits,

@@ -8,12 +8,12 @@ import { decodeVote, type SignedVote, type VoteError } from "./vote.ts";
  * are trusted. `value`, `timestamp` and `peer_id` are copies for human readers.
  */
 export interface VoteJson {
-  /** Decimal digits: a JSON number would lose digits above 2^53. */
+  /** The voted value in decimal digits, because a JSON number would lose digits above 2^53. */
   readonly value: string;
   readonly timestamp: string;
   readonly signature: string;
   readonly peer_id: string;
-  /** The signed bytes. */
+  /** The encoded vote in base64, which is the leaf of the signed Merkle tree. */
   readonly leaf: string;
   readonly index: number;
   readonly size: number;
