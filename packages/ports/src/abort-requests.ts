@@ -7,8 +7,9 @@ import type { AbortOptions } from "./lifecycle.ts";
 export const ABORT_REQUEST_IDS_MAX = 8;
 
 /**
- * How a node asks the submitter for abort certificates that it has missed. The answer comes through
- * the `SignatureExchange`. A request is an unauthenticated hint, and may be lost.
+ * Lets a node ask the submitter for the trustees' signatures on aborts that the node has missed.
+ * The answer comes through the `SignatureExchange`. A request is an unauthenticated hint, and may
+ * be lost.
  */
 export interface AbortRequests {
   /** Replaces the node's earlier request. At most `ABORT_REQUEST_IDS_MAX` of the ids are used. */

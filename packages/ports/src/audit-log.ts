@@ -21,11 +21,17 @@ export interface VoteRow extends Revised, Omit<Vote, "charter"> {
   readonly kind: "vote";
   readonly peerId: PeerId;
   readonly signature: Uint8Array;
-  /** The self-contained proof (leaf, path, signature) as JSON text. Only value and index, if a `PartRow` has the proof. */
+  /**
+   * The vote's Merkle proof (leaf, path, signature) as JSON text. If the proof is shared and stored
+   * in a `PartRow`, this holds only the vote's value and index.
+   */
   readonly proofJson: string;
 }
 
-/** Some votes of one frame, with the proof that they share. */
+/**
+ * A history row for several votes that one trustee signed together, with their shared Merkle
+ * multiproof.
+ */
 export interface PartRow extends Revised {
   readonly kind: "part";
   readonly signature: Uint8Array;
@@ -71,21 +77,21 @@ export interface TransactionRow extends Revised {
   readonly recordJson: string;
 }
 
-/** One change in etcd, as history keeps it. */
+/** One change in etcd, as a row of the history in PostgreSQL. */
 export type AuditRow = VoteRow | PartRow | ViolationRow | BanRow | ReceiptRow | TransactionRow;
 
 export interface AuditBatch {
   /** All changes up to and including this etcd revision are in `rows` or in earlier batches. */
   readonly revision: bigint;
   /**
-   * Set if another batch of the same revision follows. The rows are stored, but the position does
-   * not advance.
+   * Set if more rows of the same etcd revision follow in another batch. These rows are stored, but
+   * the revision is not yet marked as copied.
    */
   readonly partial?: true;
   readonly rows: readonly AuditRow[];
   /**
-   * Ledger entries that are stored atomically with the rows. If this append is stale, the whole
-   * batch is stale.
+   * Ledger entries to store atomically with the rows. If another process has extended the ledger
+   * first, the whole batch is rejected as stale.
    */
   readonly ledger?: LedgerAppend | undefined;
 }
@@ -94,12 +100,15 @@ export interface AuditBatch {
 export interface ReputationRow {
   readonly peerId: PeerId;
   readonly nodeId: NodeId | null;
-  /** For core's `scoreAt`. */
+  /** The input from which core's `scoreAt` computes the peer's score. */
   readonly state: ReputationState;
   readonly totalVotes: number;
   /** The number of the peer's violations whose evidence is valid. */
   readonly violationsCount: number;
-  /** The number of stretches of absence. Each lowers the score once, however many silences it has. */
+  /**
+   * The number of periods in which the peer missed deadlines. Each period lowers the score once,
+   * however many deadlines were missed.
+   */
   // oxlint-disable-next-line typescript/no-explicit-any -- 0.1.0's rows lack it, and 0.2.0 reads a number
   readonly absences?: any;
   /**
@@ -115,24 +124,29 @@ export interface ReputationRow {
  */
 export interface HistoryLineage {
   /**
-   * The etcd cluster's id, or the id that a restore replaced it with. Null until an id is stored.
+   * The etcd cluster's id, or the new id that it was given by a restore. Null until an id is
+   * stored.
    */
   readonly id: string | null;
-  /** How many times the history has restarted with a new lineage. */
+  /** How many times copying has started over because etcd was replaced or rolled back. */
   readonly restarts: number;
 }
 
 /**
- * The history of etcd's changes, kept in PostgreSQL. Revisions refer to the current `lineage`.
- * Those of an earlier lineage sort earlier, whatever their numbers.
+ * The history of etcd's changes, kept in PostgreSQL. A restore of etcd reuses revision numbers, so
+ * it starts a new `lineage`, whose revisions sort after all earlier ones.
  *
- * The position is stored in the same database transaction as the rows, so each change is recorded
- * exactly once even if a batch is repeated. That transaction also updates scores with core's
- * `reputationAfter`, in revision order and only from new rows. Good conduct is credited once per id
- * and trustee, when the id is first seen SUBMITTED or CONFIRMED, from the votes recorded by then.
+ * The last copied revision is stored in the same database transaction as the rows, so each change
+ * is recorded exactly once even if a batch is repeated. That transaction also updates scores with
+ * core's `reputationAfter`, in revision order and only from new rows. Good conduct is credited once
+ * per id and trustee, when the id is first seen SUBMITTED or CONFIRMED, from the votes recorded by
+ * then.
  */
 export interface AuditLog {
-  /** The last recorded revision of the current lineage, or null before its first batch. */
+  /**
+   * The last etcd revision that was copied to the history. Null before the first batch, and again
+   * after etcd is replaced or restored.
+   */
   position(options?: AbortOptions): Promise<bigint | null>;
   lineage(options?: AbortOptions): Promise<HistoryLineage>;
   /**
@@ -149,8 +163,8 @@ export interface AuditLog {
     options?: AbortOptions,
   ): Promise<"begun" | "stale">;
   /**
-   * Appends a batch if it starts after `expected`, in one transaction.
-   * @returns "appended", or "stale" (another projector was faster; nothing changed).
+   * Appends a batch in one transaction, if the last copied revision is still `expected`.
+   * @returns "stale" if another process appended first, in which case nothing was written
    */
   append(
     expected: bigint | null,

@@ -20,8 +20,8 @@ export type FindRecords = (
 ) => Promise<ReadonlyMap<TxId, RecordPlace>>;
 
 /**
- * Reads the contract's last anchor at a block, using an answer on which the endpoints agree. The
- * size is 0 if there is no anchor yet.
+ * Reads the last ledger checkpoint (anchor) that the contract held at a block. The RPC endpoints
+ * must agree on the answer. The size is 0 if there is no anchor yet.
  * @throws ChainError
  */
 export type ReadAnchorAt = (block: bigint, options: AbortOptions) => Promise<Anchor>;

@@ -60,7 +60,7 @@ export interface ChainRecord {
 
 /** One endpoint's self-reported view of the chain and of an account, at one moment. */
 export interface EndpointReport {
-  /** Host and port; safe to show. */
+  /** The endpoint's host and port, which contain no secret and are safe to show. */
   readonly endpoint: string;
   /**
    * Why the endpoint is unusable, or null if it is usable. The fields below are null if it did not
@@ -95,9 +95,9 @@ export type RecordEvent =
   | {
       readonly kind: "duplicate";
       readonly key: Hex;
-      /** The value that was recorded earlier, which the contract keeps. */
+      /** The value that the contract recorded earlier for this key, and keeps. */
       readonly value: Value;
-      /** Whether the refused value was the same. */
+      /** Whether the rejected duplicate had the same value as the existing record. */
       readonly same: boolean;
     };
 
@@ -110,7 +110,10 @@ export interface RecordedKeys {
     readonly block?: bigint;
     readonly txHash?: Hex;
   }[];
-  /** The contract was deployed in this span, so no earlier block has a record. */
+  /**
+   * True if the contract was deployed within this block range, so that no earlier block has a
+   * record.
+   */
   readonly hasDeployment: boolean;
 }
 
@@ -197,11 +200,14 @@ export const SEND_OUTCOMES = [
   "unreachable",
 ] as const;
 
-/** The chain as the submitter needs it. Every call may reject with a ChainError; none has a side effect but `send`. */
+/**
+ * The EVM chain and the cluster's contract, as the submitter uses them. Every call may reject with
+ * a ChainError. Only `send` has a side effect.
+ */
 export interface Chain extends Lifecycle {
   readonly chainId: number;
   readonly contractAddress: EvmAddress;
-  /** The domain that trustees' signatures are bound to. */
+  /** The EIP-712 domain (chain id and contract) for which trustees sign. */
   readonly domain: SigningDomain;
   /** The newest block. */
   head(options?: AbortOptions): Promise<BlockRef>;
@@ -209,7 +215,9 @@ export interface Chain extends Lifecycle {
   finalizedHead(mode: FinalityMode, options?: ReadOptions): Promise<BlockRef | null>;
   /** The canonical block at a height; null when there is none. */
   blockAt(number: bigint, options?: ReadOptions): Promise<BlockRef | null>;
-  /** Transactions the account has in the chain up to a block (its next nonce there). */
+  /**
+   * The number of the account's transactions up to a block, which is its next nonce at that block.
+   */
   transactionCount(
     address: EvmAddress,
     at: "latest" | "pending" | bigint,
@@ -234,13 +242,19 @@ export interface Chain extends Lifecycle {
   charterInForce(at: "latest" | bigint, options?: ReadOptions): Promise<CharterInForce | null>;
   /** The fingerprint of an epoch's charter in the contract; null when it has none. */
   charterAt(epoch: Epoch, at: "latest" | bigint, options?: ReadOptions): Promise<Bytes32 | null>;
-  /** What the contract holds for each transaction id, in order, in one call, at a block or at the head. At most LIMITS.chainBatchMax. */
+  /**
+   * Reads the contract's record for each transaction id, in one call, at a block or at the head.
+   * Pass at most `LIMITS.chainBatchMax` ids. The results are in the same order.
+   */
   recordsOf(
     txIds: readonly TxId[],
     at: "latest" | bigint,
     options?: ReadOptions,
   ): Promise<readonly (ChainRecord | null)[]>;
-  /** The `Recorded` events of these blocks, both included. Rejects for a future block, and for a span that endpoints find too wide. */
+  /**
+   * The `Recorded` events in an inclusive range of blocks. Rejects for a future block, and for a
+   * range that the endpoints refuse as too wide.
+   */
   recordedIn?(fromBlock: bigint, toBlock: bigint, options?: ReadOptions): Promise<RecordedKeys>;
   /**
    * Each endpoint's view, for troubleshooting. A failing endpoint is reported and never causes a
@@ -261,10 +275,11 @@ export interface Chain extends Lifecycle {
   /** Encodes the call that puts the next charter in force. Pure. */
   encodeAdvance(current: Charter, next: SignedCharter): Hex;
   /**
-   * Runs the batch against the newest state without sending it.
-   * @returns the gas it needs, with headroom. `isNew` is true if every endpoint has just said that the
-   * contract holds none of its results. Otherwise it says nothing.
-   * @throws ChainError BATCH_TOO_LARGE when a block or every endpoint allows less gas; REVERTED when the contract refuses it.
+   * Simulates the delivery of a batch on the newest state, without sending it.
+   * @returns the gas needed, with headroom. `isNew` is true if every endpoint reports that the
+   * contract holds none of the batch's results. False means unknown
+   * @throws ChainError BATCH_TOO_LARGE if a block or every endpoint allows less gas, or REVERTED if
+   * the contract refuses the batch
    */
   simulateDelivery(
     from: EvmAddress,
@@ -302,9 +317,9 @@ export interface Chain extends Lifecycle {
 }
 
 /**
- * A chain endpoint failed or answered nonsense. `retryable` is false where the same call will fail again: a wrong chain id, a
- * missing contract, a batch with more gas than a block or an endpoint allows (BATCH_TOO_LARGE), a block so old that no
- * endpoint has its state (STATE_PRUNED).
+ * An RPC endpoint failed or gave an invalid answer. `retryable` is false if the same call would
+ * fail again: a wrong chain id, a missing contract, a batch with more gas than a block or an
+ * endpoint allows (BATCH_TOO_LARGE), or a block whose state no endpoint still has (STATE_PRUNED).
  */
 export class ChainError extends Error {
   override readonly name = "ChainError";

@@ -14,7 +14,10 @@ export class StoreError extends Error {
   readonly retryable: boolean;
   /** The server that failed. Null if the problem is in the request or in the returned data. */
   readonly server: "etcd" | "postgres" | null;
-  /** Names the cause, if the adapter knows it. It selects the remedy that an operator is shown. */
+  /**
+   * A code for the failure's cause, if the adapter knows it. The code selects the advice that an
+   * operator is shown.
+   */
   readonly diagnosis?: string | undefined;
   constructor(
     code: StoreError["code"],
@@ -34,7 +37,7 @@ export class StoreError extends Error {
   }
 }
 
-/** Whether the error of any port says that the same call may succeed later. */
+/** Whether an adapter's error is transient, so that the same call may succeed later. */
 export function isRetryable(error: unknown): error is Error {
   return error instanceof Error && "retryable" in error && error.retryable === true;
 }

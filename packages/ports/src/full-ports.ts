@@ -4,8 +4,8 @@ import type { OutcomeJournal } from "./journals/outcome-journal.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 import type { RetentionStore } from "./retention.ts";
 
-// A released port gains only optional members, so that a program's own implementation stays valid.
-// Quorate's adapters have those members, and say so with these types.
+// New members of a released interface are optional, so that third-party implementations keep
+// compiling. Quorate's own adapters implement them all, and these types mark them as required.
 
 type With<Port, Member extends keyof Port> = Port & Required<Pick<Port, Member>>;
 

@@ -9,17 +9,21 @@ import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 export type GossipVerdict = "ACCEPT" | "IGNORE" | "REJECT";
 
 /**
- * The outer signature of a gossip message, exactly as it came. With an invalid inner vote it is the proof of who
- * published it (R2). Verify it before that use: it is unverified when the author delivered the message itself.
+ * A gossip message's signed fields and outer signature, as received. If a vote inside is invalid,
+ * they prove who published it (R2). Verify the signature before using it as evidence, because it is
+ * not checked when the author delivers the message directly.
  */
 export interface GossipEnvelope {
   /** The author's peer id, as multihash bytes. */
   readonly from: Uint8Array;
   readonly data: Uint8Array;
-  /** 8 bytes, big-endian. */
+  /** The message's sequence number: 8 bytes, big-endian. */
   readonly sequenceNumber: Uint8Array;
   readonly topic: string;
-  /** Over "libp2p-pubsub:" and the protobuf of the four fields above. */
+  /**
+   * The author's signature over "libp2p-pubsub:" and the protobuf encoding of the four fields
+   * above.
+   */
   readonly signature: Uint8Array;
 }
 
@@ -48,8 +52,8 @@ export type GossipRefusalReason =
   | "unknown_author"
   | "author_banned"
   /**
-   * No member of this network could have made the envelope: its topic, a size or the author's
-   * encoding is wrong.
+   * The message's topic, a field's size or the author's encoding is invalid, so no correct node
+   * sent it.
    */
   | "malformed_envelope"
   | "oversized";
@@ -102,8 +106,8 @@ export interface Gossip extends Lifecycle {
   /** Replaces the listener for messages that are dropped before they reach the validator. */
   onRefused(listener: GossipRefusalListener): void;
   /**
-   * Publishes to the vote topic. Own messages are not delivered back to the validator.
-   * @returns to how many peers it was sent; 0 is not an error (nobody is connected yet).
+   * Publishes to the vote topic. A node's own messages are not passed to its validator.
+   * @returns the number of recipients. 0 is not an error: it means that no peer is connected yet
    */
   publish(data: Uint8Array, options?: AbortOptions): Promise<{ readonly recipients: number }>;
   /**
@@ -120,7 +124,10 @@ export interface Gossip extends Lifecycle {
 
 /** Direct messages between trustees, over the connections of gossip. A message may be lost. */
 export interface PeerLink {
-  /** Keeps connections with these peers, also where gossip would not. Gossip's own peers may send too. */
+  /**
+   * Sets the peers to stay connected to, even if gossip would drop them. Messages from gossip's own
+   * peers are accepted too.
+   */
   setPeers(peers: readonly PeerId[]): void;
   /**
    * @param onMessage resolves with the processing time that the message cost, in ms. The peer's
@@ -136,9 +143,8 @@ export interface PeerLink {
    */
   send(peer: PeerId, data: Uint8Array, everywhere?: boolean): void;
   /**
-   * Like `send`, for consensus packets. They stay in order among themselves, and never wait for
-   * messages of `send` or for the processing of those. If this method is absent, `send` carries
-   * them too.
+   * Like `send`, but on a separate ordered channel for consensus packets, so that they never queue
+   * behind other messages. If this method is absent, consensus packets go through `send`.
    */
   sendConsensus?(peer: PeerId, data: Uint8Array): void;
   isConnected(peer: PeerId): boolean;

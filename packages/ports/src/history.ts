@@ -3,11 +3,14 @@ import type { AbortOptions } from "./lifecycle.ts";
 
 export interface ViolationQuery {
   readonly txId?: TxId | undefined;
-  /** A node id or a peer id. */
+  /** Lists only the violations of this trustee, given as a node id or a peer id. */
   readonly trustee?: string | undefined;
-  /** Lists only the first silence of each stretch of absence. It has no effect with `txId`. */
+  /**
+   * Lists only the first missed deadline of each period in which a trustee was absent. It has no
+   * effect with `txId`.
+   */
   readonly groupAbsences: boolean;
-  /** The `next` of the page before. */
+  /** The pagination cursor: the previous page's `next`, or null for the first page. */
   readonly after: string | null;
   readonly limit: number;
 }
@@ -15,16 +18,20 @@ export interface ViolationQuery {
 export interface PastViolation extends Omit<Violation, "nodeId" | "evidence"> {
   readonly nodeId: NodeId | null;
   /**
-   * The period of absence that starts with this silence. Set only if the query has `groupAbsences`.
+   * The trustee's period of absence that starts with this missed deadline. Set only if the query
+   * has `groupAbsences`.
    */
   readonly absence?: Absence;
 }
 
-/** Violations as history keeps them, also after they have left the tally. */
+/**
+ * Reads violations from the permanent history, which keeps them after they are purged from the
+ * tally.
+ */
 export interface ViolationHistory {
   /**
-   * Verified violations, in the order of their recording. A page reads a bounded number of rows,
-   * so it may be short or empty: only `next: null` is the end.
+   * Lists verified violations in the order in which they were recorded. Each page scans a bounded
+   * number of rows, so it may be short or empty. The list ends only when `next` is null.
    * @throws StoreError
    */
   list(
@@ -51,8 +58,9 @@ export interface PruneQuery {
 }
 
 /**
- * Deletes bulky rows that no rule needs. Each call is one transaction, may run in several processes
- * at once, and resolves with the number that it pruned. I/O failures reject with StoreError.
+ * Deletes bulky history rows that are no longer needed. Each call is one transaction, may run in
+ * several processes at once, and resolves with the number pruned. I/O failures reject with
+ * StoreError.
  */
 export interface HistoryPruning {
   /**
@@ -60,6 +68,6 @@ export interface HistoryPruning {
    * are all confirmed.
    */
   pruneDeliveries(query: PruneQuery, options?: AbortOptions): Promise<number>;
-  /** Receipts of refused votes. */
+  /** Deletes old receipts, which are nodes' signed statements that they refused a vote. */
   pruneReceipts(query: PruneQuery, options?: AbortOptions): Promise<number>;
 }

@@ -11,7 +11,8 @@ export interface LedgerFiles {
 }
 
 /**
- * A position in the order of commits: a revision, and the index of a claim within that revision.
+ * A position in the sequence of decided results: a store revision, and the index of a result within
+ * that revision.
  */
 export interface LedgerPosition {
   readonly revision: number;
@@ -20,24 +21,27 @@ export interface LedgerPosition {
 
 /** The current head of one copy of the ledger. */
 export interface LedgerHead {
-  /** The year of the newest shard. */
+  /** The year of the newest shard. The ledger is split into one Merkle tree (shard) per year. */
   readonly year: number;
   readonly size: number;
-  /** In base64. */
+  /** The Merkle root of the newest shard, in base64. */
   readonly root: string;
   /** Indexes of the entries that stay relevant for the whole shard, such as charters and bans. */
   readonly kept: readonly number[];
-  /** The first entry that a restart replays, besides `kept`. */
+  /**
+   * The index from which a restart replays all entries. Of the earlier entries, it replays only
+   * those in `kept`.
+   */
   readonly oldest: number;
-  /** The first claim that is not judged yet. */
+  /** The position of the first decided result that the ledger has not processed yet. */
   readonly next: LedgerPosition;
 }
 
-/** New entries of one shard. */
+/** New entries to append to one shard (one year) of the ledger. */
 export interface LedgerAppend {
   readonly expected: LedgerHead | null;
   readonly head: LedgerHead;
-  /** The tiles to write, keyed by their paths within the shard. */
+  /** The Merkle tree's files (tiles) to write, keyed by their paths within the shard. */
   readonly tiles: ReadonlyMap<string, Uint8Array>;
   /** Text files, keyed by path. Each replaces any file at that path. */
   readonly documents: ReadonlyMap<string, string>;
@@ -48,15 +52,18 @@ export interface LedgerAppend {
 
 /** A process's own copy of the ledger. A write is durable once its call has resolved. */
 export interface LedgerStore extends LedgerFiles {
-  /** Null while the ledger is empty. */
+  /** The ledger's current size and root. Null while the ledger is empty. */
   head(options?: AbortOptions): Promise<LedgerHead | null>;
   /**
-   * Idempotent. A crash leaves either the old head or the new one.
-   * @returns "stale" if the stored head is neither of the two, because another process has written.
-   * Nothing was changed then
+   * Appends entries. Idempotent, and a crash leaves either the old head or the new one.
+   * @returns "stale" if the stored head is neither, because another process has written. Nothing is
+   * changed in that case
    */
   append(append: LedgerAppend, options?: AbortOptions): Promise<"appended" | "stale">;
-  /** Replaces a text file that is not a tile. */
+  /**
+   * Replaces one of the ledger's text files, such as a checkpoint. Merkle tiles are written by
+   * `append`.
+   */
   put(path: string, text: string, options?: AbortOptions): Promise<void>;
 }
 
@@ -73,13 +80,13 @@ export interface RewindableLedgerStore extends LedgerStore {
 export interface DueResult {
   readonly txId: TxId;
   readonly value: Value;
-  /** The chain transaction that delivered it, if the submitter knows one. */
+  /** The hash of the chain transaction that delivered the result, if the submitter knows it. */
   readonly submission: Bytes32 | null;
 }
 
 /**
- * The ledger writer's copy. It shares a database with the history, so `AuditLog.append` can append
- * to both atomically.
+ * The submitter's copy of the ledger. It shares a database with the history, so `AuditLog.append`
+ * can append to both atomically.
  */
 export interface LedgerDatabase extends LedgerStore {
   /**
@@ -95,14 +102,16 @@ export interface LedgerDatabase extends LedgerStore {
  * texts. Every call is idempotent.
  */
 export interface CheckpointExchange {
-  /** Publishes the writer's request. Only the submitter's etcd user has permission. */
+  /**
+   * Publishes the request to cosign a checkpoint. Only the submitter's etcd user has permission.
+   */
   request(text: string, options?: AbortOptions): Promise<void>;
   readRequest(options?: AbortOptions): Promise<string | null>;
   reply(nodeId: NodeId, text: string, options?: AbortOptions): Promise<void>;
 }
 
 export interface PastVotes {
-  /** Whether a revision is compacted away. It costs one small read. */
+  /** Whether etcd has compacted this revision. The check costs one small read. */
   isCompacted(revision: number, options?: AbortOptions): Promise<boolean>;
   /**
    * An id's votes at a revision, or its current votes if that revision has been compacted. The
@@ -119,15 +128,21 @@ export interface Anchor {
   readonly root: Bytes32;
 }
 
-/** The contract's anchors. Calls may reject with a ChainError. */
+/**
+ * Reads the ledger checkpoints (anchors) that are stored in the contract. Calls may reject with a
+ * ChainError.
+ */
 export interface AnchorReader {
-  /** The last anchor, as of the newest block. Its size is 0 if there is no anchor yet. */
+  /**
+   * The last ledger checkpoint in the contract, as of the newest block. Its size is 0 if there is
+   * none yet.
+   */
   anchored(options?: AbortOptions): Promise<Anchor>;
 }
 
 /**
- * Sends an anchor to the contract, and resolves with the number of its block. The contract rejects
- * a duplicate.
+ * Stores a signed ledger checkpoint in the contract, and resolves with the block number. The
+ * contract rejects a duplicate.
  */
 export type SendAnchor = (
   anchor: Anchor & { readonly charter: Charter; readonly signatures: readonly Signature[] },
@@ -141,7 +156,7 @@ export type ContractEvent = { readonly block: bigint; readonly txHash: Hex } & (
   | { readonly kind: "anchored"; readonly size: number; readonly root: Hex }
 );
 
-/** What an auditor reads of a chain. */
+/** The chain reads that an audit of the ledger needs. */
 export interface ContractEvents {
   /** The chain's id, and the number and the time of its newest block. */
   look(options?: AbortOptions): Promise<{ chainId: number; block: bigint; timeMs: number }>;

@@ -4,7 +4,7 @@ import type { PurgeLevel } from "./tally-store.ts";
 
 export interface PurgeablePage {
   readonly txIds: readonly TxId[];
-  /** Where the next page begins; null at the end. */
+  /** The cursor of the next page, or null on the last page. */
   readonly next: string | null;
 }
 
@@ -54,9 +54,15 @@ export interface RetentionStore {
   ): Promise<PurgeablePage>;
   /** Records that these ids were purged from the tally at this level. "all" implies "votes". */
   notePurged(txIds: readonly TxId[], level: PurgeLevel, options?: AbortOptions): Promise<void>;
-  /** Those of these ids that are final with a tombstone, and were noted as purged at level "all". In any order. */
+  /**
+   * Selects the ids whose result is final, is protected from resubmission by a tombstone, and was
+   * purged from the tally at level "all". The order is unspecified.
+   */
   purgedResults?(txIds: readonly TxId[], options?: AbortOptions): Promise<readonly PurgedResult[]>;
-  /** The block of the active submission that was confirmed last; 0 when there is none. */
+  /**
+   * The block number of the most recently confirmed submission that is not archived, or 0 if there
+   * is none.
+   */
   newestResultBlock?(options?: AbortOptions): Promise<bigint>;
   /**
    * Lists overdue transactions, ordered by id, except those passed to `noteDropped` since they last

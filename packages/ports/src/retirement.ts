@@ -1,9 +1,15 @@
 import type { TxId } from "@quorate/core";
 import type { AbortOptions } from "./lifecycle.ts";
 
-/** Tells nodes how much of the chain their index of spent keys must cover. */
+/**
+ * Tells nodes up to which block their local index of the contract's records must reach, to cover
+ * all results that were deleted from etcd.
+ */
 export interface RetirementMark {
-  /** No retired result was recorded after this block; null before the first retirement. Unverified. */
+  /**
+   * A block number by which every result deleted from etcd had been recorded on the chain. Null
+   * before the first deletion. The number is not verified.
+   */
   readRetiredThrough(options?: AbortOptions): Promise<bigint | null>;
 }
 
@@ -12,18 +18,24 @@ export interface RetirementMark {
  * Every call is idempotent.
  */
 export interface TallyRetirement extends RetirementMark {
-  /** Compare and set. @returns false when the mark was not `expected`: nothing was written */
+  /**
+   * Atomically changes the block number that `readRetiredThrough` returns.
+   * @returns false if its value was not `expected`, in which case nothing was written
+   */
   moveRetiredThrough(
     expected: bigint | null,
     block: bigint,
     options?: AbortOptions,
   ): Promise<boolean>;
   /**
-   * Removes votes, status, record, claim, decision and silences, each id's in one step. Other
-   * violations stay. It checks nothing: the caller has verified that the contract holds these ids.
+   * Deletes each id's votes, status, record, claim, decision and missed deadlines, atomically per
+   * id. Other violations are kept. The caller must have verified that the contract holds these ids.
    */
   retire(txIds: readonly TxId[], options?: AbortOptions): Promise<void>;
-  /** Ids that have a decision, by key. `after` is the `next` of the page before, which is null at the end. */
+  /**
+   * Lists the ids that have a decision, in key order. `after` is the previous page's `next`, which
+   * is null on the last page.
+   */
   listDecided(
     page: { readonly after: string | null; readonly limit: number },
     options?: AbortOptions,

@@ -37,8 +37,8 @@ export const isRemoteSigner = (signer: TrusteeSigner): signer is RemoteCertifica
   "signTyped" in signer;
 
 /**
- * Journal the commitment that the document makes before calling this, because a remote signer may
- * sign even if its reply is lost.
+ * Signs an EIP-712 document with a local or remote key. Write the outcome to the journal first,
+ * because a remote signer may sign even if its reply is lost.
  */
 export async function signDocument(
   signer: TrusteeSigner,
@@ -53,8 +53,8 @@ export async function signDocument(
 
 /** Signs a trustee's votes with its Ed25519 network key. */
 export interface VoteSigner {
-  /** 32 bytes. */
+  /** The trustee's Ed25519 public key, 32 bytes. */
   readonly publicKey: Uint8Array;
-  /** 64 bytes; deterministic. */
+  /** Returns a deterministic Ed25519 signature of 64 bytes. */
   sign(message: Uint8Array): Uint8Array;
 }

@@ -19,14 +19,20 @@ export interface Sender {
   readonly address: EvmAddress;
 }
 
-/** A leader's fencing number, given by PostgreSQL itself (an etcd revision can go backwards after a restore). */
+/**
+ * The fencing token of the process that leads a sending account. PostgreSQL issues it, because an
+ * etcd revision can go backwards after a restore.
+ */
 export interface SenderLease extends Sender {
   readonly leaderEpoch: bigint;
 }
 
 /** A sender's state in the database. */
 export interface SenderState extends SenderLease {
-  /** Every lower nonce is either assigned, or was skipped by raising the floor. */
+  /**
+   * The next nonce to assign. Every lower nonce is already assigned, or was skipped by `raiseFloor`
+   * or `becomeLeader`.
+   */
   readonly nextNonce: bigint;
   /**
    * While set, no new nonce is assigned. Transactions that are already signed continue to finality.
@@ -36,7 +42,7 @@ export interface SenderState extends SenderLease {
 
 export interface NewSubmission {
   readonly txId: TxId;
-  /** The contract's key. */
+  /** The key under which the contract records this id. */
   readonly key: Hex;
   readonly value: Value;
   /** The epoch of the charter under which the result was decided. */
@@ -59,9 +65,9 @@ export interface Submission extends NewSubmission {
   readonly tries: number;
   readonly queuedAtMs: number;
   readonly finalizedAtMs: number | null;
-  /** When etcd was seen to say CONFIRMED. */
+  /** When the id's status in etcd was seen to be CONFIRMED, or null until then. */
   readonly confirmedAtMs: number | null;
-  /** Why it is QUARANTINED or ABORTED; null otherwise. */
+  /** Why the submission is QUARANTINED or ABORTED. Null in other states. */
   readonly reason: string | null;
   /** Null until the submission is archived. */
   readonly archivedAtMs: number | null;
@@ -87,13 +93,13 @@ export interface SlotTransition {
 
 export interface SubmissionsPage {
   readonly submissions: readonly Submission[];
-  /** Where the next page begins; null at the end. */
+  /** The cursor of the next page, or null on the last page. */
   readonly next: string | null;
 }
 
 export interface Attempt extends Fees {
   readonly hash: Hex;
-  /** The signed bytes as committed. Only these are ever sent. */
+  /** The signed transaction as stored in the database. Only stored bytes are ever broadcast. */
   readonly raw: Uint8Array;
   readonly kind: AttemptKind;
   readonly createdAtMs: number;
@@ -126,7 +132,7 @@ export interface Slot {
    * certificate names. Null for a nonce that only fills a gap.
    */
   readonly certified: CertifiedBatch | UnreadableBatch | null;
-  /** The results of that batch. */
+  /** The results in this nonce's batch. */
   readonly items: readonly ResultItem[];
   readonly attempts: readonly Attempt[];
   readonly included: Inclusion | null;
@@ -140,7 +146,7 @@ export type EnqueueOutcome =
   | { readonly kind: "exists"; readonly state: SubmissionState }
   /** The submitter has already recorded the id as aborted, so it is permanently refused. */
   | { readonly kind: "aborted" }
-  /** It was submitted long ago and is archived: refused, whatever its value. */
+  /** The id was submitted long ago and is archived, so it is refused whatever its value. */
   | { readonly kind: "archived"; readonly storedValue: Value }
   /** The id is already stored with another value. The row is quarantined, and needs an operator. */
   | { readonly kind: "conflict"; readonly storedValue: Value };
@@ -156,7 +162,9 @@ export interface TakeRequest {
   readonly batch: Bytes32;
   readonly windowMax: number;
   readonly gasLimit: bigint;
-  /** The only nonce that may be taken. Default: whichever is next. */
+  /**
+   * If set, the request fails unless this is the next nonce. By default any next nonce is taken.
+   */
   readonly nonce?: bigint;
 }
 
@@ -175,8 +183,8 @@ export type FencedOutcome = "done" | "fenced";
 export interface FinalizedItem {
   readonly txId: TxId;
   /**
-   * "again" means that the nonce became final without this result, so its certificate is sent
-   * again.
+   * What happens to the result now that its nonce is final. "again" means that the result was not
+   * recorded, so its certificate is sent with a new nonce.
    */
   readonly outcome: "finalized" | "again" | "quarantine";
   /**
@@ -187,11 +195,10 @@ export interface FinalizedItem {
 }
 
 /**
- * The sender's durable memory: PostgreSQL in the submitter, SQLite in a node.
- * Every write that moves a nonce runs in one
- * transaction which locks the sender row and checks the leader epoch; a deposed
- * leader gets "fenced" and has changed nothing. Calls are idempotent: repeating
- * one that already took effect is a no-op. I/O failures reject with StoreError.
+ * Durable state of the account that sends chain transactions: PostgreSQL in the submitter, SQLite
+ * in a node. Every write to a nonce is one transaction that locks the sender's row and checks the
+ * leader's fencing token. A deposed leader gets "fenced" and changes nothing. Calls are idempotent.
+ * I/O failures reject with StoreError.
  */
 export interface SenderStore {
   /**
@@ -242,9 +249,10 @@ export interface SenderStore {
    */
   uncertify(lease: SenderLease, id: Bytes32, options?: AbortOptions): Promise<FencedOutcome>;
   /**
-   * The durable step before any send. In one transaction, it locks the sender, checks the epoch and
-   * the window, claims the batch's CERTIFIED results, takes the next nonce, calls `sign`, stores
-   * the slot and the attempt, and marks the results ASSIGNED.
+   * Assigns the next nonce to a batch, and stores the signed transaction before it is sent. In one
+   * database transaction, it locks the sender, checks the fencing token and the limit of open
+   * nonces, calls `sign`, stores the nonce with its transaction, and moves the batch's CERTIFIED
+   * results to ASSIGNED.
    * @param sign signs the whole batch locally, without network I/O. It is called at most once
    * @returns the slot as read back after the commit, or a refusal if nothing was changed
    */
@@ -254,8 +262,8 @@ export interface SenderStore {
     options?: AbortOptions,
   ): Promise<{ readonly kind: "assigned"; readonly slot: Slot } | TakeRefusal>;
   /**
-   * As `assign`, without a signature: takes the nonce, claims the results (ASSIGNED) and stores the slot as RESERVED, for a
-   * signer that must not be waited for inside a transaction. `addAttempt` with ORIGINAL then makes it SIGNED.
+   * Like `assign`, but stores the nonce as RESERVED without signing, because a database transaction
+   * must not wait for a remote signer. `addAttempt` with ORIGINAL then makes the nonce SIGNED.
    */
   reserve(
     lease: SenderLease,
@@ -274,18 +282,27 @@ export interface SenderStore {
     attempt: NewAttempt,
     options?: AbortOptions,
   ): Promise<FencedOutcome>;
-  /** Nonces from `from` (included) below the sender's next one that have no slot at all, lowest first, at most `limit`. */
+  /**
+   * Lists unused nonces that would block later transactions: those with no slot, from `from` up to
+   * but excluding the sender's next nonce. Returns at most `limit`, lowest first.
+   */
   gaps(
     sender: Sender,
     from: bigint,
     limit: number,
     options?: AbortOptions,
   ): Promise<readonly bigint[]>;
-  /** Slots that are not final (RESERVED, SIGNED, INCLUDED), lowest nonce first, with their attempts as committed. */
+  /**
+   * The sender's nonces that are not final (RESERVED, SIGNED or INCLUDED), lowest first, each with
+   * its stored transactions.
+   */
   liveSlots(sender: Sender, options?: AbortOptions): Promise<readonly Slot[]>;
-  /** Notes that an attempt was sent. Advisory: losing it changes nothing. */
+  /**
+   * Records that a signed transaction was broadcast. This is only informational, so losing the
+   * write is harmless.
+   */
   noteSent(hash: Hex, outcome: string, options?: AbortOptions): Promise<void>;
-  /** A receipt was read in a canonical block. */
+  /** Records that one of the nonce's transactions was mined in a canonical block. */
   markIncluded(
     lease: SenderLease,
     nonce: bigint,
@@ -318,7 +335,10 @@ export interface SenderStore {
     },
     options?: AbortOptions,
   ): Promise<FencedOutcome>;
-  /** Settles an open submission that the contract holds with the same value at a final block, whatever became of its nonce. */
+  /**
+   * Marks an open submission as FINALIZED because the contract already holds its value at a final
+   * block, regardless of its nonce's state.
+   */
   markAlreadyRecorded(
     lease: SenderLease,
     txId: TxId,
@@ -348,7 +368,10 @@ export interface SenderStore {
    * @returns false if there is no such sender
    */
   unfreeze(sender: Sender, by: string, options?: AbortOptions): Promise<boolean>;
-  /** Active submissions of the sender's chain, by default oldest first. @param page `after` is the `next` of the page before */
+  /**
+   * Lists the submissions for the sender's chain that are not archived, by default oldest first.
+   * @param page `after` is the previous page's `next`
+   */
   list(
     page: {
       readonly states?: readonly SubmissionState[];
@@ -362,7 +385,7 @@ export interface SenderStore {
   get(txId: TxId, options?: AbortOptions): Promise<Submission | null>;
 }
 
-/** A store that one process has opened for itself. */
+/** A `SenderStore` that only one process uses, such as a node's SQLite file. */
 export interface OwnSenderStore extends SenderStore {
   /** Moves those of the ids that are QUEUED to ABORTED. Idempotent. */
   abortQueued(txIds: readonly TxId[], reason: string, options?: AbortOptions): Promise<void>;
@@ -423,7 +446,7 @@ export interface SubmissionStore extends SenderStore {
   detail(txId: TxId, options?: AbortOptions): Promise<SubmissionDetail | null>;
   /** Finalized submissions whose etcd status has not been confirmed yet, oldest first. */
   unconfirmed(limit: number, options?: AbortOptions): Promise<readonly Submission[]>;
-  /** Notes that etcd says CONFIRMED. */
+  /** Records that these ids have the status CONFIRMED in etcd. */
   markConfirmed(txIds: readonly TxId[], options?: AbortOptions): Promise<void>;
   counts(options?: AbortOptions): Promise<Readonly<Record<SubmissionState, number>>>;
 }

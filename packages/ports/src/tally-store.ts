@@ -35,41 +35,50 @@ export interface VersionedSnapshot {
   readonly revision: bigint;
 }
 
-/** One transaction's commit: `writes` as decided on a snapshot of this version. */
+/**
+ * The writes to commit for one transaction, with the version of the snapshot from which they were
+ * computed.
+ */
 export interface TxCommit {
   readonly version: bigint;
   readonly writes: TxWrites;
   /**
-   * The revision up to which the writer has evaluated the ban keys (default 0). The commit fails
-   * only if one of `guardedPeers` has a newer ban key.
+   * The revision up to which the writer has seen all bans (default 0). The commit fails if one of
+   * its `guardedPeers` has a newer ban key.
    */
   readonly bansSeen?: bigint;
   /**
-   * The revision of the snapshot (default 0). An existing key for a new vote is overwritten, unless
-   * it is newer than this revision, which fails the commit.
+   * The revision at which the writer read the votes (default 0). A new vote overwrites an older
+   * key, but a key written after this revision fails the commit.
    */
   readonly votesSeen?: bigint;
   /**
-   * Deletes the stored claim and decision, because no votes support them. Only the submitter's etcd
-   * user has permission.
+   * If true, the commit deletes the stored claim and decision, because no votes support them. Only
+   * the submitter's etcd user has permission.
    */
   readonly removes?: boolean;
 }
 
 export type CommitOutcome =
   | { readonly kind: "committed"; readonly revision: bigint }
-  /** A guard failed (another writer was first, a voter was banned): nothing of it was written. Decide again on `fresh`. */
+  /**
+   * Nothing was written, because another writer came first or a voter was banned. Run `decide`
+   * again on the snapshot `fresh`.
+   */
   | {
       readonly kind: "conflict";
       readonly fresh: VersionedSnapshot;
       /**
-       * The voters in this commit that now have a ban key. The bans are unverified, so they are
-       * only a reason to wait for the tally's feed.
+       * The voters in this commit that now have a ban key. These bans are unverified, so the caller
+       * should only wait until they arrive through the change feed.
        */
       readonly bans: ReadonlyMap<PeerId, EvidenceGrade>;
     };
 
-/** A violation outside any transaction's vote set: a bad signature under a valid envelope. */
+/**
+ * A violation that is recorded outside a transaction's commit: a trustee published a vote with an
+ * invalid signature in a validly signed gossip message.
+ */
 export interface StandaloneViolation {
   readonly violation: Omit<Violation, "nodeId"> & { readonly nodeId: NodeId | null };
   readonly ban: BanEntry;
@@ -94,11 +103,16 @@ export interface Presence {
   readonly apiUrl: string | null;
   readonly version: string;
   readonly startedAtMs: number;
-  /** The `startedAtMs` of another process that this node has seen running with the same key. */
+  /**
+   * Set if this node has seen another process running with the same key. It holds that process's
+   * `startedAtMs`.
+   */
   readonly answers?: number | undefined;
   /** The node's signature over the fields above, in base64. The store does not verify it. */
   readonly signature?: string | undefined;
-  /** Absent for a node of release 0.1.0. */
+  /**
+   * The newest data and rules versions that the node supports. Absent for a node of release 0.1.0.
+   */
   readonly formats?: SignedFormats | undefined;
 }
 
@@ -180,13 +194,16 @@ export interface ChangeSet {
  */
 export interface ClusterConfig {
   /**
-   * True if the store holds a successor of `set` that enough trustees have signed. Other processes
-   * may already be using it.
+   * True if `set` may be outdated: the store holds a successor that enough trustees have signed,
+   * which other processes may already be using.
    */
   readonly isBehind?: boolean;
   /** The charter in force: transactions open under it. */
   readonly set: Charter;
-  /** Modification revision of the epoch key: the guard of every vote commit. 0 while there is no such key. */
+  /**
+   * The modification revision of etcd's epoch key, or 0 if there is none. Every commit of votes
+   * checks it, and so fails after a change of charter.
+   */
   readonly epochVersion: bigint;
   /**
    * The newest `LIMITS.epochsKept` charters, up to the one in force. Older charters are needed
@@ -196,8 +213,8 @@ export interface ClusterConfig {
   /** Every charter up to the one in force, from the first on, with its signatures. */
   readonly signed: readonly SignedCharter[];
   /**
-   * Which of `DATA_VERSIONS` etcd is marked with, unverified. Absent if the mark is missing or
-   * unknown, and in BFT mode. Assume the oldest version then.
+   * The version of the data layout in etcd (see `DATA_VERSIONS`), unverified. Absent if etcd has no
+   * known version, and in BFT mode. Assume the oldest version then.
    */
   readonly dataVersion?: number | undefined;
   /**
@@ -291,7 +308,7 @@ export type BanEntry = Omit<Ban, "nodeId"> & { readonly nodeId: NodeId | null };
 
 export interface ViolationsPage {
   readonly violations: readonly StandaloneViolation["violation"][];
-  /** Where the next page begins; null at the end. */
+  /** The cursor of the next page, or null on the last page. */
   readonly next: string | null;
 }
 
@@ -316,8 +333,9 @@ export interface WatchOptions extends AbortOptions {
  */
 interface TallyReads {
   /**
-   * What the store says of the charters. Without `known` it rejects with StoreError REFUSED when the cluster was never
-   * initialised, SCHEMA when another release wrote it, and CORRUPT when it holds no readable charter.
+   * Reads the charters from the store, unverified. Without `known`, it rejects with StoreError:
+   * REFUSED if the cluster was never initialised, SCHEMA if another release wrote the data, and
+   * CORRUPT if no charter is readable.
    */
   readConfig(options?: ReadConfigOptions): Promise<ClusterConfig>;
   /** Linearizable read of one transaction, at one revision. */
@@ -341,16 +359,20 @@ interface TallyReads {
     /** Modification revision of each ban's key. */
     readonly versions: ReadonlyMap<PeerId, bigint>;
   }>;
-  /** The newest receipts of all nodes that are still kept, newest first. */
+  /** The newest unexpired receipts (signed refusals of votes) from all nodes, newest first. */
   readReceipts(limit: number, options?: AbortOptions): Promise<readonly Receipt[]>;
-  /** Recorded violations of all transactions, in order of transaction id. @param page `after` is the `next` of the page before. */
+  /**
+   * Recorded violations of all transactions, in order of transaction id.
+   * @param page `after` is the previous page's `next`
+   */
   listViolations(
     page: { readonly after: string | null; readonly limit: number },
     options?: AbortOptions,
   ): Promise<ViolationsPage>;
   /**
-   * Transactions that have a status, in the order in which they opened; `after` continues. Only an empty page is the end.
-   * For small stores only: etcd sorts all statuses for each page. `listOpen` and `listStored` suit any size.
+   * Lists the transactions that have a status, in the order in which they opened. Continue with
+   * `after` until a page is empty. Use this only for small stores, because etcd sorts all statuses
+   * for each page. `listOpen` and `listStored` suit any size.
    */
   listTransactions(
     page: { readonly after: TxId | null; readonly limit: number },
@@ -369,8 +391,8 @@ interface TallyReads {
 export interface TallyReader extends TallyReads, TransactionLists {}
 
 /**
- * etcd's tally with its history, which any number of readers may follow from any revision.
- * A store without `listOpen` and `listStored` is read through `listTransactions`.
+ * Reads the tally in etcd, and streams its changes from any revision to any number of readers. If a
+ * store lacks `listOpen` and `listStored`, callers use `listTransactions`.
  */
 export interface TallyFeed extends TallyReads, Partial<TransactionLists> {
   /**
@@ -400,7 +422,10 @@ export interface NodeReports {
    * replaces this one.
    */
   recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
-  /** Announces this node on a lease until aborted; keeps it alive, and makes a new lease when one is lost. */
+  /**
+   * Publishes this node's presence under a lease until aborted. It renews the lease, and takes a
+   * new one if the lease is lost.
+   */
   announce(presence: Presence, ttlSeconds: number, options: AbortOptions): Promise<void>;
 }
 
@@ -475,8 +500,8 @@ export interface PurgeRequest {
   readonly txId: TxId;
   readonly level: PurgeLevel;
   /**
-   * The history has everything up to this revision. A transaction that changed later is kept, so
-   * that a purge loses nothing.
+   * The revision up to which etcd's changes have been copied to the history. A transaction that
+   * changed later is kept, so that a purge loses nothing.
    */
   readonly throughRevision: bigint;
 }
@@ -485,16 +510,22 @@ export type PurgeOutcome =
   | "purged"
   /** There was nothing left to purge. */
   | "gone"
-  /** Not CONFIRMED or ABORTED_BYZANTINE, changed after `throughRevision`, or changed just now: nothing was done. */
+  /**
+   * The transaction was not purged: it is not CONFIRMED or ABORTED_BYZANTINE, or it changed after
+   * `throughRevision` or during the purge.
+   */
   | "kept"
   /**
-   * The store is full and refuses guarded writes. The votes were deleted, and the purge must be
-   * repeated once writes work again.
+   * The store is full and refuses conditional writes, so only the votes were deleted. Repeat the
+   * purge once writes work again.
    */
   | "freed";
 
 export interface CompactOptions extends AbortOptions {
-  /** Resolves before the space is free. Freeing it takes longer the more keys the store holds. */
+  /**
+   * If true, the call resolves without waiting for the space to be freed, which takes longer the
+   * more keys the store holds.
+   */
   readonly inBackground?: boolean;
 }
 
@@ -525,8 +556,9 @@ export interface TallyMaintenance extends Partial<OpenIndex> {
     options?: AbortOptions,
   ): Promise<readonly PurgeOutcome[]>;
   /**
-   * Removes an undecided transaction with its votes in one step, and leaves no decision: the id may open again. Its violations stay.
-   * @returns false when it is not of this version any more, or is decided or claimed
+   * Atomically deletes an undecided transaction and its votes. No decision is stored, so the id may
+   * open again. Its violations are kept.
+   * @returns false if the transaction has changed since `version`, or is decided or claimed
    */
   drop(txId: TxId, version: bigint, options?: AbortOptions): Promise<boolean>;
   /** Counts the transactions that have a status. The cost is linear in their number. */

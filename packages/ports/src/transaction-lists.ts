@@ -5,20 +5,26 @@ export interface ListedTransaction {
   readonly txId: TxId;
   readonly status: TxStatus;
   readonly record: TxRecord;
-  /** The revision that opened it. A store that keeps no such number gives its current revision. */
+  /**
+   * The revision at which the transaction was opened. A store that does not track this gives its
+   * current revision.
+   */
   readonly created: bigint;
-  /** Modification revision of its status, as in `VersionedSnapshot`. */
+  /** The modification revision of the transaction's status key, as in `VersionedSnapshot`. */
   readonly version: bigint;
 }
 
 export interface PageRequest {
-  /** The `next` of the page before; null for the first page. */
+  /** The pagination cursor: the previous page's `next`, or null for the first page. */
   readonly after: string | null;
-  /** From 1 to 1,000. */
+  /** The maximum page size, from 1 to 1,000. */
   readonly limit: number;
 }
 
-/** A page may be short or empty: only `next: null` ends the list. */
+/**
+ * One page of a list of transactions. A page may be short or empty, and the list ends only when
+ * `next` is null.
+ */
 export interface TransactionsPage {
   readonly transactions: readonly ListedTransaction[];
   /** Ids in the list that lack a readable status or record. `version` is 0 without a status. */
@@ -27,16 +33,21 @@ export interface TransactionsPage {
 }
 
 /**
- * Lists transactions in pages whose cost does not grow with the store. The order is the store's own.
- * A transaction that stays in a list from its first page to its last is listed, whatever else changes.
+ * Lists transactions in pages whose cost does not grow with the store's size. Each store chooses
+ * the order. Concurrent writes never hide a transaction that belongs in the list throughout the
+ * scan.
  */
 export interface TransactionLists {
   /**
-   * Reads the index of open ids, which commits maintain by `indexChangeOf`. The index is a hint: it may
-   * name finished ids and lack open ones. Absence from it never permits a vote or a deletion.
+   * Lists the ids in the index of open transactions, which commits update according to
+   * `indexChangeOf`. The index is only a hint: it may list finished ids and lack open ones. Never
+   * vote on an id or delete it just because the index lacks it.
    */
   listOpen(page: PageRequest, options?: AbortOptions): Promise<TransactionsPage>;
-  /** Reads every transaction that has a status. The whole list is for background work only. */
+  /**
+   * Lists every transaction that has a status. The list can be very long, so read all of it only in
+   * background work.
+   */
   listStored(page: PageRequest, options?: AbortOptions): Promise<TransactionsPage>;
 }
 
@@ -50,8 +61,14 @@ export interface IndexRepair {
   readonly change: "add" | "remove";
 }
 
-/** Implemented by a store whose index can be wrong, because other writers share it. */
+/**
+ * Repairs the index of open transactions. Only a store that is shared with other writers needs
+ * this.
+ */
 export interface OpenIndex {
-  /** Idempotent, and writes nothing where the index is right. The ids of one call must differ. */
+  /**
+   * Adds or removes index entries. Idempotent, and writes nothing for an entry that is already
+   * correct. The ids in one call must be distinct.
+   */
   repairIndex(repairs: readonly IndexRepair[], options?: AbortOptions): Promise<void>;
 }

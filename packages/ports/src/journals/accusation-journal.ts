@@ -5,8 +5,8 @@ import type { StandaloneViolation } from "../tally-store.ts";
 export type Accusation =
   | { readonly kind: "violation"; readonly entry: StandaloneViolation }
   /**
-   * Two different votes signed by one key. The rules judge them within their transaction as soon as
-   * that is possible.
+   * Two conflicting votes signed by one key. They are passed to the voting rules as soon as
+   * possible, to record the double vote.
    */
   | { readonly kind: "conflict"; readonly first: VoteJson; readonly second: VoteJson };
 

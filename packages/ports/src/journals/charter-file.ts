@@ -5,8 +5,9 @@ export interface KeptCharters {
   /** The charters that this process has verified, starting with the first. */
   readonly charters: readonly SignedCharter[];
   /**
-   * Proposals for the newest and the next epoch that enough trustees have signed. The contract may
-   * adopt any of them but stores only its hash, so the text is kept here in case etcd loses it.
+   * Proposed charters, for the newest and the next epoch, that enough trustees have signed. The
+   * contract may adopt any of them but stores only a hash, so the full text is kept here in case
+   * etcd loses it.
    */
   readonly approved: readonly SignedCharter[];
 }

@@ -7,7 +7,7 @@ export type Outcome =
    * This trustee has signed the value. `epoch` is that of the newest charter under which it signed.
    */
   | { readonly kind: "result"; readonly value: Value; readonly epoch: Epoch }
-  /** This trustee has signed the abort, or enough trustees have. */
+  /** The transaction's abort was signed, by this trustee or by enough other trustees. */
   | {
       readonly kind: "abort";
       /**
@@ -36,19 +36,28 @@ export interface OutcomeJournal {
    * damaged, which needs an operator.
    */
   open(options?: AbortOptions): Promise<void>;
-  /** The outcome that was last put for this id. */
+  /** The outcome most recently stored for this id. */
   get(txId: TxId): Outcome | undefined;
-  /** Everything that `get` knows. It reads the whole journal into memory, so a node never calls it. */
+  /**
+   * Returns all stored outcomes. This reads the whole journal into memory, so a running node never
+   * calls it.
+   */
   all(): ReadonlyMap<TxId, Outcome>;
-  /** The aborts with `certifiedUnder`, which wait to become final. */
+  /**
+   * The ids whose abort enough trustees have signed (`certifiedUnder` is set), but is not final
+   * yet.
+   */
   certifiedAborts?(): readonly TxId[];
   /** Yields the signed results that have not been removed, in pages. A page may be empty. */
   results?(): Iterable<readonly ResultItem[]>;
-  /** The highest block that `remove` was given. */
+  /**
+   * The highest block number passed to `remove`. The contract holds every removed result at this
+   * block.
+   */
   readonly recordedAt: bigint;
   /**
-   * `get` returns the entries immediately, even if the write fails. A signature may be released
-   * only after the promise has resolved.
+   * Stores outcomes. Send a signature only after the promise has resolved, which means that they
+   * are durable. `get` returns them immediately, even if the write fails.
    */
   put(entries: readonly OutcomeEntry[]): Promise<void>;
   /**

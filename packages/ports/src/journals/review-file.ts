@@ -1,38 +1,50 @@
 import type { Value } from "@quorate/core";
 import type { Hex } from "../chain.ts";
 
-/** A final record of the contract for which the node has found no decision. */
+/**
+ * A possibly forged record: it is final in the contract, but the node has found no matching
+ * decision by the trustees.
+ */
 export interface SuspectRecord {
   readonly key: Hex;
   readonly value: Value;
   readonly block: bigint;
-  /** Null if the chain's adapter does not name it. */
+  /** The chain transaction that made the record. Null if the chain adapter does not report it. */
   readonly txHash: Hex | null;
 }
 
-/** A suspect begins as `unjudged`. It is removed when explained, and only an operator acknowledges it. */
+/**
+ * The review state of a possibly forged record, which starts as `unjudged`. The record is removed
+ * once a matching decision is found. Only an operator sets `acknowledged`.
+ */
 export type SuspectState = "unjudged" | "unexplained" | "acknowledged";
 
-/** How far a node has reviewed the contract's records. */
+/** How far a node has got in checking the contract's records for forgeries. */
 export interface ReviewProgress {
-  /** The node does not vouch for records at or below this block. */
+  /** Records at or below this block are not checked for forgery. */
   readonly floor: bigint;
   /** The last block whose records the node has read, or null if it has read none. */
   readonly throughBlock: bigint | null;
-  /** The lineage of the etcd cluster in which the node last searched for decisions. */
+  /**
+   * Identifies the etcd cluster in which the node last searched for decisions. The id changes when
+   * etcd is restored.
+   */
   readonly lineage: string | null;
-  /** The newest epoch in which decisions were lost; 0 if none were. */
+  /**
+   * The newest charter epoch in which stored decisions were lost, so that genuine records may have
+   * no matching decision. 0 if none were lost.
+   */
   readonly lossEpoch: number;
   /**
-   * The newest `lossEpoch` whose certificates the contract no longer accepts. Records signed under
-   * it are all at or below `floor`.
+   * The newest `lossEpoch` whose charter has expired in the contract. All records signed under that
+   * charter are at or below block `floor`.
    */
   readonly lapsedEpoch: number;
 }
 
 /**
- * Persists a node's review of the contract's records across restarts. Each write is atomic, and
- * writes that concern a suspect are synced.
+ * Persists a node's progress in checking the contract's records for forgeries. Each write is
+ * atomic, and writes that concern a suspect record are synced to disk.
  */
 export interface ReviewFile {
   /** Call this before any other method. Idempotent. */
@@ -43,15 +55,24 @@ export interface ReviewFile {
    * keeps its state.
    */
   save(progress: ReviewProgress, suspects?: readonly SuspectRecord[]): void;
-  /** Oldest first. */
+  /** Lists the suspect records in this state, oldest first. */
   list(state: SuspectState, limit: number): readonly SuspectRecord[];
   summary(state: SuspectState): { readonly count: number; readonly lastBlock: bigint };
   isUnjudged(key: Hex): boolean;
-  /** Removes the unjudged suspects that have these keys and values. */
+  /**
+   * Clears records of suspicion: removes the `unjudged` suspects whose key and value match one of
+   * these decisions.
+   */
   explain(decided: readonly { readonly key: Hex; readonly value: Value }[]): void;
-  /** Removes the unjudged suspects up to a block. @returns how many */
+  /**
+   * Removes the suspect records that are still `unjudged`, up to a block.
+   * @returns the number removed
+   */
   excuse(throughBlock: bigint): number;
-  /** Changes the state of the suspects up to a block. @returns how many */
+  /**
+   * Changes the state of the suspect records up to a block.
+   * @returns the number changed
+   */
   move(from: SuspectState, to: SuspectState, throughBlock: bigint): number;
   close(): void;
 }

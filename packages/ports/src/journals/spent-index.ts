@@ -9,29 +9,45 @@ export interface SpentKey {
 
 /** The inclusive range of blocks whose `Recorded` events are all in the index. */
 export interface SpentCoverage {
-  /** 0 once the contract's deployment was seen: no event is older. */
+  /**
+   * The first indexed block. It is 0 once the index reaches back to the contract's deployment,
+   * because no event is older.
+   */
   readonly fromBlock: bigint;
   readonly throughBlock: bigint;
-  /** When `throughBlock` was last the chain's final head, in ms since the Unix epoch. 0: the index is behind. */
+  /**
+   * When `throughBlock` was last the chain's newest final block, in ms since the Unix epoch. 0
+   * means that the index is behind.
+   */
   readonly currentAtMs: number;
 }
 
 /**
- * A node's copy of the contract's records. It lets the node refuse an id that has left etcd.
- * Each write is atomic. A crash may lose the newest writes, which the node then reads again.
+ * A node's local copy of the contract's records. It lets the node refuse a used id that has been
+ * deleted from etcd. Each write is atomic. A crash may lose the newest writes, which the node then
+ * reads from the chain again.
  */
 export interface SpentIndex {
   /** Call this before any other method. Idempotent. */
   open(): void;
   get(key: Hex): Value | undefined;
-  /** Null while no block has been read. */
+  /** The range of blocks that the index covers. Null until a block has been read. */
   coverage(): SpentCoverage | null;
-  /** Stores keys together with the coverage that they complete. A key keeps its first value. */
+  /**
+   * Stores keys, atomically with the new range of indexed blocks. A key that is already stored
+   * keeps its first value.
+   */
   add(keys: readonly SpentKey[], coverage?: SpentCoverage): void;
-  /** Whether this node has ever learned that results leave etcd. A restored etcd may not say so. */
+  /**
+   * Whether this node has ever seen that the cluster deletes confirmed results from etcd. This is
+   * kept locally, because a restored etcd may no longer show it.
+   */
   hasSeenRetirement(): boolean;
   noteRetirement(): void;
-  /** The lineage of the etcd on which this node last started; null before the first start. */
+  /**
+   * The id of the etcd cluster on which this node last started, which changes when etcd is
+   * restored. Null before the first start.
+   */
   lineage(): string | null;
   setLineage(lineage: string): void;
   close(): void;

@@ -1,7 +1,8 @@
 import type { DecideStep, Decision, TxId, TxSnapshot, VerifiedVote } from "@quorate/core";
 
 /**
- * Observes how the rules decide on one id. It must not change anything, and no method may throw.
+ * Tracing hooks for the steps of deciding one id. They must not change any state, and must not
+ * throw.
  */
 export interface DecisionListener {
   readonly onStep: (step: DecideStep) => void;
@@ -18,8 +19,14 @@ export interface BlockTrace {
   executed(outcomes: Readonly<Record<"claimed" | "confirmed", readonly TxId[]>>): void;
 }
 
-/** Every node executes a block, and only its proposer traces it. */
+/**
+ * Traces the execution of consensus blocks. Every node executes each block, but only the block's
+ * proposer traces it.
+ */
 export interface BlockTracing {
-  /** @param proposedAtMs by the monotonic clock */
+  /**
+   * Starts the trace of a block.
+   * @param proposedAtMs when the block was proposed, by the monotonic clock
+   */
   begin(height: number, proposedAtMs: number): BlockTrace;
 }

@@ -3,9 +3,11 @@ import type { Batch, Epoch, EvmAddress, ResultItem, Signature, TxId } from "@quo
 export interface OpenResult extends ResultItem {
   /** The epoch of the charter under which the result was decided. */
   readonly epoch: Epoch;
-  /** How many results this node had been told of before this one. */
+  /**
+   * The result's sequence number at this node: how many results the node had learned of before it.
+   */
   readonly position?: number;
-  /** How many earlier results were still open when this node was told of this one. */
+  /** How many earlier results were not yet final when this node learned of this result. */
   readonly openBefore?: number;
 }
 
@@ -15,18 +17,27 @@ export interface OpenResult extends ResultItem {
  */
 export interface OpenOutcomes {
   readonly isEmpty: boolean;
-  /** The due results, oldest first. They stay due until they are postponed or marked as handled. */
+  /**
+   * The results that it is this trustee's turn to deliver, oldest first. They stay listed until
+   * they are postponed or marked as handled.
+   */
   dueResults(limit: number): readonly OpenResult[];
   dueAborts(limit: number): readonly TxId[];
-  /** Whether the log has revoked the id's claim, because the result can no longer be signed. */
+  /**
+   * Whether the consensus log has withdrawn the id's decided value, because trustees can no longer
+   * sign it.
+   */
   hasExpired(txId: TxId): boolean;
-  /** Makes these outcomes due again one turn later, unless they are final by then. */
+  /**
+   * Postpones this trustee's delivery of these outcomes by one turn. Outcomes that become final
+   * meanwhile are not offered again.
+   */
   postpone(txIds: readonly TxId[]): void;
-  /** Keeps these outcomes from becoming due again until the node restarts. */
+  /** Stops offering these outcomes for delivery by this trustee, until the node restarts. */
   markHandled(txIds: readonly TxId[]): void;
   /**
-   * Restarts every turn's timer, so that the trustees don't all start delivering at once after an
-   * outage.
+   * Restarts the timers that decide when it is this trustee's turn to deliver, so that the trustees
+   * don't all start at once after an outage.
    */
   restartTurns(): void;
   /** Whether this trustee is delivering in place of another trustee, whose turn came first. */
@@ -60,7 +71,10 @@ export interface SignatureRequests {
   request(batch: Batch, onSigned: (signatures: BatchSignatures) => void): () => void;
 }
 
-/** A failing check is a warning: another trustee delivers instead, and this node stays ready. */
+/**
+ * A health check of result delivery. A failure is only a warning: another trustee delivers instead,
+ * and this node stays ready.
+ */
 export interface CourierCheck {
   readonly name: string;
   readonly ok: boolean;
@@ -68,7 +82,10 @@ export interface CourierCheck {
   readonly advisory: true;
 }
 
-/** Collects signatures for due outcomes, and delivers the results to the contract. */
+/**
+ * In BFT mode, the part of a node that collects signatures for outcomes and sends results to the
+ * contract, when it is this trustee's turn.
+ */
 export interface Courier {
   /** Resolves when aborted. Failed work is retried, and shows in `checks`. */
   run(options: { readonly signal: AbortSignal }): Promise<void>;

@@ -25,9 +25,9 @@ export interface BatchInbox extends SignatureAnswers {
 }
 
 /**
- * The trustees' log, as its node uses it. A result passes these ports from top to bottom:
- *
- *     outcomes → the certifier → requests → each trustee's inbox → its cosigner
+ * The interfaces through which a node uses the consensus log in BFT mode. A decided result appears
+ * in `outcomes`. The node asks for signatures on it through `requests`, and each trustee receives
+ * that request in its inbox and signs.
  */
 export interface LogPorts {
   readonly ordering: Ordering;

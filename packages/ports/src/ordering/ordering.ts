@@ -41,7 +41,8 @@ export interface Ordering {
    */
   run(options: { readonly signal: AbortSignal }): Promise<void>;
   /**
-   * False while the ordering may hold a vote of this trustee that the tally does not show yet (I6).
+   * Whether the node may sign new votes. False while the ordering may hold an earlier vote of this
+   * trustee that the tally does not show yet, since a new vote could contradict it (I6).
    */
   readonly mayVote: boolean;
   /**
@@ -49,7 +50,10 @@ export interface Ordering {
    * ordering keeps no such votes.
    */
   expiredVoteOn?(txId: TxId): Value | undefined;
-  /** How many results wait for the chain. Without it, the node counts the claims in the tally. */
+  /**
+   * How many decided results are not yet on the chain. If this method is absent, the node counts
+   * them in the tally.
+   */
   undeliveredResults?(): number;
   /** The ordering's readiness checks. Available once `load` has been called. */
   checks(): readonly Check[];
@@ -57,27 +61,32 @@ export interface Ordering {
 
 /** Keeps verified votes until the tally has them or the rules refuse them (I8). */
 export interface VoteRecorder {
-  /** Resolves when the vote's fate is known, and never rejects. Idempotent. */
+  /** Queues a vote, and resolves once it is recorded or refused. Never rejects. Idempotent. */
   record(vote: VerifiedVote): Promise<CastOutcome>;
   /** Like `record`, without waiting. @returns false when the queue is full or stopped */
   offer(vote: VerifiedVote): boolean;
   readonly pendingVotes: number;
   isPending(txId: TxId): boolean;
-  /** The node has applied a change set that touched these ids. */
+  /**
+   * Call this after the node has applied changes to these ids in its in-memory view of the tally.
+   */
   onView(touched: Iterable<TxId>): void;
   /** Waits for the pending votes, at most until the signal aborts. */
   drain(options?: AbortOptions): Promise<void>;
-  /** Answers STOPPED to the pending votes, and to new ones. */
+  /** Stops recording. Pending and future votes get the outcome STOPPED. */
   stop(): void;
 }
 
 export interface RecorderHooks {
-  /** A trustee has voted two values. Called before either is ordered. */
+  /** Called when a trustee has voted for two values on one id, before either vote is ordered. */
   readonly onConflict: (first: SignedVote, second: VerifiedVote) => void;
-  /** The rules refuse a vote. Never called from within `offer` or `record`. */
+  /**
+   * Called when the voting rules refuse a vote. Never called synchronously from `offer` or
+   * `record`.
+   */
   readonly onRefused: (vote: VerifiedVote, code: RefusedByRules) => void;
   readonly metrics: RecorderMetrics;
-  /** For an ordering that has blocks. Absent: nothing is traced. */
+  /** Traces the execution of blocks, in BFT mode. If absent, no block is traced. */
   readonly blockTracing?: BlockTracing | undefined;
 }
 
@@ -98,15 +107,18 @@ export type NodeObservation =
   /** An id's deadline has passed. It began at `sinceMs`, by the monotonic clock. */
   | { readonly kind: "overdue"; readonly txId: TxId; readonly sinceMs: number };
 
-/** The charters as a node has found them in the contract. Its ordering may be behind or ahead. */
+/**
+ * The charters that a node has verified against the contract. The ordering may know older or newer
+ * charters.
+ */
 export interface NodeCharters {
   /** All verified charters, starting with the first. */
   verified(): readonly SignedCharter[];
   /** The charters whose signatures the contract currently accepts, newest first. */
   counting(): readonly Charter[];
   /**
-   * A final block from which the contract accepts nothing signed under this epoch, or null if there
-   * is none yet.
+   * A final block from which on the contract rejects all signatures made under this epoch's
+   * charter. Null if there is no such block yet.
    */
   closedAt(epoch: Epoch): bigint | null;
 }
@@ -129,7 +141,9 @@ export interface OrderingHost {
    * signal aborts.
    */
   lookAtContract(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void>;
-  /** The node's disk was lost or restored, so its vote journal may lack votes. */
+  /**
+   * Call this when the node's disk was lost or restored, so that its vote journal may lack votes.
+   */
   noteGaps(): void;
 }
 
@@ -199,9 +213,15 @@ export type CastOutcome =
   | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
   /** The node is overloaded, and has dropped the vote. */
   | { readonly kind: "OVERLOADED" }
-  /** The node has not caught up with the trustees' log, which may hold a vote that it has forgotten. */
+  /**
+   * The node has not caught up with the consensus log, which may hold an earlier vote that the node
+   * has lost.
+   */
   | { readonly kind: "REJOINING" }
-  /** The id may be retired, and neither the index of spent keys nor the contract can tell. Nothing is signed. */
+  /**
+   * The node can't tell whether the id was used before and deleted from etcd, because neither its
+   * local index nor the contract answers. Nothing is signed.
+   */
   | { readonly kind: "UNCHECKED" }
   /**
    * This trustee has already signed, queued or parked another value for this transaction, so
@@ -214,9 +234,12 @@ export interface Check {
   readonly name: string;
   readonly ok: boolean;
   readonly detail: string;
-  /** The process stays ready when this check fails. */
+  /** If true, the process stays ready when this check fails. */
   readonly advisory?: boolean;
-  /** Names the cause of a failure, if it is known. It selects the remedy. */
+  /**
+   * A code for the failure's cause, if it is known. The code selects the advice that an operator is
+   * shown.
+   */
   readonly diagnosis?: string | undefined;
 }
 
@@ -230,17 +253,23 @@ export interface LogStatus {
   readonly leader: string;
   /** Trustees that this node is connected to, itself included. */
   readonly connected: number;
-  /** Connected trustees that have their journal and are not halted. */
+  /**
+   * The number of connected trustees that can sign blocks: they have their consensus journal, and
+   * are not halted.
+   */
   readonly signing: number;
-  /** Claimed results that this node has yet to see confirmed. */
+  /** The number of decided results that this node has not yet seen confirmed on the chain. */
   readonly undelivered: number;
-  /** Trustees that must sign each block. */
+  /** The number of trustees that must sign each block. */
   readonly needed: number;
-  /** Blocks that f + 1 peers have and this node lacks. */
+  /**
+   * The number of blocks that this node lacks and that f + 1 peers have, where f is the number of
+   * tolerated faults.
+   */
   readonly behind: number;
   /** How long work has waited for the next block; 0 while the log is idle. */
   readonly waitMs: number;
-  /** Of this node's newest snapshot; 0 without one. */
+  /** The block height of this node's newest snapshot, or 0 if it has none. */
   readonly snapshotHeight: number;
   /** Whether this node's state differs from a quorum's. If so, it signs nothing. */
   readonly hasDiverged: boolean;

@@ -18,7 +18,10 @@ export function withoutBrackets(host: string): string {
   return host.replace(/^\[(.*)\]$/, "$1");
 }
 
-/** The multiaddr to listen on, so that others can dial this one. A `/dns/` name counts as IPv4. */
+/**
+ * The multiaddr on which a node must listen to be reachable at the `announced` address. A `/dns/`
+ * name counts as IPv4.
+ */
 export function listenAddressFor(announced: string): string {
   const port = announced.split("/")[4];
   return familyOf(announced) === "6" ? `/ip6/::/tcp/${port}` : `/ip4/0.0.0.0/tcp/${port}`;
@@ -44,7 +47,7 @@ export function findUnservedAddress(network: {
   return null;
 }
 
-/** "4" or "6". Null for a `/dns/` name, which may have either. */
+/** A multiaddr's IP version, "4" or "6". Null for a `/dns/` name, which may resolve to either. */
 function familyOf(multiaddr: string): string | null {
   return /^\/(?:ip|dns)([46])\//.exec(multiaddr)?.[1] ?? null;
 }

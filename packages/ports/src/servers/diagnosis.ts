@@ -1,7 +1,7 @@
 /**
- * The cause of a failure, as far as it decides what an operator must do. The adapter that reads a
- * server's error names it. It travels with the error to a failing check, and from there to the
- * problem that `/ready` shows. `packages/api/src/diagnoses.ts` has the remedy for each.
+ * Codes for the causes of failures, each of which needs a different action from an operator. An
+ * adapter attaches the code to its error, and `/ready` shows the matching advice from
+ * `packages/api/src/diagnoses.ts`.
  */
 export const DIAGNOSES = [
   "endpoint-unusable",

@@ -30,12 +30,15 @@ export function parseHttpUrl(text: string): Result<string, string> {
   return ok(isBare ? url.href.slice(0, -1) : url.href);
 }
 
-/** Whether a piece of an unencoded password may have been taken for host or port, which are printed. */
+/**
+ * Whether part of a password that is not percent-encoded may have been parsed as the host or port.
+ * Those are printed, which would leak it.
+ */
 function mayShowPassword(text: string, url: URL): boolean {
   if (!`${url.pathname}${url.search}${url.hash}`.includes("@")) return false;
-  // As in user:a@b/c@host.
+  // A password that contains an @ and a slash, as in user:a@b/c@host.
   if (url.username !== "" || url.password !== "") return true;
-  // As in user:123/c@host.
+  // A password that starts like a port number, as in user:123/c@host.
   return /^https?:\/\/[\w-]+:/i.test(text) && url.hostname !== "localhost";
 }
 

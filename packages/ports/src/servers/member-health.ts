@@ -2,19 +2,22 @@ import type { AbortOptions } from "../lifecycle.ts";
 
 /** Something that is wrong with one or more of etcd's members. */
 export interface MemberFault {
-  /** Selects the remedy. */
+  /** A code for the fault's cause, which selects the advice that an operator is shown. */
   readonly diagnosis: string;
   /** A human-readable description that names the affected members. */
   readonly text: string;
-  /** False if the other members still record votes. */
+  /**
+   * Whether the fault stops votes from being recorded. False if etcd's other members still record
+   * them.
+   */
   readonly stopsWork: boolean;
 }
 
-/** A store that consists of several servers. */
+/** Health checks for the individual servers of a replicated store, such as etcd. */
 export interface MemberHealth {
   /**
-   * Asks every configured host, and changes nothing. The most urgent fault comes first. A store that
-   * is offline is a fault too, so this rejects only when it is aborted.
+   * Checks every configured host without changing anything, and lists the most urgent fault first.
+   * An unreachable store is reported as a fault, so the call rejects only when it is aborted.
    */
   memberFaults(options?: AbortOptions): Promise<readonly MemberFault[]>;
 }

@@ -17,7 +17,7 @@ export interface PostgresAddress {
   readonly tls: PostgresTls | null;
   /** Whether to start TLS immediately, without PostgreSQL's negotiation. */
   readonly directTls: boolean;
-  /** Sent when a connection starts. Some providers use it to select the database. */
+  /** PostgreSQL's `options` start-up parameter. Some providers use it to select the database. */
   readonly options: string | null;
   readonly applicationName: string | null;
 }
@@ -30,7 +30,10 @@ const POSTGRES_URL = new RegExp(
   "i",
 );
 
-/** Maps `sslmode` to a TLS level. `allow` and `prefer` require nothing, so the settings decide. */
+/**
+ * Maps `sslmode` to a TLS level. `allow` and `prefer` map to null, which leaves the choice to
+ * Quorate's own TLS settings.
+ */
 const TLS: ReadonlyMap<string | null, PostgresTls | null> = new Map([
   [null, null],
   ["disable", "off"],
@@ -65,7 +68,8 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
       "must be a URL such as postgres://user@host:5432/database; in a password write special characters percent-encoded, such as %40 for @ and %3A for : (it is not shown)",
     );
   const [, userInfo = "", authority = "", path = "", query = ""] = found;
-  // In user:a@b?c@host, "b" would pass for the host, and be printed and looked up.
+  // Detect an unencoded password as in user:a@b?c@host. Its "b" would be taken for the host, and
+  // leak into logs and DNS queries.
   const hasStrayAt = query
     .split("&")
     .some((parameter) => parameter.includes("@") && !TEXT_PARAMETER.test(parameter));

@@ -1,7 +1,10 @@
 /** A human-readable reason why TLS with a server failed. */
 export interface TlsProblem {
   readonly sentence: string;
-  /** False if a server that is just stopping or starting would cause the same error. */
+  /**
+   * Whether the cause is certainly TLS. False if a server that is just stopping or starting would
+   * cause the same error.
+   */
   readonly isCertain: boolean;
 }
 

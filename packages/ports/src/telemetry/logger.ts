@@ -1,8 +1,9 @@
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
- * Structured log: a constant message plus fields, never keys or raw network bytes.
- * error = somebody must act, warn = watch it, info = a state changed, debug = for developers.
+ * A structured log, where each line is a constant message plus fields. Never log keys or raw
+ * network bytes. Use `error` if an operator must act, `warn` for something to monitor, `info` for a
+ * change of state, and `debug` for developers.
  */
 export interface Logger {
   error(message: string, fields?: LogFields): void;
@@ -12,7 +13,7 @@ export interface Logger {
   child(fields: LogFields): Logger;
 }
 
-/** The logger of a caller that reports failures in its own way. */
+/** A logger that discards everything, for callers that report failures in another way. */
 export const SILENT: Logger = {
   error: () => {},
   warn: () => {},

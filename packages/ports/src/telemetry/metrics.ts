@@ -19,7 +19,10 @@ export interface MetricOptions<Name extends string> {
   readonly name: string;
   readonly help: string;
   readonly labels?: readonly Name[];
-  /** Label sets that exist from the start with 0, so that the first event is an increase. */
+  /**
+   * Label sets that are exported as 0 from the start, so that Prometheus sees the first event as an
+   * increase.
+   */
   readonly initial?: readonly Labels<Name>[];
 }
 
@@ -28,7 +31,7 @@ export function oneLabel<Name extends string>(name: Name, values: readonly strin
   return { labels: [name], initial: values.map((value) => ({ [name]: value }) as Labels<Name>) };
 }
 
-/** Makes metrics. A process makes each name once. */
+/** Creates metrics. A process may create each metric name only once. */
 export interface MetricsFactory {
   counter<Name extends string = never>(options: MetricOptions<Name>): Counter<Name>;
   gauge<Name extends string = never>(

@@ -39,22 +39,22 @@ export interface SpanAttributes {
   readonly "quorate.batch"?: number;
   /** How long the vote waited, in ms, for other votes to be batched with or for its turn. */
   readonly "quorate.waited_ms"?: number;
-  /** As decimal text. */
+  /** The store's revision, as decimal text. */
   readonly "quorate.revision"?: string;
   readonly "quorate.nonce"?: string;
   readonly "quorate.chain_tx"?: string;
 }
 
 /**
- * A span whose id follows from the transaction's id. Another process can name it as a parent, so no
- * trace context has to travel.
+ * A span whose id is derived from the transaction's id. Another process can therefore name it as a
+ * parent without receiving any trace context.
  */
 export type KnownSpan =
-  /** The `vote.receive` of a trustee's own vote on its own node. */
+  /** The `vote.receive` span that a trustee's node creates for its own vote. */
   | `cast/${NodeId}`
-  /** The `threshold.check` of the commit that reached the threshold. */
+  /** The `threshold.check` span of the commit that reached the threshold. */
   | "threshold"
-  /** The `submission.lock` that claimed the transaction. */
+  /** The `submission.lock` span in which the transaction was claimed for submission. */
   | "claim";
 
 export interface StartSpanOptions {
@@ -68,7 +68,7 @@ export interface StartSpanOptions {
 }
 
 export interface Span {
-  /** 16 lowercase hex digits. */
+  /** The span's id: 16 lowercase hex digits. */
   readonly id: string;
   /**
    * Ends the span. Later calls are ignored.
@@ -84,7 +84,7 @@ export interface Span {
  * background, so no call blocks or throws.
  */
 export interface Tracer {
-  /** Fixed for the process's life. */
+  /** Whether tracing is on. This never changes while the process runs. */
   readonly enabled: boolean;
   /** Whether this transaction is among those to trace; the same on all nodes with the same ratio. */
   samples(txId: TxId): boolean;
