@@ -36,9 +36,10 @@ export function validVotes(
 }
 
 /**
- * Finds a valid charter under which t trustees voted for this value, or null. Votes under different
- * charters are never added up, or else the sole founder of a cluster could decide forever.
- * Dissenting votes are ignored, so that no trustee can block a claimed result.
+ * Finds a valid charter under which at least the threshold of trustees voted for this value, or
+ * null. Votes under different charters are never added up, or else a cluster's sole founder could
+ * decide forever. Dissenting votes are ignored, so that no trustee can block a result that is
+ * already claimed for submission.
  * @param counting the valid charters, with the current one first
  */
 export function votedUnder(

@@ -51,7 +51,7 @@ export interface TreePlace {
 }
 
 interface InnerNode extends TreePlace {
-  /** The hashes of the parent node's two children, concatenated. */
+  /** The hashes of this node's two children, concatenated. */
   readonly children: Binary;
 }
 
