@@ -2,14 +2,14 @@
 // lines of other releases parse that message, so its wording must not change.
 
 /**
- * RECORDED means that the node has read the value from the contract. SUBMIT and ABORT come from the
- * tally, unverified.
+ * The outcome of an archived id. RECORDED means that the node has read the value from the contract.
+ * SUBMIT and ABORT are the stored decision, which is unverified.
  */
 export type ArchivedOutcome =
   | { readonly kind: "RECORDED" | "SUBMIT"; readonly value: bigint }
   | { readonly kind: "ABORT"; readonly reason: string };
 
-/** The `outcome` of the refusal TX_ARCHIVED. */
+/** Formats an outcome for the `{outcome}` placeholder in the message of the error TX_ARCHIVED. */
 export function formatArchivedOutcome(outcome: ArchivedOutcome): string {
   if (outcome.kind === "ABORT") return `etcd says that it was aborted: ${outcome.reason}`;
   if (outcome.kind === "RECORDED") return `the contract holds ${outcome.value} for it`;

@@ -1,7 +1,7 @@
 /**
- * Remedies by diagnosis. Each alert has a default remedy for its most common cause, and these
- * replace it when the cause is known. Processes exchange only the diagnosis's name, so a submitter
- * can't make a node show arbitrary advice.
+ * Advice for an operator, by the code of a failure's cause (its diagnosis). It replaces an alert's
+ * default advice when the cause is known. Processes exchange only the code, so a submitter can't
+ * make a node show arbitrary text.
  */
 export const DIAGNOSED_REMEDIES = {
   "endpoint-unusable":
@@ -71,7 +71,7 @@ export const DIAGNOSED_REMEDIES = {
 
 const REMEDY_OF: ReadonlyMap<string, string> = new Map(Object.entries(DIAGNOSED_REMEDIES));
 
-/** Undefined for a diagnosis that this release does not know. */
+/** The advice for a failure's cause, or undefined if this release does not know the code. */
 export function remedyFor(diagnosis: string | undefined): string | undefined {
   return diagnosis === undefined ? undefined : REMEDY_OF.get(diagnosis);
 }

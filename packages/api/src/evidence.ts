@@ -38,7 +38,7 @@ export const storedViolation = evidenceSummary.extend({
 });
 
 export const EVIDENCE_FILTERS = {
-  // Each listed violation takes about 300 bytes.
+  // The page size. Each listed violation takes about 300 bytes.
   limit: limit(100, 1_000),
   tx: txId.optional(),
   node: trustee.optional(),

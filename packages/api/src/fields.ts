@@ -8,7 +8,7 @@ type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReado
 // test/architecture/api-words.test.ts checks that they match.
 export const API_LIMITS = { votesPerFrameMax: 256, operatorCharsMax: 100, reasonCharsMax: 500 };
 
-/** The longest that a request may wait for a status. */
+/** The maximum time that a request may wait for a transaction to reach a status, in ms. */
 export const WAIT_MS_MAX = 60_000;
 
 export const txStatus = z.enum([
@@ -97,7 +97,10 @@ export const votedValue = text
  */
 export const time = z.string().meta({ format: "date-time" });
 
-/** Not an enumeration, so that a later release can add causes. */
+/**
+ * The code of a failure's cause. It is free text instead of an enum, so that a later release can
+ * add causes.
+ */
 export const diagnosis = text
   .optional()
   .describe("Names the cause where it is known, such as `postgres-read-only`. More may be added.");
@@ -111,7 +114,7 @@ export const check = z.object({
 });
 export type Check = Json<typeof check>;
 
-/** The query parameter that continues a list. */
+/** Builds the schema of a pagination cursor in a query string. */
 export const cursor = (form: RegExp) =>
   text.regex(form, "must be the `next` of the page before").optional().describe("The last `next`.");
 

@@ -156,7 +156,10 @@ export const nodeStatus = z.object({
 });
 export type NodeStatus = Json<typeof nodeStatus>;
 
-/** Each part is null or empty where the submitter did not answer. */
+/**
+ * The submitter's state as a node reports it. A field is null or empty if the submitter did not
+ * answer.
+ */
 export const submitterOverview = z.object({
   configured: flag,
   problem: text.nullable().describe("Why `status` is null."),
@@ -223,7 +226,10 @@ export type ReceiptList = Json<typeof receiptList>;
  */
 export type TransactionUpdate = Pick<TransactionView, "txId" | "status"> & Partial<TransactionView>;
 
-/** A message of `/v1/events`. Its `position` is the place to resume from, at the same node. */
+/**
+ * A message of the `/v1/events` stream. Pass its `position` to the same node to resume the stream
+ * after it.
+ */
 export type FeedMessage = { readonly position: string; readonly revision: string } & (
   | { readonly type: "hello"; readonly resumed: boolean }
   | { readonly type: "revision"; readonly events: readonly CommittedEvent[] }
@@ -233,7 +239,10 @@ export type FeedMessage = { readonly position: string; readonly revision: string
 export type CommittedEvent =
   | {
       readonly type: "transaction";
-      /** The status is null where the node has none, as after a purge. */
+      /**
+       * The changed transaction. Its status is null if the node no longer has one, for example
+       * after a purge.
+       */
       readonly transaction: TransactionUpdate | { txId: string; status: null; final: boolean };
       /** How many votes on the transaction this revision recorded. */
       readonly newVotes: number;

@@ -82,7 +82,7 @@ export const NODE_API = {
       description:
         "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. `Prefer: respond-async` applies to all votes. An answer with a parked vote or OVERLOADED anywhere has the header Retry-After.",
       body: batch,
-      // 256 votes with the longest ids are under 50 KiB.
+      // Large enough for a full batch: 256 votes with the longest ids take under 50 KiB.
       bodyBytesMax: 65_536,
       answer: answers.batchResults,
       refusals: ["OVERLOADED", "STORE_UNAVAILABLE"],
@@ -92,7 +92,8 @@ export const NODE_API = {
       path: "/v1/transactions",
       summary: "The transactions in this node's memory, the last opened first",
       costly: true,
-      // Each transaction takes about 500 bytes, plus 50 bytes per vote.
+      // The page size is limited because each transaction takes about 500 bytes, plus 50 bytes per
+      // vote.
       query: z.object({ after: cursor(/^[0-9]{16}:.{1,128}$/), limit: limit(50, 200) }),
       answer: z.object({ transactions: z.array(answers.transaction), next: text.nullable() }),
     },
@@ -285,7 +286,8 @@ export const NODE_API = {
       summary: "What all nodes have refused in the last hour",
       costly: true,
       query: z.object({
-        // The node verifies each receipt, and 500 signatures take about 20 ms.
+        // The page size is limited because the node verifies each receipt's signature. 500 take
+        // about 20 ms.
         limit: limit(100, 500),
         tx: txId.optional(),
         reason: z

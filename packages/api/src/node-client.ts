@@ -14,13 +14,13 @@ const { routes } = NODE_API;
 /** The request timeout. It exceeds the 10 s that a node may wait for a vote to be recorded. */
 const TIMEOUT_MS = 15_000;
 /**
- * How long to retry by default: four times the default deadline, because a trustee that gives up
- * before the others may miss the id.
+ * How long to retry a vote by default, in ms. It is four times the default voting deadline, because
+ * a trustee that gives up before the others may miss the vote.
  */
 const RETRY_MS = 120_000;
 /**
- * An event stream is reopened after this long, because a dead connection is indistinguishable from
- * a quiet one.
+ * An event stream is reopened after this many ms, because a dead connection is indistinguishable
+ * from a quiet one.
  */
 const LISTEN_MS = 45_000;
 
@@ -82,7 +82,10 @@ interface BanOptions extends CallOptions {
 }
 
 interface EventOptions extends RetryOptions {
-  /** The `position` of the last message that was handled. */
+  /**
+   * Resumes the stream after this point: the `position` of the last message that the caller
+   * handled.
+   */
   readonly after?: string | undefined;
 }
 
@@ -215,13 +218,19 @@ export function createNodeClient(access: ApiAccess) {
     /** Reports the routes and progress of this trustee's observer to the node. */
     reportRoutes: (reports: Json<typeof routesReport>["routes"], options?: CallOptions) =>
       ask(routes.reportRoutes, { ...options, body: { routes: reports } }),
-    /** Tells the node what this trustee's watch sees of a guard. */
+    /**
+     * Sends the node a report from this trustee's watch, the process that monitors a guard contract
+     * for forged payments.
+     */
     reportWatch: (report: Json<typeof watchReport>, options?: CallOptions) =>
       ask(routes.reportWatch, { ...options, body: report }),
-    /** Reports a guard's funds, as this trustee's observer has read them, to the node. */
+    /** Sends the node a guard contract's balances, as read by this trustee's observer. */
     reportFunds: (report: Json<typeof fundsReport>, options?: CallOptions) =>
       ask(routes.reportFunds, { ...options, body: report }),
-    /** Tells the node of a route's unpaid deposits, and waits up to 10 s for its next searches. */
+    /**
+     * Reports a bridge's unpaid deposits to the node. The call waits up to 10 s for the node to
+     * return deposit searches that the observer should run.
+     */
     reportBridge: (exchange: BridgeExchange, options?: CallOptions) =>
       ask(routes.reportBridge, { ...options, body: exchange }),
     /** Asks the node to check on its chain whether deposits are paid. */
@@ -230,13 +239,20 @@ export function createNodeClient(access: ApiAccess) {
     /** The deposits that this trustee's observers have seen, the newest first. */
     deposits: (query: Query<typeof routes.deposits> = {}, options?: CallOptions) =>
       ask(routes.deposits, { ...options, query }),
-    /** A consumer's views, as the node's chain endpoints show them. @param address in lower case */
+    /**
+     * Reads the parameters that a consumer contract was deployed with, through the node's RPC
+     * endpoints.
+     * @param address in lower case
+     */
     consumer: (address: string, options?: CallOptions) =>
       ask(routes.consumer, { ...options, params: { address } }),
-    /** Whether an adapter's application requires it. @param address in lower case */
+    /**
+     * Checks whether an application is configured to require the verifier adapter at this address.
+     * @param address in lower case
+     */
     installation: (address: string, options?: CallOptions) =>
       ask(routes.installation, { ...options, params: { address } }),
-    /** The submitter, as this node sees it. */
+    /** The submitter's status, as seen by this node. */
     submitter: (options?: CallOptions) => ask(routes.submitter, options),
     bans: ({ withLifts, ...options }: BanOptions = {}) =>
       ask(routes.bans, { ...options, query: { lifts: withLifts ? "1" : undefined } }),
@@ -252,13 +268,16 @@ export function createNodeClient(access: ApiAccess) {
      */
     evidenceFile: async (id: string, options?: CallOptions) =>
       askText(routes.evidenceFile, { ...options, params: partsOf(id) }),
-    /** What all nodes have refused in the last hour. */
+    /** Lists the receipts of the votes and messages that any node has refused in the last hour. */
     receipts: (query: Query<typeof routes.receipts> = {}, options?: CallOptions) =>
       ask(routes.receipts, { ...options, query }),
   };
 }
 
-/** Ends early when the signal aborts. The next call then rejects with its reason. */
+/**
+ * Sleeps, but resolves early when the signal aborts. The caller's next request then rejects with
+ * the signal's reason.
+ */
 function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
@@ -287,7 +306,10 @@ async function* dataOf({ body }: Response): AsyncGenerator<string> {
 
 const MAY_BE_CAST = "may still be cast, so repeat it until it is recorded";
 
-/** @throws ApiError PENDING */
+/**
+ * Returns the vote if it is recorded.
+ * @throws ApiError PENDING otherwise
+ */
 function recorded<Vote extends CastVote>(vote: Vote): Vote {
   if (vote.outcome === "RECORDED") return vote;
   const why = vote.parked
@@ -308,7 +330,7 @@ async function voteParking(batcher: VoteBatcher, ballot: Ballot, options: RetryO
     if (taken.vote.parked) retryAfterMs = taken.retryAfterMs;
     return recorded(taken.vote);
   };
-  // Without jitter, so that the votes of a batch stay together.
+  // The pause has no jitter, so that votes which were batched together are retried together.
   const pauseMs = (): number => retryAfterMs ?? 1_000 * RETRY_AFTER_SECONDS;
   return await retry(options, attempt, pauseMs).catch((cause: unknown) => {
     const isOpen = cause instanceof ApiError && cause.retryable && cause.code !== "PENDING";

@@ -89,8 +89,8 @@ const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
 
 /**
- * Default diagnoses for failing checks that have none. Without them, the alert's remedy would
- * advise starting a process that is already running.
+ * The default cause of each failing health check that reports none. Without it, the alert's default
+ * advice would be to start a process that is already running.
  */
 const DIAGNOSIS_OF_CHECK = new Map<string, keyof typeof DIAGNOSED_REMEDIES>([
   ["jobs", "job-fails"],
@@ -122,7 +122,10 @@ const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["signer", "SubmissionsStuck"],
 ]);
 
-/** A submitter has no such checks, so it can't raise these alerts at a node. */
+/**
+ * The alerts for health checks that only a node runs. They are listed separately, so that a
+ * submitter can't raise them at a node.
+ */
 const ALERT_OF_NODE_CHECK = new Map<string, AlertName>([
   ["records", "UnexplainedRecord"],
   ["unjudged records", "RecordsUnjudged"],
@@ -138,8 +141,8 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
     const alert = ALERT_OF_CHECK.get(name) ?? ALERT_OF_NODE_CHECK.get(name) ?? "ProcessUnhealthy";
     const cause = `${owner}, ${name}: ${detail}`;
     if (ok) return [];
-    // An unexplained record suggests a theft, so it is critical even though its check is advisory
-    // and the node stays ready.
+    // A contract record that the trustees never decided suggests stolen keys. It is therefore
+    // critical, even though the node stays ready.
     const isCritical = !advisory || alert === "UnexplainedRecord";
     const found = problemOf(isCritical ? "critical" : "warning", alert, cause);
     if (remedyFor(diagnosis) !== undefined) return diagnosed(found, diagnosis);
@@ -150,7 +153,10 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
   });
 }
 
-/** Gives a problem the remedy for its cause. An unknown diagnosis changes nothing. */
+/**
+ * Replaces a problem's advice with the advice for its diagnosed cause. An unknown cause changes
+ * nothing.
+ */
 export function diagnosed(found: Problem, diagnosis: string | undefined): Problem {
   const remedy = remedyFor(diagnosis);
   return remedy === undefined ? found : { ...found, remedy, diagnosis };
@@ -213,7 +219,10 @@ function placeOf({ severity, alert }: Problem): number {
 export const worstFirst = (problems: readonly Problem[]): Problem[] =>
   problems.toSorted((a, b) => placeOf(a) - placeOf(b));
 
-/** @param since in ISO 8601 */
+/**
+ * Builds a problem for an alert.
+ * @param since when the problem began, in ISO 8601
+ */
 export function problemOf(
   severity: Problem["severity"],
   alert: AlertName,

@@ -3,17 +3,17 @@ import { flag, type Json, receiptReason, text, whole } from "./fields.ts";
 
 interface Row {
   readonly status: number;
-  /** `{name}` is filled in by the server. */
+  /** The error message. The server fills in placeholders of the form `{name}`. */
   readonly message: string;
-  /** The code in the answer, where it is not the row's name. */
+  /** The error code in the response. Defaults to this entry's key in the table. */
   readonly code?: string;
-  /** The reason in the receipt of a vote that is refused by this row. */
+  /** If this error refuses a vote, the reason to put in the node's signed receipt. */
   readonly reason?: Json<typeof receiptReason>;
   /** For the OpenAPI document, where the message alone does not explain the code. */
   readonly about?: string;
 }
 
-/** Builds a row whose whole message is supplied by the failed check or server. */
+/** Builds an error definition whose whole message is supplied by the failed check or server. */
 const detailed = (status: number, about: string) => ({ status, message: "{why}", about }) as const;
 
 const ANY_ROUTE = {
@@ -193,7 +193,10 @@ const LEDGER = {
 const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...SUBMITTER, ...POSTGRES, ...LEDGER };
 export type RefusalName = keyof typeof TABLE;
 
-/** Every refusal of both APIs. The servers answer from it, and the OpenAPI documents describe it. */
+/**
+ * Every error response of the node's and the submitter's API. Both the servers' responses and the
+ * OpenAPI documents are generated from this table.
+ */
 export const REFUSALS: Readonly<Record<RefusalName, Row>> = TABLE;
 
 const namesOf = (rows: Partial<typeof TABLE>) => Object.keys(rows) as readonly RefusalName[];
@@ -201,7 +204,7 @@ export const ANY_ROUTE_REFUSALS = namesOf(ANY_ROUTE);
 export const VOTE_REFUSALS = [...namesOf(VOTES), "TX_ABORTED", "STORE_UNAVAILABLE"] as const;
 export const POSTGRES_REFUSALS = namesOf(POSTGRES);
 
-/** The header Retry-After of an answer that has a vote refused as OVERLOADED. */
+/** The value of the Retry-After header in a response that refuses a vote as OVERLOADED. */
 export const RETRY_AFTER_SECONDS = 1;
 
 export const codeOf = (name: RefusalName): string => REFUSALS[name].code ?? name;
@@ -261,7 +264,9 @@ type Fillings<Name extends string> = [Name] extends [never]
   ? []
   : [Readonly<Record<Name, string | number | bigint>>];
 
-/** The refusal of a row, with the blanks of its message filled in. */
+/**
+ * Builds the error response with this name in `REFUSALS`, and fills in its message's placeholders.
+ */
 export function refuse<Name extends RefusalName>(
   name: Name,
   ...fillings: Fillings<Blanks<(typeof TABLE)[Name]["message"]>>

@@ -36,7 +36,7 @@ export class ApiError extends Error {
    */
   readonly code: string;
   readonly httpStatus: number | null;
-  /** The same call may succeed later. */
+  /** True if the error is transient, so that the same call may succeed later. */
   readonly retryable: boolean;
   /** The node's receipt for a refused vote. Its signature has not been verified. */
   readonly receipt: Receipt | null;
@@ -56,7 +56,7 @@ export class ApiError extends Error {
 
 type RawCall = CallOptions & {
   readonly body?: object | undefined;
-  /** The header Prefer. */
+  /** The value of the HTTP `Prefer` header. */
   readonly prefer?: string | undefined;
 };
 
@@ -93,7 +93,7 @@ export interface Call extends CallOptions {
   readonly query?: Readonly<Record<string, Parameter>>;
   readonly body?: object;
   readonly prefer?: string | undefined;
-  /** How long the server was asked to wait before it answers. */
+  /** How long the request asks the server to wait before answering (long polling), in ms. */
   readonly waitMs?: number;
 }
 
@@ -103,8 +103,8 @@ export type Query<R extends { readonly query: z.ZodObject }> = {
 };
 
 /**
- * Caps Retry-After, which a proxy may set, because a parked vote expires unless it is repeated
- * within a minute.
+ * Caps the Retry-After delay, which a proxy may set too high. A vote that an overloaded node has
+ * queued expires unless it is repeated within a minute.
  */
 const RETRY_AFTER_MS_MAX = 30_000;
 
@@ -118,14 +118,17 @@ export function connect(given: Server) {
     url: server.url,
     ask: async <R extends Route>(route: R, call?: Call) =>
       (await request(server, route, call)).answer as Answer<R>,
-    /** The answer, with `retryAfterMs` if it has the header Retry-After. */
+    /**
+     * Calls a route and returns the parsed response, with `retryAfterMs` if it has a Retry-After
+     * header.
+     */
     askTimed: async <R extends Route>(route: R, call?: Call) => {
       const { answer, response } = await request(server, route, call);
       const seconds = Number(response.headers.get("retry-after"));
       const retryAfterMs = Math.min(1_000 * seconds, RETRY_AFTER_MS_MAX);
       return { answer: answer as Answer<R>, ...(seconds > 0 && { retryAfterMs }) };
     },
-    /** The answer, byte for byte. */
+    /** Calls a route and returns the response's body as unmodified text. */
     askText: async (route: Route, call?: Call) => (await request(server, route, call)).text,
     /** Opens an event stream, which is closed when the call times out. */
     open: async (route: Route, call?: Call) => (await request(server, route, call)).response,
@@ -161,7 +164,10 @@ async function request<R extends Route>(server: Server, route: R, call: Call = {
   );
 }
 
-/** What to change, if an answer that is not Quorate's looks like a reverse proxy's. */
+/**
+ * Configuration advice for an error message, if the response seems to come from a reverse proxy
+ * instead of Quorate.
+ */
 function proxyAdvice(status: number, url: string): string {
   if (status >= 300 && status < 400)
     return ". It redirects, and no token follows a redirect: give the final URL";

@@ -6,7 +6,7 @@ import { type Refusal, type RefusalName, refuse } from "./refusals.ts";
 /** One operation of an API. Its server, its client and its OpenAPI entry are made from this. */
 export interface Route {
   readonly method: "GET" | "POST";
-  /** With `:name` for each of `params`. */
+  /** The URL path, with a `:name` placeholder for each of `params`. */
   readonly path: string;
   readonly summary: string;
   readonly description?: string;
@@ -22,7 +22,7 @@ export interface Route {
   readonly body?: z.ZodType;
   /** Overrides the server's default limit on the body's size. */
   readonly bodyBytesMax?: number;
-  /** The body of HTTP 200. */
+  /** The schema of the response body for HTTP 200. */
   readonly answer: z.ZodType;
   /** The media type of `answer`, if it is not JSON. */
   readonly mediaType?: string;
@@ -37,7 +37,7 @@ export const EVENT_STREAM = "text/event-stream";
 export interface Api {
   readonly title: string;
   readonly description: string;
-  /** By operation id. */
+  /** The API's routes, keyed by OpenAPI operation id. */
   readonly routes: Readonly<Record<string, Route>>;
 }
 
@@ -85,7 +85,7 @@ export type ReadyReport = Json<typeof ready> | Json<typeof notReady>;
 
 const OPEN = { method: "GET", access: "open" } as const;
 
-/** The routes that both servers have. */
+/** The routes that both the node and the submitter serve. */
 export const OPERATIONS_ROUTES = {
   health: { ...OPEN, path: "/health", summary: "The process serves", answer: health },
   ready: {

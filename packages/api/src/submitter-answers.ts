@@ -63,7 +63,7 @@ export type SubmissionView = Json<typeof submission>;
 export const submissionPage = z.object({ submissions: z.array(submission), next: text.nullable() });
 export type SubmissionPage = Json<typeof submissionPage>;
 
-/** One nonce that a submission had, with all that was signed for it. */
+/** One nonce that was assigned to a submission, with every transaction signed for that nonce. */
 const slot = z.object({
   nonce: decimal,
   state: slotState,

@@ -81,7 +81,7 @@ export const SUBMITTER_API = {
         state: listOf(submissionState).optional(),
         after: cursor(/^[0-9]{1,18}$/),
         order: z.enum(["oldest", "newest"]).optional().describe("The oldest first by default."),
-        // Each submission takes about 500 bytes.
+        // The page size. Each submission takes about 500 bytes.
         limit: limit(100, 500),
       }),
       answer: answers.submissionPage,

@@ -10,7 +10,10 @@ export interface Ballot {
 }
 
 export type BatchAnswer = Answer<typeof NODE_API.routes.voteBatch> & {
-  /** How long to wait before repeating the votes that were parked or temporarily refused. */
+  /**
+   * How long to wait, in ms, before resending votes that an overloaded node has queued or
+   * temporarily refused.
+   */
   readonly retryAfterMs?: number;
 };
 
@@ -39,7 +42,7 @@ const ENVELOPE_BYTES = 16;
  */
 export class VoteBatcher {
   readonly #send: (ballots: readonly Ballot[]) => Promise<BatchAnswer>;
-  /** Oldest first. */
+  /** The votes that have not been sent yet, oldest first. */
   readonly #waiting = new Set<Waiting>();
   #requests = 0;
   #isScheduled = false;

@@ -1,5 +1,5 @@
-// Bridges and deposits in words, for `status`, the page and the list of problems. The page bundles
-// this file, so it imports only types.
+// Describes bridges and deposits in plain words, for `quorate status`, the web page and the list of
+// problems. The web page bundles this file, so it imports only types.
 
 import type { NodeStatus } from "../node-answers.ts";
 import type { TrackedBridge } from "./tracked-deposits.ts";
@@ -34,7 +34,7 @@ export function guardOfBridge(
   return guards.find((one) => one.chainId === destinationChainId && one.address === consumer);
 }
 
-/** Rounded down to one unit, such as "19 min". */
+/** Formats a duration, rounded down to one unit, such as "19 min". */
 export function ageInWords(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1_000));
   if (seconds < 60) return `${seconds} s`;
@@ -43,7 +43,7 @@ export function ageInWords(ms: number): string {
   return `${Math.floor(seconds / 86_400)} days`;
 }
 
-/** Null if every deposit is paid. */
+/** Summarises a bridge's unpaid deposits. Null if every deposit is paid. */
 export function unpaidOf(
   bridges: readonly Pick<TrackedBridge, "unpaid">[],
   nowMs: number,
@@ -55,7 +55,7 @@ export function unpaidOf(
   return { count, oldest: ageInWords(nowMs - oldestMs) };
 }
 
-/** Such as "2 waiting for a relay, 1 held". */
+/** Counts a bridge's unpaid deposits by stage, as in "2 waiting for a relay, 1 held". */
 export function describeStages({ unpaid }: Pick<TrackedBridge, "unpaid">): string {
   const counts = new Map<string, number>();
   for (const { stage, count } of unpaid) counts.set(stage, (counts.get(stage) ?? 0) + count);
@@ -64,7 +64,10 @@ export function describeStages({ unpaid }: Pick<TrackedBridge, "unpaid">): strin
   );
 }
 
-/** Such as "3 unpaid, oldest 19 min (2 waiting for a relay, 1 held)". */
+/**
+ * Summarises a bridge's unpaid deposits, as in "3 unpaid, oldest 19 min (2 waiting for a relay, 1
+ * held)".
+ */
 export function describeUnpaid(bridge: TrackedBridge, nowMs: number): string {
   const unpaid = unpaidOf([bridge], nowMs);
   if (unpaid !== null)
@@ -72,7 +75,7 @@ export function describeUnpaid(bridge: TrackedBridge, nowMs: number): string {
   return `none waiting, ${bridge.paid.toLocaleString("en-US")} paid`;
 }
 
-/** Why the figures may be incomplete or outdated. Null if they are current. */
+/** Why a bridge's deposit counts may be incomplete or outdated. Null if they are current. */
 export function describeDoubt(bridge: TrackedBridge, nowMs: number): string | null {
   const age = (since: string): string => ageInWords(nowMs - Date.parse(since));
   if (bridge.silentSince !== null)
@@ -82,21 +85,27 @@ export function describeDoubt(bridge: TrackedBridge, nowMs: number): string | nu
   return bridge.unchecked > 0 ? `old deposits not checked yet: ${bridge.unchecked}` : null;
 }
 
-/** The trustee whose watch reports this guardian as its own, or else the guardian's address. */
+/**
+ * A display name for a guardian, an account that can pause a guard contract: the name of the
+ * trustee that reports owning it, or else its address.
+ */
 export function guardianName(address: string, guard: ObservedGuard | undefined): string {
   const owners = (guard?.watches ?? []).filter(({ report }) => report?.guardian === address);
   return owners.map(({ nodeId }) => nodeId).join(" or ") || shortHex(address);
 }
 
-/** A route of this trustee's own observer, or a guard that only the other trustees report. */
+/**
+ * One row of the table of bridges. It is either a route that this trustee observes, or a guard
+ * contract that only other trustees report.
+ */
 export interface BridgeRow {
   readonly name: string;
   readonly consumer: string;
   readonly tracked: TrackedBridge | undefined;
   readonly guard: ObservedGuard | undefined;
   /**
-   * Null if unknown, because no watch reports the guard's state and no deposit is stopped by a
-   * pause.
+   * Whether the bridge's guard contract is paused. Null if no trustee reports its state and no
+   * deposit is blocked by a pause.
    */
   readonly isPaused: boolean | null;
 }
@@ -130,14 +139,19 @@ function rowOf(
   return { ...row, isPaused: tracked?.unpaid.some(({ stage }) => stage === "paused") || null };
 }
 
-/** The guardians whose approval a late hold lacks, by their trustees' names where those are known. */
+/**
+ * The guardians that have not yet approved an overdue timelocked payment (hold), by their trustees'
+ * names where those are known.
+ */
 export function missingApproversOf(guard: ObservedGuard | undefined): readonly string[] {
   const late = (guard?.funds?.awaitingApproval?.first ?? []).filter(({ isLate }) => isLate);
   const missing = new Set(late.flatMap((hold) => hold.missing));
   return [...missing].map((address) => guardianName(address, guard));
 }
 
-/** Such as "3 of 4 healthy". */
+/**
+ * Counts the healthy watches (monitoring processes) of a guard contract, as in "3 of 4 healthy".
+ */
 export function describeWatches({ watches }: ObservedGuard): string {
   return `${watches.filter(({ state }) => state === "counts").length} of ${watches.length} healthy`;
 }

@@ -22,14 +22,14 @@ const sample = <Item extends z.ZodType>(item: Item) =>
   z.object({ count, first: z.array(item).max(3) });
 
 /**
- * The report that a watch sends to its node, and that the node forwards to the other nodes. It
- * names no endpoint.
+ * The report that a watch, which monitors a guard contract for forged payments, sends to its node.
+ * The node forwards it to the other nodes, so it contains no RPC endpoint.
  */
 export const watchReport = z.object({
   chainId,
   guard: address,
   guardian: address.nullable().describe("The account that this watch pauses with."),
-  // No enum, so that a later release can add a reason.
+  // The reasons are free text instead of an enum, so that a later release can add one.
   lapses: z
     .array(text.regex(/^[a-z]{1,12}$/))
     .max(8)

@@ -4,7 +4,10 @@ import { flag, text, time, whole } from "../fields.ts";
 export const address = text.regex(/^0x[0-9a-f]{40}$/, "must be an address in lower case");
 export const chainId = whole.min(1);
 
-/** Printable ASCII that JSON does not escape. It can't move a terminal's cursor, or hide its length. */
+/**
+ * Printable ASCII that needs no escaping in JSON. Such text can't inject terminal control codes, or
+ * grow when it is serialized.
+ */
 export const plainText = (charsMax: number) => text.max(charsMax).regex(/^[ !#-[\]-~]*$/);
 
 /**
@@ -30,7 +33,8 @@ const installationCheck = text.regex(/^installation\.[a-z]{1,20}$/);
  */
 const routeOptions = z.object({
   endBlock: whole.min(0).optional().describe("The route's end, if it has one."),
-  // With 100 characters, 32 routes still fit the 16 KiB that a node of 0.3.0 reads.
+  // Limited to 100 characters, so that a report of 32 routes fits in the 16 KiB that a node of
+  // release 0.3.0 accepts.
   where: plainText(100)
     .optional()
     .describe("The beginning of `source.where`, then `#` and a hash. Only the hash is compared."),

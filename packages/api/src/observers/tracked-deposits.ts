@@ -1,4 +1,5 @@
-// What a trustee's observer tells its own node about deposits. Nodes do not exchange any of it.
+// Schemas for the deposit reports that a trustee's observer sends to its own node. They are not
+// forwarded to other nodes.
 
 import { z } from "zod";
 import { cursor, decimal, flag, type Json, limit, text, time, whole } from "../fields.ts";
@@ -9,7 +10,7 @@ const count = whole.min(0);
 const bridgeId = text.regex(/^[0-9a-f]{16}$/).describe("Identifies the route at this node.");
 const reportedTime = z.iso.datetime();
 
-// No enum, so that a later release can add a stage.
+// A deposit's stage is free text instead of an enum, so that a later release can add one.
 const stage = text
   .regex(/^[a-z]{1,16}$/)
   .describe(

@@ -15,13 +15,16 @@ import type { Problem } from "../problems.ts";
 export interface Verdict {
   readonly tone: "good" | "warn" | "bad";
   readonly headline: string;
-  /** One or two sentences. */
+  /** An explanation of the verdict, in one or two sentences. */
   readonly detail: string;
   /** The problem that the verdict describes. */
   readonly problem?: Problem;
 }
 
-/** Among problems of one severity, those earlier in this list set the verdict. */
+/**
+ * The headline for each alert. If several problems have the same severity, the one listed first
+ * here is shown.
+ */
 const HEADLINES: Readonly<Record<string, string>> = {
   PaymentRefuted: "Theft suspected: a payment has no matching deposit",
   UnexplainedRecord: "Theft suspected: the contract has a record without votes",
@@ -136,7 +139,7 @@ function describePause({ name, guard, isPaused }: BridgeRow): string | null {
   return `Bridge ${name} was paused${who}, and pays nothing until its owner resumes it.`;
 }
 
-/** Such as "3 of 4 trustees are online, and 3 are needed. Offline: dora." */
+/** Summarises the trustees, as in "3 of 4 trustees are online, and 3 are needed. Offline: dora." */
 export function describeTrustees({ trustees, threshold, log }: NodeStatus): string {
   const namesOf = (label: string, some: NodeStatus["trustees"]): string[] =>
     some.length === 0 ? [] : [`${label}: ${some.map(({ nodeId }) => nodeId).join(", ")}.`];
