@@ -6,7 +6,7 @@ import { judgeUnexplained, type RecordedEvent } from "./unexplained/records.ts";
 import type { Fold } from "./fold.ts";
 import { LedgerError } from "./shard.ts";
 
-/** A ledger that has been replayed. */
+/** The results of replaying a ledger, which are then compared with the chain. */
 export interface Replayed {
   readonly fold: Fold;
   readonly index: AuditIndex;
@@ -14,15 +14,15 @@ export interface Replayed {
   readonly rootAt: (size: number) => Promise<string | null>;
   readonly certifiedMs: number;
   /**
-   * Periods in which a record may lack a decision, because a gap in the ledger may have lost it.
-   * Calling this may read the whole ledger again.
+   * The periods for which the ledger declares missing entries (gaps). A contract record from such a
+   * period may lack a decision in the ledger. Calling this may read the whole ledger again.
    */
   readonly excusedPeriods: () => Promise<readonly Period[]>;
   readonly isCopy: boolean;
   readonly remark: (text: string) => void;
   /**
-   * Adds a remark about a record. Unlike `remark`, it is exempt from the limit on the number of
-   * remarks.
+   * Adds a remark about a contract record to the audit's report. Unlike `remark`, it is exempt from
+   * the limit on the number of remarks.
    */
   readonly nameRecord: (text: string) => void;
 }
@@ -33,7 +33,7 @@ export interface Replayed {
  */
 export class RecentRecordError extends Error {
   override readonly name = "RecentRecordError";
-  /** The last block whose records this audit required to have a decision. */
+  /** The audit required a ledger decision for every contract record up to this block. */
   readonly throughBlock: bigint;
 
   constructor(message: string, throughBlock: bigint) {
@@ -102,8 +102,9 @@ export async function auditChain(
       const txId = keys.get(event.key);
       const outcome = txId && outcomes.get(txId);
       if (txId === undefined || outcome === undefined || outcome.value === null) {
-        // A record with t votes needs no decision entry. A trustee can keep that entry out of the
-        // ledger by deleting votes that have left the fold's window.
+        // Accept a contract record without a decision entry if the ledger has enough votes for it.
+        // A trustee can keep that entry out of the ledger, by deleting votes that are too old for
+        // the writer to remember.
         if (txId && isVoted(txId, event.value)) delivered.set(txId, false);
         else unexplained.push(event);
         continue;
@@ -146,7 +147,8 @@ export async function auditChain(
       remark(
         `entry ${outcome.entry} of shard ${outcome.year} names a wrong transaction for ${txId}`,
       );
-  // Every anchored root was verified above, so a later anchor on the chain covers an earlier one.
+  // Every checkpoint that the ledger lists as anchored must be on the chain. A later on-chain
+  // checkpoint is enough, because its root was verified above and covers the earlier entries.
   for (const anchor of anchors)
     if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
   if (laterCharter && !isCopy) throw new Error(laterCharter);

@@ -16,7 +16,10 @@ export interface AnchorEntry {
 export interface AuditProgress {
   /** The audited checkpoint's text. */
   readonly checkpoint: string;
-  /** Indexes of the old entries that are needed to restore the fold, as in `LedgerHead`. */
+  /**
+   * Indexes of the old entries, such as charters and bans, that are needed to restore the replay
+   * state (see `LedgerHead`).
+   */
   readonly kept: readonly number[];
   readonly oldest: number;
   readonly entries: Readonly<Record<string, number>>;
@@ -26,9 +29,12 @@ export interface AuditProgress {
   readonly remarks: readonly (readonly [text: string, kind: string])[];
 }
 
-/** Everything in an audit that grows with the number of ids. An audit trusts its index. */
+/**
+ * The tables of an audit that grow with the number of ids. Their content is trusted, and is not
+ * verified again when an audit resumes.
+ */
 export interface AuditIndex {
-  /** Null while the tables are empty. */
+  /** Where the last successful audit ended. Null while the tables are empty. */
   readonly progress: AuditProgress | null;
   readonly outcomes: Table<TxId, Outcome>;
   /** Ids whose `final` entry has been replayed before their decision. */
@@ -39,8 +45,8 @@ export interface AuditIndex {
    */
   readonly decidedMs: Table<TxId, number>;
   /**
-   * The votes on ids that have no result. The audit keeps its own copy, because the fold drops old
-   * votes, and the writer can force it to.
+   * The votes on ids that have no result yet. The audit keeps its own copy, because `Fold` forgets
+   * old votes, and a dishonest ledger writer could force it to.
    */
   readonly votes: Table<TxId, readonly CountedVote[]>;
   /** Votes whose charter has not been replayed yet, keyed by `YEAR/ENTRY`. */

@@ -54,15 +54,22 @@ export interface AuditOptions extends AbortOptions {
   readonly since?: LedgerFiles | undefined;
   readonly chain?: ContractEvents | undefined;
   /**
-   * True if the files are a copy from an earlier date, so that the contract may have later anchors.
+   * True if the ledger's files are an old copy, in which case the contract may hold newer
+   * checkpoints.
    */
   readonly isCopy?: boolean | undefined;
-  /** Records after this block need no decision yet. Default: the newest block when the audit begins. */
+  /**
+   * Contract records after this block need no decision in the ledger yet. Default: the newest block
+   * when the audit begins.
+   */
   readonly recordsThrough?: bigint | undefined;
   readonly onProgress?: (entries: number, total: number) => void;
 }
 
-/** The first divergence, in the shape of a discard receipt. An auditor has no key, so it is not signed. */
+/**
+ * The first error that an audit found. It has the fields of a node's receipt for a refused message,
+ * but no signature, because an auditor has no key.
+ */
 export interface Finding {
   /** Hash of the entry as it was served. Null if the entry could not be read. */
   readonly eventHash: string | null;
@@ -82,11 +89,14 @@ export interface AuditReport {
   readonly checkpoint: { year: number; size: number; root: string; timeMs: number } | null;
   /** The first charter's fingerprint. */
   readonly charter: Bytes32 | null;
-  /** The entries that were replayed, by type. */
+  /** The number of replayed entries of each type. */
   readonly entries: Readonly<Record<string, number>>;
   /** The number of ids that the replayed entries decide or abort. */
   readonly ids: number;
-  /** Only after a resumed audit: how many of the entries an earlier audit had replayed. */
+  /**
+   * How many of the entries an earlier audit had already replayed. Set only if this audit resumed
+   * from it.
+   */
   readonly resumedAfter?: number;
   /**
    * The `recordsThrough` to pass to a retry, in decimal. Set only if the verdict is UNFINISHED
@@ -106,8 +116,8 @@ export interface AuditReport {
  */
 export const FINALITY_MS = 2 * 86_400_000;
 /**
- * Tolerated clock skew between the trustees, whose votes date a gap, and the chain, which dates a
- * record.
+ * Tolerated difference between the trustees' clocks and the chain's clock. It applies when the time
+ * of a gap in the ledger is compared with a contract record's time.
  */
 const CLOCKS_APART_MS = 900_000;
 
@@ -262,7 +272,7 @@ class Audit {
   }
 
   /**
-   * Replays the entries that the fold has not seen yet.
+   * Replays the entries that have not been replayed yet.
    * @returns whether the manifest was verified
    */
   async #replay(manifest: string | null): Promise<boolean> {
@@ -325,8 +335,8 @@ class Audit {
         const votes = this.#index.votes.get(txId) ?? [];
         this.#index.votes.delete(txId);
         if (placed) this.#placedResults++;
-        // A ledger that was enabled late begins with old votes, so measure from the shard's start
-        // at the earliest.
+        // Start the result's waiting time no earlier than the shard's start, because a ledger that
+        // was enabled on a running cluster begins with old votes.
         const votedMs = timeOf(votes.filter((vote) => vote.value === value));
         this.#index.decidedMs.set(txId, Math.max(votedMs, this.fold.state.shard.timeMs));
         if (fields[i]?.["disputed"] === true || votes.some((vote) => vote.value !== value))
@@ -351,7 +361,7 @@ class Audit {
   }
 
   /**
-   * Counts the early votes that were waiting for this charter.
+   * Verifies and counts the votes that appeared in the ledger before this charter did.
    * @returns whether any of them had a valid signature
    */
   #countEarly(charter: Charter): boolean {
@@ -369,8 +379,8 @@ class Audit {
   }
 
   /**
-   * Adds votes to the index, skipping duplicates: a trustee can repeat a vote that has left the
-   * fold's window.
+   * Adds votes to the index, skipping duplicates. A vote can appear twice in the ledger if it is
+   * resent after `Fold` has forgotten it.
    */
   #count({ votes }: FramePart): void {
     for (const vote of votes) {
@@ -413,7 +423,10 @@ class Audit {
     return old.year === this.fold.state.shard.year ? old.size : 0;
   }
 
-  /** @returns the median of the cosigners' times, in ms */
+  /**
+   * Verifies a checkpoint's signatures.
+   * @returns the median of the cosigners' timestamps, in ms
+   */
   #verifySignatures(note: string, at: LedgerError["at"]): number {
     const { policy, charter } = this.#options;
     const origin = originOf(this.fold.state.shard);
@@ -425,8 +438,8 @@ class Audit {
       throw new LedgerError({ invariant: "S2", message }, at);
     };
     const { signers } = verifyBy(policyOf(this.fold), "the ledger's charter");
-    // A policy names the writer's key with one year's origin, but applies to every year, so
-    // substitute this shard's year.
+    // The trust policy names the writer's key together with one year's log name (origin). The key
+    // applies to every year, so substitute this shard's year.
     const logs = policy?.logs.map(({ key }) => ({
       key: { ...key, name: key.name.replace(/(?<=\/ledger\/)\d{4}$/, origin.slice(-4)) },
     }));
@@ -450,8 +463,9 @@ class Audit {
   }
 
   /**
-   * The periods in which a record may lack a decision because of a gap. Each extends `FINALITY_MS`
-   * past its gap, because a lost decision can reach the chain that much later.
+   * The periods in which a contract record may lack a decision, because the ledger declares missing
+   * entries (a gap). Each extends `FINALITY_MS` past its gap, because a lost decision can reach the
+   * chain that much later.
    */
   async #excusedPeriods(certifiedMs: number): Promise<readonly Period[]> {
     const gaps = "gap" in this.entries ? await periodsOfGaps(this.#shards, certifiedMs) : [];
@@ -462,8 +476,8 @@ class Audit {
   }
 
   /**
-   * The root that an anchor of `size` entries must have, counted across all shards. Null if the
-   * ledger is shorter.
+   * The Merkle root that an on-chain checkpoint of `size` entries must have, where `size` counts
+   * all shards. Null if the ledger is shorter.
    */
   async #rootAt(size: number): Promise<string | null> {
     let rest = size;

@@ -24,8 +24,8 @@ import type { Change } from "@quorate/ports";
 import { type Claim, DECISIONS_MAX, type Decision } from "./entry.ts";
 
 /**
- * Where a forged frame is split between two entries. The longest frame has 87,384 characters in
- * base64, so each part fits into an entry.
+ * A forged gossip message that is longer than this is split between two ledger entries. The longest
+ * message has 87,384 characters in base64, so each part fits into an entry.
  */
 const EVIDENCE_CHARS_MAX = 48_000;
 
@@ -71,7 +71,9 @@ export function claimsOf(changes: readonly Change[], verify: Verify): readonly C
 export const voteClaims = (votes: readonly SignedVote[], verify: Verify): Claim[] =>
   framePartsOf(votes, verify).map((part) => ({ type: "votes", part }));
 
-/** The claims for one violation: first its evidence, then the violation itself. */
+/**
+ * The candidate ledger entries for one violation: first its evidence, then the violation itself.
+ */
 function accusation(txId: TxId, peerId: PeerId, evidence: Evidence, verify: Verify): Claim[] {
   const violation = { type: "violation", txId, peerId, kind: evidence.type } as const;
   const votes = votesIn(evidence).map(voteFromJson);
@@ -91,8 +93,8 @@ function votesIn(evidence: Evidence): readonly VoteJson[] {
 
 /**
  * Whether a change contains a value wider than 64 bits. A 64-bit cluster must drop such a change
- * before `claimsOf`, because release 0.1.0 can't read it, and all trustees must count the same
- * steps.
+ * before `claimsOf`. Release 0.1.0 can't read it, and all trustees must number a commit's entries
+ * in the same way.
  */
 export function claimsWideValue(change: Change): boolean {
   if (change.kind === "vote") return !fitsValueBits(change.vote.vote.value, 64);
@@ -111,8 +113,8 @@ function readableVotes(evidence: Evidence): Vote[] {
 }
 
 /**
- * The votes in a ban's evidence. For a forged frame that is only the first vote, which gives the
- * ban its id.
+ * The votes in a ban's evidence. For a forged message only its first vote is returned, which
+ * supplies the ban's transaction id.
  */
 function votesOfBan(evidence: Evidence): Vote[] {
   if (evidence.type !== "INVALID_SIGNATURE") return readableVotes(evidence);

@@ -43,26 +43,26 @@ export class StaleLedgerError extends Error {
 }
 
 /**
- * Hooks for a follower that has seen the commits itself, and can compare the entries with its own
- * claims.
+ * Hooks for a trustee that has seen etcd's commits itself, and compares each fetched ledger entry
+ * with the entry that it expects.
  */
 interface Inspector {
   /**
-   * Removes and returns the follower's next claim, if `fits` accepts its place. The entry at that
-   * place then needs no parsing.
+   * Removes and returns the next entry that this trustee expects, if `fits` accepts its position.
+   * The fetched entry at that position then needs no parsing.
    */
   takeIf(fits: (place: Place) => boolean): (Place & { readonly claim: Claim }) | null;
   /**
-   * Applies extra checks to an entry that `takeIf` did not match. May return the claim from which
-   * the entry must be derived.
+   * Applies extra checks to a fetched entry that `takeIf` did not match. May return the candidate
+   * (`Claim`) that the entry must be derived from.
    */
   inspect(read: ReadEntry, shard: Shard): Promise<Claim | undefined>;
 }
 
 /**
- * A process's local copy of the ledger: the fold, the Merkle tree's right edge, and the entries
- * that wait to be stored. Not safe for concurrent callers. Load it again after a LedgerError
- * without `isDamage`.
+ * A process's local copy of the ledger: the replayed state, the Merkle tree's right edge, and the
+ * entries that wait to be stored. Not safe for concurrent callers. Load it again after a
+ * LedgerError without `isDamage`.
  */
 export class LedgerCopy {
   readonly fold: Fold;
@@ -88,8 +88,8 @@ export class LedgerCopy {
   }
 
   /**
-   * Restores the fold from the stored entries that it still needs, and verifies each against the
-   * stored root.
+   * Loads a stored ledger. It replays only the entries that its state still depends on, and
+   * verifies each against the stored root.
    * @throws LedgerError, NewerFormatError
    */
   static async load(store: LedgerStore, crypto: Crypto, options: AbortOptions = {}) {
@@ -111,7 +111,7 @@ export class LedgerCopy {
     return { year, size, root: fromBase64(root) ?? new Uint8Array() };
   }
 
-  /** The position of the first claim that the stored entries do not cover yet. */
+  /** The first position in commit order that the stored entries do not cover yet. */
   get next(): LedgerPosition {
     return this.#stored?.next ?? this.fold.cursor;
   }
@@ -125,7 +125,10 @@ export class LedgerCopy {
     return this.#waitingBytes >= WRITE_BYTES;
   }
 
-  /** The text to sign. It covers stored entries only. */
+  /**
+   * The text of a checkpoint for the stored entries, ready for signing. Entries that still wait to
+   * be stored are excluded.
+   */
   checkpoint(): string {
     const { head } = this;
     assert(head !== null, "only stored entries are signed");
@@ -144,8 +147,8 @@ export class LedgerCopy {
 
   /**
    * Searches the whole ledger for the ids in `txIds` that have both a decision and a final result,
-   * since they may have left the fold's window. The search is long, so it yields the matches after
-   * each bundle.
+   * since they may be too old to be in memory. The search is slow, so it yields the matches after
+   * each file of entries.
    */
   async *searchFinal(txIds: readonly TxId[], options: AbortOptions = {}): AsyncGenerator<TxId[]> {
     const lacking = { decisions: new Set(txIds), final: new Set(txIds) };
@@ -171,7 +174,7 @@ export class LedgerCopy {
 
   /**
    * Stores a checkpoint for serving, if it is newer than the one being served, matches the stored
-   * entries, and has q trustees' cosignatures.
+   * entries, and is cosigned by a quorum of trustees.
    */
   async publish(note: string | null, options: AbortOptions = {}): Promise<void> {
     const [policy, head] = [this.fold.isEmpty ? null : policyOf(this.fold), headIn(note ?? "")];
@@ -182,7 +185,10 @@ export class LedgerCopy {
       await this.#store.put("checkpoint", note, options);
   }
 
-  /** Offers a claim to the fold, and queues its entry for storing if the fold admits it. */
+  /**
+   * Checks a candidate entry against the ledger's rules, and queues it for storing if it is
+   * accepted.
+   */
   offer(claim: Claim, place: Place): Result<Admitted, string> {
     assert(claim.type !== "shard" || this.waiting === 0, "a shard is stored before the next");
     const admitted = this.fold.admit(claim, place);
@@ -191,8 +197,8 @@ export class LedgerCopy {
   }
 
   /**
-   * Prepares the waiting entries as one write. Call `stored` once the write is durable, and offer
-   * no claim until then.
+   * Prepares the queued entries as one write. Call `stored` once the write is durable, and do not
+   * call `offer` until then.
    */
   stage(next = this.fold.cursor): { readonly append: LedgerAppend; readonly stored: () => void } {
     const { fold } = this;
@@ -313,8 +319,8 @@ export class LedgerCopy {
 }
 
 /**
- * Whether an entry's bytes start with the header that the fold would write for this `seq` and
- * place.
+ * Whether an entry's bytes start with the header that is expected for this sequence number and
+ * commit position.
  */
 function standsAt(bytes: Uint8Array, seq: number, { revision, step }: Place): boolean {
   const start = `{"seq":${seq},"revision":${revision},"step":${step},"placed":false,`;

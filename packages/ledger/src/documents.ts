@@ -3,7 +3,10 @@ import { formatKey, type NoteKey, type Policy } from "@quorate/tlog";
 import type { ClaimOf } from "./entry.ts";
 import type { Fold } from "./fold.ts";
 
-/** The first line of a shard's checkpoints. The fingerprint tells two clusters of one name apart. */
+/**
+ * The log's name (origin), which is the first line of a shard's checkpoints. It includes the first
+ * charter's fingerprint, to distinguish clusters with the same name.
+ */
 export function originOf(shard: Pick<ClaimOf<"shard">, "clusterId" | "charter" | "year">): string {
   return `quorate/${shard.clusterId}/${shard.charter.slice(2, 18)}/ledger/${shard.year}`;
 }
@@ -17,8 +20,8 @@ export function cosignerKey({ nodeId, publicKey }: Trustee, { clusterId }: Chart
 }
 
 /**
- * The signatures that certify a checkpoint: the writer's, plus those of q trustees of the newest
- * charter. Null until the ledger has both a writer and a charter.
+ * The signatures that a valid checkpoint needs: the ledger writer's, plus those of a quorum of the
+ * newest charter's trustees. Null until the ledger has both a writer and a charter.
  */
 export function policyOf({ state, charter }: Fold): Policy | null {
   const publicKey = state.writer && fromBase64(state.writer.key);
@@ -48,7 +51,7 @@ const INVARIANTS = {
 
 export const MANIFEST = "manifest.jsonld";
 
-/** The last entry that the manifest depends on. */
+/** The index of the last ledger entry that affects the manifest's content. */
 export function manifestEntry({ state: { charterSeqs, writer, anchor } }: Fold): number {
   return Math.max(charterSeqs.at(-1) ?? 0, writer?.seq ?? 0, anchor?.seq ?? 0);
 }

@@ -43,7 +43,9 @@ const value = parsedBy(parseWideValue);
 const year: Reader<number> = (input, at) =>
   typeof input === "number" && /^\d{4}$/.test(String(input)) ? ok(input) : err(`${at} is no year`);
 
-/** A result has a value, and an abort a reason. */
+/**
+ * The decision on one id: either a result, which has a `value`, or an abort, which has a `reason`.
+ */
 export interface Decision {
   readonly txId: TxId;
   readonly value: Value | null;
@@ -58,11 +60,11 @@ const decision = fieldsOf<Decision>({
 export const DECISIONS_MAX = 200;
 
 /**
- * A reader for each type of claim. The claim's entry has these fields, plus those that the fold
- * adds.
+ * A parser for each type of candidate entry (`Claim`). The stored entry has these fields, plus
+ * those that `Fold` adds.
  */
 const CLAIMS = {
-  /** The first entry of a shard. */
+  /** The first entry of a shard, which is one year's part of the ledger. */
   shard: fieldsOf({
     year,
     clusterId: parsedBy(parseClusterId),
@@ -88,16 +90,19 @@ const CLAIMS = {
    * revision.
    */
   gap: fieldsOf({ lineage: text, reason: text }),
-  /** One trustee's votes of one frame and one commit. */
+  /** Votes that one trustee signed together, and that were recorded in one commit. */
   votes: readPart,
   /**
    * Votes under a charter that the ledger does not have yet. They are unverified, and may be
    * forged.
    */
   early: readPart,
-  /** The results of one commit, or its aborts. */
+  /** The results or the aborts that one commit decided. */
   decisions: fieldsOf({ decisions: listOf(decision, DECISIONS_MAX) }),
-  /** The beginning of a forged frame that is too long for the violation's own entry, which follows. */
+  /**
+   * The first part of a forged gossip message that is too long for one entry. The `violation` entry
+   * that follows has the rest.
+   */
   evidence: fieldsOf({ data: text }),
   violation: fieldsOf({
     txId,
@@ -127,14 +132,14 @@ const CLAIMS = {
 type Type = keyof typeof CLAIMS;
 export type ClaimOf<T extends Type> = { readonly type: T } & ReadBy<(typeof CLAIMS)[T]>;
 /**
- * A candidate entry: an event as etcd or the writer reports it. It becomes an entry if the fold
- * admits it.
+ * A candidate ledger entry: an event as etcd or the ledger's writer reports it. It becomes an entry
+ * if `Fold` accepts it.
  */
 export type Claim = { [T in Type]: ClaimOf<T> }[Type];
 
 /**
- * A claim's position in commit order. `placed` marks a claim that the writer inserted itself, ahead
- * of the committed claim at that position.
+ * An entry's position in commit order. `placed` is true if the ledger's writer inserted the entry
+ * itself, just before the committed entry at that position.
  */
 export interface Place extends LedgerPosition {
   readonly placed: boolean;
@@ -178,7 +183,8 @@ export const isBefore = (a: LedgerPosition, b: LedgerPosition): boolean =>
   a.revision < b.revision || (a.revision === b.revision && a.step < b.step);
 
 /**
- * The earliest position that the next entry may have. A placed entry does not use up its position.
+ * The earliest commit position that the next entry may have. An entry that the writer inserted
+ * itself (`placed`) does not advance the position.
  */
 export const positionAfter = ({ revision, step, placed }: Place): LedgerPosition => ({
   revision,

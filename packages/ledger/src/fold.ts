@@ -48,9 +48,9 @@ import {
 } from "./rules.ts";
 
 /**
- * How many recent votes and decisions the fold remembers. Any other entry counts as one. This
- * bounds memory, and how much a restart reads. If a decision needs older votes, the writer inserts
- * them again.
+ * How many recent votes and decisions are kept in memory for checking new entries. Any other entry
+ * counts as one. This bounds memory, and how much a restart reads. If a decision needs older votes,
+ * the ledger's writer inserts them again.
  */
 export const WINDOW = 32_768;
 
@@ -59,7 +59,10 @@ export interface Crypto {
   readonly recover: Recover;
 }
 
-/** An invariant of docs/operate/ledger.md#audit, or the voting rules. */
+/**
+ * The name of a violated invariant, as listed in docs/operate/ledger.md#audit. RULES stands for the
+ * voting rules.
+ */
 export type Invariant = "S1" | "S2" | "S3" | "L1" | "L2" | "RULES";
 
 export interface Divergence {
@@ -97,16 +100,20 @@ class State {
 }
 
 /**
- * The ledger's rules, and its state as a fold over its entries. Pure and synchronous.
+ * The ledger's state machine: it checks each candidate entry against the rules, and accumulates the
+ * state of the accepted entries. Pure and synchronous.
  *
- * The writer and the trustees offer every claim to the fold, and keep the entries that it admits.
- * An auditor offers every entry, and the fold must admit them all. So forged keys in etcd never
- * reach the ledger, and can't make an audit fail.
+ * The writer and the trustees pass in every candidate, and store only the accepted ones. An auditor
+ * passes in every stored entry, and all must be accepted. So forged keys in etcd never reach the
+ * ledger, and can't make an audit fail.
  */
 export class Fold {
   /** The number of entries in the current shard. */
   size = 0;
-  /** The earliest position that the next entry may have, unless that entry is a gap. */
+  /**
+   * The earliest commit position that the next entry may have. A `gap` entry is exempt, because it
+   * resets the position.
+   */
   cursor: LedgerPosition = { revision: 1, step: 0 };
   #state: State | null = null;
   readonly crypto: Crypto;
@@ -119,7 +126,7 @@ export class Fold {
     return this.#state === null;
   }
 
-  /** Throws until the ledger has its first entry. */
+  /** The current shard's state. Throws while the ledger has no entry. */
   get state(): Readonly<State> {
     assert(this.#state !== null, "the ledger has its first entry");
     return this.#state;
@@ -134,7 +141,10 @@ export class Fold {
     return (this.state.gap ?? this.state.shard).lineage;
   }
 
-  /** Indexes of the entries that still matter after they leave the window. `resume` needs them. */
+  /**
+   * Indexes of the entries that never become obsolete with age, such as charters and bans. `resume`
+   * needs them to restore the state.
+   */
   get kept(): number[] {
     const { charterSeqs, bans, writer, gap, anchor } = this.state;
     const others = [...bans.values(), writer, gap, anchor].flatMap((one) => one?.seq ?? []);
@@ -142,8 +152,9 @@ export class Fold {
   }
 
   /**
-   * @returns the new entry and the part of the claim that it records, or the reason for refusing
-   * the claim. A refusal leaves the fold unchanged
+   * Checks a candidate entry, and applies it if the rules accept it.
+   * @returns the new entry and the part of the candidate that it records, or the reason for the
+   * refusal. A refusal changes nothing
    */
   admit(offered: Claim, place: Place): Result<Admitted, string> {
     const claim = "part" in offered ? this.#newOf(offered.part, place.placed) : offered;
@@ -189,7 +200,10 @@ export class Fold {
     return vote.epoch > (this.#state?.charters.size ?? 0);
   }
 
-  /** Verifies the next entry. After a divergence this fold must not be used any more. */
+  /**
+   * Verifies and applies the next stored entry. If it returns an error, this `Fold` must not be
+   * used any more.
+   */
   replay(entry: Entry, bytes: Uint8Array, keep?: (admitted: Admitted) => void): Divergence | null {
     const { seq, claim } = entry;
     const expected = claim.type === "shard" ? 0 : this.size;
@@ -214,8 +228,8 @@ export class Fold {
     if (claim.type === "shard") this.#state = new State(claim);
     const state = this.#state;
     assert(state !== null, "a shard begins with its own entry");
-    // A restore skips entries, so restart the window here. The `kept` entries before the skip have
-    // no facts to forget.
+    // Restoring the state skips old entries, so restart the window of recent entries here. The
+    // `kept` entries before the skip added nothing that must be evicted later.
     if (seq !== this.size) {
       state.window.clear();
       [state.oldest, state.weight] = [seq, 0];
@@ -257,7 +271,10 @@ export class Fold {
     while (state.weight > WINDOW) forgetOldest(state);
   }
 
-  /** A claim of those votes in `part` that are not recorded yet. Null if there are none. */
+  /**
+   * A candidate entry with the votes in `part` that are not in the ledger yet. Null if there are
+   * none.
+   */
   #newOf(part: FramePart, placed: boolean): Claim | null {
     // Record all votes of an unknown charter. Otherwise the writer could hide a vote by inserting
     // its charter late.
@@ -293,8 +310,8 @@ export class Fold {
   }
 
   /**
-   * Whether a claim has a value wider than the charter allows. Only `early` and `final` need the
-   * check, because other claims take their values from verified votes.
+   * Whether a candidate entry has a value wider than the charter allows. Only the types `early` and
+   * `final` need the check, because the others take their values from verified votes.
    */
   #isTooWide(claim: Claim): boolean {
     if (claim.type !== "early" && claim.type !== "final") return false;
@@ -303,7 +320,7 @@ export class Fold {
     return charter !== null && !allFitValueBits(items, valueBitsOf(charter));
   }
 
-  /** Why this claim is not allowed at this place, or null if it is allowed. */
+  /** Why this candidate entry is not allowed at this commit position, or null if it is allowed. */
   #refusalOf(claim: Claim, place: Place): string | null {
     const { placed, revision, step } = place;
     if (this.#isTooEarly(claim, place)) return TOO_EARLY;
@@ -311,9 +328,9 @@ export class Fold {
     if (claim.type === "shard") return null;
     if (this.#state === null) return "a ledger begins with the entry of its shard";
     if (this.#isTooWide(claim)) return "it has a value that is wider than the cluster's 64 bits";
-    // The writer may insert a claim that needs a commit only right after a gap. Otherwise it could
-    // stop advancing through etcd's revisions, and the trustees would never reach a dissenting
-    // vote.
+    // The writer may insert an entry that no signature proves only right after a `gap` entry.
+    // Otherwise it could keep writing without advancing through etcd's revisions, and so hide a
+    // later dissenting vote from the trustees.
     const { gap } = this.#state;
     const isAtGap = gap?.revision === revision && gap.step === step;
     const isMisplaced = placed && !isAtGap && needsItsCommit(claim);
@@ -405,7 +422,10 @@ export class Fold {
 const types = (...all: Claim["type"][]) => new Set(all);
 const UNVERIFIED = types("early", "receipts", "evidence");
 const WRITERS_OWN = types("shard", "writer", "charter", "gap", "final", "anchor");
-/** Whether only a commit can show that the claim is true, because no signature proves it. */
+/**
+ * Whether a candidate entry carries no signature that proves it, so that it can only be checked
+ * against the commit that it came from.
+ */
 const needsItsCommit = (claim: Claim): boolean =>
   claim.type === "decisions" ||
   claim.type === "receipts" ||

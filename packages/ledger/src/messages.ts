@@ -11,7 +11,7 @@ import {
   wholeNumber,
 } from "@quorate/core";
 
-/** A checkpoint with the signatures of 100 trustees has 20 kB. */
+/** A signed checkpoint. With the signatures of 100 trustees it takes 20 kB. */
 const note = nullable(textLike(/^[^]{1,32768}$/, "a note"));
 
 const request = fieldsOf({
@@ -24,7 +24,7 @@ const request = fieldsOf({
   checkpoint: note,
   /** The newest certified checkpoint. */
   certified: note,
-  /** The index of the shard's last gap, or 0. */
+  /** The index of the shard's last `gap` entry, which marks missing commits. 0 if there is none. */
   gap: wholeNumber,
   /** Whether the writer also wants signatures to anchor the checkpoint in the contract. */
   anchor: trueOrFalse,
@@ -33,7 +33,10 @@ const request = fieldsOf({
 const reply = fieldsOf({
   /** The last checkpoint that the trustee cosigned, with the writer's signature and its own. */
   checkpoint: note,
-  /** The trustee's newest certified checkpoint. Sent in reply to a roll call. */
+  /**
+   * The newest checkpoint that this trustee has with a quorum of cosignatures. Sent in reply to a
+   * starting writer's `rollCall` challenge.
+   */
   certified: note,
   anchor: nullable(parsedBy(parseSignature)),
   /** The trustee's signature over `rollCallBytes`, in base64. */

@@ -10,7 +10,7 @@ export interface Outcome {
   readonly value: Value | null;
   readonly reason: AbortReason | null;
   readonly submission: string | null;
-  /** With `entry`, locates the entry that set the status. */
+  /** The year of the ledger shard whose entry number `entry` set the status. */
   readonly year: number;
   readonly entry: number;
 }
@@ -24,7 +24,8 @@ interface OutcomeTables {
 }
 
 /**
- * The outcome of each id in a range of entries, in memory. Unlike the fold, it never drops old ids.
+ * The outcome of each id in a range of ledger entries, in memory. Unlike `Fold`, it never forgets
+ * old ids.
  */
 export class Outcomes {
   readonly all = new Map<TxId, Outcome>();
@@ -38,7 +39,7 @@ export class Outcomes {
 /**
  * Updates the outcomes with one entry. A result replaces an abort, because the submitter reverts an
  * abort that the trustees have not signed.
- * @param claim the claim of an entry that the fold has admitted
+ * @param claim the content of an entry that `Fold` has accepted
  */
 export function applyOutcomes(tables: OutcomeTables, claim: Claim, at: At): Divergence | null {
   if (claim.type === "final")

@@ -25,7 +25,7 @@ import {
 } from "@quorate/core";
 import type { ClaimOf, Decision } from "./entry.ts";
 
-/** A vote, identified by its index `at` in a frame part. */
+/** A vote, identified by its index `at` among the votes of `part`. */
 interface Cast {
   readonly seq: number;
   readonly value: Value;
@@ -40,7 +40,7 @@ export interface VoteFact extends Cast {
   readonly epoch: Epoch;
 }
 
-/** What the fold remembers of an entry about one id. */
+/** The information about one id that is kept in memory from a ledger entry. */
 export type Fact =
   | VoteFact
   | (Cast & { readonly type: "early" })
@@ -54,11 +54,11 @@ export type Fact =
 
 export interface BanFact {
   readonly seq: number;
-  /** The only charter to which the ban applies. Null for a permanent ban. */
+  /** The epoch of the only charter under which the ban applies. Null for a permanent ban. */
   readonly epoch: Epoch | null;
 }
 
-/** All the state that is needed to judge a claim about one id. */
+/** All the state that is needed to check a candidate entry about one id. */
 export interface Known {
   readonly facts: readonly Fact[];
   readonly charters: Charters;
@@ -66,7 +66,7 @@ export interface Known {
   readonly verify: Verify;
 }
 
-/** The entry's fields in serialization order, or the reason for refusing the claim. */
+/** The accepted entry's fields in serialization order, or the reason for refusing the entry. */
 export type Judged = Result<Readonly<Record<string, unknown>>, string>;
 
 const votesOf = (facts: readonly Fact[]): VoteFact[] =>
@@ -83,7 +83,7 @@ function signedOf({ part, at }: Cast): SignedVote | undefined {
   return opened.get(part)?.[at];
 }
 
-/** The votes of each charter that has any, the newest charter first. */
+/** Groups an id's votes by charter, with the newest charter first. */
 function byCharter({ facts, charters }: Known) {
   const all = votesOf(facts);
   return [...new Set(all.map(({ epoch }) => epoch))]
@@ -164,8 +164,8 @@ export function judgeDecision({ txId, value, reason }: Decision, known: Known): 
     const why = hasResult ? null : decideAgain(txId, set, known, reason === "SILENT_FAILURE");
     if (why?.reason) return entry(set, why.reason);
   }
-  // The submitter aborts an id whose charter was replaced, once trustees can no longer sign its
-  // result.
+  // Also accept an abort of an id whose charter was replaced. The submitter aborts such an id once
+  // trustees can no longer sign its result.
   const replaced = groups.find(({ set }) => set.epoch < known.charters.size);
   if (value === null && reason === "QUORUM_UNREACHABLE" && replaced)
     return entry(replaced.set, reason);
@@ -202,7 +202,8 @@ const recorded = ({ peerId, kind }: { peerId: PeerId; kind: ViolationType }, { f
   facts.find((fact) => fact.type === "violation" && fact.peerId === peerId && fact.kind === kind);
 
 /**
- * @param beginning the first part of a long forged frame, if the previous entry has the type
+ * Verifies a violation against the recorded votes or its own evidence.
+ * @param beginning the first part of a long forged message, if the previous entry has the type
  * `evidence`
  */
 export function judgeViolation(claim: ClaimOf<"violation">, known: Known, beginning: string) {

@@ -32,7 +32,7 @@ export interface SampleOptions {
   /** The number of votes per frame, which share one signature. */
   readonly frameVotes: number;
   readonly signerOf: (seed: Uint8Array) => VoteSigner;
-  /** An empty store to fill. By default one in memory. */
+  /** An empty store to write the sample ledger to. Defaults to an in-memory store. */
   readonly store?: LedgerStore;
 }
 

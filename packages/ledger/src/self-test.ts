@@ -23,8 +23,8 @@ interface Plant {
   /** Earlier entries that the change may break too. */
   readonly alsoAt?: readonly number[];
   /**
-   * If set, only the entry bundles change, as on a dishonest mirror. Otherwise the writer and all
-   * trustees sign the change.
+   * If set, only the entry files are changed, as on a dishonest mirror. Otherwise the writer and
+   * all trustees also sign the tampered ledger.
    */
   readonly isUnsigned?: true;
   readonly isUncosigned?: true;
@@ -94,7 +94,7 @@ function plantsIn(all: readonly Json[], threshold: (epoch: unknown) => number) {
       ...decided,
       decisions: decisionsIn(decided).map((one) => (one === result ? { ...one, ...fields } : one)),
     });
-  // Hide all but t - 1 of the result's votes.
+  // Hide all but t − 1 of the result's votes, so that it falls one short of the threshold.
   const hidden = all
     .slice(0, resultAt)
     .filter(
@@ -165,7 +165,8 @@ const ENTRIES_MAX = 100_000;
 const COLLUDING = new Uint8Array(64).fill(0xc0);
 
 /**
- * Plants twenty changes into copies of a ledger's newest shard, and audits each copy.
+ * Tests the auditor: tampers with copies of a ledger's newest shard in twenty ways, and audits each
+ * copy.
  * @throws Error if the ledger itself does not pass, is too large, or has no final result
  */
 export async function selfTest(

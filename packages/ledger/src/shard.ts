@@ -23,9 +23,12 @@ export class LedgerError extends Error {
   readonly code = "LEDGER";
   readonly retryable = false;
   readonly invariant: Invariant;
-  /** Null if no single entry is to blame. */
+  /** The location of the invalid entry. Null if no single entry is at fault. */
   readonly at: { readonly year: number; readonly entry: number } | null;
-  /** The files contradict their checkpoint. Another source of the same ledger may be right. */
+  /**
+   * True if the files do not match their checkpoint. Another source of the same ledger may have
+   * intact files.
+   */
   readonly isDamage: boolean;
 
   constructor({ invariant, message }: Divergence, at: LedgerError["at"], isDamage = false) {
@@ -36,7 +39,7 @@ export class LedgerError extends Error {
   }
 }
 
-/** The head of one year's tree. */
+/** The size and Merkle root of one year's part of the ledger. */
 export interface ShardHead extends TreeHead {
   readonly year: number;
 }
@@ -60,9 +63,9 @@ export async function readText(files: LedgerFiles, path: string, options: AbortO
 }
 
 /**
- * Limits on the bundles that are fetched concurrently, which bound the throughput per round trip. A
- * sequential read grows from `bundlesMin` to `bundlesMax` while the bundles fit into `bytesMax`.
- * Each bundle takes two of the 40 concurrent requests that a node's server allows per address.
+ * Limits for prefetching bundles (files of 256 entries). A sequential read grows from `bundlesMin`
+ * to `bundlesMax` concurrent bundles, as long as they fit into `bytesMax`. Each bundle takes two of
+ * the 40 concurrent requests that a node's server allows per address.
  */
 const AHEAD = { bundlesMin: 3, bundlesMax: 8, bytesMax: 8_000_000 };
 
@@ -89,7 +92,7 @@ export class Shard {
     this.#reader = new LogReader(head, { get: (path) => this.#fetched.get(path) });
   }
 
-  /** The entries from `index` to the end of its bundle. */
+  /** The entries from `index` to the end of the file of 256 entries (bundle) that contains it. */
   async bundleFrom(index: number): Promise<readonly Uint8Array[]> {
     const bundle = await this.read(index, (reader) => reader.bundleAt(index));
     return bundle.slice(index % TILE_WIDTH);
@@ -209,8 +212,9 @@ export async function shardsOf(
 }
 
 /**
- * Restores a new fold to its state after `size` entries, which were verified earlier. A bundle can
- * have megabytes and is hashed as a whole, so the `kept` entries of one bundle are read together.
+ * Restores a new `Fold` to its state after `size` entries, which were verified earlier. A file of
+ * entries can have megabytes and is hashed as a whole, so the `kept` entries in one file are read
+ * together.
  */
 export async function restoreFold(
   fold: Fold,
@@ -226,7 +230,10 @@ export async function restoreFold(
   for await (const { entry } of shard.entries(oldest, size)) fold.resume(entry);
 }
 
-/** Replays an entry of a shard. Only the first one may open a shard. @throws LedgerError */
+/**
+ * Replays one entry of a shard. Only a shard's first entry may have the type `shard`.
+ * @throws LedgerError
+ */
 export function replayIn(
   shard: Shard,
   { entry, bytes, index }: ReadEntry,

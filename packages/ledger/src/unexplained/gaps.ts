@@ -1,10 +1,10 @@
-// Estimates when each gap in a ledger began and ended. A gap's entry has no time, so the
-// surrounding entries date it.
+// Estimates when each gap (a stretch of missing commits) in a ledger began and ended. The entry
+// that marks a gap has no timestamp, so the times come from the surrounding entries.
 
 import type { NodeId } from "@quorate/core";
 import type { Shard } from "../shard.ts";
 
-/** In ms since the Unix epoch. */
+/** A time range, in ms since the Unix epoch. */
 export interface Period {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -56,7 +56,8 @@ export async function periodsOfGaps(
       } else if (claim.type === "votes" && !placed) {
         const [{ nodeId, issuedAtMs }] = claim.part.votes;
         for (const [at, gap] of open) {
-          // After a restore, trustees send old votes again.
+          // Ignore old votes, which trustees send again after a restore. They would date the gap's
+          // end too early.
           const isNew = issuedAtMs > (gap.before.get(nodeId) ?? Number.NEGATIVE_INFINITY);
           if (isNew && !gap.after.has(nodeId)) gap.after.set(nodeId, issuedAtMs);
           if (gap.after.size >= threshold)

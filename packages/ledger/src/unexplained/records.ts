@@ -11,19 +11,23 @@ export interface Circumstances {
   readonly fold: Fold;
   readonly certifiedMs: number;
   /**
-   * Periods in which a record may lack a decision, because a gap in the ledger may have lost it.
+   * The periods for which the ledger declares missing entries (gaps). A contract record from such a
+   * period may lack a decision in the ledger.
    */
   readonly excusedPeriods: () => Promise<readonly Period[]>;
   readonly isCopy: boolean;
   /** The block of the newest record that the ledger lists as final. */
   readonly finalBlock: bigint;
-  /** Records after this block need no decision yet. */
+  /** Contract records after this block need no decision in the ledger yet. */
   readonly through: bigint;
   /** The current time, taken from the chain's newest block. */
   readonly nowMs: number;
 }
 
-/** With PASS the message is a remark. */
+/**
+ * The verdict on a contract record that has no decision. If the verdict is PASS, the message is
+ * only a remark in the report.
+ */
 interface Finding {
   readonly verdict: "PASS" | "FAIL" | "UNFINISHED";
   readonly message: string;
@@ -44,8 +48,8 @@ const DECISION_MINUTES_MAX = 15;
 const SIGNERS_READ_MAX = 100;
 
 /**
- * Judges the records that have no decision. The oldest record that no gap excuses determines the
- * verdict, and the remarks list the others.
+ * Evaluates the contract records that have no decision in the ledger. The verdict comes from the
+ * oldest record that was not made during a gap in the ledger, and the remarks list the others.
  * @param records in chain order
  */
 export async function judgeUnexplained(
@@ -129,8 +133,8 @@ function judgeOldest(
   { fold, certifiedMs, isCopy, finalBlock, nowMs }: Circumstances,
 ): Finding {
   const isOvertaken = record.block < finalBlock;
-  // Measure a record's age at the checkpoint for a copy, which ends there. For a server use the
-  // current time, because an idle ledger is up to date despite its old checkpoint.
+  // For a saved copy of the ledger, measure the record's age at the copy's checkpoint. For a live
+  // server use the current time, because an idle ledger is up to date despite its old checkpoint.
   const ageMs = origin ? (isCopy ? certifiedMs : nowMs) - origin.timeMs : 0;
   const isOverdue = isOvertaken || ageMs > DECISION_MINUTES_MAX * 60_000;
   if (isCopy && !isOverdue) return passesAsLater(record);

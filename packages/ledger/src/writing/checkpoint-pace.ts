@@ -1,6 +1,9 @@
 /** The interval between two checkpoints under steady traffic, in ms. */
 const INTERVAL_MS = 5_000;
-/** How many checkpoints may follow a quiet time without delay. A lone id needs up to three. */
+/**
+ * How many checkpoints may be made without delay after an idle period. A single id needs up to
+ * three from its first vote to its final result.
+ */
 const BURST = 4;
 
 /**

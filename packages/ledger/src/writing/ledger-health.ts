@@ -19,7 +19,9 @@ export interface HealthDependencies {
   readonly metrics: MetricsFactory;
 }
 
-/** The ledger's mode, as logs, metrics and `/ready` show it. */
+/**
+ * Reports whether the ledger's checkpoints are being certified, through logs, metrics and `/ready`.
+ */
 export class LedgerHealth {
   readonly modes = new Modes();
   readonly #deps: HealthDependencies;

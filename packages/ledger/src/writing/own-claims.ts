@@ -11,7 +11,8 @@ import { claimsOf } from "../claims.ts";
 import type { LedgerCopy } from "../copy.ts";
 import type { Claim } from "../entry.ts";
 
-// The entries that the writer inserts itself, in both ordering modes.
+// Builds the entries that the ledger's writer inserts itself, and that come from no commit. Used in
+// both ordering modes.
 
 export interface ShardStart {
   readonly first: Charter;
@@ -22,7 +23,9 @@ export interface ShardStart {
   readonly timeMs: number;
 }
 
-/** The first entry of the next shard. All of the copy's entries must be stored. */
+/**
+ * Builds the first entry of the next year's shard. All queued entries must have been stored first.
+ */
 export function shardClaim({ head, fold }: LedgerCopy, start: ShardStart): Claim {
   const { first, domain, lineage, timeMs } = start;
   return {
@@ -38,12 +41,12 @@ export function shardClaim({ head, fold }: LedgerCopy, start: ShardStart): Claim
   };
 }
 
-/** The charters that the shard lacks. */
+/** Builds an entry for each charter that the current shard does not contain yet. */
 export function charterClaims({ fold }: LedgerCopy, all: readonly SignedCharter[]): Claim[] {
   return all.slice(fold.state.charters.size).map((charter) => ({ type: "charter", charter }));
 }
 
-/** The bans that a new shard carries over. */
+/** Builds the entries that carry the existing bans over into a new shard. */
 export function banClaims(
   bans: Iterable<readonly [PeerId, BanEntry]>,
   verify: Verify,

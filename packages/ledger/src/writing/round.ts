@@ -22,7 +22,7 @@ export interface RoundDependencies {
   readonly clock: Clock;
   readonly verify: Verify;
   readonly recover: Recover;
-  /** The log's key. It signs nothing else. */
+  /** The ledger writer's key for signing checkpoints. It must not be used for anything else. */
   readonly logSigner: VoteSigner;
   readonly chain: Pick<Chain, "domain">;
 }
@@ -90,7 +90,7 @@ export class Round {
       this.#anchorSignatures.set(trustee.evmAddress, reply.anchor);
   }
 
-  /** The signed checkpoint, or null until q trustees have cosigned it. */
+  /** The signed checkpoint, or null until a quorum of trustees has cosigned it. */
   get certified(): string | null {
     if (this.#cosignatures.size < quorumOf(this.#charter)) return null;
     return formatNote({
