@@ -67,8 +67,8 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
       .filter(Number.isInteger);
 
   /**
-   * The shard that is known to have no files beyond the head. A crash or a rewind may leave such
-   * files, with stale entries.
+   * The year of the shard whose leftover files have been cleaned up. A crash or a rollback may
+   * leave files with stale entries beyond the tree's current size.
    */
   let cleanYear: number | null = null;
 
@@ -87,8 +87,8 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
           index >= edge + (level === "entries" || level === 0 ? APPENDED_MAX : 1)
         )
           break;
-        // The head's partial tile may exist only as a prefix of a wider file, so write it out
-        // before that file is deleted.
+        // The last, partial tile may exist only as the beginning of a larger tile file, so save it
+        // separately before that file is deleted.
         const bytes = kept > 0 ? await read(`${full}.p/${kept}`) : null;
         if (bytes !== null) await write([[`${full}.p/${kept}`, bytes]]);
         stale.push(full, ...wider.map((width) => `${full}.p/${width}`));
@@ -99,8 +99,8 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
     for (const path of stale.reverse()) await rm(join(directory, path), { force: true });
   };
 
-  // A trustee skips some checkpoints and never stores their partial tiles, so derive those from a
-  // wider tile.
+  // Reads a file. A trustee skips some checkpoints and never stores their partial tiles, so those
+  // are cut from a larger tile.
   const read = async (path: string): Promise<Uint8Array | null> => {
     const [exact, named] = [await file(path), tileIn(path)];
     if (exact !== null || named === null || named.tile.width === TILE_WIDTH) return exact;

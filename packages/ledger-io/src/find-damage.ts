@@ -12,12 +12,12 @@ export interface LedgerDamage {
 }
 
 /**
- * Checks the format version, the head and the pledge (the last head that the trustee accepted) in a
- * trustee's ledger folder, without changing anything.
+ * Checks a trustee's ledger folder without changing anything: its format version, its stored tree
+ * head, and its pledge (the last tree head that the trustee accepted for cosigning).
  *
- * Head and pledge can each be repaired from the other, because the head always extends the pledge.
- * Entries after the pledge are fetched again, and pledging the whole head only restricts further
- * what the trustee may cosign.
+ * Either file can be repaired from the other, because the stored tree always extends the pledged
+ * tree. Entries after the pledge are fetched again, and pledging the whole stored tree only further
+ * restricts what the trustee may cosign.
  * @throws NewerFormatError
  */
 export async function findLedgerDamage(directory: string): Promise<LedgerDamage | null> {

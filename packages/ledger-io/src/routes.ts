@@ -81,7 +81,8 @@ export function addLedgerRoutes(app: FastifyInstance, sources: LedgerRoutes): vo
   view(app, routes.verifyChain, async ({ body: { session, from = 0, to = Infinity } }) => {
     try {
       const own = await sessionOf(session);
-      // No entry has this type, so all are verified and none is parsed.
+      // Filter by the nonexistent type "none", so that the scan verifies every entry's hash but
+      // parses no entry.
       const { next } = await own.scan(from, to, 1, "none");
       return { ok: true, from, to: next ?? Math.min(to, own.shard.head.size), problem: null };
     } catch (error) {

@@ -18,7 +18,10 @@ import { ENTRY_BYTES_MAX, TILE_WIDTH } from "@quorate/tlog";
 
 /** The file with the tree head of the stored entries. */
 export const HEAD = "head.json";
-/** The last head that this trustee has accepted. It cosigns only trees that extend this one. */
+/**
+ * The file with the last tree head that this trustee has accepted. The trustee cosigns only trees
+ * that extend that head.
+ */
 export const PLEDGE = "pledge.json";
 
 /** The size of a full bundle of maximum-length entries. No ledger file is larger. */
@@ -58,12 +61,18 @@ export function formatHead(head: LedgerHead | null): string {
   return JSON.stringify(head && { format: formatMark("ledgerHead"), ...head });
 }
 
-/** @throws DamagedFileError, NewerFormatError */
+/**
+ * Parses the file with the tree head of the stored entries.
+ * @throws DamagedFileError, NewerFormatError
+ */
 export function parseHead(bytes: Uint8Array, path: string): LedgerHead | null {
   return parse(bytes, path, "ledgerHead", headJson);
 }
 
-/** @throws DamagedFileError, NewerFormatError */
+/**
+ * Parses the file with the last tree head that this trustee accepted.
+ * @throws DamagedFileError, NewerFormatError
+ */
 export function parsePledgedHead(bytes: Uint8Array, path: string): LedgerHead | null {
   return parse(bytes, path, "ledgerPledge", pledgeJson).head;
 }

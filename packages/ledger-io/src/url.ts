@@ -52,7 +52,8 @@ export function ledgerAt(url: string): LedgerFiles {
     }
     if (status !== 200) throw new Error(`HTTP ${status}`);
     if (headers["content-type"]?.includes("html")) throw new Error("a web page has answered");
-    // Reject these here, or an audit would mistake a proxy's fault for a forged file.
+    // Treat an empty or compressed response as a network error, or an audit would mistake a proxy's
+    // fault for a forged file.
     if (chunks.length === 0 || (headers["content-encoding"] ?? "identity") !== "identity")
       throw new Error("the answer is empty or compressed");
     return Buffer.concat(chunks);

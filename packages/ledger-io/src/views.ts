@@ -12,7 +12,10 @@ import {
 import type { LedgerFiles } from "@quorate/ports";
 import { formatProofFile, TILE_WIDTH } from "@quorate/tlog";
 
-/** Maximum entries, and below maximum bytes, that one request scans: about a second of CPU. */
+/**
+ * Maximum entries that one request scans. With `SCAN_BYTES`, it limits a request to about a second
+ * of CPU.
+ */
 const SCAN_MAX = 100_000;
 const SCAN_BYTES = 32_000_000;
 
@@ -23,7 +26,10 @@ export async function certifiedIn(files: LedgerFiles) {
   if (head === null) throw refuse("LEDGER_LACKS", { what: "certified checkpoint" });
   const shards = await shardsOf(files, head);
 
-  /** A session is `YEAR`, or `YEAR:ID` for one transaction's part of that shard. */
+  /**
+   * Parses the API's "session" parameter: `YEAR` selects that year's entries, and `YEAR:ID` only
+   * those about one transaction.
+   */
   const sessionOf = (name: string): Session => {
     const shard = shards.find((one) => String(one.head.year) === name.slice(0, 4));
     if (shard === undefined) throw refuse("LEDGER_LACKS", { what: `shard ${name.slice(0, 4)}` });
@@ -67,8 +73,8 @@ export class Session {
   }
 
   /**
-   * The session's entries from `from` (inclusive) to `to` (exclusive). `next` is where to continue,
-   * or null if all were read.
+   * Reads the selected entries from `from` (inclusive) to `to` (exclusive). The result's `next` is
+   * where to continue, or null if all were read.
    */
   async scan(from: number, to: number, limit = Infinity, type: string | null = null) {
     const end = Math.min(to, this.shard.head.size);

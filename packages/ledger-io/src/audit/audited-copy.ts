@@ -69,8 +69,8 @@ function keeping(source: LedgerFiles, directory: string, ended: AbortSignal): Le
     read: async (path, options) => {
       const file = join(directory, path);
       const bytes = existsSync(file) ? null : await readExactly(source, path, options);
-      // A prefetch may finish after a failed audit has cleaned up. The code below is synchronous,
-      // because concurrent reads may write the same file.
+      // Stop if the audit has ended, because a prefetch may finish after the cleanup. The code
+      // below is synchronous, because concurrent reads may write the same file.
       ended.throwIfAborted();
       if (existsSync(file)) return readFileSync(file);
       if (bytes === null) return null;
@@ -82,8 +82,8 @@ function keeping(source: LedgerFiles, directory: string, ended: AbortSignal): Le
 }
 
 /**
- * Reads a file. If the server has only the full tile of a partial one, truncates it, because the
- * entries beyond the checkpoint are unverified.
+ * Reads a ledger file. If the server returns a full Merkle tile in place of a partial one, the tile
+ * is truncated, because the entries beyond the checkpoint are unverified.
  */
 async function readExactly(
   source: LedgerFiles,

@@ -34,8 +34,8 @@ const FORMAT: SqliteFormat = {
 };
 
 /**
- * Maximum cached rows per table. `ids` covers ten batches. `parts` is small, because a row of early
- * votes may have 64 kB.
+ * Maximum cached rows per table. `ids` covers ten batches of results. `parts` is small, because
+ * each of its rows holds a group of votes of up to 64 kB.
  */
 const CACHED = { ids: 2_000, parts: 16 };
 

@@ -7,7 +7,7 @@ export interface Codec<Value> {
 }
 
 interface Cached<Value> {
-  /** Undefined if the table lacks the key. */
+  /** The cached value, or undefined if the table has no row for this key. */
   value: Value | undefined;
   isStored: boolean;
   isChanged: boolean;
@@ -15,7 +15,8 @@ interface Cached<Value> {
 
 /**
  * An SQLite table of `key` and `value`, behind a write-back cache. All entries about one id lie
- * close together in a ledger, so most rows are written once, or come and go without a write.
+ * close together in a ledger, so most rows are written only once, or are deleted before they are
+ * ever written.
  */
 export class SqliteTable<Key extends string, Value> implements Table<Key, Value> {
   readonly #cache = new Map<Key, Cached<Value>>();
