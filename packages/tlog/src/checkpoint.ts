@@ -25,7 +25,7 @@ export function formatCheckpoint({ origin, size, root }: Checkpoint): string {
   return `${origin}\n${size}\n${toBase64(root)}\n`;
 }
 
-/** A decimal number below 2^53 without leading zeros, or null. */
+/** Parses a decimal number below 2^53 without leading zeros. Null for any other text. */
 export function parseSize(text: string): number | null {
   return /^(?:0|[1-9]\d*)$/.test(text) && isSize(Number(text)) ? Number(text) : null;
 }
@@ -35,7 +35,7 @@ export function parseHash(text: string): Uint8Array | null {
   return hash?.length === HASH_BYTES ? hash : null;
 }
 
-/** Reads a note's text. It ignores extension lines. */
+/** Parses a checkpoint's text, without its signatures. Extension lines are ignored. */
 export function parseCheckpoint(text: string): Result<Checkpoint, string> {
   const lines = text.split("\n");
   if (lines.pop() !== "" || lines.length < 3 || lines.includes(""))
@@ -50,12 +50,15 @@ export function parseCheckpoint(text: string): Result<Checkpoint, string> {
   return ok({ origin, size, root });
 }
 
-/** A checkpoint that meets a policy. */
+/** A checkpoint whose signatures satisfy a trust policy. */
 export interface VerifiedCheckpoint extends Checkpoint {
   readonly signers: readonly Signer[];
 }
 
-/** Why a note or a proof is refused. After NO_QUORUM more cosignatures may come. It says nothing for the entry. */
+/**
+ * Why a signed checkpoint or a proof was rejected. NO_QUORUM may be temporary, because more
+ * cosignatures can still arrive. It does not show that the entry is in the log.
+ */
 export interface Refusal {
   readonly kind: "MALFORMED" | "BAD_SIGNATURE" | "UNKNOWN_LOG" | "NO_QUORUM" | "NOT_INCLUDED";
   readonly message: string;
@@ -64,8 +67,9 @@ export interface Refusal {
 export const refuse = (kind: Refusal["kind"], message: string) => err<Refusal>({ kind, message });
 
 /**
- * Verifies a signed checkpoint: a log of the policy has signed it under its own name, and a quorum has cosigned it.
- * That does not show that it is the newest. Compare it with the last one that you saw, and look at the signers' times.
+ * Verifies that a checkpoint is signed by a log that the policy trusts, under that log's name, and
+ * cosigned by a quorum of witnesses. This does not prove that the checkpoint is the newest: compare
+ * it with the last one that you saw, and check the signers' timestamps.
  * @param policy as `parsePolicy` returns it
  */
 export function verifyCheckpoint(

@@ -13,21 +13,30 @@ import {
   type Verify,
 } from "@quorate/core";
 
-/** The byte that tells what a key signs. A log signs a note's text, and a cosigner signs a time and the text. */
+/**
+ * The signature type byte of each kind of key. A log's key signs only the note's text, and a
+ * cosigner's key signs a timestamp and the text.
+ */
 const TYPE_BYTES = { log: 0x01, cosigner: 0x04 } as const;
 const KEY_BYTES = 32;
 const ID_BYTES = 4;
 const TIME_BYTES = 8;
-/** Twice the most trustees. */
+/** Maximum signatures on one note: twice the maximum number of trustees. */
 const SIGNATURES_MAX = 200;
-/** Each signature hashes the text anew, so the two bound the work that one note can ask for. */
+/**
+ * Maximum length of a note's text. Each signature check hashes the whole text, so this limit and
+ * `SIGNATURES_MAX` bound the cost of verifying a note.
+ */
 const TEXT_LENGTH_MAX = 65_536;
 
 const NAME = /^(?:(?![\p{White_Space}\p{Cs}+])[!-\u{10ffff}])+$/u;
-/** Control characters of ASCII besides the newline, and halves of a character, which UTF-8 can't hold. */
+/**
+ * Characters that a note must not contain: ASCII control characters other than newline, and lone
+ * surrogates, which UTF-8 can't encode.
+ */
 const FORBIDDEN = /[^\n -\u{d7ff}\u{e000}-\u{10ffff}]/u;
 
-/** An Ed25519 public key with its name and its use. @see c2sp.org/signed-note */
+/** An Ed25519 public key with its name and its role (log or cosigner). @see c2sp.org/signed-note */
 export interface NoteKey {
   readonly type: keyof typeof TYPE_BYTES;
   readonly name: string;
@@ -36,17 +45,23 @@ export interface NoteKey {
 
 export interface NoteSignature {
   readonly name: string;
-  /** The key's id, then what its type prescribes. */
+  /**
+   * The 4-byte key id, followed by the signature. A cosignature has an 8-byte timestamp between the
+   * two.
+   */
   readonly bytes: Uint8Array;
 }
 
-/** A text that ends with a newline, and signatures. `parseNote` does not verify them. */
+/**
+ * A signed note: a text that ends with a newline, and its signatures. `parseNote` does not verify
+ * them.
+ */
 export interface Note {
   readonly text: string;
   readonly signatures: readonly NoteSignature[];
 }
 
-/** Signs by Ed25519. */
+/** Returns the Ed25519 signature of a message. */
 export type Sign = (message: Uint8Array) => Uint8Array;
 
 const typedKey = ({ type, publicKey }: NoteKey): Uint8Array =>
@@ -58,7 +73,7 @@ function idOf(key: NoteKey): Uint8Array {
   return sha256(concatBytes(utf8(`${key.name}\n`), typedKey(key))).subarray(0, ID_BYTES);
 }
 
-/** A key as a *vkey*: `NAME+ID+BASE64`. */
+/** Formats a public key as a signed-note verifier key (vkey): `NAME+ID+BASE64`. */
 export function formatKey(key: NoteKey): string {
   return `${key.name}+${bytesToHex(idOf(key))}+${toBase64(typedKey(key))}`;
 }
@@ -80,7 +95,10 @@ function assertText(text: string): void {
   assert(!FORBIDDEN.test(text), "a note has no control characters");
 }
 
-/** A log's signature. It covers free text, so use its key for nothing else. */
+/**
+ * Signs a note with a log's key. The text is signed without a domain prefix, so never use this key
+ * for anything else.
+ */
 export function signNote(text: string, key: NoteKey, sign: Sign): NoteSignature {
   assertText(text);
   assert(key.type === "log", "only a log's key signs free text");
@@ -91,10 +109,9 @@ const cosigned = (text: string, timeSeconds: bigint): Uint8Array =>
   utf8(`cosignature/v1\ntime ${timeSeconds}\n${text}`);
 
 /**
- * A cosignature. It says that this checkpoint extends all others of its log that the key has cosigned.
- * The caller verifies that, and stores the checkpoint, before it calls this.
- * @param timeSeconds since 1970
- * @see c2sp.org/tlog-cosignature
+ * Cosigns a checkpoint, which attests that it extends every checkpoint of the same log that this
+ * key has cosigned. The caller must first verify that, and store the checkpoint.
+ * @param timeSeconds Unix time @see c2sp.org/tlog-cosignature
  */
 export function cosignNote(
   text: string,
@@ -116,7 +133,10 @@ export function formatNote({ text, signatures }: Note): string {
   return `${text}\n${lines.join("")}`;
 }
 
-/** Decode the bytes strictly: `new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })`. */
+/**
+ * Parses a signed note without verifying it. Decode its bytes strictly first, with `new
+ * TextDecoder("utf-8", { fatal: true, ignoreBOM: true })`.
+ */
 export function parseNote(note: string): Result<Note, string> {
   if (FORBIDDEN.test(note)) return err("the note holds a control character");
   const split = note.lastIndexOf("\n\n");
@@ -137,17 +157,17 @@ export function parseNote(note: string): Result<Note, string> {
   return ok({ text: note.slice(0, split + 1), signatures });
 }
 
-/** A key whose signature is verified. */
+/** A key whose signature on a note has been verified. */
 export interface Signer {
   readonly key: NoteKey;
-  /** The time that a cosigner states, since 1970. Null for a log. */
+  /** The timestamp in a cosignature, in Unix seconds. Null for a log's own signature. */
   readonly timeSeconds: bigint | null;
 }
 
 /**
- * Which of the keys have signed, each once. It ignores signatures of other keys.
- * It refuses the whole note if a signature of one of these keys is wrong. Trust the text only if the
- * signers that you need are in the list, which may be empty.
+ * Returns the given keys that have signed the note, without duplicates. Signatures by other keys
+ * are ignored, but an invalid signature by a given key rejects the whole note. The list may be
+ * empty, so check that it has the signers you need before trusting the text.
  */
 export function signersOf(
   { text, signatures }: Note,

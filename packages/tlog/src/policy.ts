@@ -1,22 +1,31 @@
 import { assert, bytesToHex, err, ok, type Result } from "@quorate/core";
 import { formatKey, type NoteKey, parseKey } from "./note.ts";
 
-/** Whose signatures make a checkpoint valid. @see c2sp.org/tlog-policy */
+/**
+ * A trust policy, which defines the signatures that a valid checkpoint needs. @see
+ * c2sp.org/tlog-policy
+ */
 export interface Policy {
-  /** Any one of them must sign. A key's name is its log's origin. */
+  /**
+   * The trusted logs' keys, any one of which must sign the checkpoint. A key's name is the log's
+   * name (origin).
+   */
   readonly logs: readonly { readonly key: NoteKey; readonly url?: string }[];
   readonly witnesses: readonly {
     readonly name: string;
     readonly key: NoteKey;
     readonly url?: string;
   }[];
-  /** Members are witnesses or earlier groups, by name. */
+  /**
+   * Groups that are satisfied once `threshold` members have cosigned. Each member is the name of a
+   * witness or of an earlier group.
+   */
   readonly groups: readonly {
     readonly name: string;
     readonly threshold: number;
     readonly members: readonly string[];
   }[];
-  /** The name of a witness or a group, or "none". */
+  /** The name of the witness or group that must cosign, or "none" if no cosignature is needed. */
   readonly quorum: string;
 }
 
@@ -36,13 +45,14 @@ export function formatPolicy({ logs, witnesses, groups, quorum }: Policy): strin
     ["quorum", quorum],
   ];
   const written = lines.map((words) => words.filter((word) => word !== undefined));
-  // Else a trustee's name or URL could add a line, and with it a trusted key.
+  // Validate each word, or else a trustee's name or URL could inject a line that adds a trusted
+  // key.
   for (const word of written.flat())
     assert(/^[!-~\u0080-\uffff]+$/.test(String(word)), "a policy's word has no blank");
   return written.map((words) => `${words.join(" ")}\n`).join("");
 }
 
-/** Reads a policy file. An error names its line. */
+/** Parses a policy file. An error message includes the line number. */
 export function parsePolicy(text: string): Result<Policy, string> {
   const parser = new PolicyParser();
   for (const [i, line] of text.split("\n").entries()) {
@@ -56,14 +66,17 @@ export function parsePolicy(text: string): Result<Policy, string> {
   return ok({ logs, witnesses, groups, quorum });
 }
 
-/** Each method takes one line's words, and returns what is wrong with them, or null. */
+/**
+ * Parses a policy line by line. Each method takes one line's words, and returns an error message or
+ * null.
+ */
 class PolicyParser {
   readonly logs: Policy["logs"][number][] = [];
   readonly witnesses: Policy["witnesses"][number][] = [];
   readonly groups: Policy["groups"][number][] = [];
   quorum: string | undefined;
   readonly #names = new Set(["none"]);
-  /** Names that are in no group yet. */
+  /** The witnesses and groups that are not yet a member of any group. */
   readonly #free = new Set<string>();
   readonly #keys = new Set<string>();
 
@@ -86,7 +99,10 @@ class PolicyParser {
     return wrong;
   }
 
-  /** @param name of a witness. A log has none. */
+  /**
+   * Adds a log's or a witness's key.
+   * @param name the witness's name, or null for a log
+   */
   #addKey(name: string | null, [text = "", url, ...rest]: readonly string[]): string | null {
     const key = parseKey(text);
     if (!key.ok) return key.error;

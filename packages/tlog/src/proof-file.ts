@@ -11,16 +11,16 @@ import type { Policy } from "./policy.ts";
 import { isSize, leafHash, verifyInclusion } from "./tree.ts";
 
 const HEADER = "c2sp.org/tlog-proof@v1";
-/** The height of the largest tree. */
+/** Maximum hashes in a proof, which is the height of the largest supported tree (2^53 entries). */
 const HASHES_MAX = 53;
 
-/** Shows without a network that a log holds an entry. @see c2sp.org/tlog-proof */
+/** A proof that a log contains an entry, which can be verified offline. @see c2sp.org/tlog-proof */
 export interface ProofFile {
-  /** Any bytes, such as the entry. No signature covers them. */
+  /** Optional application data, such as the entry itself. No signature covers it. */
   readonly extra?: Uint8Array;
   readonly index: number;
   readonly proof: readonly Uint8Array[];
-  /** The signed note, as the log gave it. */
+  /** The signed checkpoint, exactly as the log served it. */
   readonly checkpoint: string;
 }
 

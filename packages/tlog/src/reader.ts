@@ -14,36 +14,52 @@ import {
   type TreeHead,
 } from "./tree.ts";
 
-/** Files that the caller has fetched, by `tilePath`. A `Map` fits. They need not be trusted. */
+/**
+ * The tile files that the caller has fetched, keyed by `tilePath`. A `Map` satisfies this
+ * interface. The content may be untrusted.
+ */
 export interface Files {
   get(path: string): Uint8Array | undefined;
 }
 
-/** Why files do not show the tree. */
+/** Why the tree could not be read from the given files. */
 export interface ReadError {
-  /** MISSING says nothing against the log: fetch the file, and ask again. WRONG is a file that contradicts the root. */
+  /**
+   * MISSING means that the caller should fetch the file and try again. WRONG means that the file
+   * does not match the tree's root.
+   */
   readonly kind: "MISSING" | "WRONG";
-  /** It is "checkpoint" if the partial tiles together do not give the root. Any of them may be the wrong one. */
+  /**
+   * The path of the missing or wrong file. It is "checkpoint" if the partial tiles together do not
+   * hash to the root, because any of them could be at fault.
+   */
   readonly path: string;
-  /** The entries that are in doubt. It is a single one where the hashes are right and that entry is not. */
+  /**
+   * The range of entries that could not be verified. It is a single entry if the hash tiles are
+   * valid and only that entry does not match its hash.
+   */
   readonly entries: Range;
 }
 
-/** The levels at which a tree has tiles of hashes, from the top. */
+/** The levels at which a tree of this size has hash tiles, highest first. */
 function levelsOf(size: number): readonly number[] {
   const levels: number[] = [];
   while (spanOf(levels.length) <= size) levels.unshift(levels.length);
   return levels;
 }
 
-/** The partial tiles of hashes, from the top. Together they cover the tree once. */
+/**
+ * The partial hash tiles on the tree's right edge, highest first. Together they cover every entry
+ * exactly once.
+ */
 function edgeOf(size: number): readonly Tile[] {
   return levelsOf(size).flatMap((level) => tileAt(level, size, size) ?? []);
 }
 
 /**
- * All the files that a `LogReader` needs for the entry at `index`, for its proof, and for the proof
- * from the tree that ends with it. There are at most two a level, so fetch them at once.
+ * The files that a `LogReader` needs to read the entry at `index`, its inclusion proof, and the
+ * consistency proof from the tree that ends with that entry. There are at most two per level, so
+ * fetch them concurrently.
  */
 export function tilesFor(index: number, size: number): readonly Tile[] {
   const above = levelsOf(size).flatMap((level) => tileAt(level, index, size) ?? []);
@@ -65,10 +81,10 @@ type Read<T> = Result<T, ReadError>;
 type Items = readonly Uint8Array[];
 
 /**
- * Reads one tree from files that need not be trusted. Whatever it returns follows from the head's root.
- * It remembers the last verified tile of each level. So reading all entries in order hashes each
- * file once, and takes memory for a few tiles only. Do not change the bytes that it returns.
- * An index or a size beyond the head's is a bug, and throws.
+ * Reads a Merkle tree from untrusted files, and verifies everything that it returns against the
+ * tree's root. It caches the last verified tile of each level, so reading all entries in order
+ * hashes each file once and needs little memory. Do not modify the returned bytes. An index or size
+ * beyond the tree's size is a bug, and throws.
  */
 export class LogReader {
   readonly head: TreeHead;
@@ -105,14 +121,20 @@ export class LogReader {
     return this.#hashesOf(node.start === 0 ? siblings : [node, ...siblings]);
   }
 
-  /** The frontier of the first `size` entries. `headOf` gives their root. */
+  /**
+   * The roots of the complete subtrees that cover the first `size` entries. `headOf` combines them
+   * into one root.
+   */
   frontierAt(size: number): Read<Frontier> {
     assert(isSize(size) && size <= this.head.size, "the older tree is a part of this one");
     const hashes = this.#hashesOf(subtreesOf({ start: 0, end: size }));
     return hashes.ok ? ok({ size, hashes: hashes.value }) : hashes;
   }
 
-  /** The hashes of each partial tile, by level. They are verified together, for only all of them give the root. */
+  /**
+   * The hashes in each partial tile, by level. They are verified together, because the root depends
+   * on all of them.
+   */
   edge(): Read<ReadonlyMap<Tile["level"], Items>> {
     if (this.#edge.size > 0) return ok(this.#edge);
     const { size, root } = this.head;
@@ -154,7 +176,10 @@ export class LogReader {
     return ok(hashes);
   }
 
-  /** Proofs of neighbours share most hashes, and each costs up to 127 others. */
+  /**
+   * The root of a range of a tile's hashes. It is cached, because the proofs of neighbouring
+   * entries share most of these roots, and each costs up to 127 hashes.
+   */
   #rootIn(row: Items, from: number, to: number): Uint8Array {
     const roots = this.#roots.get(row) ?? new Map<string, Uint8Array>();
     const root = roots.get(`${from} ${to}`) ?? rootOf(row.slice(from, to));
@@ -183,7 +208,8 @@ export class LogReader {
   }
 
   /**
-   * A log may delete a partial tile once it has the full one, which then serves instead.
+   * Loads a tile. If a partial tile is missing, the full tile is used instead, because a log may
+   * delete partial tiles once the full one exists.
    * @param firstWrong finds the position of a bundle's first wrong entry, or −1
    */
   #load(tile: Tile, firstWrong: (entries: Items) => number = () => -1): Read<Items> {
@@ -191,7 +217,7 @@ export class LogReader {
     for (const stored of [tile, { ...tile, width: TILE_WIDTH }]) {
       const bytes = this.#files.get(tilePath(stored));
       if (bytes === undefined) continue;
-      // A copy, for the caller may use its buffer again.
+      // Copy the bytes, because the caller may reuse its buffer.
       const { items, isWhole } = decodeTile(stored, new Uint8Array(bytes));
       const start = range.start + firstWrong(items);
       if (start >= range.start) return fault("WRONG", stored, { start, end: start + 1 });

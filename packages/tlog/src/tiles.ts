@@ -1,9 +1,9 @@
 import { assert } from "@quorate/core";
 import { HASH_BYTES, isSize } from "./tree.ts";
 
-/** Hashes in a full tile, and entries in a full bundle. */
+/** The number of hashes in a full tile, and of entries in a full bundle (a file of entries). */
 export const TILE_WIDTH = 256;
-/** A bundle gives each entry's length in two bytes. */
+/** Maximum size of a log entry. The file format stores each entry's length in two bytes. */
 export const ENTRY_BYTES_MAX = 65_535;
 const LEVEL_MAX = 63;
 
@@ -11,22 +11,28 @@ const LEVEL_MAX = 63;
 export interface Tile {
   readonly level: number | "entries";
   readonly index: number;
-  /** 1 to 256. A tile with less is partial. */
+  /**
+   * The number of hashes or entries in the tile, from 1 to 256. A tile with fewer than 256 is
+   * called partial.
+   */
   readonly width: number;
 }
 
-/** Entries below one hash of a tile. */
+/** The number of log entries that one hash at this tile level covers. */
 export const spanOf = (level: Tile["level"]): number =>
   level === "entries" ? 1 : 2 ** (8 * level);
 
-/** The tile of a tree that holds the entry at `index`, or the hash above it. Null if that hash is not complete yet. */
+/**
+ * The tile at `level` that holds the entry at `index`, or the hash that covers it, in a tree of
+ * `size` entries. Null if that tile has no items yet.
+ */
 export function tileAt(level: Tile["level"], index: number, size: number): Tile | null {
   const at = Math.floor(index / spanOf(level) / TILE_WIDTH);
   const width = Math.min(TILE_WIDTH, Math.floor(size / spanOf(level)) - at * TILE_WIDTH);
   return width > 0 ? { level, index: at, width } : null;
 }
 
-/** Where a tile lies below its log's prefix, as in `tile/0/x001/x234/067.p/8`. */
+/** A tile's path relative to the log's root folder, as in `tile/0/x001/x234/067.p/8`. */
 export function tilePath({ level, index, width }: Tile): string {
   assert(isSize(index), "a tile's index is a natural number");
   assert(Number.isInteger(width) && width >= 1 && width <= TILE_WIDTH, "a tile has 1 to 256 items");
@@ -38,7 +44,7 @@ export function tilePath({ level, index, width }: Tile): string {
 
 const TILE_PATH = /^tile\/(entries|\d\d?)\/((?:x\d{3}\/){0,5}\d{3})(?:\.p\/([1-9]\d{0,2}))?$/;
 
-/** The inverse of `tilePath`. Each tile has one spelling, and any other text is null. */
+/** The inverse of `tilePath`. Null unless the text is a tile's canonical path. */
 export function parseTilePath(path: string): Tile | null {
   const [, level, index, width = TILE_WIDTH] = TILE_PATH.exec(path) ?? [];
   if (level === undefined || index === undefined || Number(level) > LEVEL_MAX) return null;
@@ -63,9 +69,9 @@ export function encodeTile({ level }: Tile, items: readonly Uint8Array[]): Uint8
 }
 
 /**
- * A tile's hashes or entries, as views of `bytes`. It reads up to `width` whole ones, so that a
- * damaged bundle still shows where it goes wrong.
- * @returns them, and whether the file holds exactly these `width`
+ * Splits a tile file into its hashes or entries, as views of `bytes`. It reads up to `width`
+ * complete items even from a damaged file, so that the caller can locate the damage.
+ * @returns the items, and whether the file holds exactly `width` of them
  */
 export function decodeTile(
   { level, width }: Tile,
@@ -83,14 +89,20 @@ export function decodeTile(
   return { items, isWhole: end === bytes.length };
 }
 
-/** A tile from the bytes of a wider one. Null if they hold fewer items. */
+/**
+ * Cuts a partial tile's bytes from the file of the same tile with more items. Null if that file has
+ * too few items.
+ */
 export function cutTile(tile: Tile, wider: Uint8Array): Uint8Array | null {
   const { items } = decodeTile(tile, wider);
   const last = items[tile.width - 1];
   return last ? wider.subarray(0, last.byteOffset + last.length - wider.byteOffset) : null;
 }
 
-/** What a tile has gained since its tree had `oldSize` entries. A store can append that, and need not write the tile anew. */
+/**
+ * The bytes that were added to a tile since the tree had `oldSize` entries. A store can append them
+ * instead of rewriting the tile.
+ */
 export function newPartOf(tile: Tile, bytes: Uint8Array, oldSize: number) {
   const first = Math.max(0, Math.floor(oldSize / spanOf(tile.level)) - tile.index * TILE_WIDTH);
   return { first, bytes: bytes.subarray(cutTile({ ...tile, width: first }, bytes)?.length ?? 0) };

@@ -1,18 +1,19 @@
 import { assert, equalBytes, sha256 } from "@quorate/core";
 
-// Sizes go up to 2^53 − 1. JavaScript's bit operators stop at 2^32, so this package uses none on them.
+// Tree sizes go up to 2^53 − 1, but JavaScript's bitwise operators work on 32 bits, so this package
+// never applies them to sizes.
 
 export const HASH_BYTES = 32;
 const LEAF = Uint8Array.of(0);
 const NODE = Uint8Array.of(1);
 
-/** What a checkpoint says of a log: the number of entries, and the root over them. */
+/** The state of a log: its number of entries, and their Merkle root. */
 export interface TreeHead {
   readonly size: number;
   readonly root: Uint8Array;
 }
 
-/** The entries from `start` up to, and without, `end`. */
+/** The entries from `start` (inclusive) to `end` (exclusive). */
 export interface Range {
   readonly start: number;
   readonly end: number;
@@ -28,7 +29,7 @@ export const EMPTY_FRONTIER: Frontier = { size: 0, hashes: [] };
 
 export const isSize = (size: number): boolean => Number.isSafeInteger(size) && size >= 0;
 
-/** @see RFC 6962 §2.1 */
+/** The Merkle leaf hash of a log entry. @see RFC 6962 §2.1 */
 export function leafHash(entry: Uint8Array): Uint8Array {
   return sha256(LEAF, entry);
 }
@@ -38,12 +39,14 @@ function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   return sha256(NODE, left, right);
 }
 
-/** The frontier after more leaves. Each costs one hash on average. */
+/**
+ * Appends leaves to a tree, and returns its new subtree roots. Each leaf costs one hash on average.
+ */
 export function appendLeaves(frontier: Frontier, leafHashes: readonly Uint8Array[]): Frontier {
   const hashes = [...frontier.hashes];
   let { size } = frontier;
   for (let hash of leafHashes) {
-    // As in binary addition: each subtree of the new one's size merges with it.
+    // Merge subtrees of equal size, like the carry in binary addition.
     for (let carry = size++; carry % 2 === 1; carry = (carry - 1) / 2) {
       const left = hashes.pop();
       assert(left !== undefined, "a frontier has a hash for each binary one of its size");
@@ -58,13 +61,13 @@ export function headOf({ size, hashes }: Frontier): TreeHead {
   return { size, root: joinSubtrees(hashes) };
 }
 
-/** The root over complete subtrees that stand side by side, largest first. */
+/** Combines the roots of adjacent complete subtrees, given largest first, into one root. */
 export function joinSubtrees(hashes: readonly Uint8Array[]): Uint8Array {
   if (hashes.length === 0) return sha256(new Uint8Array());
   return hashes.reduceRight((right, left) => nodeHash(left, right));
 }
 
-/** The root over hashes of one level. */
+/** The Merkle root of a list of hashes that are all on the same level of the tree. */
 export function rootOf(hashes: readonly Uint8Array[]): Uint8Array {
   return joinSubtrees(appendLeaves(EMPTY_FRONTIER, hashes).hashes);
 }
@@ -82,15 +85,15 @@ export function subtreesOf({ start, end }: Range): readonly Range[] {
   return [{ start, end: split }, ...subtreesOf({ start: split, end })];
 }
 
-/** A node of a tree, and the siblings on its way to the root, from the bottom up. */
+/** A node of a Merkle tree, and the siblings on its path to the root, from the bottom up. */
 export interface Path {
   readonly node: Range;
   readonly siblings: readonly (Range & { readonly isLeft: boolean })[];
 }
 
 /**
- * Walks from the root towards the entry `index`, and stops at the first node that `isGoal`.
- * Provers and verifiers share this walk, so the shape of a proof is decided here alone.
+ * Walks from the root towards the entry at `index`, and stops at the first node for which `isGoal`
+ * is true. Provers and verifiers both use this function, so they always agree on a proof's shape.
  */
 function descend(size: number, index: number, isGoal: (node: Range) => boolean): Path {
   assert(isSize(size) && isSize(index) && index < size, "the entry is in the tree");
@@ -107,7 +110,10 @@ function descend(size: number, index: number, isGoal: (node: Range) => boolean):
   return { node, siblings };
 }
 
-/** The root that a node's hash and those of its siblings lead to. Null if the hashes do not fit the siblings. */
+/**
+ * Computes the root from a node's hash and its siblings' hashes. Null if the given hashes do not
+ * match the path's list of siblings.
+ */
 function climb(
   { siblings }: Path,
   hash: Uint8Array,
@@ -124,11 +130,14 @@ function climb(
 const leadsTo = (root: Uint8Array | null, head: TreeHead): boolean =>
   root !== null && equalBytes(root, head.root);
 
-/** The way to one entry. @see RFC 6962 §2.1.1 */
+/** The Merkle path of an inclusion proof for the entry at `index`. @see RFC 6962 §2.1.1 */
 export const inclusionPath = (index: number, size: number): Path =>
   descend(size, index, ({ start, end }) => end - start === 1);
 
-/** The way to the last complete subtree of an older tree that is not empty. @see RFC 6962 §2.1.2 */
+/**
+ * The Merkle path of a consistency proof. It leads to the last complete subtree of the older tree,
+ * which must not be empty. @see RFC 6962 §2.1.2
+ */
 export const consistencyPath = (oldSize: number, size: number): Path =>
   descend(size, oldSize - 1, ({ end }) => end === oldSize);
 
@@ -144,8 +153,8 @@ export function verifyInclusion(
 }
 
 /**
- * Whether `head` begins with the entries of `old`. Never throws.
- * Every tree begins with the empty one, and the proof of that is empty, as in c2sp.org/tlog-witness.
+ * Verifies that the tree `head` extends the tree `old`. Never throws. If `old` is empty, the proof
+ * must be empty too, as in c2sp.org/tlog-witness.
  */
 export function verifyConsistency(
   old: TreeHead,
@@ -156,7 +165,8 @@ export function verifyConsistency(
   if (old.size === head.size && !equalBytes(old.root, head.root)) return false;
   if (old.size === 0) return proof.length === 0 && leadsTo(rootOf([]), old);
   const path = consistencyPath(old.size, head.size);
-  // A proof leaves out the first hash where that is the old root.
+  // If the old tree is a complete subtree, the proof omits its first hash, because that hash is the
+  // old root.
   const [first, ...rest] = path.node.start === 0 ? [old.root, ...proof] : proof;
   if (first === undefined || !leadsTo(climb(path, first, rest), head)) return false;
   const before = rest.filter((_, i) => path.siblings[i]?.isLeft);

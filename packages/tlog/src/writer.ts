@@ -3,7 +3,10 @@ import type { LogReader, ReadError } from "./reader.ts";
 import { ENTRY_BYTES_MAX, encodeTile, spanOf, TILE_WIDTH, type Tile, tilePath } from "./tiles.ts";
 import { appendLeaves, EMPTY_FRONTIER, type Frontier, leafHash, rootOf } from "./tree.ts";
 
-/** What a writer keeps of its log: the frontier, and the content of each partial tile. Never changed in place. */
+/**
+ * The state that a writer needs to append to a log: the roots of the complete subtrees, and the
+ * content of each partial tile. It is immutable.
+ */
 export interface Tail {
   readonly frontier: Frontier;
   readonly rows: ReadonlyMap<Tile["level"], readonly Uint8Array[]>;
@@ -11,7 +14,10 @@ export interface Tail {
 
 export const EMPTY_TAIL: Tail = { frontier: EMPTY_FRONTIER, rows: new Map() };
 
-/** Goes on with a stored log. It reads the files of `tilesFor(size, size)`, and refuses those that contradict the head. */
+/**
+ * Restores a writer's state from a stored log. It reads the files of `tilesFor(size, size)`, and
+ * fails if they do not match the tree's root.
+ */
 export function resumeTail(reader: LogReader): Result<Tail, ReadError> {
   const { size } = reader.head;
   const edge = reader.edge();
@@ -26,9 +32,9 @@ export function resumeTail(reader: LogReader): Result<Tail, ReadError> {
 /**
  * Appends entries of at most 65,535 bytes each. The caller must not change their bytes afterwards.
  *
- * Store the files first. Then go on with the new tail, and only then sign its head. If storing
- * fails, the old tail is still good. The same tail and entries always give the same files.
- * @returns the new tail, and each new file by its path
+ * Store the returned files before using the new `Tail` or signing its head. If storing fails, the
+ * old `Tail` remains valid. The same input always gives the same files.
+ * @returns the new `Tail`, and each new file by its path
  */
 export function appendEntries(
   tail: Tail,
@@ -40,7 +46,10 @@ export function appendEntries(
   );
   const rows = new Map(tail.rows);
   const files = new Map<string, Uint8Array>();
-  /** @returns the content of the tiles that became full */
+  /**
+   * Appends items to the tiles of one level.
+   * @returns the content of the tiles that became full
+   */
   const extend = (level: Tile["level"], added: readonly Uint8Array[]) => {
     if (added.length === 0) return [];
     const first = Math.floor(tail.frontier.size / spanOf(level) / TILE_WIDTH);
