@@ -65,7 +65,7 @@ const charterFields = marked("charter", {
   signatures: each(hex),
 });
 
-/** A proposal has this layout too. */
+/** The JSON layout of a charter file. Files with a proposed charter use it too. */
 export const CHARTER: Normaliser = (input, at) => {
   // Detect cluster.json, which preceded charters, to give a specific error.
   if (isRecord(input) && "protocol" in input && "trustees" in input)
@@ -121,7 +121,10 @@ const RECORD_AFTER_EPOCH = {
 
 type Fields = Readonly<Record<string, Normaliser>>;
 
-/** The two versions of evidence differ only in these fields. */
+/**
+ * The layout of an evidence file. Its two format versions differ only in the fields that are passed
+ * as arguments.
+ */
 function evidenceFields(trustees: Fields, rulesInRecord: Fields): Fields {
   return {
     clusterId: asIs,

@@ -5,12 +5,19 @@ const MIB = 1024 * KIB;
  * The maximum size of each kind of file. Each limit leaves room for UTF-16 and wide indentation.
  */
 export const FILE_BYTES_MAX = {
-  /** Keys, passwords and tokens. A TLS key may share its file with a chain of certificates. */
+  /**
+   * The limit for keys, passwords and tokens. It allows for a TLS key that shares its file with a
+   * chain of certificates.
+   */
   secret: 256 * KIB,
-  /** All other files that people save. The largest are evidence files and CA bundles. */
+  /**
+   * The limit for all other files that users provide. The largest are evidence files and CA
+   * bundles.
+   */
   document: 4 * MIB,
   /**
-   * State files that a process writes itself and reads whole. 2,000 charters of 100 trustees fit.
+   * The limit for state files that a process writes itself and reads whole. 2,000 charters of 100
+   * trustees fit.
    */
   kept: 64 * MIB,
 } as const;

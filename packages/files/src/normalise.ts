@@ -58,7 +58,7 @@ export function ordered(fields: Readonly<Record<string, Normaliser>>): Normalise
   };
 }
 
-/** Like `ordered`, for an object that begins with a format's mark. */
+/** Like `ordered`, for an object whose first key, "format", names its format and version. */
 export function marked(
   format: FormatName,
   fields: Readonly<Record<string, Normaliser>>,

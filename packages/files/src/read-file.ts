@@ -3,13 +3,15 @@ import { err, isExposed, isRecord, ok, type Result, whyUnreadable } from "@quora
 
 export interface FileProblem {
   readonly kind: "missing" | "unreadable" | "exposed" | "too-large" | "malformed";
-  /** Ends a sentence that begins with the file's name. It quotes no value from the file. */
+  /**
+   * The reason, worded to follow the file's name in a sentence. It quotes no value from the file.
+   */
   readonly why: string;
 }
 
 export interface ReadOptions {
   readonly bytesMax: number;
-  /** Refuses the file if others than its owner have access. */
+  /** If true, the file is refused when users other than its owner have access. */
   readonly isSecret?: boolean;
 }
 
@@ -57,7 +59,10 @@ function readOpenFile(
   return err({ kind: "too-large", why });
 }
 
-/** Reads text as editors and shells save it. Line ends stay as they are. */
+/**
+ * Reads a text file in UTF-8 or UTF-16, with or without a byte order mark. Line endings are not
+ * changed.
+ */
 export function readText(path: string, options: ReadOptions): Result<string, FileProblem> {
   const bytes = readBytes(path, options);
   return bytes.ok ? decodeText(bytes.value) : bytes;

@@ -31,7 +31,7 @@ function unquoted<T>(read: Result<T, string>): Result<T, string> {
   return read.ok ? read : err(read.error.replace(/, but got .*$/s, ""));
 }
 
-/** Reads a trustee's card, and verifies both of its signatures. */
+/** Reads a trustee's public identity file (card), and verifies both of its signatures. */
 export function loadCard(
   path: string,
   crypto: { readonly verify: Verify; readonly recover: Recover },

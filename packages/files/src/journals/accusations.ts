@@ -12,9 +12,9 @@ export const ACCUSATIONS_REMEDY =
 
 export interface SavedAccusations {
   readonly accusations: Accusation[];
-  /** Line numbers, starting at 1. */
+  /** The numbers of the damaged lines, starting at 1. */
   readonly damagedLines: readonly number[];
-  /** The file ends within a line, as after a crash in the middle of an append. */
+  /** True if the file ends within a line, as after a crash in the middle of an append. */
   readonly isTorn: boolean;
 }
 

@@ -4,7 +4,7 @@ import { SqliteFileError } from "@quorate/sqlite";
 import { type Coverage, indexPathOf, OutcomeIndex } from "./outcome-index.ts";
 import { OutcomeReader } from "./outcome-reader.ts";
 
-/** Where a node keeps its state, as its settings name it. */
+/** The paths of a node's state files, as given in its settings. */
 export interface NodeFiles {
   readonly outcomesFile: string;
   readonly journalFile: string;

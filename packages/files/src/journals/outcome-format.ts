@@ -13,7 +13,10 @@ import type { Outcome } from "@quorate/ports";
 //   # recorded BLOCK        the contract held all forgotten results at this final block
 
 export type OutcomeLine =
-  /** A null outcome is a `gone` line, which drops the id's result. */
+  /**
+   * One parsed line of the outcome journal. A null outcome stands for a `gone` line, which drops
+   * the id's result.
+   */
   { readonly txId: TxId; readonly outcome: Outcome | null } | { readonly recordedAt: bigint };
 
 /**
@@ -23,8 +26,8 @@ export type OutcomeLine =
 export const LOCK_OUT_MARK = "quorate-outcome-journal/2 needs release 0.2.0 or later: ";
 
 /**
- * Makes a seal: a random second line that ties one journal file to its index. Release 0.1.0 reads
- * it as a forgotten id, and drops it when it rewrites the file at start-up. So a rollback to that
+ * Makes a seal: a random id on the journal's second line, which ties the journal file to its index.
+ * Release 0.1.0 drops that line when it rewrites the file at start-up, so a rollback to that
  * release is always detected.
  */
 export function newSeal(): string {
@@ -42,7 +45,7 @@ export function formatOutcome(outcome: Outcome): string {
   return outcome.certifiedUnder === undefined ? "abort" : `abort ${outcome.certifiedUnder}`;
 }
 
-/** Null for a damaged line. */
+/** Parses one line of the outcome journal. Null if the line is damaged. */
 export function parseLine(text: string): OutcomeLine | null {
   const block = /^# recorded (\d+)$/.exec(text)?.[1];
   if (block !== undefined) return { recordedAt: BigInt(block) };
@@ -54,7 +57,7 @@ export function parseLine(text: string): OutcomeLine | null {
   return outcome && { txId: txId.value, outcome };
 }
 
-/** Null for damaged text. */
+/** Parses the outcome in a journal line. Null if the text is damaged. */
 export function parseOutcome(text: string): Outcome | null {
   if (text === "abort" || text === "aborted") return { kind: "abort", final: text === "aborted" };
   const [, digits, number] = /^(?:abort|result (\d+)) (\d+)$/.exec(text) ?? [];

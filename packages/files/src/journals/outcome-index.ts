@@ -21,12 +21,15 @@ const FORMAT: SqliteFormat = {
   },
 };
 
-/** Entries per page of `pages`, which bounds memory use. */
+/** How many entries the `pages` method yields at a time. This bounds memory use. */
 const PAGE_ENTRIES = 2_000;
 
-/** The part of the journal that the index holds. That part was synced before it was indexed. */
+/**
+ * Describes how much of the journal file has been indexed. That part was synced to disk before it
+ * was indexed.
+ */
 export interface Coverage {
-  /** The journal's second line. */
+  /** The random id on the journal's second line, which identifies the file that was indexed. */
   readonly seal: string;
   readonly bytes: number;
   readonly lines: number;
@@ -62,7 +65,7 @@ export class OutcomeIndex {
       rmSync(indexPathOf(journalPath) + suffix, { force: true });
   }
 
-  /** Null until the index has been built. */
+  /** How much of the journal has been indexed. Null until the index has been built. */
   coverage(): Coverage | null {
     const [row] = this.#query("SELECT * FROM coverage");
     if (row === undefined) return null;
@@ -87,7 +90,7 @@ export class OutcomeIndex {
     return rows.map((row) => unwrap(parseTxId(row["tx_id"])));
   }
 
-  /** Scans the whole index. */
+  /** Counts the aborts, by scanning the whole index. */
   countAborts(): number {
     const [row] = this.#query("SELECT count(*) AS n FROM outcome WHERE text GLOB 'abort*'");
     return Number(row?.["n"]);
@@ -108,8 +111,8 @@ export class OutcomeIndex {
   }
 
   /**
-   * Stores lines and the resulting coverage in one transaction. A null `coverage` leaves the stored
-   * one unchanged.
+   * Stores journal lines, and how much of the journal is now indexed, in one transaction. A null
+   * `coverage` leaves the stored one unchanged.
    */
   apply(lines: Iterable<OutcomeLine>, coverage: Coverage | null): void {
     this.#query("BEGIN IMMEDIATE");

@@ -10,12 +10,16 @@ import {
 import { LOCK_OUT_MARK, type OutcomeLine, parseLine } from "./outcome-format.ts";
 import type { Coverage } from "./outcome-index.ts";
 
-/** Enough bytes for the first two lines: the fingerprint and the seal. */
+/**
+ * Enough bytes for the journal's first two lines: the cluster's fingerprint and the file's random
+ * id (seal).
+ */
 const HEADER_BYTES = 256;
 /** Bytes per read: about 2,500 lines, so that each step takes little memory and time. */
 const CHUNK_BYTES = 64 * 1024;
 /**
- * Maximum length of a torn tail. It is large because a crash can turn a whole append into zeros.
+ * Maximum length of an incomplete last line. It is large because a crash can turn a whole append
+ * into zeros.
  */
 const TORN_BYTES_MAX = 1024 * 1024;
 
@@ -70,7 +74,8 @@ export class OutcomeReader implements AsyncDisposable {
    * been truncated.
    */
   async continues(coverage: Coverage): Promise<boolean> {
-    // Compare by prefix, because the file may have been truncated in the middle of the seal.
+    // Compare by prefix, because the file may have been truncated in the middle of its id line
+    // (seal).
     const seal = /^index:[^\0]*/.exec(this.#secondLine ?? "")?.[0];
     if (seal === undefined || !coverage.seal.startsWith(seal)) return false;
     if ((await this.#read(coverage.bytes - 1, 1)) === "\n") return true;
@@ -137,8 +142,8 @@ export class OutcomeReader implements AsyncDisposable {
     const fingerprint = first.startsWith(LOCK_OUT_MARK) ? first.slice(LOCK_OUT_MARK.length) : first;
     if (second === undefined || !/^0x[\da-f]{64}$/.test(fingerprint))
       throw lost(this.#path, "is damaged at line 1");
-    // The error does not quote the line, because the path may point to a key file, which looks the
-    // same.
+    // The error does not quote the first line, because the path may point to a key file by mistake,
+    // and a secret key looks like a fingerprint.
     if (fingerprint !== cluster)
       throw new Error(
         `${name} is not of this cluster: its first line is not the first charter's fingerprint ${cluster}. Correct "outcomesFile" or "charter"`,

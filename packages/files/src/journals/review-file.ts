@@ -37,7 +37,7 @@ export const REVIEW_FILE: SqliteFormat = {
 type Row = Record<string, unknown>;
 
 /**
- * Stores a node's review of the contract's records in an SQLite file.
+ * Stores a node's progress in checking the contract's records for forgeries, in an SQLite file.
  * @param access "guest" for a command that opens the file while the node may be running
  */
 export function createReviewFile(

@@ -1,6 +1,9 @@
 import type { SqliteFormat } from "@quorate/sqlite";
 
-/** A query must repeat this condition word for word to use the index of live slots. */
+/**
+ * The SQL condition for nonces that are not final. A query must repeat it word for word, or SQLite
+ * will not use the partial index.
+ */
 export const IS_LIVE = "state IN ('RESERVED', 'SIGNED', 'INCLUDED')";
 
 // Values and fees may exceed 64 bits, so they are decimal text.

@@ -16,8 +16,8 @@ export interface Row {
   readonly line: number;
   readonly cells: Result<{ readonly id: string; readonly value: string }, string>;
   /**
-   * True if joining two of the row's cells would give a different vote. If `cells` is an error,
-   * this is its cause.
+   * True if the row can be read two ways, because a delimiter may be part of a cell, as in
+   * `a,1,500`. If `cells` is an error, this is its cause.
    */
   readonly isAmbiguous?: boolean;
 }
@@ -51,7 +51,7 @@ export function findColumns(
   return ok({ idAt, valueAt });
 }
 
-/** For a message about missing columns. */
+/** Names the expected columns, for the error message about missing columns. */
 export function wantedColumns({ idColumn = "id", valueColumn = "value" }: ColumnNames): string {
   return `"${idColumn}" and "${valueColumn}" (--id-column and --value-column choose other names)`;
 }

@@ -41,7 +41,8 @@ export async function* csvRows(
     record_delimiter: "\n",
     max_record_size: ROW_CHARS_MAX,
     relax_column_count: true,
-    // The library would trim a tab that delimits an empty cell.
+    // Don't trim tab-separated files, because the parser would remove a tab that delimits an empty
+    // cell.
     trim: header.delimiter !== "\t",
     raw: true,
     on_record: (parsed: unknown, { lines }: Info) => {
@@ -117,7 +118,10 @@ function findSwallowedVote(record: readonly string[], line: number, header: Head
   return `a quote joins it with line ${second}, which looks like another vote: remove the quotes or the line break`;
 }
 
-/** False for an empty row, and for a repeated header, as in concatenated files. */
+/**
+ * Whether a row holds data. False for an empty row, and for a repeated header, as in concatenated
+ * files.
+ */
 function isData(cells: readonly string[], { names }: Header): boolean {
   return cells.some((cell) => cell !== "") && cells.some((cell, at) => cell !== names[at]);
 }

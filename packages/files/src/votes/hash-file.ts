@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { type Bytes, InputError } from "./stream.ts";
 
-/** Both are built into Solidity, under these names. */
+/** The supported hash functions. Solidity has both built in, under the same names. */
 export const HASH_ALGORITHMS = ["sha256", "keccak256"] as const;
 export type HashAlgorithm = (typeof HASH_ALGORITHMS)[number];
 

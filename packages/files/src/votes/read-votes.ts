@@ -27,15 +27,21 @@ export interface VoteFile {
    * files are sorted.
    */
   readonly votes: readonly FileVote[];
-  /** Rows that repeat an earlier id with the same value. */
+  /** The number of rows that repeat an earlier id with the same value. */
   readonly duplicates: number;
-  /** The rows that could be read two ways, such as `a,1,500`, and were taken as written. Missing if there are none. */
+  /**
+   * The line numbers of ambiguous rows, such as `a,1,500`, that were accepted with every delimiter
+   * as a column break. Absent if there are none.
+   */
   readonly ambiguousLines?: readonly number[];
 }
 
 interface ReadOptions extends ColumnNames {
   readonly valueBits: ValueBits;
-  /** Takes an ambiguous row such as `a,1,500` as written, instead of refusing it. All other checks apply. */
+  /**
+   * If true, an ambiguous row such as `a,1,500` is split at every delimiter instead of being
+   * refused. All other checks still apply.
+   */
   readonly asWritten?: boolean | undefined;
 }
 
@@ -58,7 +64,10 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^(?=.*[a-f])[\da-f]{32,64}$/i, "looks hexadecimal: write 0x before it"],
 ];
 
-/** Reads and checks a whole file of CSV or JSON Lines. With any problem it gives no votes at all. */
+/**
+ * Reads and validates a whole CSV or JSON Lines file of votes. If any row has a problem, no votes
+ * are returned.
+ */
 export async function readVotes(
   bytes: Bytes,
   options: ReadOptions,

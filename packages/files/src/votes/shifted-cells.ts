@@ -13,13 +13,16 @@ interface Split {
   readonly at: number;
   readonly text: string;
   /**
-   * `number`: 1,500. `padded`: 1,050. `long`: 1,500.00 or 1,250,000. `phrase`: Doe, Jo.
-   * `words`: Doe,Jo, which is also how most correct rows look.
+   * What the two cells look like when joined. `number`: 1,500. `padded`: 1,050. `long`: 1,500.00 or
+   * 1,250,000. `phrase`: Doe, Jo. `words`: Doe,Jo, which is also how most correct rows look.
    */
   readonly form: "number" | "padded" | "long" | "phrase" | "words";
 }
 
-/** The rows that have a split of the same form in the same column. They share one verdict. */
+/**
+ * The rows in which a cell may have been split in the same way and in the same column. They are all
+ * accepted or all refused.
+ */
 interface Suspects {
   readonly split: Split;
   readonly lines: number[];
@@ -59,7 +62,7 @@ export class ShiftedCells {
    */
   readonly #numberBalance: number[] = [];
   readonly #suspects = new Map<string, Suspects>();
-  /** The cell after the value in the previous row. */
+  /** The number in the column after the vote's value, in the previous row. */
   #previousNeighbour: number | null = null;
   /**
    * Whether the cell after the value has increased by one in every row. Null before the second row.
@@ -71,6 +74,7 @@ export class ShiftedCells {
   }
 
   /**
+   * Checks one row for a cell that may have been split.
    * @param raw the row as it is written
    * @returns whether the row could be read two ways
    */
@@ -151,7 +155,8 @@ export class ShiftedCells {
     const { valueAt } = this.#header;
     const spilledInto = Math.max(at, valueAt) + 1;
     if (this.#holdsConsecutiveInvoices(spilledInto)) return false;
-    // A leading zero is usual after a thousands separator, and rare in a number of its own.
+    // A leading zero, as in 1,050, is common after a thousands separator and rare in a separate
+    // number, so assume that the value was split.
     if (at === valueAt && form === "padded") return true;
     if (this.#holdsNumbers(spilledInto)) return false;
     if (form === "number" && this.#holdsShortAccounts(spilledInto)) return false;
@@ -165,8 +170,8 @@ export class ShiftedCells {
   }
 
   /**
-   * Whether the column's name suggests account numbers. An account may also be a name, so this
-   * applies only if the file has no unambiguous row.
+   * Whether the column's name suggests account numbers. An account column may also hold names, so
+   * this guess is used only if the file has no unambiguous row.
    */
   #holdsShortAccounts(at: number): boolean {
     const hasUnambiguousRow = this.#numberBalance.length > 0;
@@ -174,8 +179,8 @@ export class ShiftedCells {
   }
 
   /**
-   * Whether the column holds consecutive invoice numbers. If so, no row is shifted, because it
-   * would break the sequence.
+   * Whether the column holds consecutive invoice numbers. If so, no row can have an extra
+   * delimiter, because that would break the sequence.
    */
   #holdsConsecutiveInvoices(at: number): boolean {
     const { names, valueAt } = this.#header;

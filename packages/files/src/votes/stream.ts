@@ -9,7 +9,10 @@ export type Bytes = AsyncIterable<Uint8Array>;
  */
 export const ROW_CHARS_MAX = 262_144;
 
-/** A fault after which a file can't be read any further. The message follows the file's name. */
+/**
+ * An error after which a file can't be read any further. Its message is worded to follow the file's
+ * name.
+ */
 export class InputError extends Error {
   override readonly name = "InputError";
 }
