@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Result } from "@quorate/core";
 
-/** The message says what is wrong and what to do. */
+/** A failed migration. The message says what is wrong and what to do. */
 export class MigrationError extends Error {
   override readonly name = "MigrationError";
   readonly code = "MIGRATION";

@@ -1,4 +1,5 @@
-// Verifies what the pre-charter release signed. Nothing here loads a network module.
+// Verifies evidence that was signed by the legacy release, which had no charters. This entry point
+// loads no network module.
 export { verifyEvidenceFile } from "./evidence/evidence-file.ts";
 export { hasEvidenceMark } from "./evidence/file-shape.ts";
 export {

@@ -11,7 +11,7 @@ export class Sample {
     if (++this.#count <= EXAMPLES_MAX) this.#names.push(txId ?? key);
   }
 
-  /** One sentence with the first few ids, or none if no id was added. */
+  /** Returns one sentence that lists the first few ids, or an empty array if no id was added. */
   describe(what: string): readonly string[] {
     const more = this.#count > EXAMPLES_MAX ? ` and ${this.#count - EXAMPLES_MAX} more` : "";
     return this.#count === 0 ? [] : [`${what}: ${this.#names.join(", ")}${more}`];

@@ -3,7 +3,10 @@ import { createReadStream } from "node:fs";
 import { type Bytes32, parseBytes32, unwrap, whyUnreadable } from "@quorate/core";
 import { MigrationError } from "./errors.ts";
 
-/** @throws MigrationError naming the file */
+/**
+ * The SHA-256 of a file's content.
+ * @throws MigrationError naming the file
+ */
 export async function sha256OfFile(path: string): Promise<Bytes32> {
   const hash = createHash("sha256");
   try {

@@ -150,9 +150,9 @@ function needsTally(type: ViolationType): boolean {
 }
 
 /**
- * The trustee sets needed to verify the evidence, oldest first. These are the sets of the epochs
- * that it refers to, plus the newest set that lists the publisher or the exporter, if either is in
- * none of those.
+ * The trustee sets that are needed to verify the evidence, oldest first: those of the epochs that
+ * it refers to. If the message's publisher or the exporting node is in none of them, the newest set
+ * that lists that node is added.
  */
 function neededSets(
   evidence: Evidence,

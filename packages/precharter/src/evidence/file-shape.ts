@@ -50,7 +50,7 @@ export function canonicalText(content: EvidenceFile | Omit<EvidenceFile, "signat
   return `${JSON.stringify(content, null, 2)}\n`;
 }
 
-/** Whether canonical bytes begin with this format's mark. */
+/** Whether the bytes begin with the format name of a legacy evidence file, in canonical form. */
 export function hasEvidenceMark(bytes: Uint8Array): boolean {
   const start = Buffer.from(`{\n  "format": "${EVIDENCE_FORMAT}"`);
   return start.equals(bytes.subarray(0, start.length));
@@ -70,7 +70,8 @@ export function readCanonical(bytes: Uint8Array): Result<EvidenceFile, string> {
 const BASE64 = textLike(/^[A-Za-z0-9+/]*={0,2}$/, "base64");
 const DIGITS = textLike(/^(?:0|[1-9][0-9]{0,18})$/, "a number in decimal digits");
 const HEX_32 = textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits");
-// For sentences and topic names. Only the file's size limits their length.
+// Free text, such as a sentence or a topic name. Only the limit on the file's size bounds its
+// length.
 const PRINTABLE = textLike(/^[ -~]*$/, "printable text");
 
 const nodeId = parsedBy(parseNodeId);
@@ -127,7 +128,7 @@ const EVIDENCE: Readonly<Record<ViolationType, Reader<Evidence>>> = {
   }),
 };
 
-/** Reads the fields that evidence of its type has. */
+/** Parses evidence, whose fields depend on its type. */
 export const evidenceOf: Reader<Evidence> = (input, at) => {
   const type = VIOLATION_TYPES.find(
     (t) => typeof input === "object" && input !== null && "type" in input && input.type === t,

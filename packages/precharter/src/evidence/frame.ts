@@ -3,15 +3,15 @@ import { decodeVote, splitFields, type Vote } from "./vote.ts";
 
 /** One trustee's votes under one signature, as gossip carried them. Not verified. */
 export interface Frame {
-  /** The first vote. The others name the same cluster, epoch and trustee. */
+  /** The frame's first vote. All its other votes name the same cluster, epoch and trustee. */
   readonly vote: Vote;
   readonly signature: Uint8Array;
-  /** What the signature must cover. */
+  /** The bytes against which the signature must be verified. */
   readonly signedBytes: Uint8Array;
 }
 
 const FRAME_VERSION = 1;
-/** The version byte, then 64 bytes of signature. */
+/** The offset at which a frame's signature ends: one version byte, then 64 bytes of signature. */
 const SIGNATURE_END = 65;
 const EXTENSION_MARK = 0xff;
 
@@ -27,7 +27,7 @@ function haveSameVoter(a: Vote, b: Vote): boolean {
   return a.clusterId === b.clusterId && a.epoch === b.epoch && a.nodeId === b.nodeId;
 }
 
-/** Null unless every byte belongs to a well-formed frame. */
+/** Decodes a signed batch of votes. Null unless every byte belongs to a well-formed frame. */
 export function decodeFrame(bytes: Uint8Array): Frame | null {
   if (bytes.length > LIMITS.voteFrameBytesMax || bytes[0] !== FRAME_VERSION) return null;
   const [high = 0, low = 0] = bytes.subarray(SIGNATURE_END);

@@ -30,7 +30,7 @@ import { readJson } from "@quorate/files";
 export interface Trustee {
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
-  /** Ed25519, 32 bytes. */
+  /** The trustee's Ed25519 public key, 32 bytes. */
   readonly publicKey: Uint8Array;
   readonly evmAddress: EvmAddress;
 }
@@ -40,7 +40,7 @@ export interface TrusteeSet {
   readonly clusterId: ClusterId;
   readonly epoch: Epoch;
   readonly threshold: number;
-  /** Sorted by node id. */
+  /** The set's trustees, sorted by node id. */
   readonly trustees: readonly Trustee[];
   readonly byNodeId: ReadonlyMap<NodeId, Trustee>;
   readonly byPeerId: ReadonlyMap<PeerId, Trustee>;
@@ -95,7 +95,7 @@ export function loadClusterFile(path: string): Result<TrusteeSet, string> {
   return json.ok ? readTrusteeSet(json.value, subject) : err(`${subject} ${json.error.why}`);
 }
 
-/** Names a trustee set: 64 hexadecimal digits, without 0x. */
+/** The hash that identifies a trustee set, as 64 hexadecimal digits without 0x. */
 export function trusteeSetFingerprint(set: TrusteeSet): string {
   const { clusterId, epoch, threshold } = set;
   const trustees = set.trustees.map(({ nodeId, peerId, publicKey, evmAddress }) => ({

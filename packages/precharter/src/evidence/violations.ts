@@ -24,7 +24,7 @@ import { verifyVote, voterOf } from "./vote.ts";
 // The pre-charter rules for evidence. They are frozen, and must not follow later changes in core.
 // Each finding's sentence is signed, so its wording is part of the format.
 
-/** What verified evidence proves, in one sentence, and against whom. */
+/** The result of verifying evidence: the offender, and one sentence that describes the offence. */
 export interface Finding {
   readonly nodeId: NodeId;
   readonly peerId: PeerId;

@@ -45,7 +45,7 @@ export interface StoredVote {
   readonly vote: Vote;
   readonly json: VoteJson;
   readonly signature: Uint8Array;
-  /** What the signature must cover. */
+  /** The bytes against which the signature must be verified. */
   readonly signedBytes: Uint8Array;
 }
 

@@ -19,13 +19,15 @@ import {
   wordOf,
 } from "@quorate/core";
 
-// The list of old ids is ASCII text: one line of JSON, then a line for each id, sorted by key.
-// The charter holds the SHA-256 of the whole file.
+// The file format of the list of ids that the old cluster used. It is ASCII text: one line of JSON,
+// then a line for each id, sorted by the id's contract key. The new cluster's charter holds the
+// file's SHA-256.
 
 export const LIST_FILE = "old-ids.txt";
 
 /**
- * In ascending precedence: if the sources disagree about an id, the later state in this list wins.
+ * The possible states of an old id, in ascending precedence. If the sources disagree about an id,
+ * the later state in this list wins.
  */
 export const STATES = ["OPEN", "ABORTED", "DECIDED", "DISPUTED", "RECORDED"] as const;
 export type State = (typeof STATES)[number];
@@ -33,14 +35,17 @@ export type State = (typeof STATES)[number];
 export const isUnfinished = (state: State): boolean => state !== "RECORDED" && state !== "ABORTED";
 
 export interface OldId {
-  /** Its key in the old contract. */
+  /** The key under which the old contract stores this id. */
   readonly key: Bytes32;
   readonly state: State;
-  /** Decimal, like the block number. */
+  /** The id's value, or null if it has none. Like `blockNumber`, it is decimal text. */
   readonly value: string | null;
   readonly blockNumber: string | null;
   readonly txHash: string | null;
-  /** Null if the id is known only from the contract, which stores keys and not ids. */
+  /**
+   * The transaction id. Null if it is known only from the contract, which stores hashed keys and
+   * not ids.
+   */
   readonly txId: TxId | null;
 }
 
@@ -63,7 +68,7 @@ export const headerJson = fieldsOf({
 });
 export type ListHeader = ReadBy<typeof headerJson>;
 
-/** A line with the longest id and value takes 314 bytes. */
+/** Maximum length of a line. A line with the longest id and value takes 314 bytes. */
 export const LINE_BYTES_MAX = 512;
 const LINE =
   /^(0x[\da-f]{64}) ([A-Z]+) (?:-|(\d{1,20})) (?:- -|(\d{1,20}) (0x[\da-f]{64}))(?: (.+))?$/;
@@ -73,7 +78,7 @@ export function formatLine({ key, state, value, blockNumber, txHash, txId }: Old
   return txId === null ? `${line}\n` : `${line} ${txId}\n`;
 }
 
-/** Null if the line is malformed. */
+/** Parses one line of the list of old ids. Null if the line is malformed. */
 export function parseLine(line: string): OldId | null {
   const [, key, word, value = null, blockNumber = null, txHash = null, id] = LINE.exec(line) ?? [];
   const state = STATES.find((one) => one === word);

@@ -21,7 +21,10 @@ const linesOf = (path: string) => lineBatches(path, createReadStream(path, "lati
 export class OldIdList {
   readonly header: ListHeader;
   readonly #path: string;
-  /** Stays open, so that a running node still answers after the file is moved or deleted. */
+  /**
+   * The list's file descriptor. It stays open, so that a running node can still read the list after
+   * the file is moved or deleted.
+   */
   #file = -1;
   /**
    * The first 64 bits of each key, ascending. `#offsets` has the file offset of each key's line.
@@ -56,8 +59,9 @@ export class OldIdList {
   }
 
   /**
-   * Compares only 64-bit prefixes. With a million old ids, one new id in 10^13 is a false positive,
-   * and all nodes refuse that id consistently.
+   * Whether the old cluster used this id. Only the first 64 bits of the key are compared. With a
+   * million old ids, one new id in 10^13 is a false positive, and all nodes refuse that id
+   * consistently.
    */
   has(txId: TxId): boolean {
     const prefix = prefixOf(recordKeyOf(this.header.clusterId, txId));

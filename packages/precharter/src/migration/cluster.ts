@@ -26,7 +26,10 @@ export interface ClusterRequest extends Choices {
   readonly old: OldSubmitter;
   /** A backup to read instead of etcd and PostgreSQL. */
   readonly backup?: string | undefined;
-  /** The handover folders that the trustees sent. */
+  /**
+   * The folders that the trustees sent to the operator, each with one trustee's public identity and
+   * journals.
+   */
   readonly handovers: readonly string[];
   readonly out: string;
   readonly dryRun: boolean;
@@ -34,7 +37,10 @@ export interface ClusterRequest extends Choices {
 
 export interface ClusterReport {
   readonly outcome: "written" | "unchanged" | "dry-run";
-  /** A dry run's fingerprint means nothing, because each first charter has a random part. */
+  /**
+   * The new cluster's first charter. Do not use a dry run's fingerprint, because each run adds a
+   * different random part.
+   */
   readonly charter: Charter;
   readonly oldIdsSha256: Bytes32;
   readonly oldContract: string;
@@ -119,7 +125,10 @@ export async function migrateCluster(
   return { outcome: dryRun ? "dry-run" : "written", charter: plan.charter, ...facts };
 }
 
-/** @returns warnings */
+/**
+ * Copies the old cluster's etcd and PostgreSQL data.
+ * @returns warnings for the operator
+ */
 async function copyStores(
   history: History,
   { old, backup, dryRun }: ClusterRequest,
@@ -149,7 +158,10 @@ function summarise(collected: CollectedIds): Pick<ClusterReport, "ids" | "unfini
   return { ids, unfinished };
 }
 
-/** @returns the charter that the earlier run made */
+/**
+ * Verifies the output of an earlier migration run.
+ * @returns the charter that the earlier run made
+ */
 async function verifyEarlierRun(
   request: ClusterRequest,
   { charter: planned }: Plan,
@@ -192,7 +204,7 @@ async function publish(plan: Plan, facts: object, scratch: string, out: string):
   const list = join(draft, LIST_FILE);
   for (const { nodeId } of plan.charter.trustees) {
     const own = join(draft, nodeId, LIST_FILE);
-    // Some file systems have no hard links.
+    // Fall back to a copy, because some file systems have no hard links.
     await link(list, own).catch(() => copyFile(list, own));
   }
   for (const path of [HISTORY_FILE, ...files.map((file) => file.path)])

@@ -8,7 +8,8 @@ import { must, requireFileIn } from "../errors.ts";
 import type { OldNode } from "../source/configuration.ts";
 import { type JournalFiles, type Journals, readJournals } from "../source/journals.ts";
 
-// A handover is the folder that a trustee sends to the operator: its card and its journals, and no key.
+// A handover is the folder that a trustee sends to the operator for a migration. It holds the
+// trustee's public identity file and its journals, but no private key.
 
 export const HANDOVER = "handover";
 export const CARD = "card.json";

@@ -30,11 +30,11 @@ import { changedTerms, changedTrustees } from "./terms.ts";
 
 export interface JoinRequest {
   readonly old: OldNode;
-  /** This trustee's folder of the operator's directory. */
+  /** The folder that the operator's migration step made for this trustee. */
   readonly folder: string;
   /** The directory that `prepareTrustee` made. */
   readonly out: string;
-  /** This trustee's own endpoints. */
+  /** The URLs of this trustee's own RPC endpoints. */
   readonly rpc: readonly string[];
   /** A backup to read instead of the old etcd. */
   readonly backup?: string | undefined;
@@ -48,14 +48,15 @@ export interface JoinRequest {
 
 export interface JoinReport extends Review {
   /**
-   * "refused": the review found a fault. "unaccepted": it found changes, and `acceptChanges` was
-   * not set. "restored": a second run replaced a missing or damaged list.
+   * What the join did. "refused": verification found an error. "unaccepted": the new cluster
+   * differs from the old one, and `acceptChanges` was not set. "restored": a second run replaced a
+   * missing or damaged list of old ids.
    */
   readonly outcome: "written" | "restored" | "unchanged" | "dry-run" | "refused" | "unaccepted";
   readonly charter: Charter;
   readonly list: ListHeader;
   readonly finality: Finality;
-  /** Null in etcd mode, where the submitter pays the fees. */
+  /** The node's maximum gas price. Null in etcd mode, where the submitter pays the fees. */
   readonly feeCapGwei: number | null;
   readonly votes: number;
   readonly droppedSettings: readonly string[];
@@ -102,7 +103,9 @@ export interface Migrated {
   readonly list: OldIdList;
 }
 
-/** Opens the first charter in a directory, and the list that it names. */
+/**
+ * Opens the first charter in a directory, and the list of old ids whose hash that charter contains.
+ */
 export async function openMigrated(directory: string): Promise<Migrated> {
   const { charter } = must(loadCharter(join(directory, "charter.json")));
   if (charter.precharter === undefined)
@@ -166,8 +169,8 @@ async function reviewAll(
   const warnings = await checkContract(history, collected, contract);
   const ids = await reviewIds(list, collected);
   const faults = [...reviewMembers(charter, trustees, self, folder), ...ids.faults];
-  // Keys are derived from the cluster's name, so under another name the list would block the wrong
-  // ids.
+  // Contract keys are derived from the cluster's name, so a list made for another name would block
+  // the wrong ids.
   if (header.clusterId !== clusterId)
     faults.push(`the list of old ids belongs to cluster ${header.clusterId}, not to ${clusterId}`);
   if (header.chainId !== charter.chainId)
@@ -181,7 +184,8 @@ async function reviewAll(
     ...warnings,
     ...ids.changes,
   ];
-  // An endpoint without the logs looks like an empty contract, which would not contradict any list.
+  // Warn if no record was found. An endpoint that has pruned its logs looks like an empty contract,
+  // and any list of old ids would then pass.
   if (history.count("contract_record") === 0)
     changes.push(
       `your endpoints show no record in ${header.contractAddress}: check that it is the old contract, and that they keep all logs`,

@@ -18,7 +18,7 @@ import { type Rewritten, rewrite } from "./rewrite.ts";
 export const NODE_FILE = "node.json";
 const OUTCOMES_FILE = "outcomes.journal";
 
-/** The only settings that are taken from the operator's folder. */
+/** The only node settings that are taken from the files that the operator prepared. */
 const FROM_OPERATOR = [
   "clusterId",
   "charter",
@@ -34,8 +34,8 @@ const FROM_OPERATOR = [
   "sender.feeCapGwei",
 ];
 /**
- * Credential file names are fixed, so that the operator can't name the node's key as a password
- * file and have the node send it.
+ * Credential files have fixed names. Otherwise a malicious operator could name the node's private
+ * key as a password file, and the node would send it to a server.
  */
 const CREDENTIALS = {
   "etcd.caFile": "etcd-ca.pem",
@@ -46,8 +46,8 @@ const CREDENTIALS = {
 };
 
 /**
- * The epoch of imported votes. No charter has it, so they are never cast again: a node resends a
- * journal's vote only under that vote's epoch.
+ * The epoch given to votes that are imported from the old journal. No charter has this epoch, so
+ * the node never resends those votes.
  */
 const IMPORTED_EPOCH = Number.MAX_SAFE_INTEGER;
 
@@ -57,7 +57,7 @@ export interface NodeFiles {
   /** The operator chose `finality` and `feeCapGwei`. The old node's configuration had neither. */
   readonly finality: Finality;
   readonly feeCapGwei: number | null;
-  /** Changes in these settings that the trustee must accept. */
+  /** The differences between the node's old and new settings, which the trustee must accept. */
   readonly changes: readonly string[];
 }
 
@@ -143,8 +143,8 @@ export async function writeNodeFiles(
   },
 ): Promise<void> {
   await copyList(parts.listFile, out);
-  // Once the outcome journal exists, a node may have run here. Such a node must never get fresh
-  // journals or the marker "blocks/new".
+  // Create the journals only if there is no outcome journal yet. If it exists, a node may have run
+  // here, and resetting that node's state could make it sign twice.
   if (!existsSync(join(out, OUTCOMES_FILE))) {
     await putFiles(out, parts.copies);
     await importVotes(join(out, "votes.journal"), parts.charter, parts.journals);

@@ -16,7 +16,9 @@ import type { OldTrustees } from "../source/trustees.ts";
 import type { Handover } from "./handover.ts";
 import { rewrite, withOldTokens } from "./rewrite.ts";
 
-/** What the operator chooses for the new cluster. Anything that is left out stays as it was. */
+/**
+ * The operator's settings for the new cluster. An omitted setting keeps the old cluster's value.
+ */
 export interface Choices {
   readonly order: "etcd" | "trustees";
   readonly name?: ClusterId | undefined;
@@ -36,7 +38,8 @@ export interface Plan {
 }
 
 /**
- * The handovers of the old trustees that join the new cluster.
+ * Selects the old trustees that join the new cluster, with the files that each has sent to the
+ * operator.
  * @throws MigrationError listing every problem
  */
 export function chooseMembers(
@@ -76,7 +79,7 @@ export function chooseMembers(
   return members;
 }
 
-/** In BFT mode only these settings of the old submitter have an effect. */
+/** The old submitter's settings that still apply in BFT mode, which has no submitter. */
 const KEPT_WITHOUT_SUBMITTER =
   /^(clusterId|chain\.(?!timeoutMs).*|protocol\.(policy|settleMs|deadlineMs)|sender\.feeCapGwei)$/;
 
@@ -149,7 +152,10 @@ function cardOf({ trustee, cardFile }: Handover): PlannedFile {
   return { path: cardPathOf(trustee.nodeId), content: textOf(cardFile), secret: false };
 }
 
-/** @throws MigrationError */
+/**
+ * Reads a text file.
+ * @throws MigrationError
+ */
 export function textOf(path: string): string {
   const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
   if (text.ok) return text.value;

@@ -28,9 +28,10 @@ export interface PrepareReport {
 }
 
 /**
- * Migration step 1, run by each trustee: makes its new directory and its handover. The node key is
- * kept, because it proves the trustee's identity. The EVM key is new, because the old cluster's
- * creator saw the old one. A second run keeps the keys, and copies the journals again.
+ * Migration step 1, run by each trustee: creates its new directory, and the folder that it sends to
+ * the operator. The node key is kept, because it proves the trustee's identity. The EVM key is new,
+ * because the old cluster's creator saw the old one. A second run keeps the keys, and copies the
+ * journals again.
  */
 export async function prepareTrustee(request: PrepareRequest): Promise<PrepareReport> {
   const { old, out, dryRun } = request;
@@ -60,7 +61,10 @@ export async function prepareTrustee(request: PrepareRequest): Promise<PrepareRe
   return { nodeId, address, ...counts, handover: join(out, HANDOVER), warnings };
 }
 
-/** The card in a prepared directory. @throws MigrationError unless it is this old node's */
+/**
+ * Reads the trustee's public identity file from a prepared directory.
+ * @throws MigrationError unless it belongs to this old node
+ */
 export function readOwnCard({ settings, pathOf }: OldNode, directory: string): Card {
   requireFileIn(directory, CARD, "the directory that `quorate migrate prepare` made");
   const card = readCard(join(directory, CARD));

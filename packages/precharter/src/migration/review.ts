@@ -8,14 +8,14 @@ import type { OldTrustees } from "../source/trustees.ts";
 import { readCard } from "./handover.ts";
 import { cardPathOf } from "./plan.ts";
 
-// A trustee compares the operator's work with sources of its own.
+// Lets a trustee verify the operator's migration output against the trustee's own sources.
 
 export interface Review {
-  /** Problems that forbid joining, and that a trustee can't accept. */
+  /** Errors that prevent the trustee from joining. They can't be overridden. */
   readonly faults: readonly string[];
   /** Differences that a trustee may accept. */
   readonly changes: readonly string[];
-  /** All ids that the list blocks but the trustee's own sources lack. */
+  /** The ids that the operator's list marks as used, but that the trustee's own sources lack. */
   readonly unknownIds: readonly string[];
 }
 
@@ -77,9 +77,9 @@ const hasSameKeys = (a: Trustee | undefined, b: Trustee): boolean =>
   a?.peerId === b.peerId && a.evmAddress === b.evmAddress;
 
 /**
- * Verifies a charter's members against the old trustees and their cards.
+ * Verifies a charter's members against the old trustees and their public identity files (cards).
  * @param folder holds the cards
- * @returns the faults
+ * @returns the errors found
  */
 export function reviewMembers(
   charter: Charter,

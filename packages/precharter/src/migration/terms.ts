@@ -32,7 +32,10 @@ export function changedTerms(
   return changes;
 }
 
-/** How etcd's trustee set differs from one that the trustee trusts, a sentence each. */
+/**
+ * Lists the differences between the trustee set in etcd and a set that this trustee trusts, in one
+ * sentence each.
+ */
 export function changedTrustees(set: TrusteeSet, trusted?: TrusteeSet): readonly string[] {
   const membersOf = ({ trustees }: TrusteeSet) =>
     new Set(trustees.map(({ nodeId, peerId }) => `${nodeId} (${peerId})`));

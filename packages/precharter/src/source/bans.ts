@@ -28,7 +28,10 @@ import { asFields, bytesIn, type Fields, fieldsIn } from "./stored-json.ts";
 export interface Proofs {
   /** The bans whose proof was verified, sorted by peer id. */
   readonly proven: readonly OldBan[];
-  /** Why other stored evidence of a double vote or an invalid signature failed verification. */
+  /**
+   * For each stored proof of a double vote or an invalid signature that failed verification, the
+   * reason.
+   */
   readonly failures: readonly string[];
 }
 
@@ -102,8 +105,9 @@ function voteSignedBy(peerId: PeerId, json: VoteJson, clusterId: ClusterId): Vot
 }
 
 /**
- * Whether the frame verifies under any key that its voter had in any set. Without this check, a set
- * with a false key for an honest trustee would make all its frames look forged.
+ * Whether a batch of votes verifies under any key that its voter had in any trustee set. Without
+ * this check, a set with a false key for an honest trustee would make all of that trustee's votes
+ * look forged.
  */
 function isSignedByItsVoter(data: string, sets: readonly TrusteeSet[]): boolean {
   const frame = decodeFrame(fromBase64(data) ?? new Uint8Array());

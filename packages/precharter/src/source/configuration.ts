@@ -128,7 +128,10 @@ export function readSettings(file: string): FlatSettings {
   return flatten(json.value);
 }
 
-/** @throws MigrationError with this heading and every problem */
+/**
+ * Validates old settings against a schema.
+ * @throws MigrationError with this heading and every problem
+ */
 export function checked<T>(schema: z.ZodType<T>, settings: FlatSettings, heading: string): T {
   const result = schema.safeParse(nest(settings), {
     error: ({ input }) => (input === undefined ? "is missing" : undefined),

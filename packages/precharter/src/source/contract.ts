@@ -10,14 +10,17 @@ import type { CollectedIds } from "./ids.ts";
 import { BATCH_ROWS, type Progress } from "./servers.ts";
 
 /**
- * Setting this submitter closes the old contract, since no key is known for the address. The
- * contract rejects the zero address.
+ * Making this address the old contract's submitter blocks all further writes, since no key is known
+ * for it. The contract would reject the zero address.
  */
 const NO_SUBMITTER = "0x000000000000000000000000000000000000dead";
-/** Keys per contract call, which keeps each call far below the endpoints' gas limits. */
+/**
+ * How many keys are looked up in one contract call. This keeps each call far below the endpoints'
+ * gas limits.
+ */
 const KEYS_PER_CALL = 200;
 
-/** A tag, or a number of confirmations. */
+/** When a block counts as final: a JSON-RPC block tag, or a number of confirmations. */
 export type Finality = "finalized" | "safe" | number;
 
 export interface OldContract {
@@ -25,7 +28,7 @@ export interface OldContract {
   readonly chainId: number;
   readonly contractAddress: EvmAddress;
   readonly fromBlock: number;
-  /** Default: each endpoint's newest block. */
+  /** The last block to read. Defaults to each endpoint's newest block. */
   readonly toBlock?: number | undefined;
 }
 

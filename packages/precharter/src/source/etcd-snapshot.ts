@@ -1,8 +1,9 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { MigrationError } from "../errors.ts";
 
-// An etcd snapshot is a bbolt file: a B+tree of pages, in little-endian order. Its bucket "key" maps
-// each revision to a protobuf KeyValue. Reading it here spares every trustee an etcd of its own.
+// An etcd snapshot is a bbolt file: a B+tree of pages, in little-endian order. Its bucket "key"
+// maps each revision to a protobuf KeyValue. Parsing it directly means that a trustee needs no etcd
+// server to read a backup.
 
 const MAGIC = 0xed0cdaed;
 const VERSION = 2;
@@ -26,7 +27,7 @@ export function* writesInSnapshot(path: string): Generator<readonly [string, str
     const bucket = entriesOf(root, readPage).find(([name]) => String(name) === "key")?.[1];
     if (bucket === undefined) throw new Error("it has no keys");
     const pageId = bucket.readBigUInt64LE(0);
-    // A small bucket has its page right after its header.
+    // bbolt stores a small bucket inline, with its page right after its header.
     const top = pageId === 0n ? bucket.subarray(HEADER_BYTES) : readPage(pageId);
     for (const [revision, message] of entriesOf(top, readPage)) {
       const fields = textFieldsOf(message);

@@ -23,7 +23,10 @@ export type Cells = readonly (string | null)[];
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-/** A copy of all that a pre-charter cluster stored. The migration reads each source once, into this file. */
+/**
+ * An SQLite file with a copy of all the old cluster's data. The migration reads each source once,
+ * into this file.
+ */
 export class History implements Disposable {
   readonly database: DatabaseSync;
 
@@ -58,7 +61,10 @@ export class History implements Disposable {
     });
   }
 
-  /** @param column if given, list only the tables that have this column */
+  /**
+   * Lists the copied tables.
+   * @param column if given, list only the tables that have this column
+   */
   tables(column: string | null = null): readonly string[] {
     const query = `
       SELECT DISTINCT t.name FROM sqlite_schema t, pragma_table_info(t.name) c
@@ -75,7 +81,7 @@ export class History implements Disposable {
   }
 
   /**
-   * Yields nothing if the table was not copied.
+   * Yields a copied table's rows, or nothing if the table was not copied.
    * @param columns an SQL select list
    */
   *select(columns: string, table: string): Generator<Cells> {

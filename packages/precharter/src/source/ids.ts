@@ -13,16 +13,16 @@ export const ID_SECTIONS = [
   "votes",
 ];
 /**
- * This table is skipped: a receipt quotes the id of a refused message, which any third party could
- * have sent.
+ * The table of receipts is not searched for used ids. A receipt quotes the id of a refused message,
+ * which any third party could have sent.
  */
 const RECEIPTS = "discard_receipts";
 
 type Mention = readonly [id: unknown, state?: State | undefined, value?: unknown];
 
 /**
- * Maps stored statuses to states. An id that a store calls confirmed is DISPUTED, until the
- * contract's record upgrades it to RECORDED.
+ * Maps the old stores' statuses to the states in the list of old ids. An id that a store calls
+ * confirmed is only DISPUTED, until the contract's record upgrades it to RECORDED.
  */
 const STATE_OF: ReadonlyMap<unknown, State> = new Map([
   ["ABORT", "ABORTED"],

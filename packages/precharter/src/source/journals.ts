@@ -12,7 +12,10 @@ import { readText } from "@quorate/files";
 import { MigrationError } from "../errors.ts";
 import type { History } from "./history.ts";
 
-/** The limit is generous, because the old node truncated its vote journal only at start-up. */
+/**
+ * Maximum size of an old journal file. It is generous, because the old node truncated its vote
+ * journal only at start-up.
+ */
 const JOURNAL_BYTES_MAX = 500 * 1_048_576;
 const DROPPED_MARK = "# older entries were dropped";
 
@@ -23,7 +26,7 @@ export interface JournalFiles {
 
 export interface Journals {
   readonly votes: readonly { readonly txId: TxId; readonly value: Value }[];
-  /** Lines of JSON, not verified. */
+  /** The lines of the accusation journal, as unverified JSON text. */
   readonly accusations: readonly string[];
   /** One sentence for each sign that votes or proofs were lost. */
   readonly warnings: readonly string[];

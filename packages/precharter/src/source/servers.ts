@@ -27,7 +27,10 @@ export async function copyEtcd(
     );
 }
 
-/** Whether the copied keys hold the lease of a node or a submitter. */
+/**
+ * Whether the copied etcd keys show that a node or a submitter of the old cluster was still
+ * running.
+ */
 export function hasRunningProcess(history: History): boolean {
   return [...history.etcdKeys("nodes/"), ...history.etcdKeys("locks/election/")].length > 0;
 }

@@ -13,8 +13,8 @@ export interface OldTrustees extends Proofs {
 }
 
 /**
- * Who the trustees were, and who was banned.
- * @param trusted a set that does not come from etcd
+ * Reads the old cluster's trustees and bans.
+ * @param trusted a trustee set from a source other than etcd
  * @throws MigrationError if etcd held no pre-charter cluster
  */
 export function readTrustees(
