@@ -45,12 +45,18 @@ export function trackChild(
   tellWatchdog(`+ ${child.pid} ${orphanSignal}\n`);
 }
 
-/** Takes an ended child off the list, so that its pid, once reused, is never signalled. */
+/**
+ * Unregisters a child that has exited, so that another process which reuses its pid is never
+ * signalled.
+ */
 export function untrackChild(pid: number): void {
   if (live.delete(pid)) tellWatchdog(`- ${pid}\n`);
 }
 
-/** Stops one after another. Rejects with the first failure after all have been tried. */
+/**
+ * Stops the processes one after another. If any fails, the rest are still stopped, and the call
+ * rejects with the first failure.
+ */
 export async function stopEach(all: readonly Stoppable[], options?: Cancellable): Promise<void> {
   const failures: unknown[] = [];
   for (const one of all) await one.stop(options).catch((error: unknown) => failures.push(error));
@@ -85,10 +91,11 @@ function startWatchdog(): ChildProcess {
     cwd: "/",
     env: {},
   });
-  // Best effort: without the watchdog the exit hook still works.
+  // Ignore a failure to start the watchdog shell. The exit hook still kills the children on a
+  // normal exit.
   child.on("error", () => {});
   child.stdin?.on("error", () => {});
-  // Neither the shell nor its pipe may keep this process alive.
+  // Neither the watchdog shell nor its pipe may keep this process alive.
   child.unref();
   if (child.stdin instanceof Socket) child.stdin.unref();
   return child;

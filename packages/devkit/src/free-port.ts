@@ -4,10 +4,9 @@ import { createServer } from "node:net";
 import { DevkitError, hasCode } from "./errors.ts";
 import type { Cancellable } from "./wait-until.ts";
 
-// Below the range the kernel hands out to outgoing connections (32768-60999 on
-// Linux, 49152-65535 on macOS). A port picked by listen(0) lies inside it, so
-// any client connection may take it while a killed server is down, and the
-// server could then not come back on its own address.
+// Ports are chosen below the kernel's ephemeral range (32768-60999 on Linux, 49152-65535 on macOS).
+// A port from listen(0) lies inside that range, so an outgoing connection could take it while a
+// killed server is down, and prevent the server's restart.
 const PORT_MIN = 20_000;
 const PORT_MAX_EXCLUSIVE = 32_000;
 const ATTEMPTS_MAX = 2_000;
@@ -22,7 +21,10 @@ let last = randomInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
 const BLOCK_PORTS = 16;
 const leases = new Map<number, Promise<boolean>>();
 
-/** False only if another process has the lease. */
+/**
+ * Reserves the block of ports that contains `port`. Resolves to false only if another process has
+ * reserved it.
+ */
 function leaseBlockOf(port: number): Promise<boolean> {
   const block = Math.floor(port / BLOCK_PORTS);
   const lease =
@@ -52,7 +54,10 @@ export async function freePort({ signal }: Cancellable = {}): Promise<number> {
   throw new DevkitError("PORT_TAKEN", `no free TCP port found in ${ATTEMPTS_MAX} attempts`);
 }
 
-/** Null when the port can be listened on; else the system's code, such as EADDRINUSE. */
+/**
+ * Tries to listen on a port. Resolves to null on success, or else to the error code, such as
+ * EADDRINUSE.
+ */
 export async function listenProblem(port: number, host = "127.0.0.1"): Promise<string | null> {
   const server = createServer().listen({ host, port, exclusive: true });
   return await once(server, "listening").then(

@@ -9,7 +9,8 @@ import { environmentWithout, runProgram } from "./run-program.ts";
 
 /** Debian's packages of PostgreSQL, as `ensureServers` unpacks them. */
 export const PORTABLE_POSTGRES = join(CACHE_DIR, "postgres");
-// 3.3 serves its JSON gateway under another path and lacks nested transactions.
+// The oldest supported etcd is 3.4. Version 3.3 serves its JSON gateway under another path, and
+// lacks nested transactions.
 const ETCD_MINOR_MIN = 4;
 
 const isExecutable = (file: string): Promise<boolean> =>
@@ -103,7 +104,10 @@ export async function locatePostgres(): Promise<string> {
   );
 }
 
-/** PATH, then Debian's packages below each root, newest first. */
+/**
+ * The folders to search for PostgreSQL's programs: PATH, then Debian's package folders under each
+ * root, newest version first.
+ */
 async function postgresBinDirs(roots = ["/", PORTABLE_POSTGRES]): Promise<string[]> {
   const found = onPath("");
   for (const root of roots) {

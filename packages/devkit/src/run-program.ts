@@ -34,7 +34,10 @@ function glibcProblem(command: string, failure: unknown): string | null {
   return `${basename(command)} needs glibc 2.${minor} or later, and this system's is older (see ldd --version). Debian 12 and Ubuntu 22.04 are new enough.`;
 }
 
-/** The environment without the variables a server would read as settings. */
+/**
+ * A copy of the environment without the variables that start with `prefix`, which a server would
+ * read as settings.
+ */
 export function environmentWithout(prefix: string, extra: NodeJS.ProcessEnv = {}) {
   const kept = Object.entries(process.env).filter(([name]) => !name.startsWith(prefix));
   return { ...Object.fromEntries(kept), ...extra };

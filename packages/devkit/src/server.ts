@@ -10,13 +10,16 @@ export interface Server extends Pick<LoggedProcess, "stop" | "kill" | "pause" | 
   /** The pid of the running process, or of the last one if the server is stopped. */
   readonly pid: number;
   readonly logFile: string;
-  /** Starts it again on the same address and data, after stopping it if it runs. */
+  /** Restarts the server with the same address and data, stopping it first if it is running. */
   restart(options?: Cancellable): Promise<void>;
 }
 
 type IsReady = (signal: AbortSignal, pid: number) => Promise<boolean>;
 
-/** Starts a server and waits until it is ready; else kills it. @throws DevkitError as `waitReady` */
+/**
+ * Starts a server and waits until it is ready. A server that does not become ready is killed.
+ * @throws DevkitError as `waitReady` does
+ */
 export async function startServer(
   program: SpawnLoggedParameters,
   isReady: IsReady,
@@ -49,8 +52,10 @@ export async function startServer(
 }
 
 /**
- * Waits until a started process is ready, watching that it does not die meanwhile. The caller still owns it.
- * @throws DevkitError with the last lines of its log: `WAIT_TIMEOUT`, or why it ended.
+ * Waits until a started process is ready, and fails early if it exits. The caller remains
+ * responsible for stopping it.
+ * @throws DevkitError with the last lines of the log, and the code `WAIT_TIMEOUT` or the cause of
+ * the exit
  */
 export async function waitReady(
   server: LoggedProcess,
@@ -105,7 +110,10 @@ export async function startTogether<Started extends readonly Stoppable[]>(
   }
 }
 
-/** A server's JSON answer to a GET, or to a POST of `body`. Null when there is none: it is not up yet, paused, or another program. */
+/**
+ * Sends a GET, or a POST of `body`, and returns the JSON response. Null if there is none, because
+ * the server is not up yet, is paused, or is another program.
+ */
 export async function askJson<Answer>(
   url: string,
   signal: AbortSignal | undefined,

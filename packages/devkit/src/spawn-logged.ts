@@ -16,7 +16,7 @@ const TAIL_BYTES_MAX = 64 * 1024;
 export type ProcessExit = { readonly code: number | null; readonly signal: string | null };
 
 export type SpawnLoggedParameters = {
-  /** Used in error messages only. */
+  /** The process's name in error messages. */
   readonly name: string;
   readonly command: string;
   readonly args: readonly string[];
@@ -24,11 +24,11 @@ export type SpawnLoggedParameters = {
   readonly logFile: string;
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
-  /** Identity to drop to; needs root. */
+  /** The user to run the process as. This requires root. */
   readonly user?: { readonly uid: number; readonly gid: number } | null;
   /** The signal for a graceful shutdown. Default SIGTERM. */
   readonly stopSignal?: NodeJS.Signals;
-  /** Default KILL. */
+  /** The signal that the child gets if this process ends first. Defaults to KILL. */
   readonly orphanSignal?: OrphanSignal;
 };
 
@@ -37,7 +37,7 @@ export type LoggedProcess = {
   readonly pid: number;
   /** Settles when the process has ended; never rejects. */
   readonly exited: Promise<ProcessExit>;
-  /** How it ended, or null while it runs. */
+  /** How the process ended, or null while it is running. */
   readonly exit: () => ProcessExit | null;
   /** The last lines that this process wrote, without those of earlier runs. */
   readonly logTail: () => Promise<string>;
@@ -51,7 +51,7 @@ export type LoggedProcess = {
    * Sends SIGSTOP: the process keeps its sockets but does nothing. Resolves once it has stopped.
    */
   readonly pause: (options?: Cancellable) => Promise<void>;
-  /** SIGCONT. */
+  /** Sends SIGCONT, to resume a paused process. */
   readonly resume: (options?: Cancellable) => Promise<void>;
 };
 
@@ -106,7 +106,7 @@ export async function spawnLogged(parameters: SpawnLoggedParameters): Promise<Lo
     kill,
     stop: async ({ signal } = {}) => {
       send(stopSignal);
-      // A paused process would not handle the stop signal.
+      // Resume the process, because it would not handle the stop signal while it is paused.
       send("SIGCONT");
       await gone(GRACE_MS, signal).catch(() => {
         signal?.throwIfAborted();

@@ -15,12 +15,9 @@ export type WaitUntilParameters = {
 };
 
 /**
- * Asks `condition` again and again until it answers true.
- *
- * A condition that throws ends the wait with its error. The signal handed to
- * the condition aborts at the deadline, so a hanging request cannot outlive it.
- *
- * @throws DevkitError `WAIT_TIMEOUT` after `timeoutMs`; the signal's reason when aborted.
+ * Polls `condition` until it returns true. If it throws, the wait ends with its error. The signal
+ * passed to `condition` aborts at the deadline, so a hanging request can't prolong the wait.
+ * @throws DevkitError `WAIT_TIMEOUT` after `timeoutMs`, or the signal's reason when aborted
  */
 export async function waitUntil(
   condition: (options: { signal: AbortSignal }) => boolean | Promise<boolean>,

@@ -16,20 +16,28 @@ const MNEMONIC = "test test test test test test test test test test test junk";
 type Hex = `0x${string}`;
 
 type StartAnvilParameters = {
-  /** Mines one block in this interval; without it, one block per transaction, at once. */
+  /**
+   * The interval between mined blocks. If omitted, each transaction is mined at once in its own
+   * block.
+   */
   readonly blockTimeSeconds?: number;
   readonly chainId?: number;
-  /** Keeps the state of only so many newest blocks, and none on disk. A short block time raises it to 1,500. */
+  /**
+   * How many recent blocks keep their state in memory. Older states are not saved to disk. With a
+   * short block time, the limit is raised to 1,500.
+   */
   readonly statesMax?: number;
-  /** Such as "london". Default: the newest. */
+  /** The EVM hard fork, such as "london". Defaults to the newest. */
   readonly hardfork?: string;
-  /** Default: a free one. */
+  /** The RPC port. Defaults to any free port. */
   readonly port?: number | undefined;
   /** Chain state is loaded from here and written back on `stop`. Without it `restart` begins a new chain. */
   readonly stateFile?: string | undefined;
-  /** Default: a temporary file, removed on `stop` and `kill`. */
+  /**
+   * The file for Anvil's output. Defaults to a temporary file that is removed on `stop` and `kill`.
+   */
   readonly logFile?: string;
-  /** Cancels only the start-up. */
+  /** Aborts the start-up. It has no effect once the server is running. */
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -59,7 +67,8 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       ["--chain-id", String(chainId)],
       ["--accounts", "10"],
       ["--mnemonic", MNEMONIC],
-      // As on mainnet: `finalized` lies two epochs behind the head, `safe` one.
+      // Use mainnet's epoch length, so that the `safe` block is 32 blocks behind the head and the
+      // `finalized` block 64.
       ["--slots-in-an-epoch", "32"],
       ["--config-out", configFile],
       blockTimeSeconds === undefined ? [] : ["--block-time", String(blockTimeSeconds)],

@@ -15,7 +15,10 @@ import { isEtcdAnswering, isEtcdHealthy } from "./etcd-status.ts";
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
 
 type StartEtcdParameters = {
-  /** Holds data, logs and the chosen ports. A cluster that already exists there is restarted. */
+  /**
+   * The directory for data, logs and the chosen ports. A cluster that already exists there is
+   * restarted.
+   */
   readonly dataDir: string;
   readonly members: 1 | 3;
   readonly quotaBytes?: number;
@@ -28,11 +31,11 @@ type StartEtcdParameters = {
   readonly authToken?: string | undefined;
   /** Passed to etcd as `--bcrypt-cost`. A higher cost slows every login. */
   readonly bcryptCost?: number;
-  /** Cancels only the start-up. */
+  /** Aborts the start-up. It has no effect once the servers are running. */
   readonly signal?: AbortSignal | undefined;
 };
 
-/** Where one member listens. */
+/** The name and URLs of one etcd member. */
 type MemberPlan = { readonly name: string; readonly clientUrl: string; readonly peerUrl: string };
 /**
  * The settings that must survive restarts, because etcd stores its peer addresses in its own log.
@@ -116,7 +119,7 @@ async function startMember(
   const { name, clientUrl, peerUrl } = member;
   const { etcd, plan, dataDir, quotaBytes = QUOTA_BYTES_DEFAULT, tls, authToken } = parameters;
   const tlsUrl = tls === undefined ? null : `https://127.0.0.1:${await freePort()}`;
-  // --max-txn-ops stays at its default of 128: production clusters have it too.
+  // Leave --max-txn-ops at its default of 128, to match production clusters.
   const args = [
     ["--name", name],
     ["--data-dir", join(dataDir, name)],
@@ -141,7 +144,8 @@ async function startMember(
   const env = environmentWithout("ETCD_", { ETCD_UNSUPPORTED_ARCH: process.arch });
   let isRestart = false;
   const isReady = async (signal: AbortSignal): Promise<boolean> => {
-    // Without a leader etcd does not open its client port, only the one for its peers.
+    // On a restart, a member without a quorum counts as ready once its peer port answers, because
+    // etcd opens its client port only when it has a leader.
     if (isRestart) {
       if (!(await isEtcdAnswering(peerUrl, signal))) return false;
       const up = await Promise.all(plan.members.map((one) => isEtcdAnswering(one.peerUrl, signal)));

@@ -10,10 +10,16 @@ const PROGRESS_INTERVAL_MS = 3_000;
 const DRAFT_AGE_MS_MAX = 24 * 3_600_000;
 const DRAFT_PREFIX = "download-";
 
-/** The bundler defines it for an installation. */
+/**
+ * The folder of the installed bundles. The bundler defines this constant only for an installed
+ * release.
+ */
 declare const INSTALLED_IN: string | undefined;
 
-/** Holds what can be fetched or computed again. An installation uses the user's cache, a checkout its own. */
+/**
+ * The folder for downloads and other files that can be recreated. An installed release uses the
+ * user's cache folder, and a checkout uses its own `.cache`.
+ */
 export const CACHE_DIR: string =
   typeof INSTALLED_IN === "string"
     ? userCacheDir()
@@ -23,32 +29,37 @@ function userCacheDir(): string {
   const chosen = process.env["XDG_CACHE_HOME"] ?? "";
   if (isAbsolute(chosen)) return join(chosen, "quorate");
   try {
-    // With an empty HOME, a relative path would run programs from the working directory.
+    // Force an absolute path. With an empty HOME, the path would be relative, and programs would
+    // run from the working directory.
     return join("/", homedir(), ".cache", "quorate");
   } catch {
-    // A container's user may have no home. Only a fetch needs one, and it says what to do.
+    // A container's user may have no home directory. Don't fail yet: only a download needs the
+    // cache, and its error explains what to do.
     return "/nonexistent/.cache/quorate";
   }
 }
 
 export interface FetchOptions extends Cancellable {
-  /** Gets a line at the start, every few seconds, and at the end. */
+  /** Receives a progress message when a download starts, every few seconds, and when it ends. */
   readonly onProgress?: (line: string) => void;
 }
 
 export interface CacheEntry {
-  /** For messages: "etcd with apt-get". */
+  /** Names the download in messages, such as "etcd with apt-get". */
   readonly title: string;
   readonly directory: string;
-  /** Downloads and unpacks inside `draft`. Resolves to the folder that becomes `directory`. */
+  /**
+   * Downloads and unpacks into the temporary folder `draft`. Resolves to the folder that is then
+   * renamed to `directory`.
+   */
   readonly download: (draft: string) => Promise<string>;
   /** Rejects if the programs in a folder are missing or do not run. */
   readonly verify: (directory: string) => Promise<unknown>;
 }
 
 /**
- * Puts an entry into the cache, whole or not at all. It replaces a damaged one.
- * Several processes may fetch the same entry at once.
+ * Downloads an entry into the cache atomically, replacing a damaged copy. Several processes may
+ * fetch the same entry at once.
  */
 export async function fetchIntoCache(entry: CacheEntry, options: FetchOptions): Promise<void> {
   const { onProgress } = options;
@@ -83,7 +94,8 @@ export const succeeds = (attempt: Promise<unknown>): Promise<boolean> =>
 async function putInPlace(unpacked: string, { directory, verify }: CacheEntry): Promise<void> {
   if (existsSync(directory) && !(await succeeds(verify(directory))))
     await rm(directory, { recursive: true, force: true });
-  // If another process was faster, its copy stays: a server may run from it already.
+  // If another process finished the same download first, keep its copy, because a server may
+  // already be running from it.
   await rename(unpacked, directory).catch(() => verify(directory));
 }
 

@@ -42,7 +42,7 @@ async function downloadPackages(
   const settings = [
     // As root, apt would drop to a user that cannot write here, and complain.
     ...(process.getuid?.() === 0 ? ["APT::Sandbox::User=root"] : []),
-    // Nothing is installed, so there is nothing to lock.
+    // Disable apt's lock, which is not needed because nothing is installed.
     "Debug::NoLocking=1",
     `Dir::Cache=${draft}`,
     `Dir::Cache::Archives=${draft}`,

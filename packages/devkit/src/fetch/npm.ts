@@ -9,13 +9,16 @@ import { CACHE_DIR, type FetchOptions, fetchIntoCache, succeeds } from "./cache.
 export interface NpmProgram {
   readonly name: string;
   readonly version: string;
-  /** By platform and processor, as Node names them: "linux-x64". */
+  /**
+   * The npm package for each platform, keyed by Node's platform and architecture, such as
+   * "linux-x64".
+   */
   readonly builds: Readonly<Record<string, NpmBuild>>;
 }
 
 interface NpmBuild {
   readonly package: string;
-  /** As `npm view PACKAGE@VERSION dist.integrity` prints it. */
+  /** The package's pinned hash, as `npm view PACKAGE@VERSION dist.integrity` prints it. */
   readonly integrity: string;
 }
 
@@ -60,17 +63,22 @@ async function download(
   return join(draft, "package");
 }
 
-/** Downloads a package into `draft`. Resolves to its archive, once that has the pinned hash. */
+/**
+ * Downloads an npm package into the temporary folder `draft`, and verifies its pinned hash.
+ * Resolves to the archive's path.
+ */
 export async function packFromNpm(
   spec: string,
   integrity: string,
   draft: string,
   signal?: AbortSignal,
 ): Promise<string> {
-  // With npm's cache inside the draft, the progress counts the bytes as they arrive.
+  // Put npm's cache in the temporary folder too, because download progress is measured by that
+  // folder's size.
   const places = ["--pack-destination", draft, "--cache", join(draft, "npm")];
   const flags = ["--ignore-scripts", "--no-update-notifier", "--loglevel=error", "--logs-max=0"];
-  // An outer npm passes its --dry-run on through the environment.
+  // Pass --no-dry-run, because an enclosing `npm --dry-run` passes that flag on through the
+  // environment.
   await runProgram("npm", ["pack", spec, "--no-dry-run", ...places, ...flags], { signal });
   const archive = join(draft, (await readdir(draft)).find((file) => file.endsWith(".tgz")) ?? "");
   const hash = createHash("sha512").update(await readFile(archive));

@@ -1,6 +1,6 @@
 import type { NpmProgram } from "./npm.ts";
 
-/** The local EVM chain, in Foundry's official builds. */
+/** The pinned version of Anvil, the local EVM chain, from Foundry's official npm packages. */
 export const ANVIL: NpmProgram = {
   name: "anvil",
   version: "1.7.1",
@@ -28,7 +28,10 @@ export const ANVIL: NpmProgram = {
   },
 };
 
-/** Runs an installation whose own Node is too old. The tests run on the same release. */
+/**
+ * The pinned Node.js release that runs Quorate if the system's Node is too old. The tests run on
+ * the same release.
+ */
 export const NODE_RUNTIME: NpmProgram = {
   name: "node",
   version: "24.21.0",

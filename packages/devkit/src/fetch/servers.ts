@@ -26,7 +26,7 @@ interface ServerSource {
   /** Finds the server and runs it. Rejects if it is missing or damaged. */
   readonly version: () => Promise<string>;
   readonly fetch: (options: FetchOptions) => Promise<unknown>;
-  /** What to do when it can't be fetched. */
+  /** Advice for the error message if the server can't be downloaded. */
   readonly advice: string;
 }
 
@@ -55,8 +55,9 @@ const SOURCES: Readonly<Record<ServerName, ServerSource>> = {
 };
 
 /**
- * Fetches those of the servers that this machine lacks into the cache. Resolves to each one's version.
- * @throws DevkitError, whose message says how to get the server in another way.
+ * Downloads any of the given servers that this machine lacks into the cache. Resolves to each
+ * server's version.
+ * @throws DevkitError, whose message says how to get the server in another way
  */
 export async function ensureServers(
   names: readonly ServerName[],

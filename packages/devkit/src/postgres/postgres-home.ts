@@ -9,7 +9,10 @@ import { runProgram } from "../run-program.ts";
 import type { Cancellable } from "../wait-until.ts";
 import { canEnter, type UserIdentity } from "./unprivileged-user.ts";
 
-/** Local development only: the server listens on 127.0.0.1 and holds nothing worth stealing. */
+/**
+ * A fixed password is acceptable here, because this server is only for local development and
+ * listens on 127.0.0.1.
+ */
 export const LOGIN = { user: "quorate", password: "quorate-local" };
 
 const MOVED_PREFIX = "quorate-pg-";
@@ -35,8 +38,8 @@ export async function usableBinDir(binDir: string, user: User): Promise<string> 
 }
 
 /**
- * The directory the database files go to: inside `dataDir`, or in the temporary
- * directory when the user cannot reach that. The same `dataDir` always gives the same answer.
+ * The directory for the database files: inside `dataDir`, or in the temporary directory if
+ * PostgreSQL's user can't access `dataDir`. The same `dataDir` always gives the same answer.
  */
 export async function databaseDir(dataDir: string, user: User): Promise<string> {
   await mkdir(dataDir, { recursive: true });

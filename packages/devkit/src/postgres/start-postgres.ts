@@ -14,28 +14,33 @@ const START_ATTEMPTS_MAX = 100;
 const RETRY_PAUSE_MS = 50;
 
 type StartPostgresParameters = {
-  /** Holds the database and its log. A database that already exists there is restarted. */
+  /**
+   * The directory for the database and its log. A database that already exists there is restarted.
+   */
   readonly dataDir: string;
   /**
    * Resumes an existing database on this port. The start fails instead of creating a new database.
    */
   readonly resumeOnPort?: number | undefined;
-  /** Cancels only the start-up. */
+  /** Aborts the start-up. It has no effect once the server is running. */
   readonly signal?: AbortSignal | undefined;
 };
 
 /** `stop` rolls open transactions back. `pause` stops the postmaster only: new connections hang, open ones go on. */
 export type PostgresServer = Server & {
-  /** With user and password, naming the database `postgres`. */
+  /** The connection URL for the database `postgres`, including user and password. */
   readonly url: string;
   readonly port: number;
 
-  /** As in "18.4". */
+  /** The server's version, such as "18.4". */
   readonly version: string;
-  /** The command-line client, or null. */
+  /** The path of the `psql` client, or null if none was found. */
   readonly psql: string | null;
 
-  /** Where the database files are; outside `dataDir` when its user cannot reach that. */
+  /**
+   * The directory of the database files. It is outside `dataDir` if PostgreSQL's user can't access
+   * `dataDir`.
+   */
   readonly databaseDir: string;
 };
 
@@ -71,7 +76,7 @@ export async function startPostgres(parameters: StartPostgresParameters): Promis
       cwd: "/",
       env,
       user,
-      // SIGTERM would wait for every client to leave.
+      // SIGINT requests a fast shutdown. SIGTERM would wait for every client to disconnect.
       stopSignal: "SIGINT",
     } as const;
     const server = await afterPredecessor(() => startServer(program, isReady, { signal }));
@@ -113,7 +118,7 @@ function serverSettings(port: number): readonly string[] {
     "full_page_writes=on",
     "shared_buffers=32MB",
     "max_connections=200",
-    // Unlike UTC, it needs no file of tzdata, which Ubuntu's images lack.
+    // Use GMT, because "UTC" needs the tzdata files, which Ubuntu's images lack.
     "timezone=GMT",
     "log_timezone=GMT",
     "lc_messages=C",

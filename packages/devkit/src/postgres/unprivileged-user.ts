@@ -37,7 +37,7 @@ export function pickUser(passwd: string): UserIdentity | null {
   return null;
 }
 
-/** Whether the user may walk from the root down to the directory and into it. */
+/** Whether the user has search (execute) permission on the directory and on all its ancestors. */
 export async function canEnter(directory: string, user: UserIdentity): Promise<boolean> {
   for (let current = directory; ; current = dirname(current)) {
     const { uid, gid, mode } = await stat(current);
