@@ -5,7 +5,10 @@ import { join } from "node:path";
 /** The programs of which a cluster consists. */
 export type AppName = "@quorate/node" | "@quorate/submitter";
 
-/** The bundler defines it. */
+/**
+ * The folder of the installed bundles. The bundler defines this constant only for an installed
+ * release.
+ */
 declare const INSTALLED_IN: string | undefined;
 /**
  * The folder with the bundles from `npm run build`, if this code runs from one of them. Null in a
@@ -16,7 +19,7 @@ export const INSTALLATION: string | null = typeof INSTALLED_IN === "string" ? IN
 const CHECKOUT = join(import.meta.dirname, "..", "..", "..");
 const bundles = new Map<string, string>();
 
-/** The arguments that make this Node run an app or the command line. */
+/** The arguments to pass to `node` to run a trustee's node, the submitter or the command line. */
 export function appCommand(app: AppName | "@quorate/cli"): readonly string[] {
   const name = app.slice("@quorate/".length);
   if (INSTALLATION !== null)

@@ -22,22 +22,24 @@ done
 exec nice -n 15 "$@"`;
 
 export interface ReadyOptions extends AbortOptions {
-  /** Shared by apps that start together. */
+  /** Tracks the progress of all processes that start together. */
   readonly progress?: StartProgress;
 }
 
-/** Starts an app in a process of its own, with its output in a file. It is not ready yet. */
+/**
+ * Spawns a node or a submitter with its output in a log file, without waiting for it to be ready.
+ */
 export function startApp(parameters: {
-  /** Node's arguments that run it, as `appCommand` gives them. */
+  /** The arguments to pass to `node`, as returned by `appCommand`. */
   readonly program: readonly string[];
   readonly name: string;
   readonly configFile: string;
   readonly logFile: string;
-  /** A wrapper command that is put before Node's. */
+  /** A wrapper command, which is put before `node` on the command line. */
   readonly command?: readonly string[] | undefined;
-  /** Whether it gets only the CPU time that other processes leave over. */
+  /** If true, the process runs at low CPU priority. */
   readonly yields?: boolean;
-  /** Added to its environment. */
+  /** Variables to add to the process's environment. */
   readonly env?: Readonly<Record<string, string>> | undefined;
 }): Promise<LoggedProcess> {
   const program = [process.execPath, ...parameters.program];
@@ -53,8 +55,9 @@ export function startApp(parameters: {
 }
 
 /**
- * Waits until an app's `/ready` says yes, for as long as it or those that start with it make progress.
- * @throws LocalClusterError with its reasons and the last lines of its log
+ * Waits until a process's `/ready` succeeds. The wait continues as long as any of the processes
+ * that started together makes progress.
+ * @throws LocalClusterError with the failing checks and the last lines of the log
  */
 export async function awaitReady(
   running: LoggedProcess,

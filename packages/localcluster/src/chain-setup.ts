@@ -11,7 +11,7 @@ export interface Deployment {
   readonly blockNumber: bigint;
 }
 
-/** 1,000 ether: more than any test spends. */
+/** The balance given to each funded account: 1,000 ether, which is more than any test spends. */
 const FUNDS_WEI = `0x${(10n ** 21n).toString(16)}`;
 const deployments = new WeakMap<AnvilServer, Promise<unknown>>();
 

@@ -19,7 +19,7 @@ export async function readEtcdPrefix(
   { signal }: AbortOptions = {},
 ): Promise<readonly RawEntry[]> {
   const start = Buffer.from(prefix, "utf8");
-  // The first key that does not begin with the prefix: its last byte is one higher.
+  // The range's exclusive end is the prefix with its last byte incremented.
   const end = Buffer.from(start);
   end[end.length - 1] = (end[end.length - 1] ?? 0) + 1;
   const range = { key: start.toString("base64"), range_end: end.toString("base64") };
@@ -30,7 +30,7 @@ export async function readEtcdPrefix(
     throw new LocalClusterError(
       `etcd at ${endpoint} answered ${JSON.stringify(answer)} to a read of ${prefix}`,
     );
-  // An empty value is left out of the JSON, and so is an empty list.
+  // Default to "", because etcd omits empty values and lists from its JSON.
   const text = (encoded = ""): string => Buffer.from(encoded, "base64").toString("utf8");
   return (answer.kvs ?? []).map(({ key, value }) => ({ key: text(key), value: text(value) }));
 }

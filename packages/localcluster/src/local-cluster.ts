@@ -35,11 +35,11 @@ import type { LocalServers } from "./local-servers.ts";
 import { StartProgress } from "./start-progress.ts";
 
 export interface StartOptions extends ReadyOptions {
-  /** Added to the app's environment, for this run only. */
+  /** Variables to add to the process's environment, for this run only. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** One app of the cluster, in a process of its own. */
+/** A node or a submitter of the local cluster, running in its own process. */
 export interface LocalApp
   extends Pick<LoggedProcess, "stop" | "kill" | "pause" | "resume" | "logTail"> {
   readonly name: string;
@@ -47,7 +47,7 @@ export interface LocalApp
   readonly url: string;
   /** An API token, with the role `vote` for a node and `operate` for a submitter. */
   readonly token: string;
-  /** A link to its web page, with a token that only reads. */
+  /** A link to the process's web page, including a read-only token. */
   readonly pageUrl: string;
   readonly configFile: string;
   readonly logFile: string;
@@ -56,7 +56,7 @@ export interface LocalApp
    */
   readonly pid: number | null;
   readonly running: boolean;
-  /** Starts it if it does not run, and waits until it is ready. */
+  /** Starts the process unless it is running, and waits until it is ready. */
   start(options?: StartOptions): Promise<void>;
   /** Resolves when the current process has ended for any reason, or at once if none is running. */
   ended(): Promise<void>;
@@ -70,21 +70,21 @@ export interface LocalNode extends LocalApp {
   readonly address: string;
 }
 
-/** Overrides for one app. */
+/** Overrides for one node or submitter. */
 export interface AppPlace {
-  /** For a node only. Default: free ports on 127.0.0.1. */
+  /** A node's network addresses. Defaults to free ports on 127.0.0.1. Ignored for a submitter. */
   readonly addresses?: NodeAddresses;
   /** Merged into the app's configuration in order, section by section. */
   readonly settings?: readonly (Settings | undefined)[];
   /** A wrapper for the app's command, such as `ip netns exec …` to run it in another network. */
   readonly command?: readonly string[];
-  /** Added to the environment of each of its runs. */
+  /** Variables to add to the process's environment at every start. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
 export type Settings = Readonly<Record<string, unknown>>;
 
-/** A chain that runs already, in place of the servers' Anvil. */
+/** An already running chain, to use instead of the local Anvil. */
 interface GivenChain {
   readonly place: ClusterRequest["chain"];
   readonly feeCapGwei?: number | undefined;
@@ -99,27 +99,30 @@ interface GivenChain {
 export interface StartClusterParameters {
   readonly servers: LocalServers;
   readonly chain?: GivenChain | undefined;
-  /** Receives the keys, configurations and logs. It must be empty, or not exist yet. */
+  /** The directory for keys, configurations and logs. It must be empty, or not exist yet. */
   readonly directory: string;
   readonly clusterId: ClusterId;
   readonly trustees: number;
   readonly threshold: number;
-  /** Default 64. */
+  /** The width of voted values, in bits. Default 64. */
   readonly valueBits?: ValueBits | undefined;
   /** Overrides for the default rules. */
   readonly rules?: Partial<Rules>;
-  /** Blocks on top of one that make it final. Default 2. */
+  /** How many blocks must follow a block before it counts as final. Default 2. */
   readonly confirmations?: number;
   readonly logLevel?: "error" | "warn" | "info" | "debug";
-  /** Node's arguments that run an app. Default its own `main`. */
+  /**
+   * Overrides the `node` arguments that run a trustee's node or the submitter. By default each runs
+   * its normal entry point.
+   */
   readonly programOf?: ((app: AppName) => readonly string[]) | undefined;
   /** The number of submitter processes: one leads, and the others stand by. Default 1. */
   readonly submitters?: number;
   /** Returns the overrides for an app by its name: `trustee-1`, `submitter`, `submitter-2`. */
   readonly placeOf?: (name: string) => AppPlace;
   /**
-   * Enables the ledger, and anchors it every `anchorMs`. By default etcd mode has no ledger, and
-   * BFT mode has one without anchors.
+   * Enables the ledger, and stores its checkpoint in the contract every `anchorMs`. By default etcd
+   * mode has no ledger, and BFT mode has a ledger without on-chain checkpoints.
    */
   readonly ledger?: { readonly anchorMs: number } | undefined;
   /** Ports to use; free ones by default. */
@@ -132,7 +135,7 @@ export interface StartClusterParameters {
   readonly onDeath?: (app: LocalApp, exit: ProcessExit) => void;
   /** Receives progress messages. */
   readonly onProgress?: (message: string) => void;
-  /** Cancels only the start-up. */
+  /** Aborts the start-up. It has no effect once the cluster is running. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -140,11 +143,11 @@ export interface StartClusterParameters {
 export interface LocalCluster {
   readonly clusterId: ClusterId;
   readonly directory: string;
-  /** The first charter. */
+  /** The cluster's first charter, which lists its trustees and threshold. */
   readonly set: Charter;
   readonly place: ClusterPlace;
   readonly nodes: readonly LocalNode[];
-  /** Throws in BFT mode, which has no submitter. */
+  /** The first submitter. Reading this throws in BFT mode, which has no submitter. */
   readonly submitter: LocalApp;
   /** The first submitter and its standbys. */
   readonly submitters: readonly LocalApp[];
@@ -155,9 +158,10 @@ export interface LocalCluster {
 }
 
 /**
- * Makes a cluster (new keys), puts its contract on the chain and its trustee set into etcd, and
- * starts a node for each trustee and the submitter, all on 127.0.0.1. Resolves when each is ready.
- * @throws LocalClusterError, DevkitError; what was started is then stopped again.
+ * Creates and starts a cluster on 127.0.0.1: generates new keys, deploys the contract, writes the
+ * first charter to etcd, and starts the trustees' nodes and the submitter. Resolves when all are
+ * ready.
+ * @throws LocalClusterError or DevkitError, after stopping all processes that were started
  */
 export async function startCluster(parameters: StartClusterParameters): Promise<LocalCluster> {
   const { servers, directory, clusterId, trustees, signal, onProgress } = parameters;
@@ -209,7 +213,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   const ledger = parameters.ledger && { ...parameters.ledger, key: anchor.key };
   let { files } = plan;
   if (ledger) files = hasEtcd ? withLedger(files, urls, ledger) : withAnchors(files, ledger);
-  // A chain without the usual CREATE2 factory has the contract at another address.
+  // On a chain without the usual CREATE2 factory, the contract is not at the planned address.
   const isMoved = recorder.address !== plan.place.chain.contractAddress;
   const moved = { contractAddress: recorder.address, factoryAddress: recorder.factory };
   if (isMoved)
@@ -237,7 +241,8 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   };
   try {
     const expected = byNumber.filter((node) => parameters.absent?.includes(node.name) !== true);
-    // Submitters first: in a checkout their start may bundle them, which is slow beside many nodes.
+    // Start the submitters first. In a checkout that may rebuild their bundle, which is slow once
+    // many nodes compete for the CPU.
     const wanted = parameters.withSubmitter === false ? expected : [...submitters, ...expected];
     const progress = new StartProgress(wanted.length, onProgress);
     // Start all apps concurrently, because nodes become ready only once they see each other.
@@ -327,7 +332,10 @@ function withLedger(
   ];
 }
 
-/** Enables anchors in BFT mode, where the ledger is always on. The first trustee pays for them. */
+/**
+ * Enables on-chain ledger checkpoints (anchors) in BFT mode, where the ledger is always on. The
+ * first trustee pays for them.
+ */
 function withAnchors(
   files: readonly PlannedFile[],
   { anchorMs, key }: { readonly anchorMs: number; readonly key: string },
@@ -368,7 +376,10 @@ type AppHome = Pick<StartClusterParameters, "directory" | "onDeath" | "programOf
   readonly trustees?: number;
 };
 
-/** An app whose files are in the cluster's directory. It does not run until its `start`. */
+/**
+ * Creates the handle of a node or submitter whose files are in the cluster's directory. The process
+ * does not run until `start` is called.
+ */
 export function managedApp(
   { directory, onDeath, programOf = appCommand, placeOf, trustees = 0 }: AppHome,
   app: AppName,

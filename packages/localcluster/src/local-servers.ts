@@ -14,22 +14,25 @@ import type { AbortOptions } from "@quorate/ports";
 import { lacking } from "./errors.ts";
 
 export interface StartLocalServersParameters {
-  /** Holds the data and logs of etcd, PostgreSQL and Anvil. */
+  /** The directory for the data and logs of etcd, PostgreSQL and Anvil. */
   readonly directory: string;
-  /** 0 selects BFT mode, and starts neither etcd nor PostgreSQL. */
+  /** The number of etcd servers. 0 selects BFT mode, and starts neither etcd nor PostgreSQL. */
   readonly etcdMembers: 0 | 1 | 3;
-  /** False starts no Anvil: each cluster then names its own `chain`. */
+  /** If false, Anvil is not started, and each cluster must be given its own `chain`. */
   readonly withAnvil?: boolean;
   /** Anvil's block time. Default 1. */
   readonly blockTimeSeconds?: number;
-  /** Where the chain is kept while Anvil is stopped. */
+  /** The file in which the chain's state is saved while Anvil is stopped. */
   readonly chainFile?: string;
-  /** The previous ports, when resuming servers that ran in this directory. etcd stores its own. */
+  /**
+   * The ports that Anvil and PostgreSQL used before, when resuming servers in this directory. etcd
+   * stores its ports itself.
+   */
   readonly anvilPort?: number | undefined;
   readonly postgresPort?: number | undefined;
   /** Called with a message as each server comes up. */
   readonly onStarted?: (message: string) => void;
-  /** Cancels only the start-up. */
+  /** Aborts the start-up. It has no effect once the servers are running. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -39,7 +42,7 @@ export interface LocalServers {
   /** Reading `etcd` or `postgres` throws in BFT mode. */
   readonly etcd: EtcdCluster;
   readonly postgres: PostgresServer;
-  /** Throws if no Anvil was started. */
+  /** The local chain. Reading this throws if Anvil was not started. */
   readonly anvil: AnvilServer;
   /**
    * Gracefully stops Anvil, then PostgreSQL, then etcd. Idempotent. After a failure it stops the

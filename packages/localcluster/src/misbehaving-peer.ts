@@ -19,8 +19,9 @@ export type MisbehavingPeer = Awaited<ReturnType<typeof startMisbehavingPeer>>;
 const JOIN_TIMEOUT_MS = 30_000;
 
 /**
- * Takes a trustee's place in the gossip, with its real key and without a node's own checks.
- * The trustee's own node must not run. Resolves when all running nodes hear it.
+ * Joins the gossip network with a trustee's real key, but without a node's safety checks, so that
+ * it can publish invalid votes. That trustee's own node must be stopped. Resolves once all running
+ * nodes can receive its messages.
  */
 export async function startMisbehavingPeer(
   { clusterId, nodes, set }: LocalCluster,
@@ -34,7 +35,7 @@ export async function startMisbehavingPeer(
   const key = await readFile(join(dirname(node.configFile), "node.key"), "utf8");
   const privateKeySeed = hexToBytes(key.trim());
   const signer = createVoteSigner(privateKeySeed);
-  // Loaded here: libp2p takes a second, and few commands need it.
+  // Import libp2p lazily, because loading it takes a second and few commands need it.
   const { createGossip } = await import("@quorate/network-libp2p");
   const listen = ["/ip4/127.0.0.1/tcp/0"];
   const gossip = createGossip({ clusterId, privateKeySeed, listen }, toolDependencies());
@@ -54,7 +55,10 @@ export async function startMisbehavingPeer(
   }
   return {
     nodeId,
-    /** Signs and publishes a vote, whatever it has signed before. @returns to how many peers it went */
+    /**
+     * Signs and publishes a vote, even if it contradicts an earlier vote.
+     * @returns the number of peers that it was sent to
+     */
     publish: async (txId: TxId, value: Value, { tampered = false } = {}): Promise<number> => {
       const { fingerprint: charter, epoch } = set;
       const vote = { charter, epoch, txId, value, nodeId, issuedAtMs: Date.now() };

@@ -12,8 +12,9 @@ const TELL_EVERY_MS = 5_000;
 const POLL_MS = { min: 200, perApp: 20 };
 
 /**
- * Tracks the progress of apps that start together. An app's first answer, each new maximum of
- * peers, and its readiness count only once, so a start that keeps looping makes no progress.
+ * Tracks the progress of processes that start together. Progress is a process's first answer, a new
+ * maximum in its number of peers, or its readiness. Each counts only once, so a process in a
+ * restart loop can't extend the timeout.
  */
 export class StartProgress {
   readonly #apps: number;
