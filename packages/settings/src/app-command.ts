@@ -11,7 +11,7 @@ export interface AppCommand<Schema extends z.ZodType> {
   readonly description: string;
   readonly version: string;
   readonly schema: Schema;
-  /** What to tell the operator before the start, if anything. */
+  /** Returns advice to show the operator before the program starts, or null if there is none. */
   readonly advise?: (settings: z.output<Schema>) => string | null;
 }
 

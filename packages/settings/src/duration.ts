@@ -2,7 +2,7 @@ const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as c
 
 export type DurationUnit = keyof typeof UNIT_MS;
 
-/** Completes "must be …" in a message. */
+/** Describes a valid duration, worded to follow "must be" in an error message. */
 export const DURATION_FORM = "a duration such as 500ms, 30s, 5m, 1h30m or 7d";
 
 /** Three decimals are refused, because `1.000s` is a thousand seconds in much of the world. */
@@ -18,14 +18,15 @@ export function parseDuration(text: string, unit: DurationUnit = "ms"): number |
   let length = 0;
   for (const [part, amount, name] of trimmed.matchAll(PART)) {
     const unitMs = UNIT_MS[name === "min" ? "m" : (name as DurationUnit)];
-    // In hundredths, so that 1.1h is a whole number of milliseconds.
+    // Calculate in hundredths, so that 1.1h gives a whole number of milliseconds despite
+    // floating-point error.
     totalMs += (Math.round(Number(amount) * 100) * unitMs) / 100;
     length += part.length;
   }
   return length > 0 && length === trimmed.length ? totalMs / UNIT_MS[unit] : null;
 }
 
-/** Writes whole milliseconds as `parseDuration` reads them. */
+/** Formats a whole number of milliseconds as text that `parseDuration` accepts. */
 export function formatDuration(ms: number): string {
   let text = "";
   let restMs = ms;

@@ -59,7 +59,8 @@ export function unknownVariables(
   });
 }
 
-// A suggestion may differ by one edit per four letters. Beyond that it would mislead.
+// A suggested name may differ from the typed one by at most one edit per four letters. A more
+// distant suggestion would mislead.
 const LETTERS_A_SLIP = 4;
 
 /** Returns `; did you mean X?`, or an empty string if no name is similar. */

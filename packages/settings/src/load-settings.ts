@@ -25,7 +25,7 @@ export interface LoadRequest<Schema extends z.ZodType> {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The flags' values, by flag name. */
   readonly flags?: Readonly<Record<string, string | undefined>>;
-  /** `path=value` texts of `--set`. */
+  /** The `path=value` arguments of the `--set` flags. */
   readonly set?: readonly string[];
   /** Called for each setting that is accepted but has no effect. */
   readonly warn?: (warning: Problem) => void;
@@ -34,8 +34,8 @@ export interface LoadRequest<Schema extends z.ZodType> {
 export type Tree = { [key: string]: unknown };
 
 /**
- * Settings that identify a configuration of the pre-charter release. Each such file has one of
- * them, and no `charter`.
+ * Settings that identify a configuration file of the legacy release that had no charters. Each such
+ * file has one of them, and lacks `charter`.
  */
 const PRECHARTER_MARKS = [
   "protocol",

@@ -19,7 +19,10 @@ export async function replaceFile(path: string, text: string | Iterable<string>)
   await directory.sync();
 }
 
-/** A text file's content, empty when there is none. @throws for any other failure */
+/**
+ * Reads a text file, or returns "" if it does not exist.
+ * @throws for any other failure
+ */
 export async function readExisting(path: string): Promise<string> {
   try {
     return await readFile(path, "utf8");

@@ -7,7 +7,7 @@ import { logNodeWarnings } from "./node-warnings.ts";
 /** A node or a submitter that is composed but not started yet. */
 export interface App extends Lifecycle {
   readonly logger: Logger & { flush(): Promise<void> };
-  /** Resolves with the error when the app can't go on. */
+  /** Resolves with the error if the program fails permanently and must exit. */
   readonly fatal: Promise<unknown>;
 }
 
@@ -29,7 +29,8 @@ export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: nu
   try {
     process.exitCode = await runApp(name, await compose(line.settings), line.settings.shutdownMs);
   } catch (error) {
-    // Composing failed before anything was opened, usually because of a key file.
+    // Building the program's components failed before anything was opened, usually because of a bad
+    // key file.
     process.stderr.write(`${name}: ${messageOf(error)}\n`);
     process.exitCode = 1;
   }

@@ -537,7 +537,7 @@ export const postgresSchema = z.object({ postgres });
 export const chainSchema = z.object({ chain: z.object({ rpcUrls: chain.rpcUrls }) });
 export const rpcHeadersSchema = z.object({ rpcHeadersFile });
 
-/** All settings of the submitter. */
+/** x */
 export const submitterSchema = z
   .strictObject({
     ...common,
@@ -600,7 +600,10 @@ export function evmKeySourceOf({
   return evmSigner.kind === "keyFile" ? { kind: "keyFile", file: evmKeyFile } : evmSigner;
 }
 
-/** Where the key that pays for a node's deliveries is kept. Null if the trustee's EVM key pays. */
+/**
+ * The location of the key that pays gas for a node's chain transactions. Null if the trustee's own
+ * EVM key pays.
+ */
 export function payerKeySourceOf({
   payerSigner = { kind: "keyFile" },
   payerKeyFile,
@@ -610,8 +613,8 @@ export function payerKeySourceOf({
 }
 
 /**
- * A node's sender settings. By default a stuck transaction is replaced before the next trustee's
- * turn begins, so that they don't both pay.
+ * A node's settings for sending chain transactions. By default a stuck transaction is replaced
+ * before the next trustee takes over the delivery, so that they don't both pay.
  */
 export function nodeSenderOf({
   sender: given = nodeSender.parse({}),

@@ -27,7 +27,8 @@ export function securityOf(server: ServerAccess): ServerSecurity {
     try {
       createSecureContext({ cert, key });
     } catch (cause) {
-      // Only a mismatch is handled here. The client reports a damaged file.
+      // Only a key that does not match its certificate is reported here. The TLS client reports a
+      // damaged file.
       if (String(cause).includes("key values mismatch"))
         throw new SettingFileError(`${keyPath} is not the key of ${certPath}`, { cause });
     }

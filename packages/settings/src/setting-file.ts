@@ -2,7 +2,7 @@ import { statSync } from "node:fs";
 import { hexToBytes } from "@quorate/core";
 import { FILE_BYTES_MAX, readText } from "@quorate/files";
 
-/** A file that the settings name could not be used. Its message never holds any of its content. */
+/** A file that a setting names could not be used. The message never includes the file's content. */
 export class SettingFileError extends Error {
   override readonly name = "SettingFileError";
   readonly code = "SETTING_FILE";

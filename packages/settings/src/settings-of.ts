@@ -8,7 +8,10 @@ export interface Setting {
   readonly path: string;
   readonly kind: "text" | "file" | "number" | "boolean" | "list" | "text or number";
   readonly help: string;
-  /** The flag without dashes, when it has one of its own; any setting can be given by `--set path=value`. */
+  /**
+   * The setting's own command-line flag without dashes, if it has one. Any setting can also be
+   * given with `--set path=value`.
+   */
   readonly flag?: string;
   /** Whether the setting must be given. */
   readonly required: boolean;

@@ -18,7 +18,8 @@ export function tidyEnvironment(env: NodeJS.ProcessEnv): void {
   for (const [name, text = ""] of Object.entries(env)) {
     if (!name.startsWith("QUORATE_")) continue;
     const bare = bareText(text);
-    // Beside a Service named quorate-api, Kubernetes sets QUORATE_API_PORT to its address.
+    // Kubernetes injects such variables: for a Service named quorate-api, it sets QUORATE_API_PORT
+    // to a tcp:// address.
     const isServiceLink = name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(bare);
     if (bare === "" || isServiceLink) delete env[name];
     else env[name] = bare;
@@ -26,8 +27,8 @@ export function tidyEnvironment(env: NodeJS.ProcessEnv): void {
 }
 
 /**
- * Removes the typed values from commander's error message, because one may be a URL with a
- * password.
+ * Removes the user's argument values from commander's error message, because a value may be a URL
+ * with a password.
  */
 export function withoutValues(text: string): string {
   return text

@@ -26,7 +26,7 @@ export class StartUp {
     return this.#waitsFor;
   }
 
-  /** Names the cause of the wait, if it is known. */
+  /** A code for the reason why the start is waiting, if it is known. */
   get diagnosis(): string | undefined {
     return this.#diagnosis;
   }

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 
-/** The release, as in package.json. */
+/** This release's version, read from package.json. */
 export const VERSION: string = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
 ).version;

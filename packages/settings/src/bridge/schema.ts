@@ -22,7 +22,7 @@ const address = parsed(parseEvmAddress);
 const account = address.refine((one) => one !== ZERO_ADDRESS, { message: "must not be zero" });
 const count = whole(0, Number.MAX_SAFE_INTEGER);
 
-/** A duration with its unit, as seconds. */
+/** Builds a schema that parses a duration such as "1h" into seconds. */
 function seconds(daysMax: number): z.ZodType<number> {
   const message = `must be a duration such as "24h", in whole seconds and at most ${daysMax}d`;
   return z
@@ -55,9 +55,9 @@ const areDistinct = (values: readonly string[]): boolean => new Set(values).size
 
 const guard = z.strictObject({
   owner: account,
-  // 30 days is QuorateGuard.DELAY_SECONDS_MAX.
+  // The maximum of 30 days is the contract's `QuorateGuard.DELAY_SECONDS_MAX`.
   delay: seconds(30),
-  /** The guard mints what it pays, so it needs no balance. */
+  /** True if the guard contract mints the tokens that it pays out, and so needs no balance. */
   mints: z.boolean().optional(),
   guardians: z
     .record(z.string(), account)
@@ -85,12 +85,12 @@ const bridgeSchema = z.strictObject({
     .pick({ chainId: true, function: true, finality: true, quiet: true })
     .extend({ leastTipGwei }),
   guard: guard.optional(),
-  /** The constructor's further arguments, by name. */
+  /** Additional arguments for the consumer contract's constructor, by name. */
   arguments: z.record(z.string().regex(/^[\w$]+$/), z.unknown()).default({}),
   cluster: z.strictObject({ id: parsed(parseClusterId), recorder: account }).optional(),
   /**
-   * `block` is at or before the deployment's block. If `payer` and `nonce` are set, the deployment
-   * may not have been sent yet.
+   * The consumer contract's deployment. `block` is at or before the block that contains it. If
+   * `payer` and `nonce` are set, the deployment transaction may not have been sent yet.
    */
   deployment: z
     .strictObject({

@@ -4,7 +4,7 @@ import type { NodeSettings } from "../schemas.ts";
 import { SettingFileError } from "../setting-file.ts";
 
 /**
- * Reads the cluster's first charter, with which the log starts in BFT mode.
+ * Reads the cluster's first charter, from which the consensus log starts in BFT mode.
  * @throws SettingFileError
  */
 export function readFirstCharter({ consensus, charter }: NodeSettings): Charter {

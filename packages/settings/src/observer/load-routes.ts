@@ -8,11 +8,16 @@ import type { Problem } from "../problem.ts";
 import { meaningOf, settingsOf } from "../settings-of.ts";
 import { type ObserverSettings, observerSchema } from "./schema.ts";
 
-/** One event of one contract, for one consumer. */
+/**
+ * The settings of one route, which relays one event of a source contract to one consumer contract.
+ */
 export interface RouteSettings {
-  /** Null in a configuration without the list `routes`. */
+  /** The route's name. Null if the configuration has a single route instead of a `routes` list. */
   readonly name: string | null;
-  /** `node`, `rpcHeadersFile`, `api` and `log` are the same for all routes. */
+  /**
+   * The route's complete settings. `node`, `rpcHeadersFile`, `api` and `log` are the same for all
+   * routes.
+   */
   readonly settings: ObserverSettings;
   /** The addresses in their original letter case, which encodes their checksum. */
   readonly written: { readonly source: string; readonly consumer: string };
@@ -143,7 +148,7 @@ function ownStateFile(besideConfig: string, written: string, { file, env }: Requ
   return resolve(dirname(file ?? "."), dirname(shared), written);
 }
 
-/** `observer.db` becomes `observer-NAME.db`. */
+/** Derives a route's file name from the shared one: `observer.db` becomes `observer-NAME.db`. */
 function fileOfRoute(sharedFile: string, name: string): string {
   const extension = extname(sharedFile);
   return `${sharedFile.slice(0, sharedFile.length - extension.length)}-${name}${extension}`;

@@ -53,7 +53,7 @@ function readWhere(given: unknown, context: z.core.$RefinementCtx): unknown {
   try {
     if (typeof given === "string") group = JSON.parse(given);
   } catch {
-    // The text is refused below.
+    // Invalid JSON stays a string, and the check below reports it.
   }
   if (!isRecord(group)) context.addIssue({ code: "custom", message: WHERE_FORM });
   return group;
@@ -207,7 +207,7 @@ export const observerSchema = z.strictObject({
 export type ObserverSettings = z.output<typeof observerSchema>;
 export type WatchSettings = z.output<typeof watch>;
 
-/** Where the guardian's key is. */
+/** Where the guardian's key, which can pause the guard contract, is stored. */
 export function guardianKeySourceOf(settings: WatchSettings): SubmitterSettings["signer"] {
   return settings.signer.kind === "keyFile"
     ? { kind: "keyFile", file: settings.keyFile }

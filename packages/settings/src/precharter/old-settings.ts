@@ -19,7 +19,7 @@ export const IGNORED_SETTINGS: Readonly<Record<string, string>> = {
   "sender.resendHeads": "transactions are now resent after a set time: see sender.resendMs",
 };
 
-/** Where settings come from, besides the file. */
+/** The sources of settings that override the configuration file. */
 interface Overrides {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly flags: Readonly<Record<string, string | undefined>>;
