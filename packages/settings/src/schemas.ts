@@ -537,7 +537,7 @@ export const postgresSchema = z.object({ postgres });
 export const chainSchema = z.object({ chain: z.object({ rpcUrls: chain.rpcUrls }) });
 export const rpcHeadersSchema = z.object({ rpcHeadersFile });
 
-/** x */
+/** All settings of the submitter. */
 export const submitterSchema = z
   .strictObject({
     ...common,
