@@ -1,6 +1,7 @@
 // Plays docs/operate/bridge.md with the installed package. Four trustees and a coordinator each have
 // a folder, and type the page's lines with their own names, addresses and endpoints. The test sends
-// their public files around, and does what people do with a wallet.
+// their public files around, and does what people do with a wallet. Then they follow
+// docs/operate/tasks.md.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -22,6 +23,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
 import { bundleRelease } from "../../scripts/lib/bundler.mjs";
 import { deploySafe } from "../lib/safe.ts";
+import { followRoutineTasks } from "./routine-tasks.ts";
 import { newDirectory, started } from "./world.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -88,9 +90,9 @@ async function startChain(chainId) {
   return { ...chain, deploy };
 }
 
-test("four organisations that share only public files get a deposit paid", {
+test("four organisations that share only public files get a deposit paid, and do the routine tasks", {
   tags: "slow",
-  timeout: 900_000,
+  timeout: 1_500_000,
 }, async () => {
   // The compiler takes seconds to load, which a run without slow tests must not pay.
   const { compileWithKit } = await import("../../packages/chain-evm/src/testing/compile-kit.ts");
@@ -116,23 +118,31 @@ test("four organisations that share only public files get a deposit paid", {
     );
   };
   const ports = {};
-  for (const party of [...NAMES, "emil", "coordinator"]) {
+  for (const party of [...NAMES, "emil", "frida", "coordinator"]) {
     mkdirSync(at(party));
     ports[party] = { gossip: await freePort(), api: await freePort(), observer: await freePort() };
+  }
+
+  const running = new Map();
+  /** Stops a party's process, which is named by the end of its configuration's path. */
+  async function stop(party, config) {
+    const key = [...running.keys()].find((one) => one.startsWith(party) && one.endsWith(config));
+    await running.get(key)?.();
+    running.delete(key);
   }
 
   /** Types a line of the page. Each account that a new key has is funded, as the page says. */
   async function type(party, written) {
     const gossip = `/ip4/127.0.0.1/tcp/${ports[party].gossip}`;
     const line = written
-      .replace("/dns4/anna.example/tcp/4001", gossip)
+      .replace(/\/dns4\/\w+\.example\/tcp\/4001/, gossip)
       .replaceAll(
         /https:\/\/([a-z])\.example/g,
-        (_, host) => `${host < "x" ? source.rpcUrl : destination.rpcUrl}/?${host}`,
+        (_, host) => `${host < "w" ? source.rpcUrl : destination.rpcUrl}/?${host}`,
       )
       .replaceAll(/\banna\b/g, party);
     // One machine plays five, so the usual ports would collide.
-    const isAboutNode = / node | configure observer | trustee replace /.test(line);
+    const isAboutNode = /\/node\.json| configure observer /.test(line);
     const otherPort = / observe | doctor /.test(line) ? ports[party].observer : 0;
     const env = {
       PATH: [bin, dirname(process.execPath), "/usr/bin", "/bin"].join(delimiter),
@@ -141,7 +151,9 @@ test("four organisations that share only public files get a deposit paid", {
       QUORATE_NETWORK_LISTEN: gossip,
     };
     if (line.endsWith(" &")) {
-      const file = at(party, `${line.split(" ")[1]}.log`);
+      const config = ` ${/--config (\S+)/.exec(line)[1]}`;
+      await stop(party, config);
+      const file = at(party, `${config.trim()}.log`);
       const log = openSync(file, "w");
       const child = spawn("sh", ["-c", `exec ${line.slice(0, -2)}`], {
         cwd: at(party),
@@ -149,9 +161,13 @@ test("four organisations that share only public files get a deposit paid", {
         stdio: ["ignore", log, log],
       });
       const ended = once(child, "exit");
-      onTestFinished(async ({ task }) => {
+      const end = async () => {
         child.kill();
         await ended;
+      };
+      running.set(party + config, end);
+      onTestFinished(async ({ task }) => {
+        await end();
         if (task.result?.state === "fail")
           console.log(file, readFileSync(file, "utf8").slice(-1_500));
       });
@@ -164,7 +180,7 @@ test("four organisations that share only public files get a deposit paid", {
     }).catch((error) => expect.fail(`${error.message}\n${error.stdout}`));
     if (/ bridge key | trustee create /.test(line))
       await askRpc(destination.rpcUrl, "anvil_setBalance", [
-        /0x\w{40}/.exec(stdout)[0],
+        /0x\w{40}\b/.exec(stdout)[0],
         "0xde0b6b3a7640000",
       ]);
     return stdout.trim();
@@ -270,4 +286,26 @@ test("four organisations that share only public files get a deposit paid", {
   expect(globSync(at("anna", "anna", "**", "guardian*"))).toEqual([]);
   for (const file of secrets)
     expect(sent.join()).not.toContain(readFileSync(file, "utf8").trim().replace(/^0x/, ""));
+
+  for (const call of ["rearm", "resume"]) {
+    await type("coordinator", `quorate guard ${call} --safe ${call}.json`);
+    await safe.execute(at("coordinator", `${call}.json`));
+  }
+  await followRoutineTasks({
+    type,
+    stop,
+    at,
+    send,
+    save,
+    addresses,
+    source,
+    destination,
+    safe,
+    coin,
+    token,
+    vault,
+    guard,
+    contracts: { Dollar, TokenVault },
+    heldHash: large.transactionHash,
+  });
 });
