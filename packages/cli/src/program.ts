@@ -181,7 +181,7 @@ For a bridge:
   quorate docs operate/bridge        how to set one up
 
 A command takes its configuration from --config, or else from QUORATE_CONFIG, or else from the
-usual file in this directory, such as node.json or relay.json. node and submitter need it named.
+usual file in this directory, such as node.json or relay.json.
 Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2: wrong usage.`,
     );
   const isWanted = (name: string): boolean =>

@@ -7,6 +7,7 @@ void runMain(
     description: "Runs one trustee's node.",
     version: VERSION,
     schema: nodeSchema,
+    usualFile: "node.json",
     advise: adviseOnState,
   },
   (settings) => composeNode(settings, VERSION),

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
 import type { z } from "zod";
 import { envNameOf } from "./environment.ts";
@@ -11,6 +12,8 @@ export interface AppCommand<Schema extends z.ZodType> {
   readonly description: string;
   readonly version: string;
   readonly schema: Schema;
+  /** The configuration file to look for in the working directory, if none is named. */
+  readonly usualFile?: string;
   /** Returns advice to show the operator before the program starts, or null if there is none. */
   readonly advise?: (settings: z.output<Schema>) => string | null;
 }
@@ -26,17 +29,18 @@ export type CommandLine<Settings> =
  * QUORATE_ variables as unset
  */
 export function readCommandLine<Schema extends z.ZodType>(
-  { name, description, version, schema }: AppCommand<Schema>,
+  { name, description, version, schema, usualFile }: AppCommand<Schema>,
   argv: readonly string[],
   env: NodeJS.ProcessEnv,
 ): CommandLine<z.output<Schema>> {
   tidyEnvironment(env);
   const settings = settingsOf(schema);
   const set: string[] = [];
+  const otherwise = usualFile === undefined ? "" : `; else ${usualFile} here`;
   const command = new Command(name)
     .description(description)
     .version(version)
-    .option("-c, --config <file>", "configuration file (JSON) [QUORATE_CONFIG]")
+    .option("-c, --config <file>", `configuration file (JSON)${otherwise} [QUORATE_CONFIG]`)
     .option("--set <path=value>", "any setting by its path; repeatable", (pair) => set.push(pair))
     .configureOutput({ outputError: (text, write) => write(withoutValues(text)) })
     .showSuggestionAfterError()
@@ -69,7 +73,15 @@ export function readCommandLine<Schema extends z.ZodType>(
     return { kind: "exit", code: code === 0 ? 0 : 2 };
   }
   const { config, bootstrap } = command.opts<{ config?: string; bootstrap?: string }>();
-  const file = config || (env["QUORATE_CONFIG"] ?? null);
+  // A process that gets its cluster from flags or variables needs no file, and a file that happens
+  // to be in the working directory must not add settings to it.
+  const namesCluster =
+    "cluster-id" in flags ||
+    env[envNameOf("clusterId")] !== undefined ||
+    set.some((pair) => pair.split("=")[0]?.trim() === "clusterId");
+  const found =
+    usualFile !== undefined && !namesCluster && existsSync(usualFile) ? usualFile : null;
+  const file = config || (env["QUORATE_CONFIG"] ?? found);
   const warn = ({ path, message, source }: Problem): void => {
     process.stderr.write(`${name}: warning: ${path} ${message} (from ${source})\n`);
   };

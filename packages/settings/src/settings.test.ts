@@ -257,3 +257,15 @@ test("PostgreSQL's user is the URL's, unless a setting names another, and is ask
   const missing = /^postgres\.userName .* is missing beside passwordFile/;
   expect(load({ url: "postgres://db/x" }).problems).toEqual(like(missing));
 });
+
+test("a program reads its usual file, unless another file or its cluster is named", () => {
+  const usual = fileOf(NODE, scratchFile("node.json"));
+  const run = (argv: string[], env = {}) => runWith(nodeSchema, argv, env, usual).line;
+  expect(run(["--api-port", "7"])).toMatchObject({ settings: { api: { port: 7 } } });
+  const other = fileOf({ ...NODE, nodeId: "other" }, scratchFile("other.json"));
+  expect(run([], { QUORATE_CONFIG: other })).toMatchObject({ settings: { nodeId: "other" } });
+  const incomplete = { kind: "exit", code: 2 };
+  expect(run(["--cluster-id", "prod"])).toEqual(incomplete);
+  expect(run(["--set", "clusterId=prod"])).toEqual(incomplete);
+  expect(run([], { QUORATE_CLUSTER_ID: "prod" })).toEqual(incomplete);
+});

@@ -8,6 +8,7 @@ void runMain(
       "Runs the submitter: writes decided values to the chain, and history to PostgreSQL.",
     version: VERSION,
     schema: submitterSchema,
+    usualFile: "submitter.json",
     advise: adviseOnState,
   },
   (settings) => composeSubmitter(settings, VERSION),

@@ -23,11 +23,22 @@ export function fileOf(content: object | string, file = scratchFile("config.json
 }
 
 /** What a program makes of its command line, and what it prints. */
-export function runWith(schema: z.ZodType, argv: readonly string[], env: NodeJS.ProcessEnv = {}) {
+export function runWith(
+  schema: z.ZodType,
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+  usualFile?: string,
+) {
   let printed = "";
   for (const stream of [process.stdout, process.stderr])
     vi.spyOn(stream, "write").mockImplementation((chunk) => Boolean((printed += String(chunk))));
-  const app = { name: "quorate", description: "", version: "1.2.3", schema };
+  const app = {
+    name: "quorate",
+    description: "",
+    version: "1.2.3",
+    schema,
+    ...(usualFile && { usualFile }),
+  };
   const line = readCommandLine(app, argv, { ...env });
   vi.restoreAllMocks();
   return { line, printed };
