@@ -49,9 +49,17 @@ export const watchReport = z.object({
     }),
   ).describe("Payments and holds that the source refutes."),
   overdue: count.describe("Payments and holds that it could not verify in time."),
-  announcements: sample(z.object({ call: plainText(160), readyAt: unixSeconds })).describe(
-    "The owner's open announcements. `readyAt` is in seconds since the Unix epoch.",
-  ),
+  announcements: sample(
+    z.object({
+      call: plainText(160),
+      readyAt: unixSeconds,
+      whole: plainText(1_500)
+        .optional()
+        .describe(
+          "The call at greater length, with its amount in whole tokens. Absent if `call` says the same, and from release 0.4.0.",
+        ),
+    }),
+  ).describe("The owner's open announcements. `readyAt` is in seconds since the Unix epoch."),
   approvals: z
     .object({
       required: guardianCount.describe("How many guardians must approve a hold."),

@@ -17,6 +17,7 @@ import {
   type ObservedGuard,
   WatchBoard,
   WATCHES_OF_A_TRUSTEE_MAX,
+  type WatchReport,
 } from "./watch-board.ts";
 
 const { routes } = NODE_API;
@@ -39,6 +40,15 @@ const withoutLocalFields = (report: RouteReport): RouteReport => ({
   overlap: undefined,
   adapterFaults: undefined,
 });
+
+/** Other nodes read no longer notice about watches. All reports fit without their whole calls. */
+const WATCH_NOTICE_BYTES_MAX = 64 * 1_024;
+
+function withoutWholeCalls(report: WatchReport): WatchReport {
+  const { count, first } = report.announcements;
+  const short = first.map(({ call, readyAt }) => ({ call, readyAt }));
+  return { ...report, announcements: { count, first: short } };
+}
 
 interface Notices {
   listen(onNotice: (from: PeerId, data: Uint8Array) => void): void;
@@ -191,7 +201,12 @@ export class ObserverDesk {
     this.#cancelNews?.();
     this.#cancelNews = null;
     const watches = this.#watches.latestOf(peerId);
-    if (watches.length > 0) watchNotices?.tellAll(Buffer.from(JSON.stringify({ watches })));
+    if (watches.length === 0) return;
+    const notice = Buffer.from(JSON.stringify({ watches }));
+    const fits = notice.length <= WATCH_NOTICE_BYTES_MAX;
+    watchNotices?.tellAll(
+      fits ? notice : Buffer.from(JSON.stringify({ watches: watches.map(withoutWholeCalls) })),
+    );
   }
 
   /** Handles another node's notice about its watches. An unreadable notice is dropped. */

@@ -354,5 +354,31 @@ test("an announcement that a report has cut is completed from this trustee's own
     { call, readyAt: 7 },
   ];
   expect(wholeCallOf(cut, { announcements })).toBe(call);
-  expect(wholeCallOf(cut, undefined)).toBe(cut.call);
+  expect(wholeCallOf(cut, undefined)).toMatch(/\.\.\. \(quorate guard status shows/);
+  expect(wholeCallOf({ ...cut, whole: "settle()" }, undefined)).not.toContain("settle");
+});
+
+test("a trustee without a watch sees an announcement whole, as the other watches report it", async () => {
+  const { pass, problems } = setUp();
+  const whole = `setGuardians([${[1, 2, 3, 4, 5].map((at) => hex(at, 20)).join()}])`;
+  const first = [{ call: `${whole.slice(0, 157)}...`, readyAt: 7, whole }];
+  await pass(10, [OFF, CALM, CALM, { ...CALM, announcements: { count: 1, first } }]);
+  expect(problems()[0].cause).toContain(whole);
+});
+
+test("whole calls are left out of a notice that other nodes could not read", async () => {
+  const { hear, clock, told } = setUp();
+  const first = Array(3).fill({ call: "x...", readyAt: 7, whole: "x".repeat(1_500) });
+  const reports = Array.from({ length: 32 }, (_, at) => ({
+    ...CALM,
+    guard: hex(at, 20),
+    announcements: { count: 3, first },
+  }));
+  hear(0, "watches", reports.slice(0, 1));
+  await clock.advance(10_000);
+  expect(told.at(-1).watches).toEqual(reports.slice(0, 1));
+  hear(0, "watches", reports);
+  await clock.advance(10_000);
+  expect(told.at(-1).watches).toHaveLength(32);
+  expect(JSON.stringify(told.at(-1)).length).toBeLessThan(64 * 1_024);
 });

@@ -6,6 +6,7 @@ import { isoTime } from "@quorate/core";
 type Guard = NonNullable<NodeStatus["guards"]>[number];
 type Watch = Guard["watches"][number];
 export type Statement = Guard["statements"][number];
+type Announced = NonNullable<Watch["report"]>["announcements"]["first"][number];
 type Said = Omit<Statement, "trustees">;
 
 const LAPSES = new Map([
@@ -60,19 +61,18 @@ function pauseOf(watch: Watch, all: readonly Watch[]): Said[] {
 }
 
 /**
- * Restores the full text of an announced call from this trustee's own watch. Reports truncate long
- * calls, because nodes of release 0.4.0 reject them. If several announcements match the truncated
- * text, all are listed.
+ * The full text of an announced call, with its amount. This trustee's own watch is preferred, because
+ * a report of release 0.4.0 has only the truncated text. If several announcements match that text,
+ * all are listed.
  */
-export function wholeCallOf(
-  { call, readyAt }: { readonly call: string; readonly readyAt: number },
-  funds: Guard["funds"],
-): string {
-  if (!call.endsWith("...")) return call;
-  const alike = (funds?.announcements ?? []).filter(
-    (one) => one.readyAt === readyAt && one.call.startsWith(call.slice(0, -3)),
+export function wholeCallOf({ call, readyAt, whole }: Announced, funds: Guard["funds"]): string {
+  const start = call.replace(/\.\.\.$/, "");
+  const own = (funds?.announcements ?? []).filter(
+    (one) => one.readyAt === readyAt && one.call.startsWith(start),
   );
-  return alike.map((one) => one.call).join(" and ") || call;
+  const text =
+    own.map((one) => one.call).join(" and ") || (whole?.startsWith(start) ? whole : call);
+  return text.endsWith("...") ? `${text} (quorate guard status shows the whole call)` : text;
 }
 
 function findingsOf(watch: Watch, funds: Guard["funds"]): Said[] {

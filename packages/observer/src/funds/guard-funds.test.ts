@@ -2,6 +2,7 @@ import { inSimulatedTime, postTo, rawLog, word } from "@quorate/deposits/interna
 import { memoryLogger, memoryMetrics, scratchFile } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { claimOn, WatchStage } from "../testing/watch-stage.ts";
+import { AnnouncedCalls } from "./announced-calls.ts";
 import { GuardFunds } from "./guard-funds.ts";
 
 const TRUE = rawLog(2, 1);
@@ -9,7 +10,7 @@ const asset = `0x${"00".repeat(20)}`;
 const words = (...figures) => `0x${figures.map((one) => word(one).slice(2)).join("")}`;
 
 /** The figures of a guard that has exactly its allowance of the chain's coin, and this hold. */
-async function readFunds(claim, endpoint = {}) {
+async function readFunds(claim, endpoint = {}, announcements = []) {
   const stage = new WatchStage([TRUE], scratchFile("observer.db"));
   onTestFinished(() => stage.stop());
   const { clock, guard, settings } = stage;
@@ -26,8 +27,12 @@ async function readFunds(claim, endpoint = {}) {
   const post = postTo(() => [...stage.sourceProviders, ...stage.guardProviders], clock);
   const metrics = memoryMetrics();
   const environment = { clock, logger: memoryLogger(), metrics, post };
-  const funds = new GuardFunds(settings.destination, settings.watch, environment, (hold) =>
-    stage.running.watch.witness.hasVerified(hold),
+  const funds = new GuardFunds(
+    settings.destination,
+    settings.watch,
+    environment,
+    (hold) => stage.running.watch.witness.hasVerified(hold),
+    new AnnouncedCalls(() => announcements, environment.logger),
   );
   const stop = new AbortController();
   const running = funds.run(stop).catch(() => {});
@@ -38,6 +43,7 @@ async function readFunds(claim, endpoint = {}) {
   });
   expect(funds.report, JSON.stringify(environment.logger.records)).not.toBeNull();
   return {
+    ...(announcements.length > 0 && { logged: environment.logger.records }),
     holds: metrics.value("observer_guard_holds"),
     complete: [funds.report.isComplete, metrics.value("observer_guard_holds_complete")],
     low: [funds.report.assets[0].isLow, metrics.value("observer_guard_low", { asset })],
@@ -60,4 +66,11 @@ test("the metrics say when holds may be missing", async () => {
     holds: 0,
     complete: [false, 0],
   });
+});
+
+test("an announced call is logged once, with its amount in whole tokens", async () => {
+  const call = `withdraw(${asset}, 0x${"ab".repeat(20)}, 2500000000000000000)`;
+  const announcement = { callHash: word(1), call, readyAtMs: 7_000 };
+  const { logged } = await readFunds(claimOn(TRUE), {}, [announcement]);
+  expect(JSON.stringify(logged).split(`${call}: 2.5 native`)).toHaveLength(2);
 });

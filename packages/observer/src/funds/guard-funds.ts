@@ -17,9 +17,10 @@ import {
   messageOf,
   type OpenHold,
 } from "@quorate/deposits/internal";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
 import type { ObserverSettings } from "@quorate/settings";
 import type { WatchSettings } from "@quorate/settings/internal";
+import type { AnnouncedCalls } from "./announced-calls.ts";
 import { type FundsMetrics, fundsMetrics } from "./metrics.ts";
 import { type GuardPast, PaymentList } from "./payment-list.ts";
 
@@ -40,6 +41,11 @@ const NO_UNIT: AssetUnit = { decimals: null, symbol: null };
  */
 function roundedDown(units: bigint): bigint {
   return units - (units % 10n ** BigInt(Math.max(0, String(units).length - 6)));
+}
+
+function noUnitIfUnserved(error: unknown): AssetUnit {
+  if (error instanceof ChainError) return NO_UNIT;
+  throw error;
 }
 
 const sumOf = (holds: readonly OpenHold[]): bigint =>
@@ -65,6 +71,7 @@ export class GuardFunds {
   readonly #watch: WatchSettings;
   readonly #environment: Environment;
   readonly #isVerified: (hold: Claim) => boolean;
+  readonly #announced: AnnouncedCalls;
   readonly #health: Health;
   readonly #metrics: FundsMetrics;
   readonly #list: PaymentList;
@@ -79,12 +86,14 @@ export class GuardFunds {
     watch: WatchSettings,
     environment: Environment,
     isVerified: (hold: Claim) => boolean,
+    announced: AnnouncedCalls,
   ) {
     const { clock, metrics } = environment;
     this.#destination = destination;
     this.#watch = watch;
     this.#environment = environment;
     this.#isVerified = isVerified;
+    this.#announced = announced;
     this.#health = new Health(environment);
     this.#readMs = clock.monotonicMs();
     this.#metrics = fundsMetrics(metrics, () => (clock.monotonicMs() - this.#readMs) / 1_000);
@@ -156,6 +165,11 @@ export class GuardFunds {
     this.#report = { ...this.#listsOf(assets, isPaused), block, isComplete };
     this.#measure(assets, isPaused);
     this.#metrics.holdsComplete.set({}, Number(isComplete));
+    await this.#announced.update(async (asset) => {
+      const known = assets.find((one) => one.asset === asset);
+      // The owner may name a contract whose views fail.
+      return known?.unit ?? (await history.unitOf(asset).catch(noUnitIfUnserved));
+    });
     return hasMore;
   }
 

@@ -1,5 +1,6 @@
 import type { Environment } from "@quorate/deposits/internal";
 import type { Task } from "@quorate/runtime/internal";
+import { AnnouncedCalls } from "../funds/announced-calls.ts";
 import { GuardFunds } from "../funds/guard-funds.ts";
 import type { WatchedSettings } from "../watch/compose-watch.ts";
 import type { WatchRunner } from "../watch/watch-runner.ts";
@@ -15,7 +16,14 @@ export function guardTasks(
   runner: WatchRunner,
   environment: Environment,
 ): Record<string, Task> {
-  const funds = new GuardFunds(destination, watch, environment, (hold) => runner.hasVerified(hold));
+  const announced = new AnnouncedCalls(() => runner.state().announcements, environment.logger);
+  const funds = new GuardFunds(
+    destination,
+    watch,
+    environment,
+    (hold) => runner.hasVerified(hold),
+    announced,
+  );
   const reading: Record<string, Task> = {
     [`${runner.name}, reading funds`]: (options) => funds.run(options),
   };
@@ -24,7 +32,7 @@ export function guardTasks(
     ...reading,
     [`${runner.name}, reporting`]: reporter(node, environment, {
       subject: "the watch",
-      make: () => watchReportOf(destination, runner.state()),
+      make: () => watchReportOf(destination, runner.state(), announced),
       send: (client, report, signal) => client.reportWatch(report, { signal }),
     }),
     [`${runner.name}, reporting funds`]: reporter(node, environment, {
@@ -32,7 +40,7 @@ export function guardTasks(
       make: () => {
         if (funds.report === null) return null;
         const state = runner.state();
-        const announcements = wholeAnnouncementsOf(state);
+        const announcements = wholeAnnouncementsOf(state, announced);
         return { ...funds.report, announcements, awaitingApproval: waitingHoldsOf(state) };
       },
       send: (client, report, signal) => client.reportFunds(report, { signal }),

@@ -1,7 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { ApiError, NODE_API } from "@quorate/api";
+import { LIMITS } from "@quorate/core";
 import { memoryLogger, scratchFile, SimClock } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { AnnouncedCalls } from "../funds/announced-calls.ts";
 import { reportedFilter } from "./reported-filter.ts";
 import { reporter } from "./reporter.ts";
 import { watchReportOf } from "./watch-report.ts";
@@ -33,7 +35,7 @@ test("a change is sent at once and the same report every 10 s, whatever fails", 
 test("any state of a watch makes a report that a node takes, and that names no endpoint", () => {
   const hash = `0x${"11".repeat(32)}`;
   const address = `0x${"Ab".repeat(20)}`;
-  const odd = 'move("\\\u001b[2J\u202e💸'.repeat(50);
+  const odd = 'move("\\\u001b[2J\u202e💸'.repeat(500);
   const claim = {
     kind: "paid",
     logHash: hash,
@@ -53,12 +55,14 @@ test("any state of a watch makes a report that a node takes, and that names no e
       overdue: { count: 1, first: [{ ...claim, why: "rpc.example fails" }] },
       announcements: Array(16).fill({ callHash: hash, call: odd, readyAtMs: 1_500 }),
     },
+    new AnnouncedCalls(() => [], memoryLogger()),
   );
   expect(NODE_API.routes.reportWatch.body.parse(report)).toMatchObject({
     refuted: { count: 900 },
     announcements: { count: 16 },
   });
   expect(JSON.stringify(report)).not.toContain("rpc.example");
+  expect(JSON.stringify(report).length).toBeLessThan(LIMITS.httpBodyBytesMax);
 });
 
 test("filters that differ only beyond the reported text have other hashes", () => {

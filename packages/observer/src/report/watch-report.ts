@@ -1,5 +1,6 @@
 import type { createNodeClient } from "@quorate/api";
 import type { ObserverSettings } from "@quorate/settings";
+import type { AnnouncedCalls } from "../funds/announced-calls.ts";
 import type { FundsReport } from "../funds/guard-funds.ts";
 import type { WatchState } from "../watch/watch-state.ts";
 import { plainText } from "./plain-text.ts";
@@ -11,6 +12,8 @@ const LIMITS = {
   listed: 3,
   whyChars: 80,
   callChars: 160,
+  /** Enough for 34 guardians. Three such calls fit the 8 KiB that a node takes for a report. */
+  sharedCallChars: 1_500,
   wholeListed: 4,
   wholeCallChars: 5_000,
 } as const;
@@ -22,6 +25,7 @@ const LIMITS = {
 export function watchReportOf(
   { chainId, consumer }: ObserverSettings["destination"],
   state: WatchState,
+  announced: AnnouncedCalls,
 ): WatchReport {
   const { refuted, announcements, approvals } = state;
   return {
@@ -54,10 +58,15 @@ export function watchReportOf(
     overdue: state.overdue.count,
     announcements: {
       count: announcements.length,
-      first: announcements.slice(0, LIMITS.listed).map(({ call, readyAtMs }) => ({
-        call: plainText(call, LIMITS.callChars),
-        readyAt: Math.floor(readyAtMs / 1_000),
-      })),
+      first: announcements.slice(0, LIMITS.listed).map((one) => {
+        const call = plainText(one.call, LIMITS.callChars);
+        const whole = plainText(announced.describe(one), LIMITS.sharedCallChars);
+        return {
+          call,
+          readyAt: Math.floor(one.readyAtMs / 1_000),
+          ...(whole !== call && { whole }),
+        };
+      }),
     },
   };
 }
@@ -66,10 +75,13 @@ export function watchReportOf(
  * The full text of the calls that the guard's owner has announced. Only the trustee's own node
  * receives it, in the funds report.
  */
-export function wholeAnnouncementsOf({ announcements }: WatchState): FundsReport["announcements"] {
-  return announcements.slice(0, LIMITS.wholeListed).map(({ call, readyAtMs }) => ({
-    call: plainText(call, LIMITS.wholeCallChars),
-    readyAt: Math.floor(readyAtMs / 1_000),
+export function wholeAnnouncementsOf(
+  { announcements }: WatchState,
+  announced: AnnouncedCalls,
+): FundsReport["announcements"] {
+  return announcements.slice(0, LIMITS.wholeListed).map((one) => ({
+    call: plainText(announced.describe(one), LIMITS.wholeCallChars),
+    readyAt: Math.floor(one.readyAtMs / 1_000),
   }));
 }
 

@@ -1,0 +1,37 @@
+import { amountInCall, type AssetUnit } from "@quorate/chain-evm/internal";
+import { formatAmount } from "@quorate/deposits/internal";
+import type { Hex, Logger } from "@quorate/ports";
+import type { Announcement } from "../watch/watch-state.ts";
+
+/** Describes the calls that a guard's owner has announced, with their amounts, and logs each once. */
+export class AnnouncedCalls {
+  readonly #open: () => readonly Announcement[];
+  readonly #logger: Logger;
+  /** The description of each open call, by its hash. */
+  #texts = new Map<Hex, string>();
+
+  /** @param open the announcements that the watch knows to be open */
+  constructor(open: () => readonly Announcement[], logger: Logger) {
+    this.#open = open;
+    this.#logger = logger;
+  }
+
+  /** Such as "withdraw(0x…, 0x…, 2500000): 2.5 OUSD". The amount follows once `update` has read its unit. */
+  describe({ callHash, call }: Announcement): string {
+    return this.#texts.get(callHash) ?? call;
+  }
+
+  async update(unitOf: (asset: Hex) => Promise<AssetUnit>): Promise<void> {
+    const texts = new Map<Hex, string>();
+    for (const { callHash, call, readyAtMs } of this.#open()) {
+      const found = amountInCall(call);
+      const text =
+        found === null ? call : `${call}: ${formatAmount(found.amount, await unitOf(found.asset))}`;
+      texts.set(callHash, text);
+      if (this.#texts.has(callHash)) continue;
+      const fields = { callHash, call: text, readyAt: Math.floor(readyAtMs / 1_000) };
+      this.#logger.warn("the guard's owner has announced a call", fields);
+    }
+    this.#texts = texts;
+  }
+}
