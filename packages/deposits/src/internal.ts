@@ -11,6 +11,7 @@ export {
   decimalOf,
   formatAmount,
   hasTokenAmount,
+  inCoins,
   isAmount,
   parseAmount,
   withWholeAmounts,

@@ -69,7 +69,7 @@ test("doctor names each part of a relay that fails", async () => {
     expect.stringContaining("is for another route"),
   ]);
   await rpc("anvil_setBalance", accounts[3].address, "0x0");
-  expect(await failing()).toEqual([expect.stringContaining("has 0 wei")]);
+  expect(await failing()).toEqual([expect.stringContaining("has 0 native")]);
 });
 
 test("doctor repeats why a running relay delays payments", async () => {

@@ -28,6 +28,9 @@ export function formatAmount(amount: bigint, { decimals, symbol }: AssetUnit): s
   return `${grouped} ${decimals === null ? SMALLEST : (symbol ?? ANY_SYMBOL)}`;
 }
 
+/** Formats an amount of the chain's own coin, such as "0.02 native". */
+export const inCoins = (wei: bigint): string => formatAmount(wei, NATIVE_UNIT);
+
 /**
  * Whether a revert reason contains a token amount. If so, `withWholeAmounts` needs the token's
  * unit.

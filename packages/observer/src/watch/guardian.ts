@@ -10,6 +10,7 @@ import {
   type Reserve,
 } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
+import { inCoins } from "@quorate/deposits/internal";
 import {
   type AbortOptions,
   ChainError,
@@ -171,7 +172,7 @@ class KeyGuardian implements ApprovingGuardian {
       });
       if (aboveCap !== null) return aboveCap;
       if (balanceWei < costWei)
-        return `${this.address} has ${balanceWei} wei, and a pause may need ${costWei}. Fund it`;
+        return `${this.address} has ${inCoins(balanceWei)}, and a pause may need ${inCoins(costWei)}. Fund it`;
       return await this.#probeNonce(signal);
     } catch (error) {
       return outageOf(error);

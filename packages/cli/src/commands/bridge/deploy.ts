@@ -9,6 +9,7 @@ import {
   withChecksum,
 } from "@quorate/chain-evm/internal";
 import { parseEvmAddress } from "@quorate/core";
+import { inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";
 import { command, flag, required, toggle, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
@@ -38,7 +39,6 @@ import {
   checkAccounts,
   checkGuardFunds,
   guardiansOf,
-  inCoins,
   tellFunding,
   tellNext,
   unfunded,

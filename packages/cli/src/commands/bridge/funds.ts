@@ -4,11 +4,10 @@ import {
   costOfCall,
   GUARDIAN_GAS,
   NATIVE_ASSET,
-  NATIVE_UNIT,
   readTokenBalance,
   withChecksum,
 } from "@quorate/chain-evm/internal";
-import { formatAmount } from "@quorate/deposits/internal";
+import { formatAmount, inCoins } from "@quorate/deposits/internal";
 import { toolDependencies } from "@quorate/provision";
 import type { Bridge } from "@quorate/settings/internal";
 import { COMMAND } from "../../command-name.ts";
@@ -41,8 +40,6 @@ export const guardiansOf = ({ guard }: Bridge): readonly Account[] =>
     name,
     address,
   }));
-
-export const inCoins = (wei: bigint): string => formatAmount(wei, NATIVE_UNIT);
 
 /**
  * The balance that a role needs for one call. A guardian that approves also needs its reserve for

@@ -69,7 +69,7 @@ export const createTrustee = command({
   examples: [
     "quorate trustee create anna --address /dns4/anna.example/tcp/4001 --out anna     for a new cluster",
     "quorate trustee create frida --address /dns4/frida.example/tcp/4001 --like node.json \\",
-    "  --rpc https://rpc.frida.example --out frida",
+    "  --rpc https://x.example,https://y.example,https://z.example --out frida",
     "quorate trustee create gus --address /dns4/gus.example/tcp/4001 --like node.json --out gus \\",
     "  --signer https://signer.gus.example --signer-address 0x…",
   ],

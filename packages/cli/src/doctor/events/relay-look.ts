@@ -6,6 +6,7 @@ import {
   outlastingLag,
 } from "@quorate/chain-evm/internal";
 import { hostOf } from "@quorate/core";
+import { inCoins } from "@quorate/deposits/internal";
 import { type Clock, SILENT } from "@quorate/ports";
 import {
   CHANNEL_CHECK,
@@ -123,7 +124,7 @@ async function checkPayer(
   const quote = await probe((signal) => sender.quote(gas, PAYMENT_BYTES, { signal }));
   if (!quote.ok) return skip(quote.problem);
   const { balanceWei, costWei: paymentWei, unaffordableGwei } = quote.value;
-  const detail = `${payer} has ${balanceWei} wei`;
+  const detail = `${payer} has ${inCoins(balanceWei)}`;
   if (balanceWei < paymentWei) return fail(detail, "fund it: one payment may cost more");
   if (unaffordableGwei !== null)
     return warn(`gas costs ${unaffordableGwei} gwei`, "payments wait: raise sender.feeCapGwei");

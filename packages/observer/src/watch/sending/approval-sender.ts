@@ -6,6 +6,7 @@ import {
   type Reserve,
 } from "@quorate/chain-evm/internal";
 import type { EvmAddress } from "@quorate/core";
+import { inCoins } from "@quorate/deposits/internal";
 import type { AbortOptions, ChainReceipt, Clock, Hex } from "@quorate/ports";
 import { WATCH_LIMITS } from "../../limits.ts";
 import { priceCall } from "./price-call.ts";
@@ -150,7 +151,7 @@ export class ApprovalSender {
     const { gasLimit, balanceWei, costWei, aboveCap } = price;
     if (aboveCap !== null) return { kind: "failed", problem: aboveCap };
     if (balanceWei >= costWei + reserve.wei) return { kind: "ready", call, gasLimit };
-    const problem = `${guardian} has ${balanceWei} wei. An approval may need ${costWei}, and ${reserve.wei} are reserved for pausing. Fund it`;
+    const problem = `${guardian} has ${inCoins(balanceWei)}. An approval may need ${inCoins(costWei)}, and ${inCoins(reserve.wei)} is reserved for pausing. Fund it`;
     return { kind: "unfunded", problem };
   }
 }

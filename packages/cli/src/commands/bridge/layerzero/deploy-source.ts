@@ -21,6 +21,7 @@ import {
   withChecksum,
 } from "@quorate/chain-evm/internal";
 import { type EvmAddress, isRecord } from "@quorate/core";
+import { inCoins } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import { toolDependencies } from "@quorate/provision";
 import { COMMAND } from "../../../command-name.ts";
@@ -44,7 +45,7 @@ import {
   withGroups,
 } from "../bridge-file.ts";
 import { insistOn } from "../compare.ts";
-import { inCoins, tellNext } from "../funds.ts";
+import { tellNext } from "../funds.ts";
 import { NONCES_SEARCHED, sendCreation } from "../send-creation.ts";
 import { checkFinalityDepth } from "./finality-depth.ts";
 
