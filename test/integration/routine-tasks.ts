@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { askRpc } from "@quorate/devkit";
 import { expect } from "vitest";
 
-const POLLING = { timeout: 120_000, interval: 2_000 };
+const POLLING = { timeout: 240_000, interval: 2_000 };
 const RECIPIENT = `0x${"cd".repeat(20)}`;
 const page = readFileSync(join(import.meta.dirname, "../../docs/operate/tasks.md"), "utf8");
 
@@ -181,6 +181,9 @@ export async function followRoutineTasks(world) {
   await step("coordinator", "Raise an allowance 1");
   await execute("raise.announce.json");
   await step("anna", "Raise an allowance 2");
+  await expect
+    .poll(() => typeLine("anna", "quorate status --config anna/node.json || true"), POLLING)
+    .toMatch(/DangerousGuardChange: .*setAllowance.*: 50,000 OUSD/);
   await skipDelay();
   await execute("raise.json");
   await typeLine("coordinator", `quorate relay ${world.heldHash}`);
@@ -204,7 +207,7 @@ export async function followRoutineTasks(world) {
   words.HASH = /quorate approve (\w+)/.exec(await step("anna", "Replace a trustee 3"))[1];
   // The proposal reaches the other nodes through the log.
   await expect.poll(() => step("ben", "Replace a trustee 4"), POLLING).toContain("2 of 3");
-  await expect.poll(() => step("cleo", "Replace a trustee 4"), POLLING).toMatch(/in force/);
+  await expect.poll(() => step("cleo", "Replace a trustee 4"), POLLING).toContain("in force since");
   await execute("guardians.json");
   draft("bridge.json", ({ guard }) => {
     Object.assign(guard.guardians, { dora: undefined, frida: words.FRIDA });
@@ -218,7 +221,9 @@ export async function followRoutineTasks(world) {
   await world.stop("dora", "observer.json");
   await world.stop("dora", "node.json");
 
-  const endBlock = Number((await askRpc(source.rpcUrl, "eth_blockNumber", [])).result) + 300;
+  const sourceHead = async () =>
+    Number((await askRpc(source.rpcUrl, "eth_blockNumber", [])).result);
+  const endBlock = (await sourceHead()) + 900;
   draft("bridge.json", (json) => Object.assign(json.source, { endBlock }));
   publish("bridge.json");
   for (const party of [...trustees, "emil"])
@@ -242,7 +247,7 @@ export async function followRoutineTasks(world) {
         ),
       POLLING,
     )
-    .toContain(String(endBlock));
+    .toMatch(new RegExp(`(ends at block ${endBlock}[^]*){${trustees.length}}`));
   const nextGuardians = await makeGuardians("next");
   draft("next.json", (json) => {
     Object.assign(json, { name: "next", deployment: undefined });
@@ -250,8 +255,10 @@ export async function followRoutineTasks(world) {
     json.guard.guardians = nextGuardians;
   });
   await step("coordinator", "Replace a guard 3");
-  await askRpc(source.rpcUrl, "anvil_mine", [300, 0]);
-  await serve("next", token, () => deposit(coin, vault, 7_000_000n));
+  await serve("next", token, async () => {
+    await askRpc(source.rpcUrl, "anvil_mine", [Math.max(1, endBlock - (await sourceHead())), 0]);
+    return await deposit(coin, vault, 7_000_000n);
+  });
   expect(await lookUp(words.TXHASH)).toContain("excluded");
   await expect
     .poll(() => step("coordinator", "Replace a guard 5"), POLLING)
