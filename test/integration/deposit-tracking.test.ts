@@ -149,7 +149,7 @@ test.each([true, false])(
     world.restart();
     await world.work(19 * MINUTE);
     const cause =
-      "no relay pays the deposits of bridge dollars: 1 unpaid, oldest 19 min (1 waiting for a relay)";
+      'no relay pays the deposits of bridge "dollars": 1 unpaid, oldest 19 min (1 waiting for a relay)';
     expect(world.problems()).toMatchObject([{ alert: "DepositsUnpaid", cause }]);
     expect(world.metric("unpaid", { stage: "payable" })).toBe(1);
     expect(world.metric("payable_seconds")).toBeGreaterThan(19 * 60);
@@ -181,6 +181,30 @@ test("a hold, a recipient that reverts and one that fools a simulation raise no 
   expect(world.entryOf(reverting).detail.reason).toContain("TransferFailed");
   expect(world.entryOf(fooling).stage).toBe("skipped");
   expect(world.problems()).toEqual([]);
+});
+
+test("payments that all revert are reported, until a later deposit is paid", async () => {
+  const world = await setUp({});
+  const afterRevert = async () => {
+    const deposit = await world.deposit(1n, { code: REVERTS });
+    await world.work();
+    await world.work(6 * MINUTE);
+    return deposit;
+  };
+  await afterRevert();
+  expect(world.problems()).toEqual([]);
+  await afterRevert();
+  const cause = expect.stringMatching(/TransferFailed.* less than 0\.000000000000000001 native$/);
+  expect(world.problems()).toMatchObject([{ alert: "PaymentsReverting", cause }]);
+  expect(world.metric("reverting_seconds")).toBeGreaterThan(5 * 60);
+  await world.present(await world.deposit(0n));
+  await world.work();
+  expect(world.problems(), "a payment of zero moves no tokens").toHaveLength(1);
+  await world.present(await world.deposit(1n));
+  await world.work();
+  await afterRevert();
+  expect(world.metric("unpaid", { stage: "reverts" })).toBe(3);
+  expect([world.problems(), world.metric("reverting_seconds")]).toEqual([[], 0]);
 });
 
 test("a user who pays their own deposit does not hide a missing relay", async () => {

@@ -13,6 +13,16 @@ groups:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}A deposit has waited {{ $value | humanizeDuration }} for a relay, according to {{ $labels.instance }} {{ $labels.route }}"
           description: "First make sure that none was paid by hand, because a relay would pay it again. Then start a relay, or check it with quorate doctor --config relay.json. Any funded account can pay a deposit: quorate relay TXHASH"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#DepositsUnpaid"
+      # The payment of any later deposit ends it, so hostile recipients cannot keep it firing.
+      - alert: PaymentsReverting
+        expr: observer_deposits_reverting_seconds > 480 unless observer_deposits_failing_seconds > 120
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The newest payments have all reverted for {{ $value | humanizeDuration }}, says {{ $labels.instance }} {{ $labels.route }}"
+          description: "Check whether the token is paused, or has blocked the guard, and whether the guard has funds. If a new small deposit is paid, only those recipients are at fault. See: quorate deposit TXHASH"
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PaymentsReverting"
       - alert: DepositsUntracked
         expr: observer_deposits_failing_seconds > 780
         for: 2m

@@ -61,7 +61,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ with $labels.quorate_cluster }}[{{ . }}] {{ end }}The guard that {{ $labels.instance }} watches is paused"
-          description: "No deposit is paid until its owner resumes. Find out who paused it, and why, with quorate guard status."
+          description: "Ask why the guard was paused. Its owner must rule out a theft before it resumes. See: quorate guard status"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GuardPaused"
       - alert: WatchLagging
         expr: |

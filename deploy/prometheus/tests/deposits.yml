@@ -22,6 +22,17 @@ tests:
     promql_expr_test:
       - { expr: 'ALERTS{alertname="DepositsUnpaid"}', eval_time: 30m, exp_samples: [] }
       - { expr: 'ALERTS{alertname="DepositsUntracked"}', eval_time: 30m, exp_samples: [] }
+  - name: 'fires while every payment reverts, and ends when a later deposit is paid'
+    interval: 1m
+    input_series:
+      - { series: 'observer_deposits_reverting_seconds{instance="a"}', values: '0+60x20 0x10' }
+      - { series: 'observer_deposits_failing_seconds{instance="a"}', values: '0x30' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertname="PaymentsReverting"}', eval_time: 7m, exp_samples: [] }
+      - expr: count(ALERTS{alertname="PaymentsReverting", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - { expr: 'ALERTS{alertname="PaymentsReverting"}', eval_time: 23m, exp_samples: [] }
   - name: 'fires for checks that fail, and then blames no relay'
     interval: 1m
     input_series:

@@ -39,7 +39,7 @@ export const REMEDIES = {
     "Ask the guard's owner whether it meant this call. If not, its keys are stolen, and it must revoke the call.",
   GuardLowBalance: "Fund the guard, unless its holds are forged. See: quorate guard status",
   GuardPaused:
-    "No deposit is paid until its owner resumes. Find out who paused it, and why, with quorate guard status.",
+    "Ask why the guard was paused. Its owner must rule out a theft before it resumes. See: quorate guard status",
   LedgerDegraded:
     "Ask each trustee that it names: quorate status --node URL. The ledger holds up no vote or result.",
   LogDiverged: "Keep its folder of blocks as evidence, and let it rejoin without it.",
@@ -47,6 +47,8 @@ export const REMEDIES = {
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
   PaymentRefuted:
     "Treat the keys of t trustees as stolen. Make sure that the guard is paused, and call its owner. See: quorate guard check",
+  PaymentsReverting:
+    "Check whether the token is paused, or has blocked the guard, and whether the guard has funds. If a new small deposit is paid, only those recipients are at fault. See: quorate deposit TXHASH",
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
   ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
   QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
@@ -84,7 +86,7 @@ export const LOG_REMEDIES = {
 } as const;
 
 const LOG_REMEDY =
-  "Do what the cause says. Else start or reconnect missing trustees, or let the node catch up. See: quorate log status";
+  "Start or reconnect the missing trustees. If none is missing, this node is catching up or needs repair. See: quorate log status";
 const DELIVERY_REMEDY =
   "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.";
 

@@ -42,6 +42,10 @@ const bridgeReport = route.extend({
   payableSince: reportedTime
     .nullable()
     .describe("Since when the longest-waiting payable deposit could have been paid."),
+  reverting: z
+    .object({ since: reportedTime, reason: plainText(300).nullable() })
+    .nullable()
+    .describe("Null unless two or more deposits revert, and no later one was paid."),
   failingSince: reportedTime
     .nullable()
     .describe("Since when the observer has failed to update these figures."),
@@ -52,6 +56,7 @@ export type BridgeReport = Json<typeof bridgeReport>;
 export const trackedBridge = bridgeReport.extend({
   silentSince: time.nullable().describe("Null while the observer keeps reporting."),
   isLate: flag.describe("A deposit has been payable for five minutes, and no relay has paid it."),
+  isReverting: flag.describe("`reverting` has lasted for five minutes."),
 });
 export type TrackedBridge = Json<typeof trackedBridge>;
 

@@ -107,8 +107,10 @@ export class BridgeBoard {
       const silentSince = ageMs > SILENT_MS ? isoTime(Math.round(nowMs - ageMs)) : null;
       // Outdated figures prove nothing: a relay may have paid since.
       const isCurrent = silentSince === null && report.failingSince === null;
-      const waitMs = report.payableSince === null ? 0 : nowMs - Date.parse(report.payableSince);
-      return { ...report, silentSince, isLate: isCurrent && waitMs >= LIMITS.lateMs };
+      const hasLasted = (since: string | null): boolean =>
+        isCurrent && since !== null && nowMs - Date.parse(since) >= LIMITS.lateMs;
+      const isReverting = hasLasted(report.reverting?.since ?? null);
+      return { ...report, silentSince, isLate: hasLasted(report.payableSince), isReverting };
     });
     return bridges.sort((a, b) => (a.name ?? a.id).localeCompare(b.name ?? b.id));
   }

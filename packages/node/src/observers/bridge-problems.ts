@@ -11,8 +11,8 @@ import {
 const FAILING_MS = 300_000;
 
 /**
- * Names each bridge whose deposits are not being paid. A hold, or a payment that reverts, is not a
- * problem, because any depositor can cause one.
+ * Names each bridge whose deposits are not being paid. A hold, or a payment that reverts while
+ * others are paid, is not a problem, because any depositor can cause one.
  */
 export function problemsOfBridges(
   { bridges = [], guards }: Pick<NodeStatus, "bridges" | "guards">,
@@ -30,7 +30,7 @@ function problemsOfBridge(
   guard: ObservedGuard | undefined,
   nowMs: number,
 ): Problem[] {
-  const name = `bridge ${bridgeName(bridge)}`;
+  const name = `bridge "${bridgeName(bridge)}"`;
   const { failingSince } = bridge;
   if (failingSince !== null) {
     const cause = `this trustee's observer cannot check whether the deposits of ${name} are paid: ${bridge.failure}`;
@@ -43,6 +43,11 @@ function problemsOfBridge(
   if (bridge.isLate) {
     const cause = `no relay pays the deposits of ${name}: ${figures}`;
     problems.push(problemOf("warning", "DepositsUnpaid", cause, bridge.payableSince));
+  }
+  if (bridge.isReverting && bridge.reverting !== null) {
+    const { since, reason } = bridge.reverting;
+    const cause = `the newest payments of ${name} all revert: ${reason ?? figures}`;
+    problems.push(problemOf("warning", "PaymentsReverting", cause, since));
   }
   // Pauses and missing approvals are reported here only if no watch reports them, since a watch
   // does so sooner and in more detail.

@@ -3,10 +3,15 @@
 import { createHash } from "node:crypto";
 import type { BridgeReport, DepositQuery, TrackedDeposit } from "@quorate/api/internal";
 import type { AssetUnit } from "@quorate/chain-evm/internal";
-import { formatAmount, routeOf } from "@quorate/deposits/internal";
+import { formatAmount, routeOf, withWholeAmounts } from "@quorate/deposits/internal";
 import type { Hex } from "@quorate/ports";
 import type { RouteSettings } from "@quorate/settings/internal";
-import { type DepositBook, type Selection, UNPAID_STAGES } from "../tracker/deposit-book.ts";
+import {
+  type Deposit,
+  type DepositBook,
+  type Selection,
+  UNPAID_STAGES,
+} from "../tracker/deposit-book.ts";
 import type { Failure } from "../tracker/tracker-runner.ts";
 import { plainText } from "./plain-text.ts";
 
@@ -24,6 +29,19 @@ const isoOrNull = (ms: number | null | undefined): string | null =>
 export function bridgeIdOf({ settings }: RouteSettings): string {
   const terms = JSON.stringify([routeOf(settings), settings.source.event]);
   return createHash("sha256").update(terms).digest("hex").slice(0, 16);
+}
+
+/** Why a deposit's payment reverts, with amounts in whole tokens if the paid asset is known. */
+function reasonOf({ asset, detail }: Deposit, book: DepositBook): string | null {
+  if (detail.reason === undefined) return null;
+  const assets = book.note("assets") ?? [];
+  const [unit = null, another] = assets.filter((one) => asset === null || one.asset === asset);
+  return plainText(withWholeAmounts(detail.reason, another === undefined ? unit : null), 300);
+}
+
+function revertingOf(book: DepositBook): BridgeReport["reverting"] {
+  const deposit = book.revertingRun();
+  return deposit && { since: isoOf(deposit.stageSinceMs), reason: reasonOf(deposit, book) };
 }
 
 /** @param book null if the file is not open */
@@ -45,6 +63,7 @@ export function bridgeReportOf(
     unchecked: book?.count("unchecked") ?? 0,
     unpaid,
     payableSince: isoOrNull(book?.payableSinceMs()),
+    reverting: book && revertingOf(book),
     failingSince: isoOrNull(failure?.sinceMs),
     failure: failure && plainText(failure.cause, 500),
   };
@@ -84,7 +103,7 @@ export function answerQuery(
           ? null
           : { units: String(amount), text: formatAmount(amount, unit ?? NO_UNIT) },
       stage: deposit.stage,
-      reason: detail.reason === undefined ? null : plainText(detail.reason, 300),
+      reason: reasonOf(deposit, book),
       heldUntil: isoOrNull(detail.untilMs),
       approvals: detail.approvals ?? null,
       seenAt: isoOf(deposit.seenMs),

@@ -3,6 +3,7 @@ import type { ObservedLog } from "@quorate/chain-evm";
 import type { CheckedDeposits, DepositFinding } from "@quorate/chain-evm/internal";
 import type { Hex } from "@quorate/ports";
 import { atomically, openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { TRACKER_LIMITS } from "./limits.ts";
 
 /**
  * A deposit's payment status. `unchecked` means that voting had finished before the tracker first
@@ -223,6 +224,28 @@ export class DepositBook {
     return this.#figure(
       "SELECT min(stage_since_ms) FROM deposit INDEXED BY payable WHERE stage = 'payable'",
     );
+  }
+
+  /**
+   * Detects a consumer that can pay no one, for example because its token is paused: several deposits
+   * revert, and no later one was paid. A payment of zero proves nothing, since it moves no tokens.
+   * @returns the deposit that completed the run of reverts, or null if there is no such run
+   */
+  revertingRun(): Deposit | null {
+    const { revertsInARow } = TRACKER_LIMITS;
+    if (this.count("reverts") < revertsInARow) return null;
+    // This reads only the deposits since the newest payment.
+    const paidSeenMs = this.#figure(
+      `SELECT seen_ms FROM deposit INDEXED BY by_time WHERE stage = 'paid' AND amount IS NOT '0'
+       ORDER BY seen_ms DESC LIMIT 1`,
+    );
+    const [deposit = null] = this.#select(
+      "WHERE stage = ? AND stage <> 'paid' AND seen_ms > ? ORDER BY seen_ms LIMIT 1 OFFSET ?",
+      "reverts",
+      paidSeenMs ?? 0,
+      revertsInARow - 1,
+    );
+    return deposit;
   }
 
   /** Finds the deposits that match a selection, newest first. */

@@ -45,6 +45,11 @@ export const TRACKER_LIMITS = {
    * skipped.
    */
   overtakenAfterMs: 300_000,
+  /**
+   * A bridge counts as unable to pay once this many deposits revert and no later one was paid. One
+   * is not enough, because any depositor can make its own payment revert.
+   */
+  revertsInARow: 2,
   /** How often the assets' decimals and symbols are read again, while deposits are checked. */
   assetsMs: 3_600_000,
   /**

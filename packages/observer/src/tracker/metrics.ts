@@ -5,6 +5,7 @@ export interface TrackerMetrics {
   readonly unpaid: Gauge<"stage">;
   readonly oldestSeconds: Gauge<"stage">;
   readonly payableSeconds: Gauge;
+  readonly revertingSeconds: Gauge;
   readonly unchecked: Gauge;
 }
 
@@ -35,6 +36,10 @@ export function trackerMetrics(
     payableSeconds: factory.gauge({
       name: "observer_deposits_payable_seconds",
       help: "The longest time that a payable deposit has waited for a relay. 0 without one.",
+    }),
+    revertingSeconds: factory.gauge({
+      name: "observer_deposits_reverting_seconds",
+      help: "For how long two or more deposits have reverted while no later one was paid. Otherwise 0.",
     }),
     unchecked: factory.gauge({
       name: "observer_deposits_unchecked",

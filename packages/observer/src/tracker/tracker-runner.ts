@@ -122,6 +122,7 @@ export class TrackerRunner {
       metrics.oldestSeconds.set({ stage }, this.#secondsSince(book.oldestSeenMs(stage)));
     }
     metrics.payableSeconds.set({}, this.#secondsSince(book.payableSinceMs()));
+    metrics.revertingSeconds.set({}, this.#secondsSince(book.revertingRun()?.stageSinceMs ?? null));
     metrics.unchecked.set({}, book.count("unchecked"));
   }
 
