@@ -94,7 +94,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   await search.fill(markup);
   await page.getByText(`No deposit matches ${markup}`).waitFor();
   await search.fill(`0x${"0".repeat(64)}`);
-  await page.getByText("Searched the source transactions and ids of dollars, euros").waitFor();
+  await page.getByText('Searched the source transactions and ids of "dollars", "euros"').waitFor();
   await search.fill("");
   await search.blur();
 
@@ -117,7 +117,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
     file.exec(`UPDATE deposit SET ${times.map(back).join()}`);
   }
   await kept(startObserver(0));
-  await verdict("warn", /no relay is working.*dollars has 3 deposits .* for (19|2\d) min/);
+  await verdict("warn", /no relay is working.*"dollars" has 3 deposits .* for (19|2\d) min/);
   await rowOf(unpaid[0])
     .getByText(/(19|2\d) min/)
     .waitFor();
@@ -128,7 +128,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   say("a hold lacks the approval of a trustee whose observer is down");
   await observers[3].stop();
   const held = await dollars.deposit(45_000);
-  await verdict("warn", /lacks approvals.*dollars is waiting for approval from trustee-4\./);
+  await verdict("warn", /lacks approvals.*"dollars" is waiting for approval from trustee-4\./);
   await rowOf(held).getByText("needs approval from trustee-4").waitFor();
   await bridge("dollars").getByText("3 of 4").waitFor();
   await inspectState("approvals");
@@ -140,7 +140,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   say("a guardian pauses");
   await dollars.send(guardCalls.pause(), dollars.guardians[2].privateKey);
   await kept(startObserver(3));
-  await verdict("bad", /Payments are paused.*dollars was paused by trustee-3/);
+  await verdict("bad", /1 of 2 bridges is paused.*"dollars" was paused by trustee-3/);
   await rowOf(held).getByText("Paused").waitFor();
   await bridge("euros").getByText("4 of 4").waitFor();
   await inspectState("paused", ALL_VIEWS);
@@ -153,6 +153,7 @@ export async function playBridge({ page, directory, undo, inspect }: Harness): P
   const stuck = await euros.deposit(2_500);
   await verdict("bad", /Quorum lost.*2 of 4 .* Offline: trustee-3, trustee-4/);
   await rowOf(stuck).getByText("Being recorded").waitFor();
+  await bridge("euros").getByText("2 of 4").waitFor();
   await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
   await inspectState("quorum-lost");
 

@@ -1,4 +1,4 @@
-import { type BridgeRow, describeDoubt, describeWatches, unpaidOf } from "@quorate/api/internal";
+import { type BridgeRow, describeDoubt, unpaidOf } from "@quorate/api/internal";
 import { GuardDetail } from "./guards.tsx";
 import { Badge, Dialog, Facts, Section, Table } from "./parts.tsx";
 import { standingOf } from "./stages.ts";
@@ -30,7 +30,7 @@ export function Bridges({ rows, state, onOpen }: { rows: readonly BridgeRow[]; s
           Unpaid: (row) => <Unpaid row={row} nowMs={nowMs} />,
           Balance: (row) => <Amounts texts={row.guard?.funds?.assets.map(({ balance }) => balance?.text ?? "–")} />,
           "Allowance left": (row) => <Amounts texts={row.guard?.funds?.assets.map(({ available }) => available.text)} />,
-          Watches: ({ guard }) => (guard ? describeWatches(guard) : "–"),
+          Watches: ({ watches }) => watches ?? "–",
         }}
       />
     </Section>
@@ -57,7 +57,7 @@ export function BridgeDetail({ row, nowMs, onClose }: { row: BridgeRow; nowMs: n
   const { name, tracked, guard, consumer } = row;
   const chainId = tracked?.destinationChainId ?? guard?.chainId;
   return (
-    <Dialog title={`Bridge ${name}`} onClose={onClose}>
+    <Dialog title={`Bridge "${name}"`} onClose={onClose}>
       <Facts
         facts={[
           ...(tracked ? [["From", <><code>{tracked.source}</code> on chain {tracked.sourceChainId}</>] as const] : []),

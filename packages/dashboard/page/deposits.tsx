@@ -2,7 +2,7 @@ import { ageInWords, type BridgeRow, type DepositPage, type TrackedDeposit } fro
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, read } from "./api.ts";
 import { clockTime } from "./format.ts";
-import { Badge, Hex, Icon, Section, Table } from "./parts.tsx";
+import { Badge, Hex, Icon, Prose, Section, Table } from "./parts.tsx";
 import { describeSearch, stageOf } from "./stages.ts";
 
 const REFRESH_MS = 3_000;
@@ -72,7 +72,7 @@ export function Deposits({ rows, nowMs, onOpen }: { rows: readonly BridgeRow[]; 
       {answer instanceof ApiError && <p class="empty bad" role="alert">The deposits cannot be listed: {answer.message}</p>}
       {silent.length > 0 && (
         <p class="empty bad" role="alert">
-          The deposits of {silent.map(({ name }) => name).join(", ")} are missing here, because this trustee's observer does not answer.
+          The deposits of {silent.map(({ name }) => `"${name}"`).join(", ")} are missing here, because this trustee's observer does not answer.
         </p>
       )}
       {page?.deposits.length === 0 && searched.length > 0 && <NoDeposits search={search} isUnpaid={isUnpaid} searched={searched} />}
@@ -92,7 +92,7 @@ function NoDeposits({ search, isUnpaid, searched }: { search: string; isUnpaid: 
   return (
     <div class="empty" role="status">
       <p>No deposit matches <q><bdi>{search}</bdi></q>.</p>
-      <p class="note">{describeSearch(search, searched.map(({ name }) => name))}</p>
+      <p class="note"><Prose text={describeSearch(search, searched.map(({ name }) => `"${name}"`))} /></p>
     </div>
   );
 }

@@ -2,7 +2,7 @@ import { describeWatches, watchStateInWords } from "@quorate/api/internal";
 import { clockTime, type Tone } from "./format.ts";
 import { Funds } from "./funds.tsx";
 import type { Guard } from "./meaning.ts";
-import { Badge } from "./parts.tsx";
+import { Badge, Prose } from "./parts.tsx";
 
 const STATEMENTS: Readonly<Record<Guard["statements"][number]["kind"], readonly [label: string, tone: Tone]>> = {
   paused: ["paused", "bad"],
@@ -33,7 +33,7 @@ export function GuardDetail({ guard, nowMs }: { guard: Guard; nowMs: number }) {
         {statements.map(({ kind, text, trustees }) => (
           <li key={`${kind} ${text}`}>
             <Badge tone={STATEMENTS[kind][1]}>{STATEMENTS[kind][0]}</Badge>{" "}
-            <b>{trustees.join(", ")} {trustees.length === 1 ? "says" : "say"}:</b> {text}
+            <b>{trustees.join(", ")} {trustees.length === 1 ? "says" : "say"}:</b> <Prose text={text} />
           </li>
         ))}
       </ul>
@@ -62,7 +62,7 @@ function Approvals({ guard: { approvals } }: { guard: Guard }) {
       <ul class="conditions">
         <li><Badge tone={isShort ? "warn" : "good"}>{isShort ? "too few" : "enough"}</Badge> {summary}</li>
         {waiting.map(({ isLate, text }) => (
-          <li key={text}><Badge tone={isLate ? "warn" : "quiet"}>{isLate ? "late" : "waiting"}</Badge> {text}</li>
+          <li key={text}><Badge tone={isLate ? "warn" : "quiet"}>{isLate ? "late" : "waiting"}</Badge> <Prose text={text} /></li>
         ))}
       </ul>
     </>

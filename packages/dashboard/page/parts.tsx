@@ -1,6 +1,7 @@
 import type { Check, TransactionUpdate } from "@quorate/api";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { splitAtCode } from "./code-spans.ts";
 import { short, type Tone, toneOf, words } from "./format.ts";
 import { checkInWords, type Guard, outcomeOf, valueInFull } from "./meaning.ts";
 
@@ -31,6 +32,11 @@ export function Status({ code }: { code: string }) {
 
 /** The ends of an address or a hash. */
 export const Hex = ({ text }: { text: string }) => <span class="hex" title={text}>{short(text, 6)}</span>;
+
+/** A sentence whose commands, addresses and hashes are set in monospace. */
+export const Prose = ({ text }: { text: string }) => (
+  <>{splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}</>
+);
 
 export function Outcome({ tx, guards }: { tx: TransactionUpdate; guards: readonly Guard[] }) {
   const { tone, label } = outcomeOf(tx, guards);

@@ -103,6 +103,7 @@ export function standingOf(row: BridgeRow, problems: readonly Problem[]): Standi
   if (isCritical("QuorumLost")) return { label: "No quorum", tone: "bad" };
   if (isCritical("SubmissionsStuck") || isCritical("EtcdClusterUnhealthy"))
     return { label: "Not recording", tone: "bad" };
+  if (tracked?.isReverting) return { label: "Payments revert", tone: "warn" };
   if (tracked?.isLate) return { label: "No relay", tone: "warn" };
   if (missing !== "") return { label: "Needs approvals", tone: "warn", note: `from ${missing}` };
   if (guard?.funds?.assets.some(({ isLow }) => isLow)) return { label: "Low funds", tone: "warn" };

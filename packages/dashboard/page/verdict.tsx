@@ -2,7 +2,7 @@ import type { Problem } from "@quorate/api";
 import { verdictOf } from "@quorate/api/internal";
 import type { ComponentChildren } from "preact";
 import { clockTime, type Tone } from "./format.ts";
-import { Icon, type IconName } from "./parts.tsx";
+import { Icon, type IconName, Prose } from "./parts.tsx";
 import type { State } from "./state.ts";
 
 const ICONS = { good: "check", warn: "alert", bad: "cross" } as const;
@@ -21,7 +21,7 @@ export function Verdict({ state }: { state: State }) {
     <Card tone={tone} icon={problem?.alert === "GuardPaused" ? "pause" : ICONS[tone]} headline={headline} detail={detail}>
       {problem && (
         <p class="advice">
-          <Remedy text={problem.remedy} /> <a href={`runbooks#${problem.alert}`}>Runbook</a>
+          <Prose text={problem.remedy} /> <a href={`runbooks#${problem.alert}`}>Runbook</a>
         </p>
       )}
       {problems.length > 0 && <Problems problems={problems} />}
@@ -35,17 +35,11 @@ function Card(props: { tone: Tone; icon: IconName; headline: string; detail: str
       <Icon name={props.icon} />
       <h2 id="verdict-title" aria-live="polite">{props.headline}</h2>
       <div>
-        <p>{props.detail}</p>
+        <p><Prose text={props.detail} /></p>
         {props.children}
       </div>
     </section>
   );
-}
-
-/** Marks the command with which a remedy ends. */
-function Remedy({ text }: { text: string }) {
-  const [, advice = text, command] = /^(.*: )(quorate .*)$/.exec(text) ?? [];
-  return <>{advice}{command && <code>{command}</code>}</>;
 }
 
 /** What an alert would report, without Prometheus and at once. */
@@ -57,8 +51,8 @@ function Problems({ problems }: { problems: readonly Problem[] }) {
         {problems.map(({ alert, severity, cause, remedy, since }) => (
           <li key={cause}>
             <a href={`runbooks#${alert}`} class={`badge ${severity === "critical" ? "bad" : "warn"}`}>{alert}</a>{" "}
-            <b>{cause}</b>
-            {since !== null && `, since ${clockTime(since)}`}. <span class="remedy">{remedy}</span>
+            <b><Prose text={cause} /></b>
+            {since !== null && `, since ${clockTime(since)}`}. <span class="remedy"><Prose text={remedy} /></span>
           </li>
         ))}
       </ul>

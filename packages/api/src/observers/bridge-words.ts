@@ -108,29 +108,36 @@ export interface BridgeRow {
    * deposit is blocked by a pause.
    */
   readonly isPaused: boolean | null;
+  /** Such as "3 of 4 healthy". Undefined without a guard. */
+  readonly watches: string | undefined;
 }
 
-type Bridged = Pick<NodeStatus, "bridges" | "guards">;
+type Bridged = Pick<NodeStatus, "bridges" | "guards" | "nodeId" | "trustees">;
 
 /**
  * One row per bridge. A guard that only one other trustee names is left out, because that trustee
  * may have invented it.
  */
-export function bridgeRowsOf(status: Bridged & Pick<NodeStatus, "nodeId">): readonly BridgeRow[] {
+export function bridgeRowsOf(status: Bridged): readonly BridgeRow[] {
   const { bridges = [], guards = [], nodeId } = status;
   const own = bridges.map((tracked) => rowOf(tracked, tracked, guardOfBridge(tracked, guards)));
   const others = guards
     .filter((guard) => !own.some((row) => row.guard === guard))
     .filter(({ namedBy }) => namedBy === undefined || namedBy.length > 1 || namedBy[0] === nodeId)
     .map((guard) => rowOf({ name: null, consumer: guard.address }, undefined, guard));
-  return [...own, ...others];
+  // An offline trustee's last report may be outdated, even if it is recent.
+  const offline = status.trustees.filter(({ online }) => !online).map((one) => one.nodeId);
+  return [...own, ...others].map((row) => ({
+    ...row,
+    watches: row.guard && describeWatches(row.guard, offline),
+  }));
 }
 
 function rowOf(
   named: Pick<TrackedBridge, "name" | "consumer">,
   tracked: TrackedBridge | undefined,
   guard: ObservedGuard | undefined,
-): BridgeRow {
+): Omit<BridgeRow, "watches"> {
   const isSaid = (kind: string): boolean =>
     guard?.statements.some((one) => one.kind === kind) ?? false;
   const row = { name: bridgeName(named), consumer: named.consumer, tracked, guard };
@@ -151,9 +158,16 @@ export function missingApproversOf(guard: ObservedGuard | undefined): readonly s
 
 /**
  * Counts the healthy watches (monitoring processes) of a guard contract, as in "3 of 4 healthy".
+ * @param offline the trustees whose watches are not taken to be healthy, whatever they last reported
  */
-export function describeWatches({ watches }: ObservedGuard): string {
-  return `${watches.filter(({ state }) => state === "counts").length} of ${watches.length} healthy`;
+export function describeWatches(
+  { watches }: ObservedGuard,
+  offline: readonly string[] = [],
+): string {
+  const healthy = watches.filter(
+    ({ state, nodeId }) => state === "counts" && !offline.includes(nodeId),
+  );
+  return `${healthy.length} of ${watches.length} healthy`;
 }
 
 /**

@@ -29,7 +29,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   PaymentRefuted: "Theft suspected: a payment has no matching deposit",
   UnexplainedRecord: "Theft suspected: the contract has a record without votes",
   DangerousGuardChange: "A guard's owner has announced a dangerous change",
-  GuardPaused: "Payments are paused",
+  GuardPaused: "A bridge is paused",
   EtcdClusterUnhealthy: "etcd does not work",
   QuorumLost: "Quorum lost: nothing can be decided",
   StoreTampered: "Stored results contradict the contract",
@@ -41,6 +41,7 @@ const HEADLINES: Readonly<Record<string, string>> = {
   SubmitterLowBalance: "The account that pays for gas is low",
   SubmissionsStuck: "Results do not reach the chain",
   DepositsUnpaid: "Deposits are not being paid: no relay is working",
+  PaymentsReverting: "Deposits are not being paid: their payments revert",
   ApprovalsMissing: "A held payment lacks approvals",
   DepositsUntracked: "It is unknown whether deposits are paid",
   GuardLowBalance: "A bridge is low on funds",
@@ -69,7 +70,16 @@ export function verdictOf(
   const fallback =
     tone === "bad" ? "Not working" : `Working, with ${plural(problems.length, "warning")}`;
   const detail = (status && detailOf(worst.alert, status, rows, nowMs)) || sentence(worst.cause);
-  return { tone, headline: HEADLINES[worst.alert] ?? fallback, detail, problem: worst };
+  const headline = worst.alert === "GuardPaused" ? headlineOfPause(rows) : HEADLINES[worst.alert];
+  return { tone, headline: headline ?? fallback, detail, problem: worst };
+}
+
+/** Says how many of the bridges a pause affects. */
+function headlineOfPause(rows: readonly BridgeRow[]): string | undefined {
+  const paused = rows.filter(({ isPaused }) => isPaused === true).length;
+  if (paused === 0) return HEADLINES["GuardPaused"];
+  if (rows.length === 1) return "The bridge is paused";
+  return `${paused} of ${rows.length} bridges ${paused === 1 ? "is" : "are"} paused`;
 }
 
 function calmVerdictOf(
@@ -118,14 +128,14 @@ function detailOf(
         : [];
       const unpaid = unpaidOf([{ unpaid: payable }], nowMs);
       if (unpaid === null) return null;
-      return `Bridge ${name} has ${plural(unpaid.count, "deposit")} waiting for a relay, the oldest for ${unpaid.oldest}.`;
+      return `Bridge "${name}" has ${plural(unpaid.count, "deposit")} waiting for a relay, the oldest for ${unpaid.oldest}.`;
     });
   if (alert === "ApprovalsMissing")
     return about(({ name, guard }) => {
       const missing = missingApproversOf(guard).join(", ");
       return missing === ""
         ? null
-        : `A large payment of bridge ${name} is waiting for approval from ${missing}.`;
+        : `A large payment on bridge "${name}" is waiting for approval from ${missing}.`;
     });
   const able = status.trustees.filter(({ online, banned }) => online && !banned).length;
   const isShort = able < Math.max(status.threshold, status.log?.needed ?? 0);
@@ -136,7 +146,7 @@ function describePause({ name, guard, isPaused }: BridgeRow): string | null {
   if (isPaused !== true) return null;
   const [by, another] = new Set(guard?.watches.flatMap(({ report }) => report?.pausedBy ?? []));
   const who = by === undefined || another !== undefined ? "" : ` by ${guardianName(by, guard)}`;
-  return `Bridge ${name} was paused${who}, and pays nothing until its owner resumes it.`;
+  return `Bridge "${name}" was paused${who}, and pays nothing until its owner resumes it.`;
 }
 
 /** Summarises the trustees, as in "3 of 4 trustees are online, and 3 are needed. Offline: dora." */

@@ -26,12 +26,12 @@ const FUNDS_OLD_MS = 120_000;
 
 /** A bridge in a few lines: whether it pays, its deposits, and its funds. */
 export function renderBridge(row: BridgeRow, nowMs: number, style: Style): string {
-  const { name, tracked, guard, isPaused } = row;
+  const { name, tracked, guard, isPaused, watches } = row;
   const summary = [
     tracked && `chain ${tracked.sourceChainId} to chain ${tracked.destinationChainId}`,
     isPaused === true && style.bad("paused"),
     isPaused === false && style.good("open"),
-    guard && `watches ${describeWatches(guard)}`,
+    watches && `watches ${watches}`,
   ];
   const untracked = "not tracked, because no observer of 0.5.0 or later reports them to this node";
   const deposits = tracked === undefined ? style.dim(untracked) : describeUnpaid(tracked, nowMs);
@@ -41,7 +41,7 @@ export function renderBridge(row: BridgeRow, nowMs: number, style: Style): strin
   const age = ageMs > FUNDS_OLD_MS ? style.warn(`, read ${ageInWords(ageMs)} ago`) : "";
   return fields([
     ["bridge", `${style.bold(name)}: ${summary.filter(Boolean).join(", ")}`],
-    ["  deposits", tracked?.isLate ? style.warn(deposits) : deposits],
+    ["  deposits", tracked?.isLate || tracked?.isReverting ? style.warn(deposits) : deposits],
     ["  warning", doubt && style.warn(doubt)],
     ...(funds?.assets ?? []).map((asset): Line => ["  funds", describeAsset(asset, style) + age]),
   ]);

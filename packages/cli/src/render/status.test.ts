@@ -79,18 +79,23 @@ test("the verdict names the bridge, and who is missing or has paused", () => {
   const noRelay = problemOf("warning", "DepositsUnpaid", "x");
   const minor = problemOf("warning", "ClockSkew", "x");
   expect(verdictOf({ ...late, problems: [minor, noRelay] })).toMatch(
-    /no relay is working\nBridge euros has 3 deposits waiting for a relay, the oldest for 19 min/,
+    /no relay is working\nBridge "euros" has 3 deposits waiting for a relay, the oldest for 19 min/,
   );
   const awaitingApproval = { first: [{ isLate: true, missing: [addressOf(2), addressOf(9)] }] };
   const waiting = [problemOf("warning", "ApprovalsMissing", "x")];
   expect(verdictOf({ guards: [guardOf("a", { awaitingApproval })], problems: waiting })).toMatch(
-    /bridge dollars is waiting for approval from ben, 0x9999…9999\.$/,
+    /bridge "dollars" is waiting for approval from ben, 0x9999…9999\.$/,
   );
   const paused = [guardOf("b", { kind: "paused", pausedBy: addressOf(3) })];
   const problems = [problemOf("critical", "GuardPaused", "x"), noRelay];
   expect(verdictOf({ guards: paused, problems })).toMatch(
-    /^Payments are paused\nBridge euros was paused by cleo,/,
+    /^1 of 2 bridges is paused\nBridge "euros" was paused by cleo,/,
   );
+});
+
+test("the watch of an offline trustee is not called healthy", () => {
+  const trustees = NAMES.map((nodeId, at) => ({ nodeId, online: at < 2, banned: false }));
+  expect(render({ trustees })).toContain("watches 2 of 4 healthy");
 });
 
 test("a deposit that reverts is named in the verdict, although it raises no alert", () => {
