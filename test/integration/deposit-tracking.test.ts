@@ -197,8 +197,12 @@ test("payments that all revert are reported, until a later deposit is paid", asy
   const cause = expect.stringMatching(/TransferFailed.* less than 0\.000000000000000001 native$/);
   expect(world.problems()).toMatchObject([{ alert: "PaymentsReverting", cause }]);
   expect(world.metric("reverting_seconds")).toBeGreaterThan(5 * 60);
-  await world.present(await world.deposit(0n));
+  const dust = await world.deposit(1n);
+  await world.present(dust);
   await world.work();
+  expect(world.problems()).toEqual([]);
+  // This guard does not scale amounts, so store the payment as one that was rounded down.
+  world.runner().book.put({ ...world.entryOf(dust), amount: 0n });
   expect(world.problems(), "a payment of zero moves no tokens").toHaveLength(1);
   await world.present(await world.deposit(1n));
   await world.work();
