@@ -1,7 +1,13 @@
 import { amountInCall, type AssetUnit } from "@quorate/chain-evm/internal";
 import { formatAmount } from "@quorate/deposits/internal";
 import type { Hex, Logger } from "@quorate/ports";
-import type { Announcement } from "../watch/watch-state.ts";
+
+/** An open announcement, as a watch reports it. */
+interface Announcement {
+  readonly callHash: Hex;
+  readonly call: string;
+  readonly readyAtMs: number;
+}
 
 /** Describes the calls that a guard's owner has announced, with their amounts, and logs each once. */
 export class AnnouncedCalls {
