@@ -56,17 +56,15 @@ export function widenWindow(stream: Stream): void {
 }
 
 /**
- * Splits a stream of chunks into varint length-prefixed frames. Each frame is copied into one
+ * Splits the chunks of one stream into varint length-prefixed frames. Each frame is copied into one
  * buffer, because a list of single-byte chunks would take a hundred times its size.
- * @throws RangeError for a frame above `bytesMax`
+ * @returns a function that takes the next chunk, and yields the frames that it completes. It throws
+ * RangeError for a frame above `bytesMax`
  */
-export async function* framesOf(
-  chunks: AsyncIterable<Uint8Array>,
-  bytesMax: number,
-): AsyncIterable<Uint8Array> {
+export function frameSplitter(bytesMax: number): (chunk: Uint8Array) => Iterable<Uint8Array> {
   let frame: Uint8Array | null = null;
   let [length, scale, filled] = [0, 1, 0];
-  for await (const chunk of chunks)
+  return function* (chunk) {
     for (let at = 0; at < chunk.length; ) {
       if (frame === null) {
         const byte = chunk[at++] ?? 0;
@@ -82,8 +80,12 @@ export async function* framesOf(
       filled += part.length;
       if (filled < length) continue;
       yield frame;
-      [frame, length, scale, filled] = [null, 0, 1, 0];
+      frame = null;
+      length = 0;
+      scale = 1;
+      filled = 0;
     }
+  };
 }
 
 /**

@@ -15,6 +15,11 @@ export interface WorkShare {
  */
 const PARTIES_MAX = 2_000;
 
+interface Account {
+  /** The monotonic time at which all charges will be paid off. */
+  paidAtMs: number;
+}
+
 /**
  * A rate limiter with one account per party (a peer or a host). Work is charged once its cost is
  * known, so an account can be overdrawn.
@@ -22,8 +27,8 @@ const PARTIES_MAX = 2_000;
 export class WorkBudget {
   readonly #share: WorkShare;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** For each party, the monotonic time at which all its charges will be paid off. */
-  readonly #paidAtMs = new LRUCache<string, number>({
+  /** An account is changed in place, because it is charged several times for each message. */
+  readonly #accounts = new LRUCache<string, Account>({
     maxSize: PARTIES_MAX,
     sizeCalculation: () => 1,
   });
@@ -34,8 +39,11 @@ export class WorkBudget {
   }
 
   charge(party: string, workMs: number): void {
-    const fromMs = Math.max(this.#paidAtMs.get(party) ?? 0, this.#clock.monotonicMs());
-    this.#paidAtMs.set(party, fromMs + this.#timeFor(workMs));
+    const account = this.#accounts.get(party);
+    const fromMs = Math.max(account?.paidAtMs ?? 0, this.#clock.monotonicMs());
+    const paidAtMs = fromMs + this.#timeFor(workMs);
+    if (account === undefined) this.#accounts.set(party, { paidAtMs });
+    else account.paidAtMs = paidAtMs;
   }
 
   /**
@@ -43,7 +51,7 @@ export class WorkBudget {
    * the limit now.
    */
   waitMs(party: string): number {
-    const aheadMs = (this.#paidAtMs.get(party) ?? 0) - this.#clock.monotonicMs();
+    const aheadMs = (this.#accounts.get(party)?.paidAtMs ?? 0) - this.#clock.monotonicMs();
     return Math.max(0, aheadMs - this.#timeFor(this.#share.burstMs));
   }
 

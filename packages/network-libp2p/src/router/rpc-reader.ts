@@ -4,7 +4,7 @@ import type { PeerId } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import { COST_MS, SHARES } from "../options.ts";
 import { RPC_BYTES_MAX } from "./router-options.ts";
-import { chunksOf, framesOf } from "../streams.ts";
+import { chunksOf, frameSplitter } from "../streams.ts";
 import { WorkBudget } from "../work-budget.ts";
 
 /** Maximum time for which one stream is read without yielding to the event loop, in ms. */
@@ -40,14 +40,20 @@ export class RpcReader {
   async *read(peer: PeerId, stream: Stream): AsyncIterable<Uint8Array> {
     this.budget.charge(peer, COST_MS.stream);
     let turnAtMs = this.#clock.monotonicMs();
+    const framesIn = frameSplitter(this.#bytesMax);
     try {
-      for await (const rpc of framesOf(this.#chunks(peer, stream), this.#bytesMax)) {
-        if (this.#clock.monotonicMs() - turnAtMs > BUSY_MS_MAX) {
-          await setImmediate();
-          turnAtMs = this.#clock.monotonicMs();
+      for await (const chunk of chunksOf(stream)) {
+        // Charge for bytes as they arrive, because a peer might never complete an RPC.
+        const chunkMs = COST_MS.chunk + chunk.length * COST_MS.byte;
+        while (!this.budget.take(peer, chunkMs)) await this.#wait(stream);
+        for (const rpc of framesIn(chunk)) {
+          if (this.#clock.monotonicMs() - turnAtMs > BUSY_MS_MAX) {
+            await setImmediate();
+            turnAtMs = this.#clock.monotonicMs();
+          }
+          while (!this.budget.take(peer, COST_MS.rpc)) await this.#wait(stream);
+          yield rpc;
         }
-        await this.#pay(peer, stream, COST_MS.rpc);
-        yield rpc;
       }
       await stream.close();
     } catch (cause) {
@@ -55,19 +61,10 @@ export class RpcReader {
     }
   }
 
-  /** Charges for bytes as they arrive, because a peer might never complete an RPC. */
-  async *#chunks(peer: PeerId, stream: Stream): AsyncIterable<Uint8Array> {
-    for await (const chunk of chunksOf(stream)) {
-      await this.#pay(peer, stream, COST_MS.chunk + chunk.length * COST_MS.byte);
-      yield chunk;
-    }
-  }
-
-  async #pay(peer: PeerId, stream: Stream, workMs: number): Promise<void> {
-    while (!this.budget.take(peer, workMs)) {
-      if (stream.status !== "open") throw new Error("the stream has ended");
-      this.#onWait(WAIT_MS);
-      await this.#clock.sleep(WAIT_MS);
-    }
+  /** Waits before the budget of the stream's peer is tried again. */
+  async #wait(stream: Stream): Promise<void> {
+    if (stream.status !== "open") throw new Error("the stream has ended");
+    this.#onWait(WAIT_MS);
+    await this.#clock.sleep(WAIT_MS);
   }
 }
