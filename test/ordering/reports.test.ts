@@ -1,4 +1,4 @@
-import { signReceipt } from "@quorate/core";
+import { signReceipt, utf8 } from "@quorate/core";
 import { headIn, readText, receiptsDigest, Shard } from "@quorate/ledger";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
@@ -172,45 +172,43 @@ test("a trickle of votes gets a checkpoint every 5 s", async () => {
     expect(certified[second]).toBeGreaterThanOrEqual(written[second - 6]);
 });
 
-test("a postponed checkpoint begins when it is due, although nothing else happens", async () => {
-  const world = await open();
+/**
+ * Runs a trickle until the last node begins a checkpoint, and adds one more id.
+ * @param meanwhile is called after that id
+ * @returns the simulated ms until that node's next checkpoint
+ */
+async function pauseAfterTrickle(world, meanwhile = () => {}) {
   await trickle(world, 20);
-  const askedMs = [];
+  const askedMs = new Set<number>();
   world.order.links.onSend = (from, { kind }) => {
     if (kind === "checkpoint" && from === world.cluster.nodes[3].peerId)
-      askedMs.push(world.clock.monotonicMs());
+      askedMs.add(world.clock.monotonicMs());
   };
-  while (askedMs.length === 0) await trickle(world, 1);
+  while (askedMs.size === 0) await trickle(world, 1);
   await trickle(world, 1);
+  meanwhile();
   await world.clock.advance(6_000);
-  const [first, second] = new Set(askedMs);
-  expect(second - first).toBe(5_000);
+  const [first, second] = askedMs;
+  return second - first;
+}
+
+test("a postponed checkpoint begins when it is due, although nothing else happens", async () => {
+  expect(await pauseAfterTrickle(await open())).toBe(5_000);
 });
 
-test("under steady traffic every node serves an anchor's entries before it is sent", async () => {
-  const [anchored, served] = [[], []];
-  const world = await open((index, { chain, certifier }) => ({
+test("a checkpoint is not postponed while a trustee prepares an anchor", async () => {
+  const world = await open((_index, { chain, certifier }) => ({
     anchoring: {
       chain,
       certifier,
       finality: { kind: "finalized" },
-      anchorMs: 3_000,
+      anchorMs: 5_000,
       readAnchorAt: async () => NO_ANCHOR,
-      send: index === 0 ? note : null,
+      send: null,
     },
   }));
-  async function note({ size }) {
-    anchored.push(size);
-    served.push((await world.seats[3].ordering.ledger.certifiedAnchor()).size);
-  }
-  await trickle(world, 10);
-  // The last node's signature is not needed, and after a restart its pace is out of step.
-  await world.stop(3);
-  await world.clock.advance(2_000);
-  await world.start(3);
-  await trickle(world, 15);
-  const before = anchored.length;
-  await trickle(world, 40);
-  expect(anchored.length).toBeGreaterThan(before + 4);
-  expect(anchored.filter((size, i) => i >= before && size > served[i])).toEqual([]);
+  const [payer, , , last] = world.cluster.nodes;
+  const request = utf8(JSON.stringify({ kind: "anchor", anchor: { size: 999, root: hex("aa") } }));
+  const ask = () => world.order.links.linkOf(payer.peerId).send(last.peerId, request);
+  expect(await pauseAfterTrickle(world, ask)).toBeLessThan(5_000);
 });

@@ -1,11 +1,32 @@
 import { headIn, readText } from "@quorate/ledger";
-import { expect, test } from "vitest";
-import { calmPlan, drawPlan } from "./lib/plan.ts";
-import { inWorld, runPlan } from "./lib/run-seed.ts";
+import { expect, test, vi } from "vitest";
+import { isCosigned } from "../lib/proofs.ts";
+import { checkProofs } from "./lib/laws/proofs-law.ts";
+import { calmPlan } from "./lib/plan.ts";
+import { inWorld } from "./lib/run-seed.ts";
+
+/** Whether the change is a writer's request for a checkpoint that is certified already. */
+function onlyAnnounces({ kind, nodeId, text }) {
+  if (kind !== "ledger" || nodeId !== null) return false;
+  const { checkpoint, certified } = JSON.parse(text);
+  return Boolean(checkpoint && certified) && headIn(checkpoint).size === headIn(certified).size;
+}
 
 test("trustees get a certified checkpoint although its writer has ended before it told them", async () => {
-  const { findings, proofs } = await runPlan(drawPlan(529));
-  expect(findings).toEqual([]);
+  const casts = [0, 1, 2].map((node) => ({ atMs: 0, node, txId: "a", value: 1n, mistake: null }));
+  const plan = calmPlan({ trustees: 3, threshold: 2, submitters: 1, casts });
+  const { witness, proofs } = await inWorld(plan, { hasLedger: true }, async (world) => {
+    const publish = world.tally.publish.bind(world.tally);
+    const losing = vi.spyOn(world.tally, "publish").mockImplementation((changes) => {
+      if (!changes.some(onlyAnnounces)) publish(changes);
+    });
+    await world.clock.advance(40_000);
+    expect(await isCosigned(world.nodes[0].ledger)).toBe(false);
+    world.submitters[0].crash(1_000, "killed");
+    losing.mockRestore();
+    await checkProofs(world);
+  });
+  expect(witness.findings).toEqual([]);
   expect(proofs.audits).toBe(1);
 });
 
