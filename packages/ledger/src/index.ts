@@ -15,7 +15,7 @@ export {
 export type { Crypto } from "./fold.ts";
 export { createMemoryLedgerStore, judgeAppend, tileIn } from "./memory-store.ts";
 export { parseReply, parseRequest, type Reply, type Request, rollCallBytes } from "./messages.ts";
-export { MODES, Modes } from "./modes.ts";
+export { MODES, Modes } from "./writing/modes.ts";
 export { type Outcome, Outcomes } from "./outcomes.ts";
 export { sampleLedger } from "./sample.ts";
 export { selfTest } from "./self-test.ts";

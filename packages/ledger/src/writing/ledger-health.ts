@@ -1,7 +1,7 @@
 import { LogPace } from "@quorate/core";
 import { type Check, type Clock, type Logger, type MetricsFactory, oneLabel } from "@quorate/ports";
 import { checkOf } from "@quorate/runtime";
-import { MODES, Modes } from "../modes.ts";
+import { MODES, Modes } from "./modes.ts";
 
 export function ledgerMetrics(factory: MetricsFactory) {
   return {
