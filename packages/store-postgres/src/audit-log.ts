@@ -20,8 +20,9 @@ import { refused } from "./store-error.ts";
 const READ = `SELECT revision, revision_offset, restarts, lineage_id FROM projector_position`;
 const MOVE = `UPDATE projector_position SET revision = $1, updated_at = now()`;
 const ADOPT = `UPDATE projector_position SET lineage_id = $1`;
-// Sets the offset to the current position, so that every revision of the new etcd cluster sorts
-// after the existing history.
+// Starts the history of a replaced or restored etcd, which reuses revision numbers. The last stored
+// revision becomes an offset that is added to all new revisions, so that they sort after the
+// existing history.
 const RESTART = `
   UPDATE projector_position SET
     lineage_id = $1, restarts = restarts + 1, revision_offset = COALESCE(revision, 0),
@@ -30,33 +31,42 @@ const NOTE_RESTART = `
   INSERT INTO history_restart (from_lineage, to_lineage, revision_offset, reason)
   SELECT lineage_id, $1, COALESCE(revision, 0), $2 FROM projector_position`;
 
-/** The projector's position: how far etcd's history has been copied. */
+/** How far etcd's changes have been copied into PostgreSQL. */
 interface Position {
-  /** In etcd's own revisions. Null before the first batch from this etcd cluster (lineage). */
+  /**
+   * The last copied revision, as etcd numbers it (without `offset`). Null before the first batch
+   * from this etcd cluster.
+   */
   readonly revision: bigint | null;
-  /** The offset that is added to etcd's revisions before they are stored. */
+  /**
+   * The number that is added to etcd's revisions before they are stored, so that they keep
+   * increasing after etcd is restored.
+   */
   readonly offset: bigint;
   readonly lineage: HistoryLineage;
 }
 
-/** @param lock "FOR UPDATE" keeps every other projector from moving it until the transaction ends. */
+/**
+ * Reads how far etcd's changes have been copied.
+ * @param lock "FOR UPDATE" keeps other processes from advancing that position until the transaction
+ * ends
+ */
 async function readPosition(queries: Queries, lock: "" | "FOR UPDATE" = ""): Promise<Position> {
   const [row = {}] = await queries.query("reading the position", `${READ} ${lock}`);
   const stored = bigintOrNull(row, "revision");
   const offset = bigintOf(row, "revision_offset");
   const restarts = numberOf(row, "restarts");
   const id = textOrNull(row, "lineage_id");
-  // Right after a restart of the history, the stored revision still belongs to the previous etcd
-  // cluster.
+  // Right after etcd was replaced or restored, the stored revision still belongs to the previous
+  // etcd cluster.
   const fresh = stored === null || (restarts > 0 && stored === offset);
   return { revision: fresh ? null : stored - offset, offset, lineage: { id, restarts } };
 }
 
 /**
- * The history of the tally in PostgreSQL, in the pool's schema. Reputation is updated in the same
- * transaction, from new rows only. Rows that arrive again, as in a snapshot after a compaction,
- * change nothing. A batch that ends before `expected`, or has rows beyond its own revision, rejects
- * with StoreError REFUSED.
+ * Stores the history of etcd's changes in PostgreSQL, in the pool's schema. Reputation is updated
+ * in the same transaction, from new rows only, so repeated rows change nothing. A batch that ends
+ * before `expected`, or has rows beyond its own revision, rejects with StoreError REFUSED.
  */
 export function createAuditLog(pool: Pool): FullAuditLog {
   const db = new Database(pool);
@@ -99,7 +109,8 @@ async function appendIn(
   const bans = rows.filter((row) => row.kind === "ban");
   const transactions = rows.filter((row) => row.kind === "transaction");
   const receipts = rows.filter((row) => row.kind === "receipt");
-  // Contradictions are possible only after etcd was replaced or restored, which sets an offset.
+  // New rows can contradict stored ones only after etcd was replaced or restored, in which case the
+  // offset is positive.
   if (offset > 0n) await noteContradictions(tx, offset, transactions, votes);
   const [voted, added, decided] = await Promise.all([
     insertVotes(tx, votes),

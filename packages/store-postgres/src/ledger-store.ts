@@ -11,7 +11,8 @@ const TILE = `SELECT string_agg(bytes, '' ORDER BY first) AS bytes FROM ledger_t
 const DOCUMENT = `SELECT body FROM ledger_document WHERE path = $1`;
 const PUT = `
   INSERT INTO ledger_document VALUES ($1, $2) ON CONFLICT (path) DO UPDATE SET body = excluded.body`;
-// One statement: a busy submitter pays more for a round trip than for the rows.
+// Appends to the ledger in a single statement, because on a busy submitter a round trip costs more
+// than writing the rows.
 const APPEND = `
   WITH tiles AS (
     INSERT INTO ledger_tile SELECT * FROM unnest($1::text[], $2::smallint[], $3::bytea[])
@@ -71,7 +72,7 @@ export async function appendLedger(tx: Queries, append: LedgerAppend) {
   return "appended";
 }
 
-/** The writer's copy of the ledger, in the schema that the pool was opened with. */
+/** Stores the submitter's copy of the ledger, in the schema that the pool was opened with. */
 export function createLedgerDatabase(pool: Pool): LedgerDatabase {
   const db = new Database(pool);
   return {

@@ -20,20 +20,26 @@ import { DEFAULT_SCHEMA } from "./schema-name.ts";
 import { type Queries, type Session, withSession } from "./session.ts";
 import { lasting, toStoreError } from "./store-error.ts";
 
-/** The user must be allowed to create the schema, or to create in it where it is there already. */
+/**
+ * The database user must be allowed to create the schema or, if the schema exists, to create tables
+ * in it.
+ */
 export interface MigrateParameters extends PostgresServer, AbortOptions {
   /** The cluster's schema, see `schemaOf`. Default `quorate`. */
   readonly schema?: string;
   readonly logger: Logger;
-  /** Called before an older schema is migrated. It rejects while a process still needs that version. */
+  /**
+   * Called before an older schema is migrated. It should reject while a running process still needs
+   * the old version.
+   */
   readonly beforeMigrating?: () => Promise<void>;
 }
 
 /** How long a migration waits for another session's lock. Its statements have no timeout. */
 const LOCK_TIMEOUT_MS = 60_000;
 /**
- * A short lock timeout, because the additions are optional, and a running submitter's writes would
- * queue behind their lock.
+ * The lock timeout for optional, backward-compatible schema additions. It is short, because a
+ * running submitter's writes would queue behind the lock request.
  */
 const ADDITIONS_LOCK_TIMEOUT_MS = 1_000;
 
@@ -44,14 +50,17 @@ export type SchemaState =
   | {
       readonly kind: "older";
       readonly version: number;
-      /** Whether this user owns the tables. */
+      /** Whether this user owns the tables, which a migration requires. */
       readonly mayMigrate: boolean;
-      /** The operator's own objects that the migration can't keep, each with what to do. */
+      /**
+       * Database objects that the operator has added and that block the migration, each with
+       * advice.
+       */
       readonly obstacles?: readonly string[];
     }
   | { readonly kind: "other"; readonly problem: string };
 
-// The search path is the schema's name.
+// Reads the schema's state. The schema's name is taken from the session's search path.
 const FACTS = `
   SELECT name, to_regclass('schema_version') IS NOT NULL AS has_version,
     to_regclass('schema_migration') IS NOT NULL AND to_regtype('u64') IS NOT NULL AS is_precharter,
@@ -173,15 +182,16 @@ async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]>
        AND relnamespace = to_regnamespace(current_setting('search_path'))`,
     )
     .catch(() => {
-      // Hardened servers hide these views, and the migration works without them.
+      // Ignore the error. Hardened servers hide these catalog views, and the migration works
+      // without them.
       return [];
     });
   return rows.map((row) => textOf(row, "session"));
 }
 
 /**
- * Applies the additions that the schema lacks. If applying them fails, it logs a warning and
- * start-up continues.
+ * Applies the optional, backward-compatible scripts that the schema lacks. If that fails, it logs a
+ * warning and start-up continues.
  */
 async function addWhatLacks(
   queries: Queries,

@@ -28,8 +28,8 @@ const ADDITIONS: readonly string[] = [
 export const ADDITIONS_VERSION: number = ADDITIONS.length;
 
 /**
- * Reads the version of a schema's additions. Release 0.3.0 applied the first addition without
- * recording a version.
+ * Reads how many of the `ADDITIONS` scripts have been applied. Release 0.3.0 applied the first one
+ * without recording that.
  */
 export const READ_ADDITIONS_VERSION = `
   SELECT CASE WHEN to_regprocedure('vote_proof(text, text)') IS NULL THEN 0
@@ -38,15 +38,15 @@ export const READ_ADDITIONS_VERSION = `
   FROM pg_attribute WHERE attrelid = 'schema_version'::regclass AND attname = 'version'`;
 
 /**
- * The SQL that applies the additions after `version`. The new version is recorded in a column
- * comment, which backups do not restore.
+ * The SQL that applies the `ADDITIONS` scripts after the first `version`. Their new count is
+ * recorded in a column comment, which backups do not restore.
  */
 export function additionsFrom(version: number): string {
   const mark = `COMMENT ON COLUMN schema_version.version IS 'additions ${ADDITIONS_VERSION}';`;
   return [...ADDITIONS.slice(version), mark].join("\n");
 }
 
-/** The version that this release works on. */
+/** The schema version that this release uses. */
 export const SCHEMA_VERSION: number = BASE_VERSION + SCRIPTS.length - 1;
 
 function scriptsThrough(version: number): readonly string[] {

@@ -18,7 +18,7 @@ import { toStoreError } from "./store-error.ts";
 export interface PoolOptions extends PostgresServer {
   /** The cluster's schema, see `schemaOf`. Default `quorate`. */
   readonly schema?: string;
-  /** Shown in pg_stat_activity, unless the URL names another. Default `quorate`. */
+  /** The name shown in pg_stat_activity, unless the URL sets another. Default `quorate`. */
   readonly applicationName?: string;
   /** Maximum connections. Default 10. */
   readonly connectionsMax?: number;
@@ -49,9 +49,12 @@ const NO_ANSWER: readonly string[] = ["postgres-down", "postgres-unreachable"];
 
 /** Our own state for each pg pool. */
 interface PoolState {
-  /** All its servers, in the order in which they are tried. */
+  /** The pool's servers, in the order in which they are tried. */
   readonly hosts: readonly Host[];
-  /** Each connection's check for a read-only fence. Empty with `overrideReadOnly`. */
+  /**
+   * For each connection, a function that rejects if an operator has made the server read-only.
+   * Empty with `overrideReadOnly`.
+   */
   readonly fenceChecks: WeakMap<ClientBase, () => Promise<void>>;
   hasConnected: boolean;
 }
@@ -64,7 +67,8 @@ const STATES = new WeakMap<Pool, PoolState>();
  *
  * Each new connection is checked and configured before its first use, overriding the settings of
  * the server, database, role and URL. That needs dedicated sessions, so a pooler must be in session
- * mode. Only a read-only fence is respected: a fenced server is skipped, like a standby.
+ * mode. The exception is `default_transaction_read_only`: a server with that setting is skipped,
+ * like a standby.
  * @throws StoreError SCHEMA if the schema's name is invalid, REFUSED if the URL is
  */
 export function createPool(options: PoolOptions): Pool {
@@ -116,7 +120,7 @@ export function createPool(options: PoolOptions): Pool {
     ...hooks,
     ...hosts[0],
     Client: CurrentClient,
-    // A statement is sent without waiting for the answer to the one before. See `Transaction`.
+    // Send each statement without waiting for the previous one's answer. See `Transaction`.
     pipeline: true,
     max: options.connectionsMax ?? 10,
     idleTimeoutMillis: 30_000,
@@ -148,7 +152,7 @@ function withCurrentCredentials(server: PostgresServer) {
 }
 
 /**
- * A connection, from the first server that can be used.
+ * Gets a connection from the first usable server.
  * @throws StoreError
  */
 export async function connect(pool: Pool): Promise<PoolClient> {
@@ -178,7 +182,10 @@ export async function connect(pool: Pool): Promise<PoolClient> {
   throw answered ?? failures.at(-1);
 }
 
-/** Checks a pooled connection again, because a server can be fenced at any time. See `refuseIfFenced`. */
+/**
+ * Checks that a pooled connection's server is still writable, because an operator can make it
+ * read-only at any time. See `refuseIfFenced`.
+ */
 export async function checkFence(pool: Pool, client: PoolClient): Promise<void> {
   await STATES.get(pool)?.fenceChecks.get(client)?.();
 }
@@ -203,7 +210,8 @@ function failureAt({ host, port }: Host, error: unknown, isTransient: boolean): 
 function localTypes(): TypeOverrides {
   const local = new TypeOverrides();
   local.setTypeParser(types.builtins.INT8, BigInt);
-  // Every NUMERIC of the schema has scale 0; a fraction throws here.
+  // Every NUMERIC column in the schema holds integers, so parse them as bigint. A fraction would
+  // throw.
   local.setTypeParser(types.builtins.NUMERIC, BigInt);
   return local;
 }

@@ -3,9 +3,10 @@ import type { Pool } from "pg";
 import { numberOf } from "./row.ts";
 import { Database } from "./session.ts";
 
-// Prunes old slots with their attempts and certificates. A certificate whose nonce failed is sent
-// again, so it is pruned only if no live nonce carries it, and all its results were confirmed
-// before the cutoff. Subqueries force a key lookup for each result.
+// Deletes the signed transactions and certificates of old, final nonces. A certificate whose
+// transaction failed is sent again with a new nonce, so it is deleted only if no open nonce carries
+// it and all its results were confirmed before the cutoff. Subqueries force a key lookup for each
+// result.
 const PRUNE_DELIVERIES = `
   WITH old AS (
     SELECT chain_id, sender, nonce, certificate FROM slot l
@@ -44,7 +45,7 @@ const PRUNE_RECEIPTS = `
   )
   SELECT count(*) AS count FROM gone`;
 
-/** Prunes in the schema that the pool was opened with. */
+/** Deletes old deliveries and receipts, in the schema that the pool was opened with. */
 export function createHistoryPruning(pool: Pool): HistoryPruning {
   const db = new Database(pool);
   const prune = (doing: string, text: string, query: PruneQuery, options?: AbortOptions) =>

@@ -64,7 +64,8 @@ const SUBMISSION_COLUMNS = `
   tx_id, seq, key, value, trustee_epoch, decision_revision, state, certificate, chain_id, sender, nonce,
   tries, queued_at, finalized_at, finalized_block, finalized_tx, confirmed_at, reason`;
 
-// A single statement is atomic, so each row is always in exactly one of the two tables.
+// Moves submissions to the archive table. A single statement is atomic, so each row is always in
+// exactly one of the two tables.
 const ARCHIVE = `
   WITH old AS (
     SELECT tx_id FROM submission
@@ -114,7 +115,7 @@ const countOf = (relation: string, rows = relation): string => `(
   SELECT CASE WHEN count(*) < ${COUNTED_MAX} THEN count(*) ELSE GREATEST(count(*),
     (SELECT reltuples::bigint FROM pg_class WHERE oid = '${relation}'::regclass)) END
   FROM (SELECT 1 FROM ${rows} LIMIT ${COUNTED_MAX}) AS counted)`;
-// The order makes the planner take the partial index, which holds just these rows.
+// The ORDER BY makes the planner use the partial index that holds exactly these rows.
 const UNPURGED = `SELECT ${countOf(
   "transaction_history_records_due",
   "transaction_history WHERE purged_at IS NULL AND settled_at IS NOT NULL ORDER BY settled_at, tx_id",
@@ -139,7 +140,8 @@ export function createRetentionStore(pool: Pool): FullRetentionStore {
       };
     },
     notePurged: async (txIds, level, options) => {
-      // Sort the ids, because the projector locks the rows in that order too.
+      // Sort the ids to avoid a deadlock with the job that copies etcd's history, which locks rows
+      // in that order too.
       const values = [txIds.toSorted(), level === "all"];
       await db.rows(options, "noting what is purged", NOTE_PURGED, values);
     },

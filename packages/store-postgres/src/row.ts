@@ -16,10 +16,16 @@ import { lasting } from "./store-error.ts";
 /** An unvalidated row from pg. Read its columns with the readers below. */
 export type Row = Readonly<Record<string, unknown>>;
 
-/** @throws StoreError CORRUPT when the column holds something else */
+/**
+ * Reads and validates one column of a row.
+ * @throws StoreError CORRUPT if the value has the wrong type
+ */
 type Reader<T> = (row: Row, column: string) => T;
 
-/** @param read gives undefined for a value that is not as expected */
+/**
+ * Builds a column reader.
+ * @param read returns undefined for an invalid value
+ */
 function reader<T>(expected: string, read: (value: unknown) => T | undefined): Reader<T> {
   return (row, column) => {
     const got = row[column];
@@ -53,7 +59,7 @@ export const bytesOf = reader("bytes", (v) =>
 );
 export const hexOf = reader("bytes", asHex);
 export const bytes32Of = reader("32 bytes", (v) => parsed(parseBytes32(asHex(v))));
-/** In ms since the Unix epoch. */
+/** Reads a timestamp column as ms since the Unix epoch. */
 export const timeMsOf = reader("a time", (v) => (v instanceof Date ? v.getTime() : undefined));
 export const txIdOf = reader("a transaction id", (v) => parsed(parseTxId(v)));
 export const peerIdOf = reader("a peer id", (v) => parsed(parsePeerId(v)));
@@ -67,19 +73,18 @@ export const hexOrNull = orNull(hexOf);
 export const oneOf = <const T extends string>(words: readonly T[]): Reader<T> =>
   reader(words.join(" or "), (v) => words.find((word) => word === v));
 
-/** One array parameter for each of these fields, for `unnest`. */
+/** Transposes rows into one array parameter per field, for use with `unnest`. */
 export function columnsOf<T>(rows: readonly T[], ...fields: readonly (keyof T)[]): unknown[][] {
   return fields.map((field) => rows.map((row) => row[field]));
 }
 
-/** The bytes of a 0x text, as a bytea parameter. */
+/** Converts 0x-prefixed hex text to a bytea parameter. */
 export function bytesOfHex(hex: string): Uint8Array {
   return hexToBytes(hex.slice(2));
 }
 
-// Projected data comes from etcd, where any trustee can write. One value that PostgreSQL rejects
-// would stall the history permanently, so the functions below clamp or replace what PostgreSQL
-// can't store.
+// The history's data comes from etcd, where any trustee can write. One value that PostgreSQL
+// rejects would stall the copying permanently, so the functions below clamp or replace such values.
 
 const TIME_MS_MIN = Date.parse("0001-01-01T00:00:00.000Z");
 const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
@@ -92,7 +97,10 @@ export function timeParameter(ms: number): string {
   return isoTime(Math.max(TIME_MS_MIN, Math.min(ms, TIME_MS_MAX)));
 }
 
-/** JSON texts as one parameter, for `jsonb_array_elements`. An SQL array would escape each quote. */
+/**
+ * Joins JSON texts into one JSON array parameter, for `jsonb_array_elements`. An SQL array would
+ * have to escape every quote.
+ */
 export function jsonListParameter(texts: readonly string[]): string {
   return jsonParameter(`[${texts.join()}]`);
 }

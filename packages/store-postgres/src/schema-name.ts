@@ -1,7 +1,7 @@
 import { bytesToHex, type ClusterId, hash, utf8 } from "@quorate/core";
 import { lasting } from "./store-error.ts";
 
-/** The schema of a program that serves one cluster and names none. */
+/** The schema that is used if the caller specifies none. */
 export const DEFAULT_SCHEMA = "quorate";
 
 /** PostgreSQL silently truncates longer names, which could put two clusters into one schema. */
@@ -9,9 +9,9 @@ const IDENTIFIER_CHARS_MAX = 63;
 const SCHEMA = /^[a-z_][a-z0-9_]{0,62}$/;
 
 /**
- * The schema that holds one cluster: `quorate_` and its id with `-` as `_`. Several
- * clusters can so share a database and see nothing of each other. A name too long
- * for PostgreSQL ends in a digest of the id instead.
+ * The name of a cluster's schema: `quorate_` and the cluster id, with `-` replaced by `_`. This
+ * lets several clusters share a database. A name that would be too long for PostgreSQL ends in a
+ * hash of the id.
  */
 export function schemaOf(clusterId: ClusterId): string {
   const name = `${DEFAULT_SCHEMA}_${clusterId.replaceAll("-", "_")}`;
@@ -21,7 +21,8 @@ export function schemaOf(clusterId: ClusterId): string {
 }
 
 /**
- * Refuses a schema name that would need quoting: it goes into statements that take no parameters.
+ * Refuses a schema name that would need quoting, because the name is interpolated into SQL
+ * statements.
  * @throws StoreError SCHEMA
  */
 export function checkSchemaName(schema: string): string {

@@ -3,7 +3,10 @@ import type { Pool } from "pg";
 import { booleanOf, textOf } from "./row.ts";
 import { withSession } from "./session.ts";
 
-/** Each column of the schema that a sequence fills, if this role may read both. Names come quoted. */
+/**
+ * Lists each column of the schema that a sequence fills, if this role may read both. The names are
+ * returned quoted for SQL.
+ */
 const SEQUENCES = `
   SELECT sequence, attrelid::regclass::text AS owner, quote_ident(attname) AS name
   FROM pg_attribute JOIN pg_class ON pg_class.oid = attrelid,
@@ -14,8 +17,9 @@ const SEQUENCES = `
   ORDER BY owner`;
 
 /**
- * The tables whose sequence would repeat a number. Logical replication copies rows, but leaves
- * sequences at 1. `sql/raise-sequences.sql` repairs that.
+ * Lists the tables whose id sequence is behind their rows, and would repeat an id. That happens
+ * after logical replication, which copies rows but not sequences. `sql/raise-sequences.sql` repairs
+ * it.
  * @throws StoreError
  */
 export function tablesAheadOfSequences(pool: Pool, options: AbortOptions = {}): Promise<string[]> {

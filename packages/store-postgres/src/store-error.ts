@@ -40,8 +40,8 @@ const diagnose = (diagnosis: Diagnosis, ...keys: readonly string[]) =>
   keys.map((key) => [key, diagnosis] as const);
 
 /**
- * The diagnosis for an error, keyed like `MEANINGS`. Outages that are not listed are diagnosed by
- * `diagnoseOutage`.
+ * Maps errors, keyed like `MEANINGS`, to the code that selects advice for an operator. Outages that
+ * are not listed are handled by `diagnoseOutage`.
  */
 const DIAGNOSES: ReadonlyMap<string, Diagnosis> = new Map([
   ...diagnose("postgres-read-only", "25006"),
@@ -55,7 +55,10 @@ const DIAGNOSES: ReadonlyMap<string, Diagnosis> = new Map([
   ...diagnose("postgres-unreachable", "EAI_AGAIN", "ENOTFOUND", "EHOSTUNREACH", "ENETUNREACH"),
 ]);
 
-/** The primary keys that a sequence fills. A duplicate there means that the sequence is behind. */
+/**
+ * The primary keys that are filled from a sequence. A duplicate key in one of them means that the
+ * sequence is behind its table.
+ */
 export const GENERATED_KEYS: readonly string[] = [
   "backup_made_pkey",
   "byzantine_violations_pkey",
@@ -131,7 +134,7 @@ function diagnoseOutage({ code, retryable }: Meaning): Diagnosis | undefined {
 export const lasting = (code: StoreError["code"], message: string): StoreError =>
   new StoreError(code, message, { retryable: false });
 
-/** The server runs, but is set up in a way that the stores can't work with. */
+/** The error for a server that is running, but is configured in a way that Quorate can't use. */
 export const unsuitable = (code: StoreError["code"], message: string): StoreError =>
   new StoreError(code, message, { retryable: false, diagnosis: "postgres-setup" });
 
@@ -151,7 +154,7 @@ function refusalOf(words: string): { text: string; diagnosis: Diagnosis } | null
   return { text: `${words}; ${advice}`, diagnosis };
 }
 
-/** By the error's code, or else by the class of its SQLSTATE. */
+/** Looks an error up in a table by its code, or else by its SQLSTATE class. */
 function lookUp<T>(table: ReadonlyMap<string, T>, error: unknown): T | undefined {
   if (!(error instanceof Error && "code" in error && typeof error.code === "string"))
     return undefined;

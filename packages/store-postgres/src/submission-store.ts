@@ -13,10 +13,10 @@ import { senderCalls } from "./submission/sender.ts";
 /**
  * The submitter's durable state in PostgreSQL, in the pool's schema. The caller ends the pool.
  *
- * `assign` and `reserve` count RESERVED and SIGNED slots against the window, but not INCLUDED ones.
- * `counts` is exact, except that FINALIZED is an estimate above ten thousand. An invalid request
- * rejects with the permanent StoreError REFUSED: an unknown nonce or transaction id, a hash that is
- * not an attempt of the nonce, or a transition after finality.
+ * The limit on open nonces in `assign` and `reserve` counts RESERVED and SIGNED nonces, but not
+ * INCLUDED ones. `counts` is exact, except that FINALIZED is an estimate above ten thousand. An
+ * invalid request rejects with the permanent StoreError REFUSED: an unknown nonce or transaction
+ * id, a hash that was not signed for the nonce, or a transition after finality.
  */
 export function createSubmissionStore(pool: Pool): SubmissionStore {
   const db = new Calls(pool);

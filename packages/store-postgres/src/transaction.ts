@@ -9,7 +9,8 @@ export interface Queries {
 
 // Under READ COMMITTED each statement sees what others committed before it. That is enough, because
 // all decisions are made under row locks. Both settings are the usual defaults, but are set
-// explicitly. READ WRITE is left out, because it would override an operator's read-only fence.
+// explicitly. READ WRITE is left out, because it would override an operator's
+// `default_transaction_read_only`.
 const BEGIN =
   "BEGIN TRANSACTION ISOLATION LEVEL READ COMMITTED; SET LOCAL synchronous_commit TO on";
 
@@ -20,14 +21,17 @@ const BEGIN =
 const ONLY_LOCKS = /^\s*SELECT\b[^;]*\bFOR UPDATE$/;
 
 /**
- * The statements of one transaction, which begins with its construction. Statements that are issued
- * together, as by `Promise.all`, run in that order and share one round trip. Once one has failed,
- * all later ones reject with its error.
+ * One database transaction, which begins when this object is constructed. Statements that are
+ * issued together, as by `Promise.all`, run in that order and share one round trip. Once one has
+ * failed, all later ones reject with its error.
  */
 export class Transaction implements Queries {
   readonly #session: Queries;
   readonly #begun: Promise<unknown>;
-  /** Settles after all statements so far, with the first failure among them. */
+  /**
+   * Settles once all statements sent so far are answered, and rejects with the first failure among
+   * them.
+   */
   #answered: Promise<unknown>;
   #isOpen = true;
 
@@ -56,7 +60,10 @@ export class Transaction implements Queries {
     return rows;
   }
 
-  /** Runs `body`, and then takes no more statements. Resolves when all of them have succeeded. */
+  /**
+   * Runs `body`, after which no more statements are accepted. Resolves when all its statements have
+   * succeeded.
+   */
   async run<T>(body: (tx: Queries) => Promise<T>): Promise<T> {
     try {
       const result = await body(this);

@@ -20,10 +20,10 @@ interface Stretch extends Absence {
 }
 
 /**
- * Updates each trustee's periods of absence from a batch's new votes and missed deadlines
- * (silences). Events apply in revision order, with votes first within a revision. The caller must
- * hold the lock on the projector's position.
- * @returns the silences that only extend an existing absence
+ * Updates each trustee's periods of absence from a batch's new votes and missed deadlines. Events
+ * apply in revision order, with votes first within a revision. The caller must hold the row lock of
+ * `projector_position`.
+ * @returns the missed deadlines that only extend an existing absence
  */
 export async function foldAbsences(
   tx: Queries,

@@ -3,15 +3,16 @@ import { columnsOf, jsonParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
 
 /**
- * An SQL condition: whether row `n` from the current etcd may replace row `t` from an earlier etcd.
- * A decided outcome must never change.
+ * An SQL condition: whether the new row `n` may replace the row `t` that was copied before etcd was
+ * restored. A decided outcome must never change.
  */
 export const MAY_FOLLOW = `(
   t.status NOT IN ('SUBMITTED', 'CONFIRMED', 'ABORTED_BYZANTINE')
   OR n.value IS NOT DISTINCT FROM t.value
     AND (n.status = t.status OR n.status = 'CONFIRMED' AND t.status = 'SUBMITTED'))`;
 
-// An undecided status in the new etcd is only stale, so it is not a contradiction.
+// Records transactions whose outcome in a restored etcd contradicts the history. One that is
+// undecided there is merely stale, and is not recorded.
 const NOTE_TRANSACTIONS = `
   INSERT INTO history_contradiction (kind, tx_id, recorded, found, revision)
   SELECT 'transaction', n.tx_id,
@@ -38,8 +39,8 @@ const NOTE_VOTES = `
   ON CONFLICT (kind, tx_id, node_id, found_md5) DO NOTHING`;
 
 /**
- * Records where these rows contradict rows from an earlier etcd, whose revisions go up to `offset`.
- * Call it before the rows are stored.
+ * Records where these rows contradict rows that were copied before etcd was restored, whose
+ * revisions go up to `offset`. Call it before the rows are stored.
  */
 export async function noteContradictions(
   tx: Queries,

@@ -16,8 +16,8 @@ import * as col from "../row.ts";
 
 const PENALISED = `SELECT peer_id FROM node_reputation WHERE penalty > 0`;
 
-// Votes for the decided value. A vote that was recorded after the decision earns no credit,
-// whichever batch it is in.
+// Selects the votes for the decided value, which improve their trustee's score. A vote that was
+// recorded after the decision earns no credit, whichever batch it is in.
 const GOOD_VOTES = `
   SELECT v.peer_id, d.revision
   FROM unnest($1::text[], $2::numeric[], $3::bigint[]) AS d (tx_id, value, revision)
@@ -95,8 +95,8 @@ export async function foldReputations(
     folded.map(({ penaltyAtMs }) => col.timeParameter(penaltyAtMs)),
     folded.map(({ proven }) => proven),
     charges.map((rows) => rows.filter(({ verified }) => verified).length),
-    // `last_seen` for peers without votes. A peer with no new violation has votes, so its value
-    // here is ignored.
+    // The earliest violation's time serves as `last_seen` for a peer without votes. A peer with no
+    // new violation has votes, so its value here is ignored.
     charges.map((rows) =>
       col.timeParameter(Math.min(...rows.map(({ detectedAtMs }) => detectedAtMs))),
     ),
@@ -104,8 +104,8 @@ export async function foldReputations(
 }
 
 /**
- * Finds the votes that earn credit. Only peers with a penalty are looked up, and usually there are
- * none.
+ * Finds the correct votes that reduce a peer's penalty. Only peers with a penalty are looked up,
+ * and usually there are none.
  */
 async function goodConduct(
   tx: Queries,

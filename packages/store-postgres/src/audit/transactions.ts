@@ -46,6 +46,7 @@ export interface Decided {
 }
 
 /**
+ * Inserts or updates each transaction's row in the history.
  * @param offset revisions up to this one come from an earlier etcd cluster
  * @returns the newly decided transactions
  */

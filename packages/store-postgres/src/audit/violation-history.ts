@@ -12,7 +12,8 @@ const COLUMNS = "id, tx_id, v.peer_id, node_id, violation_type, detected_at, ver
 
 const ALL = `SELECT ${COLUMNS} FROM byzantine_violations v WHERE id > $1 ORDER BY id LIMIT $2`;
 
-// OFFSET makes the planner look rows up by the inner condition, whatever the statistics say.
+// `OFFSET 0` is an optimization fence: it makes the planner look rows up by `tx_id`, whatever the
+// statistics say.
 const OF_ONE_ID = `
   SELECT ${COLUMNS} FROM (SELECT * FROM byzantine_violations WHERE tx_id = $3 OFFSET 0) v
   WHERE id > $1 ORDER BY id LIMIT $2`;
@@ -36,7 +37,7 @@ export function createViolationHistory(pool: Pool): ViolationHistory {
   return {
     list: async ({ txId, trustee, groupAbsences, after, limit }, options) => {
       const scanned = trustee === undefined ? limit : SCANNED_MAX;
-      // One more row tells whether there is another page.
+      // Fetch one extra row, to tell whether there is another page.
       const page = [after ?? 0, scanned + 1];
       const doing = "listing violations";
       const rows =

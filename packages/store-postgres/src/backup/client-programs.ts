@@ -14,7 +14,7 @@ import type { Session } from "../session.ts";
 import { refused } from "../store-error.ts";
 
 export interface ProgramParameters extends TaskParameters {
-  /** The environment of pg_dump, pg_restore and psql. Its PATH finds them. */
+  /** The environment for pg_dump, pg_restore and psql, which are looked up on its PATH. */
   readonly env: NodeJS.ProcessEnv;
 }
 
@@ -48,7 +48,8 @@ export async function* outputOf(
   });
   const closed = new Promise<number | null>((resolve) => child.on("close", resolve));
   const fed = pipeline(Readable.from(input ?? []), child.stdin);
-  // Defer this error. A failing program also breaks the pipe, and its stderr is more informative.
+  // Ignore a stdin error for now. A failing program also breaks the pipe, and its stderr is more
+  // informative.
   fed.catch(() => undefined);
   try {
     yield* child.stdout;
@@ -62,8 +63,8 @@ export async function* outputOf(
 }
 
 /**
- * The major version of a program.
- * @throws StoreError REFUSED, with what to do, when it is missing or older than `majorMin`
+ * Returns the major version of a PostgreSQL client program.
+ * @throws StoreError REFUSED, with advice, if the program is missing or older than `majorMin`
  */
 export async function requireProgram(
   program: Program,
@@ -96,7 +97,8 @@ export async function withLibpqEnvironment<T>(
   const tls = typeof ssl === "boolean" ? {} : ssl;
   const mode = ssl === false ? "disable" : sslModeOf(tls);
   const authorities = tls.ca ?? getCACertificates().join("\n");
-  // libpq takes certificates only as files. Only this user can enter the directory.
+  // libpq takes certificates only as files, so write them to a temporary directory that only this
+  // user can access.
   await using directory = await mkdtempDisposable(join(tmpdir(), "quorate-libpq-"));
   // Return the path even without content, because setting it keeps libpq from falling back to
   // ~/.postgresql.

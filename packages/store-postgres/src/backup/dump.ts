@@ -12,16 +12,19 @@ import {
   withLibpqEnvironment,
 } from "./client-programs.ts";
 
-/** What a dump holds, read in the dump's own snapshot. */
+/** A summary of a dump's content, read in the same database snapshot as the dump. */
 export interface DumpFacts {
   readonly schema: string;
   readonly schemaVersion: number;
   readonly serverVersion: string;
-  /** An older pg_restore can't read the dump. */
+  /** The major version of the pg_dump that made the dump. An older pg_restore can't read it. */
   readonly pgDumpMajor: number;
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
   readonly senders: Awaited<ReturnType<typeof readSenders>>;
-  /** The projector's revision as stored, including its offset. Null before its first batch. */
+  /**
+   * The last etcd revision that was copied to the history, including the offset from earlier etcd
+   * restores. Null if nothing was copied yet.
+   */
   readonly projectorPosition: string | null;
 }
 
@@ -38,22 +41,25 @@ const SENDERS = `
   FROM sender ORDER BY chain_id, address`;
 
 /**
- * Dumps the rows of the schema's tables at one moment, in pg_dump's custom format. Writers go on
- * meanwhile. No definition is dumped: a writer of the database could plant code that a restore runs.
- * @param write stores the archive; reading it fails when pg_dump does
- * @throws StoreError SCHEMA when the schema is missing or of an unknown version; UNAVAILABLE, TIMEOUT, REFUSED.
+ * Dumps a consistent snapshot of the schema's rows in pg_dump's custom format, without blocking
+ * writers. Definitions are not dumped, because anyone who can write to the database could plant
+ * code that a restore would run.
+ * @param write stores the archive. Its input stream fails if pg_dump fails
+ * @throws StoreError SCHEMA if the schema is missing or of an unknown version; UNAVAILABLE,
+ * TIMEOUT, REFUSED
  */
 export async function dumpPostgres<T>(
   parameters: ProgramParameters,
   write: (archive: AsyncIterable<Uint8Array>) => Promise<T>,
 ): Promise<DumpFacts & T> {
   const { schema, signal } = parameters;
-  // A dump only reads, so a single read-only server is fine. With several hosts, a read-only one is
-  // the fenced old primary, whose rows are stale.
+  // A dump only reads, so a single read-only server is fine. With several hosts, a read-only server
+  // is the old primary after a failover, and its rows are stale.
   const isOnlyServer = connectionPlan(parameters).hosts.length === 1;
   const overrideReadOnly = isOnlyServer || parameters.overrideReadOnly;
   return await withConnection({ ...parameters, overrideReadOnly }, async (connection) => {
-    // pg_dump joins this transaction's snapshot. It ends when the connection closes.
+    // pg_dump uses this transaction's snapshot, so the transaction stays open until the connection
+    // closes.
     await connection.query("beginning the backup", BEGIN);
     const state = await readSchemaState(connection);
     if (state.kind === "other") throw lasting("SCHEMA", state.problem);
@@ -94,7 +100,7 @@ async function countRows(queries: Queries, version: number): Promise<DumpFacts["
   return tables;
 }
 
-/** The accounts as the backup holds them. */
+/** Reads the state of the accounts that send chain transactions, as of the backup's snapshot. */
 async function readSenders(queries: Queries) {
   const rows = await queries.query("reading the senders", SENDERS);
   return rows.map((row) => ({

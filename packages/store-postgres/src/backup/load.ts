@@ -20,7 +20,10 @@ export interface LoadParameters extends ProgramParameters {
   /** The file that `dumpPostgres` wrote. `facts` is what that call returned. */
   readonly archive: string;
   readonly facts: DumpFacts;
-  /** Why the projector copies the history again, at most 200 characters. */
+  /**
+   * Describes this restore, in at most 200 characters. It appears as the reason why etcd's changes
+   * are copied into the history again.
+   */
   readonly reason: string;
   /**
    * The new name for an existing schema that is not empty. If null, the restore refuses to touch
@@ -29,7 +32,7 @@ export interface LoadParameters extends ProgramParameters {
   readonly keepAs: string | null;
 }
 
-/** The statements before and after pg_restore's script. */
+/** The SQL statements to run before and after pg_restore's script. */
 interface Steps {
   readonly before: readonly string[];
   readonly after: readonly string[];
@@ -37,14 +40,14 @@ interface Steps {
 }
 
 /**
- * Added to each sender's leader epoch at a restore, to fence old leaders. It covers one election
- * per second for ten days.
+ * Added to each sending account's fencing token (leader epoch) at a restore, to lock out leaders
+ * that were elected after the backup. It covers one election per second for ten days.
  */
 const EPOCHS_SKIPPED = 1_000_000;
 
 /**
- * A temporary name for a schema that has the dump's name. It exists only within the restore's
- * transaction.
+ * An existing schema with the same name as the dump's is temporarily renamed to this. The name
+ * exists only within the restore's transaction.
  */
 const PARKED = "quorate_parked_by_restore";
 
@@ -85,7 +88,8 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
           // Disable triggers during the restore. They enforce state transitions, so they would
           // reject rows that are inserted in a final state.
           ...triggers("DISABLE"),
-          // Some tables are created with a first row, which the dump has too.
+          // Empty the tables first. Some are created with an initial row, which the dump contains
+          // too.
           ...tables.map((name) => `DELETE FROM ${name}`),
         ]);
         yield* restoreScript({ ...parameters, env });
@@ -205,10 +209,11 @@ function verifyRows(name: string, { tables }: DumpFacts): string {
 
 function markRestored(reason: string): readonly string[] {
   return [
-    // Skip ahead, because a leader that was elected after the backup may still be running, with an
-    // epoch that this database would otherwise issue again.
+    // Advance the fencing tokens, because a leader that was elected after the backup may still be
+    // running, with a token that this database would otherwise issue again.
     `UPDATE sender SET epoch = epoch + ${EPOCHS_SKIPPED}`,
-    // No etcd has this id, so the projector copies the history again.
+    // Replace the stored etcd cluster id with a text that matches no cluster, so that the submitter
+    // copies etcd's changes into the history again.
     `UPDATE projector_position SET lineage_id = ${escapeLiteral(reason)}`,
   ];
 }

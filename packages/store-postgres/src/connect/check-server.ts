@@ -3,9 +3,9 @@ import { Client, type ClientBase } from "pg";
 import { unsuitable } from "../store-error.ts";
 
 interface ServerFacts {
-  /** The server process behind the connection. */
+  /** The process id of the PostgreSQL backend that serves the connection. */
   readonly pid: number;
-  /** 150004 is 15.4. */
+  /** The server's version as a number: 150004 is 15.4. */
   readonly version: number;
   readonly encoding: string;
   readonly standby: boolean;
@@ -61,8 +61,8 @@ export function problemOf(facts: Omit<ServerFacts, "pid" | "mayReadCatalog">): s
 }
 
 /**
- * How often the pooler probe is repeated, because on a busy pooler two connections may not swap
- * backends at once.
+ * How often the test for a connection pooler is repeated. On a busy pooler, two connections may not
+ * swap backends at the first try.
  */
 const ROUNDS = 5;
 
@@ -87,8 +87,8 @@ export async function refuseSharedSessions(
     for (let round = 0; round < ROUNDS && !isShared; round++)
       isShared = (await backendOf(client)) !== pid || (await backendOf(other)) === pid;
   } catch {
-    // Assume session mode. A pooler in transaction mode would have had room for a second
-    // connection.
+    // The probe failed, so assume a pooler in session mode. One in transaction mode would have
+    // accepted a second connection.
   }
   await other?.end().catch(() => undefined);
   if (isShared)

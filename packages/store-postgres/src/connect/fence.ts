@@ -1,16 +1,20 @@
 import { StoreError } from "@quorate/ports";
 import type { ClientBase } from "pg";
 
-// An operator fences a primary with `default_transaction_read_only` before another server takes over.
-// A write that ignored the fence would be lost with the old server.
+// During a failover, an operator "fences" the old primary by setting
+// `default_transaction_read_only`. This module respects that setting, because a write to the old
+// primary would be lost.
 
-/** Covers the server's configuration, also after a reload, and what was set when the session began. */
+/**
+ * Whether this session is read-only. That reflects the server's configuration, even after a reload,
+ * and the settings that applied when the session began.
+ */
 const IS_READ_ONLY = "pg_catalog.current_setting('transaction_read_only')::boolean";
 
 /**
- * ALTER DATABASE and ALTER ROLE reach only new sessions, and a busy pool keeps its old ones. So this
- * looks up what a new session would get, in PostgreSQL's order of precedence, and applies a fence to
- * the present session too.
+ * Makes this session read-only if a new session would be. ALTER DATABASE and ALTER ROLE affect only
+ * new sessions, and a busy pool keeps its old ones, so this looks up those settings in PostgreSQL's
+ * order of precedence.
  */
 const ADOPT_FENCE = `
   SELECT pg_catalog.set_config('default_transaction_read_only', 'on', false)::boolean
@@ -28,9 +32,10 @@ const ADOPT_FENCE = `
 const FENCED = "it is set read-only (default_transaction_read_only), so nothing is written to it";
 
 /**
- * Rejects if the server is fenced. The session is read-only then, so a statement may be sent right
- * behind this one, without waiting for the answer: the server refuses it if it writes.
- * @param mayReadCatalog false on a hardened server. Only new sessions see a fence of a role or database then.
+ * Rejects if an operator has made the server read-only (fenced it). The session is then read-only
+ * too, so the caller may pipeline a write behind this check, and the server will refuse it.
+ * @param mayReadCatalog false if the role may not read the catalog. Only new sessions then notice
+ * that a role or database is fenced
  * @throws StoreError UNAVAILABLE, because the fence may be lifted or another server may take over
  */
 export async function refuseIfFenced(client: ClientBase, mayReadCatalog: boolean): Promise<void> {

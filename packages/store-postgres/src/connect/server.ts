@@ -3,13 +3,19 @@ import { currentSecurity } from "@quorate/ports/internal";
 import type { ClientConfig } from "pg";
 import { refused } from "../store-error.ts";
 
-/** Which PostgreSQL, and how it is reached. */
+/** The address and credentials of a PostgreSQL server. */
 export interface PostgresServer {
-  /** `postgres://user:password@host:port/database`, several hosts and libpq's parameters included. */
+  /**
+   * A URL such as `postgres://user:password@host:port/database`. It may have several hosts and
+   * libpq's parameters.
+   */
   readonly url: string;
-  /** Its user and password override those in the URL. */
+  /** TLS settings and credentials. A user and password given here override those in the URL. */
   readonly security?: ServerSecurity | undefined;
-  /** Uses the server even if `default_transaction_read_only` is on. Default false: it counts as unavailable. */
+  /**
+   * If true, the server is used even if `default_transaction_read_only` is on. By default such a
+   * server counts as unavailable.
+   */
   readonly overrideReadOnly?: boolean | undefined;
 }
 

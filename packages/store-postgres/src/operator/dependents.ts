@@ -11,9 +11,9 @@ const WIDENING_VERSION = 6;
 export interface Dependent {
   readonly kind: "VIEW" | "FUNCTION";
   readonly oid: string;
-  /** As SQL, with a function's arguments. */
+  /** The object's name as SQL, including a function's argument types. */
   readonly name: string;
-  /** One of Quorate's own views, which the migration's script drops. */
+  /** True for Quorate's own views, which the migration script drops itself. */
   readonly isOurs: boolean;
 }
 
@@ -33,8 +33,9 @@ const OURS = `
     SELECT unnest('{blockchain_submissions,blockchain_submissions_archive}'::regclass[])::oid AS oid
   )`;
 
-// The catalog ties a view's query to its rule _RETURN, and a row type and its array to the view.
-// `links` counts all three as the view itself.
+// Finds the objects that depend on the changed columns, recursively. PostgreSQL's catalog lists a
+// view's _RETURN rule, row type and array type as separate objects, so `links` maps all three to
+// the view itself.
 const DEPENDENTS = `
   WITH RECURSIVE ${OURS}, links AS (
     SELECT CASE WHEN r.oid IS NULL THEN classid ELSE 'pg_class'::regclass::oid END AS class,
@@ -81,9 +82,10 @@ const DEPENDENTS = `
   ) AS place (owner, namespace) ON true
   ORDER BY depth, name`;
 
-// Finds PL/pgSQL functions that the widening would break, since RETURN QUERY needs exactly the
-// declared types. The catalog does not record what a function body reads, so this is a heuristic:
-// the function returns a u64, names a widened table, and mentions `value` or `*`.
+// Finds PL/pgSQL functions that would break when the `value` columns are widened, since RETURN
+// QUERY needs exactly the declared types. The catalog does not record what a function body reads,
+// so this is a heuristic: the function returns a u64, names a widened table, and mentions `value`
+// or `*`.
 const STRICT_FUNCTIONS = `
   WITH ${OURS}
   SELECT (pg_identify_object(p.tableoid, p.oid, 0)).identity AS name

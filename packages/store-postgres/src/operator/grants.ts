@@ -2,8 +2,8 @@ import { textOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 
 /**
- * For each table that a migration adds, the older one whose grants it gets. The same roles read and
- * write both, so a role that could back up or project before still can.
+ * Maps each table that a migration adds to an existing table whose grants it inherits. The same
+ * roles use both, so backups and the copying of history keep working.
  */
 const GRANTED_LIKE: Readonly<Record<string, string>> = {
   absence: "node_reputation",
@@ -21,16 +21,17 @@ const GRANTS = `
     UNION ALL SELECT NULL, COALESCE(proacl, acldefault('f', proowner)) FROM pg_proc WHERE oid = $1
   ) AS lists (attname, list), aclexplode(list) AS acl`;
 
-/** Whether row security hides rows of the table $1 from a grant's holder. */
+/** An SQL condition: whether row-level security on table $1 applies to the role `grantee`. */
 const IS_LIMITED = `
   EXISTS (SELECT FROM pg_class WHERE oid = $1 AND relrowsecurity AND relowner <> grantee)
   AND NOT EXISTS (SELECT FROM pg_roles WHERE oid = grantee AND rolbypassrls)`;
 
 /**
- * The statements that give `target` the grants that an object has now.
+ * Builds the GRANT statements that copy an object's current grants to `target`.
  * @param target as it follows `ON` in a GRANT
- * @param columns those of `target`, if that is another table. Grants on other columns are then left
- * out, and so are those that a policy limits, because `target` lacks the policy
+ * @param columns the columns of `target`, if that is a different table. Grants on other columns are
+ * then left out. So are grants that row-level security restricts, because `target` lacks that
+ * policy
  */
 export async function grantsLike(
   queries: Queries,
@@ -64,14 +65,14 @@ export async function revokeAll(queries: Queries, oid: string, target: string): 
  */
 export async function shareNewTable(queries: Queries, table: string): Promise<void> {
   const doing = `giving table ${table} its owner and its grants`;
-  // A regrole's text is a quoted identifier.
+  // Casting the owner through regrole yields an identifier that is already quoted for SQL.
   const [older = {}] = await queries.query(
     doing,
     "SELECT oid::text, relowner::regrole::text AS owner FROM pg_class WHERE oid = $1::regclass",
     [GRANTED_LIKE[table] ?? "schema_version"],
   );
-  // Otherwise an administrator who runs the migration would own the table, and the usual user could
-  // not read it.
+  // Copy the owner too. Otherwise an administrator who runs the migration would own the table, and
+  // the usual user could not read it.
   await queries.query(doing, `ALTER TABLE ${table} OWNER TO ${textOf(older, "owner")}`);
   const columns = await queries.query(
     doing,

@@ -15,7 +15,7 @@ const LOCK_SENDER = `
   WHERE chain_id = $1 AND address = $2 AND epoch = $3
   FOR UPDATE`;
 
-/** Adds transactions that are fenced by the leader's lease, for the submission store. */
+/** Adds database transactions that run only while the caller's leadership lease is valid. */
 export class Calls extends Database {
   /**
    * Runs `body` in a transaction that holds the sender's row lock. Every write that changes a nonce
@@ -49,12 +49,12 @@ export class Calls extends Database {
   }
 }
 
-/** The first two parameters of every statement that names a sender. */
+/** The SQL parameters $1 and $2 that identify a sending account: its chain id and address. */
 export function accountOf(sender: Sender): readonly unknown[] {
   return [sender.chainId, bytesOfHex(sender.address)];
 }
 
-/** The first three parameters of every statement that names a slot. */
+/** The SQL parameters $1 to $3 that identify a nonce: chain id, sending account and nonce. */
 export function slotKey(sender: Sender, nonce: bigint): readonly unknown[] {
   return [...accountOf(sender), nonce];
 }

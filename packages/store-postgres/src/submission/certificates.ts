@@ -68,8 +68,8 @@ const ABORT_QUEUED = `
   UPDATE submission s SET state = 'ABORTED', reason = $2
   FROM aborting WHERE s.tx_id = aborting.tx_id`;
 
-// A tombstone with a value belongs to a submission, so that id counts as aborted only if its
-// submission is ABORTED.
+// Records ids as aborted. An id whose tombstone (its permanent "used" marker) has a value was
+// queued as a result, so it counts as aborted only if that submission is ABORTED.
 const INSERT_ABORTED = `
   INSERT INTO aborted (tx_id, reason)
   SELECT t.tx_id, $2 FROM tombstone t LEFT JOIN submission s USING (tx_id)
@@ -125,7 +125,8 @@ export function certificateCalls(db: Calls) {
     abort: (lease, txIds, reason, options) =>
       db.underLease(lease, options, async (tx) => {
         const [, , , rows] = await Promise.all([
-          // Tombstones come first, so that this waits for any concurrent enqueue of the same id.
+          // Write the tombstones, which mark ids as used, first. That waits for any concurrent
+          // enqueue of the same id.
           tx.query("writing tombstones", INSERT_TOMBSTONES, [txIds]),
           tx.query("aborting submissions", ABORT_QUEUED, [txIds, reason]),
           tx.query("keeping aborts", INSERT_ABORTED, [txIds, reason]),

@@ -3,9 +3,9 @@ import { textOf } from "../row.ts";
 import { accountOf, type Calls } from "./calls.ts";
 import { slotsOf } from "./rows.ts";
 
-// Every write to a row changes its xmin, so `version` changes whenever the slot, its certificate or
-// an attempt does. It includes the server's start time, because a restored or promoted server
-// reuses xmin values.
+// Lists the nonces that are not final. `version` is built from xmin, so it changes with every write
+// to the nonce's row, its certificate or its signed transactions. It includes the server's start
+// time, because a restored or promoted server reuses xmin values.
 const LIVE_SLOTS = `
   WITH live AS MATERIALIZED (
     SELECT l.*, concat_ws(' ', pg_postmaster_start_time(), l.chain_id, l.sender, l.nonce, l.xmin,
@@ -28,9 +28,9 @@ const LIVE_SLOTS = `
   ORDER BY l.nonce, a.seq`;
 
 /**
- * Reads the live (not yet final) slots through a cache. Several jobs read them at every new block,
- * and a slot's certificate and signed bytes take 30 kB, so those are fetched only when the slot has
- * changed.
+ * Reads the nonces that are not final yet, through a cache. Several jobs read them at every new
+ * block, and a nonce's certificate and signed bytes take 30 kB, so those are fetched only after a
+ * change.
  */
 export function liveSlotReader(db: Calls): SubmissionStore["liveSlots"] {
   let lastRead: ReadonlyMap<string, Slot> = new Map();

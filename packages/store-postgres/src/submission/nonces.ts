@@ -14,13 +14,13 @@ import { lasting, refused } from "../store-error.ts";
 import { accountOf, type Calls, type LockedSender, slotKey } from "./calls.ts";
 import { SLOT_WITH_ATTEMPTS, slotsOf, slotStateOf } from "./rows.ts";
 
-/** Gas of a plain transfer, which is what fills a gap. */
+/** The gas of a plain transfer, which is sent to fill a gap in the nonces. */
 const GAPFILL_GAS_LIMIT = 21_000n;
-/** Maximum stored length of an endpoint's answer to a send, as the port specifies. */
+/** Maximum stored length of an RPC endpoint's reply to a broadcast transaction. */
 const OUTCOME_CHARS_MAX = 300;
 
-// Only unmined transactions count against the window, because only they use the account's few
-// places in the endpoints' mempools. Mined ones may wait minutes for finality.
+// Only unmined transactions count towards the limit of open nonces, because only they take up the
+// account's few places in the mempools. Mined ones may wait minutes for finality.
 const COUNT_UNMINED = `
   SELECT count(*) AS unmined FROM slot
   WHERE chain_id = $1 AND sender = $2 AND state IN ('RESERVED', 'SIGNED')`;
@@ -100,8 +100,8 @@ export function nonceCalls(db: Calls) {
 }
 
 /**
- * Allocates the next nonce to a certified batch. A retry after a lost reply is safe: if the first
- * attempt committed, the results are no longer CERTIFIED, and the slot is among the live ones.
+ * Assigns the next nonce to a signed batch of results. A retry after a lost reply is safe: if the
+ * first try committed, the results are no longer CERTIFIED, and `liveSlots` returns the nonce.
  * @param sign null to only reserve the nonce, for a signer that is too slow to call within a
  * transaction
  */
@@ -147,7 +147,9 @@ async function take(
   throw lasting("CORRUPT", text);
 }
 
-/** Whether this exact attempt is already stored, which means that the call is a retry. */
+/**
+ * Whether this exact signed transaction is already stored, which means that the call is a retry.
+ */
 async function isStored(
   tx: Queries,
   lease: SenderLease,
@@ -162,8 +164,8 @@ async function isStored(
 }
 
 /**
- * Checks that the slot accepts this kind of attempt, and throws if not. An ORIGINAL attempt moves a
- * RESERVED slot to SIGNED.
+ * Throws unless the nonce's state allows this kind of transaction. An ORIGINAL transaction moves a
+ * RESERVED nonce to SIGNED.
  */
 async function prepareSlot(
   tx: Queries,
@@ -189,8 +191,8 @@ async function prepareSlot(
 }
 
 /**
- * Creates a slot for a nonce gap, which only a GAPFILL attempt may do. A gap arises when the nonce
- * floor was raised past pending transactions that the mempool later dropped.
+ * Creates the row for a skipped nonce, which only a GAPFILL transaction may do. A nonce is skipped
+ * if the next nonce was raised past pending transactions that the mempool later dropped.
  */
 async function openGap(
   tx: Queries,

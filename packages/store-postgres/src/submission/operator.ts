@@ -18,8 +18,8 @@ const UNFREEZE = `
   UPDATE sender SET frozen = false, frozen_reason = NULL, frozen_at = NULL
   WHERE chain_id = $1 AND address = $2`;
 
-// The trigger allows lowering the nonce only like this: while frozen, with a new leader epoch, and
-// not below an existing slot.
+// Lowers the next nonce. The table's trigger allows that only while the sender is frozen, together
+// with a new fencing token, and not below a nonce that is already stored.
 const LOWER_NONCE = `
   UPDATE sender SET epoch = epoch + 1, next_nonce = LEAST(next_nonce, GREATEST($3::numeric, (
     SELECT COALESCE(max(nonce) + 1, 0) FROM slot WHERE chain_id = $1 AND sender = $2)))
@@ -64,7 +64,8 @@ export function operatorCalls(db: Calls) {
 
     lowerNonce: (sender, floor, by, options) =>
       db.transaction(options, async (tx) => {
-        // Lock the sender first, so that no slot is added while the slots are read.
+        // Lock the sender's row first, so that no nonce is assigned while the existing ones are
+        // read.
         await lockFrozen(tx, sender);
         const parameters = [...accountOf(sender), floor];
         const [row] = await tx.query("lowering the nonce", LOWER_NONCE, parameters);

@@ -24,8 +24,8 @@ const INSERT_SUBMISSIONS = `
 
 const ARCHIVED_KEYS = `SELECT tx_id FROM submission_archive WHERE key = ANY ($1::bytea[]) LIMIT 1`;
 
-// A tombstone without a submission belongs to an archived result, or to an aborted id if it has no
-// value.
+// Reads the ids' tombstones, which permanently mark them as used. A tombstone without a submission
+// belongs to an archived result or, if it has no value, to an aborted id.
 const READ_TOMBSTONES = `
   SELECT t.tx_id, t.value, s.state
   FROM tombstone t LEFT JOIN submission s USING (tx_id)
@@ -57,8 +57,9 @@ const MARK_CONFIRMED = `
  */
 const FINALIZED_COUNTED_MAX = 10_000;
 
-// Above $1, the FINALIZED count is the planner's row estimate minus the exact counts of the other
-// states. It may be a few per cent off between autovacuum runs, but is never below $1.
+// Counts submissions by state. FINALIZED is counted exactly up to $1. Above that it is the
+// planner's row estimate minus the other states' counts, which may be a few per cent off, but is
+// never below $1.
 const COUNTS = `
   WITH few AS (
     SELECT state, count(*) AS count FROM submission

@@ -30,8 +30,8 @@ const UNCONFIRMED = `
   WHERE s.state = 'FINALIZED' AND s.confirmed_at IS NULL
   ORDER BY s.finalized_at, s.seq LIMIT $1`;
 
-// Reads each requested state separately from the page's start, so that no state is scanned beyond
-// the limit.
+// Builds the query for one page of submissions. Each requested state is read separately from the
+// cursor, so that no state is scanned beyond the page's limit.
 const listOf = (beyond: ">" | "<", direction: "ASC" | "DESC") => `
   SELECT ${SUBMISSION_COLUMNS}, NULL::timestamptz AS archived_at
   FROM unnest($1::text[]) AS wanted (state)
@@ -43,7 +43,7 @@ const listOf = (beyond: ">" | "<", direction: "ASC" | "DESC") => `
   ORDER BY s.seq ${direction} LIMIT $3`;
 const LIST = { oldest: listOf(">", "ASC"), newest: listOf("<", "DESC") };
 
-/** The slots that the submission $1 has or had. */
+/** Selects the nonces that are or were assigned to the submission $1. */
 const HELD = `
   SELECT chain_id, sender, nonce FROM submission WHERE tx_id = $1 AND nonce IS NOT NULL
   UNION SELECT chain_id, sender, nonce FROM submission_archive WHERE tx_id = $1 AND nonce IS NOT NULL
@@ -61,8 +61,8 @@ const HISTORY = `
     ON held.chain_id = h.chain_id AND held.sender = h.sender AND held.nonce = h.nonce
   ORDER BY h.id`;
 
-// Finds nonces without a slot, as ranges from `first` (inclusive) to `taken` (exclusive), because a
-// raised floor can skip many nonces.
+// Finds skipped nonces, which have no row in `slot`. They are returned as ranges from `first`
+// (inclusive) to `taken` (exclusive), because raising the next nonce can skip many.
 const GAPS = `
   WITH taken AS (
     SELECT nonce::numeric FROM slot WHERE chain_id = $1 AND sender = $2 AND nonce >= $3

@@ -20,8 +20,8 @@ import type { Row } from "../row.ts";
 import * as col from "../row.ts";
 
 /**
- * The columns to select for a submission `s` and its slot `l`. Hash and block are the final ones
- * for a FINALIZED submission, and the provisional ones for an INCLUDED one.
+ * The columns to select for a submission `s` and its nonce's row `l`. Hash and block are the final
+ * ones for a FINALIZED submission, and the provisional ones for an INCLUDED one.
  */
 export const SUBMISSION_COLUMNS = `
   s.tx_id, s.key, s.value, s.trustee_epoch, s.decision_revision, s.state, s.nonce,
@@ -30,13 +30,17 @@ export const SUBMISSION_COLUMNS = `
   CASE s.state WHEN 'FINALIZED' THEN s.finalized_block WHEN 'INCLUDED' THEN l.block_number END AS block_number,
   s.tries, s.queued_at, s.finalized_at, s.confirmed_at, s.reason, s.seq`;
 
-/** The slot that a submission `s` has. OFFSET keeps the planner from hashing all slots. */
+/**
+ * Joins a submission `s` with its nonce's row. OFFSET keeps the planner from hashing the whole
+ * `slot` table.
+ */
 export const JOIN_SLOT = `
   LEFT JOIN LATERAL (
     SELECT * FROM slot WHERE chain_id = s.chain_id AND sender = s.sender AND nonce = s.nonce OFFSET 0
   ) l ON true`;
 
-// A single statement, so that slots and attempts come from one snapshot.
+// Reads nonces with their signed transactions in a single statement, so that both come from one
+// snapshot.
 export const SLOT_WITH_ATTEMPTS = `
   SELECT l.sender, l.nonce, l.state, l.gas_limit, c.id AS certificate, c.body, l.receipt_hash, l.block_number, l.block_hash,
     a.hash, a.raw, a.kind, a.max_fee, a.tip, a.created_at, a.sent_count
@@ -69,7 +73,10 @@ export function submissionOf(row: Row): Submission {
   };
 }
 
-/** Folds rows of (slot, attempt), ordered by slot, into slots. */
+/**
+ * Groups joined rows, which must be ordered by nonce, into one `Slot` per nonce with all its signed
+ * transactions.
+ */
 export function slotsOf(rows: readonly Row[]): readonly Slot[] {
   const groups = Map.groupBy(
     rows,

@@ -5,8 +5,9 @@ import { bigintOf, booleanOf, textOf, timeMsOf } from "../row.ts";
 import { refused } from "../store-error.ts";
 import { accountOf, type Calls } from "./calls.ts";
 
-// GREATEST lets the floor raise the nonce but never lower it. The upsert waits for the previous
-// leader's open transaction, so the new leader sees all that it committed.
+// Takes over as an account's leader. GREATEST ensures that the next nonce can rise but never fall.
+// The upsert waits for the previous leader's open transaction, so the new leader sees all that it
+// committed.
 const BECOME_LEADER = `
   INSERT INTO sender (chain_id, address, epoch, next_nonce) VALUES ($1, $2, 1, $3)
   ON CONFLICT (chain_id, address) DO UPDATE
@@ -26,7 +27,8 @@ const TAKE_OVER = `
 
 const IS_LEADER = `SELECT 1 FROM sender WHERE chain_id = $1 AND address = $2 AND epoch = $3`;
 
-// Needs no check of the epoch, because `fenced` has already locked the row under the lease.
+// Raises the next nonce. It needs no check of the fencing token, because `fenced` has already
+// checked it and locked the row.
 const RAISE_FLOOR = `
   UPDATE sender SET next_nonce = GREATEST(next_nonce, $3::numeric)
   WHERE chain_id = $1 AND address = $2`;
