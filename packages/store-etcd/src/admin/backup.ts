@@ -26,7 +26,10 @@ export interface EtcdSnapshotParameters extends AbortOptions {
 export interface EtcdSnapshot {
   /** The etcd cluster's own id. */
   readonly lineage: string;
-  /** A lower bound on the snapshot's revision. Writes during its start may be included too. */
+  /**
+   * A lower bound on the snapshot's revision. Writes made while the snapshot was starting may be
+   * included too.
+   */
   readonly revisionAtLeast: bigint;
   /** The database file and a SHA-256 of it, as `etcdctl snapshot save` writes them. */
   readonly content: AsyncIterable<Uint8Array>;

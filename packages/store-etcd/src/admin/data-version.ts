@@ -5,8 +5,8 @@ import type { Etcd } from "../layout/changes.ts";
 import { dataVersionOf } from "../tally/cluster-config.ts";
 
 /**
- * Marks the cluster's keys with a data version. Idempotent, and never lowers the mark.
- * @throws StoreError SCHEMA when a newer release has marked them
+ * Sets the version of the cluster's data layout in etcd. Idempotent, and never lowers the version.
+ * @throws StoreError SCHEMA if a newer release has set it
  */
 export async function raiseDataVersion(
   etcd: Etcd,

@@ -2,8 +2,8 @@ import type { Answer } from "../client/choose-cluster.ts";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 
 /**
- * New connections to try when an address is first examined. A balancer that picks one of three
- * members at random sends all of them to the same member once in 243 cases.
+ * How many new connections are opened to test whether an address is a load balancer. A balancer
+ * that picks one of three members at random goes undetected once in 243 cases.
  */
 const FIRST_CONNECTIONS = 5;
 
@@ -18,8 +18,9 @@ export class LoadBalancers {
   }
 
   /**
-   * Whether a new connection to the host reaches another member of its cluster. Each connection
-   * costs etcd a login, so later calls try only one, and a positive result is remembered.
+   * Whether the host is a load balancer, judged by whether a new connection reaches another etcd
+   * member. Each connection costs etcd a login, so later calls try only one, and a positive result
+   * is remembered.
    */
   async includes({ url, identity }: Answer): Promise<boolean> {
     const connections = this.#verdicts.has(url) ? 1 : FIRST_CONNECTIONS;

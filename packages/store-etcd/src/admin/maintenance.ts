@@ -10,9 +10,11 @@ import { hasCode } from "../client/store-error.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { passOver, type ReachedMember, withMembers } from "./members.ts";
 
-// A member answers nothing while it rewrites its file: about 10 s for 2 GiB on a slow disk.
+// Timeout of a defragmentation. An etcd member answers nothing while it rewrites its file, which
+// takes about 10 s for 2 GiB on a slow disk.
 const DEFRAGMENT_TIMEOUT_MS = 120_000;
-// etcd visits every key to free the pages: about a minute for the keys of a million ids.
+// Timeout of a compaction. etcd visits every key to free its pages, which takes about a minute for
+// a million ids.
 const COMPACT_TIMEOUT_MS = 900_000;
 
 export function maintenanceOf(
@@ -28,7 +30,7 @@ export function maintenanceOf(
       return Number((await hosts.range("list", range, options)).count);
     },
 
-    // The sizes are those of the largest member.
+    // Reports the database sizes of the largest etcd member.
     storage: async (options) => {
       const members = await withMembers(hosts, options, async (reached) => reached);
       const { alarms } = await alarm({ action: "Get" }, options);
@@ -48,7 +50,8 @@ export function maintenanceOf(
         await hosts.idempotent("maintenance", (c, call) => c.kv.compact(request, call), slow);
         return true;
       } catch (error) {
-        // "has been compacted": by an earlier call, by another collector, or by etcd itself.
+        // etcd's error "has been compacted" maps to CORRUPT. It means that an earlier call, another
+        // process or etcd itself has already compacted this revision.
         if (hasCode(error, "CORRUPT")) return false;
         throw error;
       }

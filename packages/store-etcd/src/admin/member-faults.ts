@@ -29,7 +29,8 @@ export async function findMemberFaults(
     const host = hostOf(failure.url);
     const subject = member === undefined ? host : `member ${nameOf(member)} at ${host}`;
     const { diagnosis, reason } = causeOf(failure, running);
-    // The other members have accepted this user, so a member without users is a stray.
+    // The other members have accepted this login, so a member that has no users is not part of the
+    // same cluster.
     if (isWithoutUsers(failure.error))
       return fault("etcd-stray", `${subject} is not used: it lacks the cluster's users`, false);
     if (member?.isLearner === true)
@@ -44,7 +45,8 @@ export async function findMemberFaults(
     ...survey.chosen.map(({ identity }) => identity.memberId),
     ...hosts.urls.map((url) => memberAt(url)?.id),
   ]);
-  // A learner serves no clients, so it does not belong in the settings.
+  // Skip learners (non-voting etcd members). They serve no clients, so `etcd.hosts` should not list
+  // them.
   const missing = members.filter(({ id, isLearner }) => !isLearner && !accountedFor.has(id));
   // An address that no member advertises may be a load balancer in front of the missing members.
   const unadvertised =
@@ -68,7 +70,10 @@ const fault = (diagnosis: string, text: string, stopsWork: boolean): MemberFault
   stopsWork,
 });
 
-/** The hosts that have timed out although their servers run. */
+/**
+ * The hosts whose requests timed out although their etcd process is running, as happens without a
+ * quorum.
+ */
 async function findRunning({ endpoints }: EtcdHosts, { failures }: Survey): Promise<string[]> {
   const slow = endpoints.filter(({ url }) =>
     failures.some((failure) => failure.url === url && failure.error.code === "TIMEOUT"),
@@ -77,7 +82,7 @@ async function findRunning({ endpoints }: EtcdHosts, { failures }: Survey): Prom
   return slow.filter((_, index) => isRunning[index]).map(({ url }) => url);
 }
 
-/** Why hosts fail while no cluster can be used. */
+/** Describes why the hosts fail, for the case that no etcd cluster is usable. */
 function outageOf({ failures, strays }: Survey, running: readonly string[]): MemberFault[] {
   const causes = failures.map((failure) => ({ url: failure.url, ...causeOf(failure, running) }));
   if (causes.length === 0) return [];
@@ -90,7 +95,7 @@ function outageOf({ failures, strays }: Survey, running: readonly string[]): Mem
 }
 
 /**
- * Diagnoses a host's failure. A member without a quorum times out just like a silent one, so
+ * Diagnoses a host's failure. A member without a quorum times out just like an unreachable one, so
  * `running` tells the two apart.
  */
 function causeOf({ url, error }: HostFailure, running: readonly string[]) {
@@ -117,7 +122,8 @@ async function readAlarms(hosts: EtcdHosts, url: string, members: readonly Membe
   const endpoint = hosts.endpoints.find((one) => one.url === url);
   const reply = await endpoint
     ?.call((c, call) => c.maintenance.alarm({ action: "Get" }, call), hosts.requestTimeoutMs)
-    // This user may not list alarms, or the member has just failed. A write still reports the alarm.
+    // Ignore the error: this user may not list alarms, or the member has just failed. A failing
+    // write still reports the alarm.
     .catch(() => undefined);
   const alarms = reply?.alarms ?? [];
   const faultOf = (alarm: string, diagnosis: Diagnosis, state: string): MemberFault[] =>

@@ -16,9 +16,9 @@ export interface ReachedMember {
 const URLS_TRIED_MAX = 4;
 
 /**
- * Runs `task` with all reachable members of the chosen cluster, each listed once. A member that no
- * configured host leads to is contacted at its advertised address. A member that does not answer is
- * logged and skipped.
+ * Runs `task` with all reachable members of the etcd cluster in use, each listed once. A member
+ * that no configured host leads to is contacted at its advertised address. A member that does not
+ * answer is logged and skipped.
  * @throws StoreError if no member answers
  */
 export async function withMembers<T>(
@@ -57,7 +57,7 @@ export async function withMembers<T>(
 }
 
 /**
- * Keeps the configured addresses that lead to the chosen cluster.
+ * Filters the configured addresses to those that lead to the etcd cluster in use.
  * @param configured the addresses from which `hosts` was made, in the same order
  * @throws StoreError if no member answers
  */
@@ -73,7 +73,7 @@ export async function findUsableHosts(
   );
 }
 
-/** Logs that maintenance goes on without a member. */
+/** Logs that maintenance is skipping an etcd member because of this error. */
 export function passOver(hosts: EtcdHosts, url: string, error: unknown): StoreError {
   const failure = storeErrorOf(error, `maintenance at ${url}`);
   hosts.logger.warn("etcd member is passed over", { url, error: failure.message });

@@ -15,7 +15,10 @@ import { dataKeysOf, type Keys, keysOf } from "../layout/keys.ts";
 
 /** A process's permissions in etcd. Every role may read all of the cluster's keys. */
 export type EtcdRole =
-  /** Writes everything but claims, batches, elections, the ledger's request and the data version. */
+  /**
+   * May write all keys except the submitter's: claims, batches, elections, the request to cosign
+   * the ledger, and the data version.
+   */
   | "node"
   /** Has etcd's own role `root`, which compacting and defragmenting require. */
   | "submitter"
@@ -44,14 +47,15 @@ export interface SecureEtcdParameters extends AbortOptions {
    * in `users` is ignored.
    */
   readonly revoke?: readonly string[];
-  /** TLS certificates. Its `user` is ignored. */
+  /** TLS certificates for connecting to etcd. The `user` field is ignored. */
   readonly security?: ServerSecurity | undefined;
 }
 
 export interface SecuredEtcd {
   /**
    * False if this etcd does not enforce roles in nested transactions (CVE-2026-33343, fixed in
-   * 3.4.42, 3.5.28 and 3.6.9). Every trustee can then write claims and batches too.
+   * 3.4.42, 3.5.28 and 3.6.9). Every trustee can then write the keys that are reserved for the
+   * submitter.
    */
   readonly rolesHold: boolean;
   /** The users that this call or an earlier one revoked. */
@@ -75,7 +79,7 @@ export async function secureEtcd(
   const { hosts, clusterId, rootPassword, users, signal } = parameters;
   const keys = keysOf(clusterId);
   const withUser = <T>(user: ServerSecurity["user"], task: (ask: Ask) => Promise<T>) => {
-    // Without `reread`, which would bring the configured user back.
+    // Drop `reread` too, because it would reload the configured user.
     const { user: _user, reread: _reread, ...certificates } = parameters.security ?? {};
     const security = user === undefined ? certificates : { ...certificates, user };
     const options = { hosts, requestTimeoutMs: TIMEOUT_MS, security, dataKeys: dataKeysOf(keys) };
@@ -186,8 +190,8 @@ async function giveUser(ask: Ask, { name, password }: Omit<EtcdUser, "role">, ro
 }
 
 /**
- * Whether etcd enforces roles in nested Txns. Call it as a user who may not write claims: it
- * attempts such a write, behind a guard that normally fails.
+ * Whether etcd enforces roles in nested Txns. Call it as a user who may not write under `claims/`:
+ * it attempts such a write, behind a condition that normally fails.
  */
 async function areHeld(ask: Ask, { claims }: Keys): Promise<boolean> {
   const claim = nested({ compare: [present(claims)], success: [put(claims, "")] });

@@ -27,18 +27,21 @@ export type Attempt<T> = (client: Etcd3, call: { readonly deadline: number }) =>
 export interface EndpointOptions {
   readonly security: ServerSecurity;
   readonly account: Account | null;
-  /** Keys of which an etcd with the Quorate cluster has at least one. If absent, any etcd will do. */
+  /**
+   * Keys whose presence shows that an etcd holds the Quorate cluster's data. One is enough. If
+   * undefined, any etcd is accepted.
+   */
   readonly dataKeys: readonly string[] | undefined;
   readonly requestTimeoutMs: number;
   readonly clock: Clock;
 }
 
 interface Connection {
-  /** The certificates that it was opened with. */
+  /** The TLS certificates that this connection was opened with. */
   readonly security: ServerSecurity;
   readonly client: Etcd3;
   readonly login: Login | null;
-  /** Makes another client of this address, without a user. */
+  /** Creates another client for this address, which does not log in. */
   readonly openAnonymous: () => Etcd3;
 }
 
@@ -52,18 +55,20 @@ const CHANNEL_OPTIONS = {
   "grpc.keepalive_time_ms": 10_000,
   "grpc.keepalive_timeout_ms": 3_000,
   "grpc.keepalive_permit_without_calls": 0,
-  // By default a restarted etcd would be tried again only after up to two minutes.
+  // Reconnect quickly. By default gRPC would wait up to two minutes before it retries a restarted
+  // etcd.
   "grpc.initial_reconnect_backoff_ms": 100,
   "grpc.min_reconnect_backoff_ms": 100,
   "grpc.max_reconnect_backoff_ms": 1_000,
   "grpc.max_receive_message_length": REPLY_BYTES_MAX,
   "grpc.max_send_message_length": REPLY_BYTES_MAX,
-  // The default HTTP/2 window of 64 KiB limits a watch to about 600 kB/s at a round trip of 100 ms.
+  // Enlarge the HTTP/2 window. The default of 64 KiB limits a watch to about 600 kB/s at a round
+  // trip of 100 ms.
   "grpc-node.flow_control_window": 8 * 1024 * 1024,
   "grpc.enable_retries": 0,
   "grpc.enable_channelz": 0,
-  // Otherwise gRPC queries DNS for a TXT record. If no resolver answers, that keeps a finished
-  // command from exiting.
+  // Keep gRPC from querying DNS for a TXT record. If no resolver answers, that query keeps a
+  // finished command from exiting.
   "grpc.service_config_disable_resolution": 1,
   // Ignore `http_proxy`. It is meant for web traffic, and gRPC's errors would not mention the
   // proxy.
@@ -90,7 +95,7 @@ const MEMBERS_MAX = 32;
  * the member's identity is discarded whenever its TCP connection ends.
  */
 export class Endpoint {
-  /** Contains no password. */
+  /** The member's URL, without a password. */
   readonly url: string;
   readonly #options: EndpointOptions;
   #connection: Connection;
@@ -109,12 +114,15 @@ export class Endpoint {
     return this.#connection.client;
   }
 
-  /** Null until `identify` has succeeded on the present TCP connection. */
+  /**
+   * The identity of the etcd member at this address. Null until `identify` has succeeded on the
+   * current TCP connection.
+   */
   get identity(): Identity | null {
     return this.#identity;
   }
 
-  /** One attempt. It rejects with etcd3's error. */
+  /** Makes one call without retrying. It rejects with etcd3's original error. */
   call<T>(attempt: Attempt<T>, timeoutMs: number): Promise<T> {
     const { client, login } = this.#connection;
     // grpc takes a Date or ms since the epoch, by the machine's own clock.
@@ -220,7 +228,7 @@ export class Endpoint {
     const count = (key: string) => client.kv.range({ key: keyBytes(key), count_only: true }, call);
     const [first = "quorate", ...others] = dataKeys ?? [];
     const read = await count(first);
-    // After the linearizable read, so that the list is current.
+    // List the members after the linearizable read above, so that the list is current.
     const [members, ...reads] = await Promise.all([
       listMembers(client, call),
       ...others.map(count),
@@ -257,13 +265,13 @@ export function withDeadline<T>(work: Promise<T>, timeoutMs: number, clock: Cloc
 const hasSameCertificates = (a: ServerSecurity, b: ServerSecurity): boolean =>
   a.rootCertificate === b.rootCertificate && a.certificateChain === b.certificateChain;
 
-/** The day on which this process's certificate has expired, or null. */
+/** The expiry date of this process's TLS certificate if it has expired, and otherwise null. */
 function expiryOf({ certificateChain }: ServerSecurity, clock: Clock): string | null {
   try {
     const end = certificateChain && new X509Certificate(certificateChain).validToDate;
     return end && end.getTime() < clock.nowMs() ? end.toISOString().slice(0, 10) : null;
   } catch {
-    // The handshake's own error reports a damaged certificate.
+    // Ignore a damaged certificate here, because the handshake's own error reports it.
     return null;
   }
 }
@@ -278,19 +286,20 @@ const listMembers: Attempt<readonly Member[] | null> = async (client, call) => {
   }
 };
 
-/** Null for the list of etcd's gRPC proxy, which names proxies, without ids, in place of the members. */
+/**
+ * Parses etcd's member list. Null if it comes from etcd's gRPC proxy, which lists proxies without
+ * ids instead of the members.
+ */
 export function membersOf(
   listed: readonly Pick<IMember, "ID" | "name" | "clientURLs" | "isLearner">[],
 ): readonly Member[] | null {
   if (listed.every(({ ID }) => ID === "0")) return null;
-  return listed
-    .slice(0, MEMBERS_MAX)
-    .map(({ ID, name, clientURLs, isLearner }) => ({
-      id: ID,
-      name,
-      clientUrls: clientURLs,
-      isLearner,
-    }));
+  return listed.slice(0, MEMBERS_MAX).map(({ ID, name, clientURLs, isLearner }) => ({
+    id: ID,
+    name,
+    clientUrls: clientURLs,
+    isLearner,
+  }));
 }
 
 /** TLS credentials for gRPC. Without a configured CA, the public root certificates are trusted. */

@@ -3,8 +3,8 @@
 const IN_FLIGHT_MAX = 4;
 
 /**
- * Works on a few items at a time, and returns the results in the items' order. After a failure no
- * further item begins, and the call rejects once those in flight have ended.
+ * Maps items with limited concurrency, and returns the results in the items' order. After a failure
+ * no further item is started, and the call rejects once the running ones have ended.
  */
 export async function mapInFlight<Item, Result>(
   items: readonly Item[],

@@ -3,14 +3,20 @@ import type { CallOptions, EtcdHosts, EtcdOperation } from "./etcd-hosts.ts";
 import { keyAfter, keyBytes } from "./ops.ts";
 import { readRanges } from "./ranges.ts";
 
-/** etcd counts this many keys in a few milliseconds. A range that holds more is narrowed. */
+/**
+ * A range with more keys than this is narrowed, because etcd counts all keys in a range for each
+ * page. Counting this many takes a few milliseconds.
+ */
 const COUNTED_MAX = 10_000;
-/** Longer than any key of Quorate. A forged key may be as large as a whole request. */
+/**
+ * Maximum cursor length, which exceeds any real Quorate key. A forged key may be as large as a
+ * whole request.
+ */
 const KEY_BYTES_MAX = 1_000;
 
 export interface KeyPage {
   readonly kvs: readonly IKeyValue[];
-  /** The `after` of the next page; null at the end. */
+  /** The cursor to pass as `after` for the next page, or null on the last page. */
   readonly next: Buffer | null;
 }
 
@@ -41,7 +47,10 @@ export class KeyPager {
     this.#firstKey = this.#prefix;
   }
 
-  /** Up to `limit` keys, not all read at one revision. @param after a key below the prefix */
+  /**
+   * Reads up to `limit` keys, possibly at different revisions.
+   * @param after the cursor, a key that starts with the prefix
+   */
   async read(after: Buffer | null, limit: number, options?: CallOptions): Promise<KeyPage> {
     const anchor = after ?? this.#firstKey;
     const kvs: IKeyValue[] = [];
@@ -67,7 +76,10 @@ export class KeyPager {
   }
 }
 
-/** A copy, because the key is a view of etcd's whole reply. */
+/**
+ * Makes a page cursor from a key. The key is copied, because it is a view that would keep etcd's
+ * whole reply in memory.
+ */
 function cursorOf(kv: IKeyValue | undefined): Buffer | null {
   return kv === undefined ? null : Buffer.from(kv.key.subarray(0, KEY_BYTES_MAX));
 }

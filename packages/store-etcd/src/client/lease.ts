@@ -5,7 +5,7 @@ import type { Attempt } from "./endpoint.ts";
 import type { CallOptions, EtcdHosts } from "./etcd-hosts.ts";
 
 export interface Lease {
-  /** Decimal, as etcd's protocol carries it. */
+  /** The lease's id in decimal, as etcd's protocol carries it. */
   readonly id: string;
   readonly ttlSeconds: number;
   /**
@@ -33,7 +33,10 @@ export async function grantLease(
   return { id: granted.ID, ttlSeconds, aliveUntilMs: askedMs + Number(granted.TTL) * 1_000 };
 }
 
-/** Ends a lease and deletes its keys. Best effort: the lease ends by itself otherwise. */
+/**
+ * Revokes a lease, which deletes its keys. Failures are ignored, because the lease then simply
+ * expires.
+ */
 export async function revokeLease(hosts: EtcdHosts, lease: Lease): Promise<void> {
   await hosts
     .idempotent("lease", (client, call) => client.leaseClient.leaseRevoke({ ID: lease.id }, call))
@@ -89,7 +92,7 @@ export function renewLease(hosts: EtcdHosts, lease: Lease, options: CallOptions)
       stream.on("end", () => reject(new Error("etcd ended the stream without a reply")));
     });
     stream.write({ ID: lease.id });
-    // No more requests: the server answers this one and ends.
+    // Close the sending side. The server answers this one request and then ends the stream.
     stream.end();
     return Number((await untilAborted(reply, options.signal)).TTL);
   };

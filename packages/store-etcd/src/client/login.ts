@@ -9,8 +9,8 @@ interface Metadata {
 }
 
 /**
- * etcd3's internal interface. Its pool gets each call's metadata here, and invalidates that when
- * etcd refuses the token.
+ * etcd3's internal authenticator interface. Its connection pool gets each call's gRPC metadata from
+ * it, and invalidates that metadata when etcd refuses the token.
  */
 interface Authenticator {
   getMetadata(): Promise<Metadata>;
@@ -18,8 +18,8 @@ interface Authenticator {
 }
 
 /**
- * A user whose password can be rotated. The file and etcd never change at the same moment, so the
- * password that worked last is tried if etcd refuses the newest one.
+ * An etcd user whose password can be rotated. The password file and etcd never change at the same
+ * moment, so the last working password is tried if etcd refuses the newest one.
  */
 export class Account {
   readonly #readNewest: () => User;
@@ -48,13 +48,14 @@ export class Account {
 export interface LoginOptions {
   readonly account: Account;
   readonly timeoutMs: number;
-  /** Makes another client of the same member, without a user. */
+  /** Creates another client for the same etcd member, which does not log in. */
   readonly connect: () => Etcd3;
 }
 
 /**
- * A client's token at one member. It replaces etcd3's own login, which has no deadline and ignores
- * the channel options, so that it hangs at a silent member and goes through the machine's web proxy.
+ * Logs a client in to one etcd member, and holds its token. It replaces etcd3's own login, which
+ * has no timeout and ignores the channel options, and so would hang on an unresponsive member and
+ * use the machine's web proxy.
  */
 export class Login implements Authenticator {
   readonly #options: LoginOptions;
@@ -63,7 +64,10 @@ export class Login implements Authenticator {
   /** The connection of the login that is under way. */
   #connection: Etcd3 | null = null;
 
-  /** @param client a client without a user. All its calls carry the token from now on. */
+  /**
+   * Installs itself as the client's authenticator, so that all its calls carry the token.
+   * @param client a client that was created without a user
+   */
   constructor(client: Etcd3, options: LoginOptions) {
     this.#options = options;
     const pool: { authenticator: Authenticator } = Reflect.get(client, "pool");

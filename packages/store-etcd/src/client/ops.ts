@@ -22,7 +22,7 @@ export function rangeEnd(prefix: string): Buffer {
   return keyBytes(`${prefix.slice(0, -1)}0`);
 }
 
-/** All keys that begin with `prefix`. */
+/** The etcd range of all keys that begin with `prefix`. */
 export const below = (prefix: string) => ({ key: keyBytes(prefix), range_end: rangeEnd(prefix) });
 
 /** Appending a zero byte gives the smallest key after this one. */
@@ -48,7 +48,7 @@ export const getRange = (prefix: string, how: IRangeRequest = {}): IRequestOp =>
   request_range: { ...below(prefix), ...how },
 });
 
-/** The `limit` keys that have been there longest, oldest first. */
+/** A read of the `limit` oldest keys under a prefix, in order of creation. */
 export const getOldest = (prefix: string, limit: number, how: IRangeRequest = {}): IRequestOp =>
   getRange(prefix, { sort_target: "Create", sort_order: "Ascend", limit, ...how });
 
@@ -63,7 +63,10 @@ export const absent = (key: string): ICompare => ({
 
 export const present = (key: string): ICompare => ({ ...absent(key), result: "Greater" });
 
-/** @param revision 0 for "does not exist". */
+/**
+ * A Txn condition that the key was last modified at `revision`.
+ * @param revision 0 to require that the key does not exist
+ */
 export const unchanged = (key: string, revision: bigint): ICompare => ({
   key: keyBytes(key),
   target: "Mod",
@@ -72,7 +75,8 @@ export const unchanged = (key: string, revision: bigint): ICompare => ({
 });
 
 /**
- * A guard that the key was not written after `revision`. It also holds if the key does not exist.
+ * A Txn condition that the key was not written after `revision`. It also holds if the key does not
+ * exist.
  */
 export const notAfter = (key: string, revision: bigint): ICompare => ({
   key: keyBytes(key),
@@ -109,7 +113,7 @@ export function chunksOf<T>(items: readonly T[], size: number): T[][] {
   return Array.from({ length }, (_, at) => items.slice(at * size, (at + 1) * size));
 }
 
-/** The one key-value of a `get`, or null. */
+/** The key-value pair in the response to a single-key `get`, or null if the key does not exist. */
 export function kvOf(response: IResponseOp | undefined): IKeyValue | null {
   return rangeOf(response).kvs[0] ?? null;
 }

@@ -4,13 +4,13 @@ import type { CallOptions, EtcdHosts, EtcdOperation } from "./etcd-hosts.ts";
 import { chunksOf, keyAfter, rangeOf, textOf } from "./ops.ts";
 import { hasCode, isTooLarge } from "./store-error.ts";
 
-// Larger values are treated as forged. A batch has 30 kB, and evidence of a minority vote among 100
-// trustees has 100 kB.
+// Values larger than this are treated as forged. A batch of results has 30 kB, and evidence of a
+// minority vote among 100 trustees has 100 kB.
 const VALUE_BYTES_MAX = 400_000;
 const KEY_BYTES_MAX = 1_000;
 const PAGE = 1_000;
-// The fallback page size. etcd accepts 1.5 MiB per request, so this many values total at most 30
-// MiB.
+// The page size for a range that is too large for one reply. etcd accepts 1.5 MiB per request, so
+// this many values total at most 30 MiB.
 const PAGE_OF_LARGE = 20;
 const NAMED_MAX = 10;
 const READS_PER_TXN = 100;
@@ -52,7 +52,7 @@ export async function readRanges(
   return { ranges, revision: revision ?? "0" };
 }
 
-/** `readRanges` of one range. */
+/** Like `readRanges`, for a single range. */
 export async function readRange(
   hosts: EtcdHosts,
   operation: EtcdOperation,

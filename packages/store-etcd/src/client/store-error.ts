@@ -55,7 +55,8 @@ const WITHOUT_USERS = "authentication is not enabled";
  */
 const TABLE: readonly Row[] = [
   [says("required revision has been compacted"), "CORRUPT", false],
-  // Retryable, because the same call works once the collector or an operator has made room.
+  // Running out of space is retryable, because the same call works once garbage collection or an
+  // operator has made room.
   [
     says("database space exceeded"),
     "NO_SPACE",
@@ -107,10 +108,14 @@ export const lasting = (code: StoreError["code"], message: string): StoreError =
 
 export const refused = (message: string): StoreError => lasting("REFUSED", message);
 
-/** @param what the operation, to complete the sentence "etcd … failed". */
+/**
+ * Converts an etcd or gRPC error to a StoreError.
+ * @param what the operation, to complete the sentence "etcd … failed"
+ */
 export function storeErrorOf(error: unknown, what: string): StoreError {
   if (error instanceof StoreError) return error;
-  // A stream whose connection is closed fails with the value null.
+  // Convert with `String`, because a stream whose connection is closed fails with null instead of
+  // an Error.
   const text = String(error);
   const said = text === "null" ? "the connection was closed" : text;
   const known = error instanceof Error ? error : new Error(said);
@@ -129,7 +134,10 @@ export function storeErrorOf(error: unknown, what: string): StoreError {
 const certificateDiagnosisOf = (error: Error): Diagnosis =>
   says("expired")(error) ? "etcd-certificate-expired" : "etcd-certificate";
 
-/** Retryable, because the right members may answer later. */
+/**
+ * The error for hosts that lead to the wrong etcd cluster. It is retryable, because the right
+ * members may answer later.
+ */
 export const strayError = (what: string): StoreError =>
   new StoreError("UNAVAILABLE", `etcd is not used: ${what}`, {
     retryable: true,
@@ -186,10 +194,10 @@ const causeThat = (when: Row[0]) => (error: unknown) =>
 /** Whether the client must log in again: its token has expired, or users or roles were changed since. */
 export const isOldLogin = causeThat(says(...OLD_LOGIN));
 
-/** Whether etcd was asked as a user while its authentication is off. */
+/** Whether the error says that a login was sent to an etcd whose authentication is off. */
 export const isWithoutUsers = causeThat(says(WITHOUT_USERS));
 
-/** Whether etcd does not know the user with this password. */
+/** Whether etcd rejected the user name or the password. */
 export const isWrongPassword = causeThat(is(EtcdAuthenticationFailedError));
 
 /** Whether the reply exceeded this client's size limit. The request may still have taken effect. */
@@ -211,6 +219,6 @@ export const needsOtherCredentials = ({ diagnosis }: StoreError): boolean =>
 export const isSilence = ({ code, diagnosis }: StoreError): boolean =>
   code === "TIMEOUT" || diagnosis === "etcd-unreachable";
 
-/** Whether another host may do better. */
+/** Whether the error is specific to one host, so that the call may succeed on another. */
 export const isHostFailure = ({ code }: StoreError): boolean =>
   code === "UNAVAILABLE" || code === "TIMEOUT";

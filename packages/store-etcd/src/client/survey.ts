@@ -9,19 +9,25 @@ export interface HostFailure {
   readonly error: StoreError;
 }
 
-/** What the hosts have answered. A host that is in none of the lists has not answered yet. */
+/**
+ * The results of asking every configured host which etcd cluster it is in. A host that is in none
+ * of the lists has not answered yet.
+ */
 export interface Survey extends Choice {
   readonly hostCount: number;
   readonly failures: readonly HostFailure[];
 }
 
 /**
- * After finding a usable cluster, how long to wait for the other hosts to contradict it, in ms. A
- * silent host delays start-up by up to this long.
+ * After finding a usable etcd cluster, how long to wait for the other hosts to contradict it, in
+ * ms. An unresponsive host delays start-up by up to this long.
  */
 const GRACE_MS = 1_000;
 
-/** Asks all hosts at once, and waits until each has answered or failed. */
+/**
+ * Asks all hosts concurrently which etcd cluster they are in, and waits until each has answered or
+ * failed.
+ */
 export async function surveyAll(
   endpoints: readonly Endpoint[],
   expected: Expectation,
@@ -30,7 +36,8 @@ export async function surveyAll(
 }
 
 /**
- * Asks all hosts at once, and waits for a silent one only as long as its answer could matter.
+ * Asks all hosts concurrently which etcd cluster they are in. It waits for an unresponsive host
+ * only as long as its answer could change the choice.
  * @param endpoints the preferred one first
  */
 export function surveyHosts(
@@ -61,8 +68,8 @@ export function surveyHosts(
     const isMajority = 2 * chosen.length > expected.hostCount;
     const isCertain = hasData && isMajority && outcomes[0] !== null;
     if (isCertain || !outcomes.includes(null)) return finish();
-    // Wait only half of a call's timeout, so that the caller sees the stray cluster or wrong
-    // password, and not a timeout.
+    // Wait only half of a call's timeout, so that the caller gets the real error, such as a wrong
+    // cluster or password, instead of a timeout.
     const patienceMs = requestTimeoutMs / 2;
     if (hasData || isMajority) timers.push(clock.schedule(Math.min(GRACE_MS, patienceMs), finish));
     else if ("identity" in outcome || !outcome.error.retryable)
@@ -73,15 +80,15 @@ export function surveyHosts(
   return promise;
 }
 
-/** Why no cluster was chosen. */
+/** The error that explains why none of the hosts leads to a usable etcd cluster. */
 export function refusalOf({ strays, failures, hostCount }: Survey): StoreError {
   if (strays.length > 0)
     return strayError(strays.map(({ url, reason }) => `${url} ${reason}`).join("; "));
   const errors = failures.map(({ error }) => error);
   const permanent = errors.filter(({ retryable }) => !retryable);
   const [first] = permanent;
-  // The error is permanent only if at least half of the hosts gave one. A single refusing member
-  // must not end this process while the others are merely offline.
+  // The error is permanent only if at least half of the hosts returned a permanent error. A single
+  // refusing member must not end this process while the others are merely offline.
   if (first !== undefined && 2 * permanent.length >= hostCount) return first;
   const error = errors.find(({ retryable }) => retryable) ?? first;
   assert(error !== undefined, "a survey without answers has a failure");

@@ -5,15 +5,15 @@ import protobuf from "protobufjs/minimal.js";
 export interface WatchEvent {
   isDelete: boolean;
   key: string;
-  /** A view into the response's buffer, not a copy. */
+  /** The key's value, as a view into the response's buffer rather than a copy. */
   value: Buffer;
   revision: number;
-  /** How often the key was put since it was made. */
+  /** How many times the key has been written since it was created. */
   version: number;
 }
 
 export type WatchResponse = Omit<IWatchResponse, "events"> & {
-  /** Decoded lazily, because one response may have 100,000 events. */
+  /** The response's events. They are decoded lazily, because one response may have 100,000. */
   readonly events: Iterable<WatchEvent>;
 };
 

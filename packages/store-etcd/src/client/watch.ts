@@ -16,7 +16,7 @@ export interface Revision {
 }
 
 export interface WatchRequest {
-  /** A key, or with a "/" at the end a whole range. */
+  /** The key to watch, or a prefix if it ends with "/". */
   readonly target: string;
   readonly after: bigint;
   readonly signal: AbortSignal;
@@ -33,10 +33,9 @@ export interface LineagePin {
 
 interface StreamRequest extends WatchRequest {
   /**
-   * Whether etcd splits large replies into fragments. A lagging watch gets 1,000 revisions in one
-   * reply. To split that, etcd remeasures the fragment for each event, which is a hundred times
-   * slower than sending it whole. So fragments are requested only after a reply was too large, and
-   * that stream ends after the one reply.
+   * Whether to ask etcd to split large replies into fragments. A lagging watch gets 1,000 revisions
+   * in one reply, and etcd is a hundred times slower at splitting that than at sending it whole. So
+   * fragments are requested only after a reply was too large, and only for that one reply.
    */
   readonly fragment: boolean;
 }
@@ -186,7 +185,9 @@ async function* streamRevisions(
   }
 }
 
-/** etcd3's own watch call, with `readWatchResponse` for its decoder. */
+/**
+ * Opens a watch stream as etcd3 does, but decodes responses with the faster `readWatchResponse`.
+ */
 function openStream({ watchClient }: Etcd3) {
   const pool: ICallable<unknown> = Reflect.get(watchClient, "client");
   return pool.withConnection("Watch", ({ resource, client, metadata }) => {

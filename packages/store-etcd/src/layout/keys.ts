@@ -23,7 +23,10 @@ import { PROOFS_NAME } from "./proofs.ts";
 
 export type Keys = Readonly<ReturnType<typeof keysOf>>;
 
-/** An etcd with neither of these does not hold the cluster. A node's user can't delete the first. */
+/**
+ * The keys whose presence shows that an etcd holds this Quorate cluster. One is enough. A node's
+ * etcd user can't delete `dataVersion`.
+ */
 export const dataKeysOf = (keys: Keys): readonly string[] => [keys.dataVersion, keys.epoch];
 
 /**
@@ -36,7 +39,10 @@ export function keysOf(clusterId: ClusterId) {
   const candidates = (name: string): string => `${elections}${encodeURIComponent(name)}/`;
   return {
     root,
-    /** Finds a key's section, three parts, and whether more follow. A cluster's id needs no escaping. */
+    /**
+     * Splits a key into its section and up to three more path segments, and detects any further
+     * segment. A cluster id needs no regex escaping.
+     */
     parts: new RegExp(`^${root}([^/]*)(?:/([^/]*))?(?:/([^/]*))?(?:/([^/]*))?(/)?`),
     voteCount: (txId: TxId, value: Value) => `${root}vote_counts/${txId}/${value}`,
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
@@ -49,14 +55,18 @@ export function keysOf(clusterId: ClusterId) {
     status: (txId: TxId) => `${root}transaction_status/${txId}`,
     statuses: `${root}transaction_status/`,
     record: (txId: TxId) => `${root}transactions/${txId}`,
-    /** The value for which the submitter has claimed a transaction. Only it may write claims. */
+    /**
+     * The value that the submitter has committed to sending to the chain for a transaction (its
+     * claim). Only the submitter may write this key.
+     */
     claim: (txId: TxId) => `${root}claims/${txId}`,
     claims: `${root}claims/`,
     decision: (txId: TxId) => `${root}decisions/${txId}`,
     decisions: `${root}decisions/`,
     /**
-     * An upper bound on the block of every retired result. The key is under the elections' prefix,
-     * because in every release only the submitter's role may write there.
+     * A block number by which every result that was deleted from etcd had been recorded on the
+     * chain. The key is under the elections' prefix, because in every release only the submitter's
+     * role may write there.
      */
     retiredThrough: `${elections}retired_through`,
     /** A batch that the submitter wants signed. Only the submitter may write batches. */
@@ -70,7 +80,10 @@ export function keysOf(clusterId: ClusterId) {
     violations: `${root}violations/`,
     banned: (peerId: PeerId) => `${root}banned/${peerId}`,
     bans: `${root}banned/`,
-    /** Receipts that were written together. @param sequence the first one's */
+    /**
+     * A group of receipts (signed refusals of votes) that were written together.
+     * @param sequence the first receipt's sequence number
+     */
     receipts: (nodeId: NodeId, runStartedAtMs: number, sequence: number) =>
       `${root}receipts/${nodeId}/${runStartedAtMs}/${padded(sequence)}`,
     allReceipts: `${root}receipts/`,
@@ -98,7 +111,10 @@ export function keysOf(clusterId: ClusterId) {
     ledgerReply: (nodeId: NodeId) => `${root}cosignatures/${nodeId}`,
     presence: (peerId: PeerId) => `${root}nodes/${peerId}`,
     presences: `${root}nodes/`,
-    /** An entry of the index of open ids. Release 0.1.0 ignores keys below `locks/`, and its node role may write them. */
+    /**
+     * An id's entry in the index of open transactions. It is under `locks/`, because release 0.1.0
+     * ignores keys there and lets nodes write them.
+     */
     open: (txId: TxId) => `${root}locks/open/${txId}`,
     openIndex: `${root}locks/open/`,
     /**
@@ -109,12 +125,20 @@ export function keysOf(clusterId: ClusterId) {
     abortRequests: `${root}locks/abort_requests/`,
     /** A dummy key. A put to it makes etcd check a Txn against its storage quota. */
     counted: `${root}locks/counted`,
-    /** Only the submitter's processes stand for election, and only they may write here. */
+    /**
+     * The prefix of leader elections. Only submitters are candidates, and only they may write here.
+     */
     elections,
-    /** All candidates for one leadership. @param name any text; it is escaped. */
+    /**
+     * The prefix of all candidates' keys in one election.
+     * @param name the election's name, which is escaped
+     */
     candidates,
     candidate: (name: string, leaseId: string) => `${candidates(name)}${leaseId}`,
-    /** The format versions that a candidate supports. It shares the candidate key's lease. */
+    /**
+     * The key with the format versions that an election candidate supports. It shares the lease of
+     * the candidate's own key.
+     */
     formatsOf: (candidateKey: string) => `${candidateKey}/formats`,
   };
 }
@@ -219,7 +243,7 @@ function parseParts({ 1: section = "", 2: first, 3: second, 4: third, 5: rest }:
   }
 }
 
-/** The account that a part of a key names, in lower case only; or null. */
+/** Parses a key's path segment as a lower-case EVM address, or returns null. */
 export function signerOf(part: string | undefined): EvmAddress | null {
   const signer = valueOr(parseEvmAddress(part));
   return signer === part ? signer : null;

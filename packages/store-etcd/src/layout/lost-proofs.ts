@@ -9,22 +9,22 @@ import { type Keys, parseKey } from "./keys.ts";
  */
 const VOTES_MAX = 20_000;
 
-/** A trustee's vote, and the name of the proofs that it needs. */
+/** A trustee's vote, and the name of the key `proofs/NAME` that holds its Merkle proof. */
 interface Need {
   readonly nodeId: NodeId;
   readonly name: string;
 }
 
 /**
- * Detects, within one watch, a key `proofs/NAME` that is deleted while a vote still refers to it.
- * Retention never does that, since it removes the votes first. Only the newest votes that this
- * watch has seen are tracked.
+ * Detects, within one watch, a key `proofs/NAME` that is deleted while a vote still needs its
+ * Merkle proofs. Garbage collection never does that, since it removes the votes first. Only the
+ * newest votes that this watch has seen are tracked.
  */
 export class LostProofs {
   readonly #keys: Keys;
   /** The tracked votes by id, oldest first. */
   readonly #needs = new Map<TxId, Need[]>();
-  /** How many tracked votes refer to each name. */
+  /** How many tracked votes refer to each key `proofs/NAME`, by name. */
   readonly #counts = new Map<string, number>();
   #votes = 0;
 
@@ -63,7 +63,10 @@ export class LostProofs {
     this.#count(name, 1);
   }
 
-  /** @param nodeId default: all votes on the id */
+  /**
+   * Stops tracking a trustee's vote on an id.
+   * @param nodeId if omitted, all votes on the id are dropped
+   */
   #forget(txId: TxId, nodeId?: NodeId): void {
     const left: Need[] = [];
     for (const need of this.#needs.get(txId) ?? [])

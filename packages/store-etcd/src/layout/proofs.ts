@@ -14,18 +14,19 @@ import {
 } from "@quorate/core";
 import type { WatchOptions } from "@quorate/ports";
 
-// A vote's own Merkle path is most of its bytes. So votes that one Txn writes may share a key
-// `proofs/NAME`, which has one line of JSON for each frame among them. A vote then names that key in
-// place of its proof. Both must be of one revision, so that a watch and a read see the same votes.
+// A vote's own Merkle path is most of its bytes. So the votes that one Txn writes may share a key
+// `proofs/NAME`, with one JSON line for each group of votes that were signed together. A vote then
+// stores that name instead of its proof. The vote and the proofs must be written in the same
+// revision, so that a watch and a read see the same votes.
 
 /**
- * Maximum ids whose votes share one proofs key, because reading one id means reading that whole
- * key.
+ * Maximum ids whose votes share one key `proofs/NAME`, because reading one id means reading that
+ * whole key.
  */
 export const IDS_PER_PROOFS = 16;
 /**
- * Maximum size of a proofs value, which bounds what a forged one costs its readers. Votes that
- * would exceed it keep their own proofs.
+ * Maximum size of the value of a key `proofs/NAME`, which bounds the cost of reading a forged one.
+ * Votes that would exceed it keep their individual Merkle proofs.
  */
 const VALUE_MAX = { bytes: 256 * 1_024, lines: 256 } as const;
 
@@ -34,7 +35,10 @@ export const PROOFS_NAME = /^[0-9a-f]{24}$/;
 const linesOf = (votes: readonly SignedVote[]): string[] | undefined =>
   partsOfVerified(votes)?.map(formatPart);
 
-/** The value of the key for these votes. Null if they should keep their own proofs. */
+/**
+ * Serializes these votes' shared Merkle proofs, as the value of a key `proofs/NAME`. Null if the
+ * votes should keep individual proofs.
+ */
 export function writeProofs(votes: readonly SignedVote[]): string | null {
   const lines = linesOf(votes) ?? [];
   const isShorter = lines.length > 0 && votes.length >= PART_VOTES_MIN * lines.length;
@@ -47,7 +51,7 @@ export function writeProofs(votes: readonly SignedVote[]): string | null {
 interface Line {
   readonly text: string;
   readonly txIds: readonly unknown[];
-  /** Decoded lazily, at the first lookup. */
+  /** The line's votes, decoded lazily at the first lookup. */
   votes?: readonly SignedVote[];
 }
 
@@ -71,7 +75,7 @@ export class Proofs {
     }
   }
 
-  /** All ids that it names. */
+  /** All transaction ids that these proofs cover. */
   get txIds(): TxId[] {
     const named = [...this.#byNode.values()].flat().flatMap(({ txIds }) => txIds);
     return [...new Set(named)].flatMap((one) => {

@@ -9,7 +9,10 @@ import { proofsNamedBy } from "./vote-value.ts";
 
 export type StoredVote = Extract<Change, { readonly kind: "vote" }>;
 
-/** Proof keys per read. It is small, because a forger can make each value large. */
+/**
+ * How many keys `proofs/NAME` are fetched per read. It is small, because a forger can make each
+ * value large.
+ */
 const PROOFS_PER_READ = 20;
 
 /**
@@ -42,7 +45,8 @@ export async function readVotes(
         options,
       );
     const { ranges } = await readAt(revision ? { revision } : {}).catch((error: unknown) => {
-      // The revision is compacted. Proofs never change, so the present ones will do.
+      // The revision is compacted, so read the current one instead. Proofs never change, so the
+      // result is equivalent.
       if (hasCode(error, "CORRUPT")) return readAt({});
       throw error;
     });

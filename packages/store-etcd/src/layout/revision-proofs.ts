@@ -6,13 +6,16 @@ import type { LostProofs } from "./lost-proofs.ts";
 import { Proofs } from "./proofs.ts";
 import { readSharedEnd, type SharedEnd, VALUE_START } from "./vote-value.ts";
 
-/** The keys `proofs/NAME` that one revision puts, and the votes that name them. */
+/**
+ * Matches the shared Merkle proofs (`proofs/NAME`) that one revision writes with the votes that
+ * refer to them.
+ */
 export class RevisionProofs {
   readonly #stored = new Map<string, Buffer>();
   readonly #parsed = new Map<string, Proofs>();
   /**
-   * Caches the suffix of each trustee's last vote, because its votes of one frame differ only in
-   * their values.
+   * Caches the text after the value in each trustee's last stored vote, because votes that were
+   * signed together differ only in their values.
    */
   readonly #lastEnds = new Map<NodeId, SharedEnd>();
   readonly #expected: WatchOptions["expected"];

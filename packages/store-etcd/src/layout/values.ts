@@ -46,7 +46,10 @@ import type { Presence, StandaloneViolation } from "@quorate/ports";
 import type { Proofs } from "./proofs.ts";
 import { proofsNamedBy } from "./vote-value.ts";
 
-/** The shared proofs of this name, if they are of the vote's revision. */
+/**
+ * Looks up shared Merkle proofs by name. It finds only those that were written in the same revision
+ * as the vote.
+ */
 export type ProofsOf = (name: string) => Proofs | undefined;
 
 /**
@@ -67,7 +70,7 @@ export function readCount(text: string): Read<number> {
   return /^(?:0|[1-9][0-9]{0,8})$/.test(text) ? ok(Number(text)) : err("not a whole number");
 }
 
-/** The value of a claim, in decimal digits. */
+/** Parses the value that the submitter has claimed for submission, which is stored in decimal. */
 export function readClaim(text: string): Read<Value> {
   const value = parseWideValue(text);
   return value.ok ? value : err(value.error.message);
@@ -78,7 +81,10 @@ export function readSignature(text: string): Read<Signature> {
   return signature.ok ? signature : err(signature.error.message);
 }
 
-/** A batch as the submitter asks for it: a certificate without signatures yet. */
+/**
+ * Serializes a batch that the submitter wants signed, in the format of a certificate with no
+ * signatures.
+ */
 export function writeBatch(batch: Batch): string {
   return JSON.stringify(certificateToJson({ batch, signatures: [] }));
 }
@@ -89,7 +95,7 @@ export function readBatch(text: string): Read<Batch> {
   return read.ok ? ok(read.value.batch) : read;
 }
 
-/** `SUBMIT:<value>` or `ABORT:<reason>`. */
+/** Serializes a decision as `SUBMIT:<value>` or `ABORT:<reason>`. */
 export function writeDecision(decision: FinalDecision): string {
   return decision.kind === "SUBMIT" ? `SUBMIT:${decision.value}` : `ABORT:${decision.reason}`;
 }
@@ -112,8 +118,8 @@ export function writeRecord(record: TxRecord): string {
 }
 
 /**
- * A cache of the last record in `writeRecord`'s exact format, with its text before and after the
- * value's digits.
+ * Caches the last parsed decision record, with its text before and after the value's digits. It
+ * holds only records in `writeRecord`'s exact format.
  */
 let lastRecord: { before: string; digits: string; after: string; record: TxRecord } | undefined;
 
@@ -229,7 +235,7 @@ export function readBan(text: string, peerId: PeerId): Read<OpenBan> {
   return ok({ peerId, nodeId, bannedAtMs, ...rest });
 }
 
-/** Reads only a ban's evidence grade. */
+/** Parses only the grade of a ban's evidence (PROOF or OPINION). */
 export function readBanGrade(text: string): EvidenceGrade | null {
   const read = parseJson(text, "ban", fieldsOf({ grade }));
   return read.ok ? read.value.grade : null;
@@ -260,7 +266,7 @@ const storedFormats = fieldsOf({
 
 const storedPresence = fieldsOf({
   node_id: parsedBy(parseNodeId),
-  // The value's size limit bounds this list.
+  // This list needs no limit of its own, because the size of the whole etcd value is limited.
   addresses: listOf(anyText, Number.POSITIVE_INFINITY),
   api_url: nullable(anyText),
   version: anyText,

@@ -7,7 +7,10 @@ import {
   type VerifiedVote,
 } from "@quorate/core";
 
-/** Caches the JSON text that all votes of a frame share, keyed by the frame's signature. */
+/**
+ * Caches the JSON text that is common to all votes with the same signature, keyed by that
+ * signature.
+ */
 const shared = new WeakMap<Uint8Array, { ms: number; peerId: PeerId; text: string }>();
 
 /** A reusable buffer, twice the size of the longest vote. */
@@ -24,8 +27,8 @@ export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
 }
 
 /**
- * Like `writeVote`, but with the name of a key `proofs/NAME` in place of `leaf`, `index`, `size`
- * and `path`.
+ * Like `writeVote`, for a vote whose Merkle proof is in a shared key `proofs/NAME`. That name
+ * replaces `leaf`, `index`, `size` and `path`.
  */
 export function writeSharingVote({ vote, proof, peerId }: VerifiedVote, name: string): string {
   const frame = sharedText(vote.issuedAtMs, proof.signature, peerId);
@@ -36,14 +39,20 @@ export const VALUE_START = '{"value":"';
 const SHARED_END =
   /^","timestamp":"[\w:.-]+","signature":"[\w+/=]+","peer_id":"(\w+)","proofs":"([0-9a-f]{24})"\}$/;
 
-/** All that `writeSharingVote` writes after the value's digits. */
+/**
+ * The part of a stored vote's JSON that follows the value's digits, as `writeSharingVote` writes
+ * it.
+ */
 export interface SharedEnd {
   readonly text: string;
   readonly peerId: PeerId;
   readonly name: string;
 }
 
-/** Null unless the text is exactly in the format of `writeSharingVote`. */
+/**
+ * Parses the part of a stored vote that follows its value. Null unless the text is exactly in the
+ * format of `writeSharingVote`.
+ */
 export function readSharedEnd(text: string): SharedEnd | null {
   const [, peer, name] = SHARED_END.exec(text) ?? [];
   if (name === undefined) return null;
@@ -56,7 +65,7 @@ export function proofsNamedBy(text: string): string | null {
   return /"proofs":"([0-9a-f]{24})"\}$/.exec(text.slice(-40))?.[1] ?? null;
 }
 
-/** Whether the bytes are those of `writeVote`. */
+/** Whether the stored bytes are exactly what `writeVote` produces for this vote. */
 export function isWritten(vote: VerifiedVote, bytes: Buffer): boolean {
   const end = scratch.write(writeVote(vote, vote.peerId), "latin1");
   return end === bytes.length && scratch.compare(bytes, 0, end, 0, end) === 0;

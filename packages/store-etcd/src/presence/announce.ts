@@ -9,7 +9,10 @@ import { writePresence } from "../layout/values.ts";
 const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 10_000;
 
-/** Keeps a presence on a lease until aborted, over lost leases and unreachable hosts. */
+/**
+ * Publishes a node's presence under an etcd lease until aborted, and publishes it again after a
+ * lost lease or an outage.
+ */
 export async function announcePresence(
   { hosts, keys, clock, logger }: Etcd,
   presence: Presence,

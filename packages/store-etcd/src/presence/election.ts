@@ -13,7 +13,7 @@ interface Candidacy {
   readonly lease: Lease;
   /** Aborted when the lease is lost, or the whole campaign ends. */
   readonly lost: AbortSignal;
-  /** Stops the renewals and ends the lease. */
+  /** Stops renewing the candidate's lease, and revokes it. */
   resign(): Promise<void>;
 }
 
@@ -24,7 +24,10 @@ export interface Campaign {
   readonly ttlSeconds: number;
   /** Cancels the wait for leadership. */
   readonly signal: AbortSignal;
-  /** Also ends an active leadership, because the connections are about to be closed. */
+  /**
+   * Aborts when the store is stopping. This also ends an active leadership, because the connections
+   * are about to be closed.
+   */
   readonly stopping: AbortSignal;
 }
 
@@ -99,7 +102,8 @@ async function stand(
     const key = keys.candidate(name, lease.id);
     const success = [put(key, candidate, lease.id)];
     if (formats) success.push(put(keys.formatsOf(key), writeSubmitterFormats(formats), lease.id));
-    // The guard makes a retry after a lost reply idempotent, keeping the place in the queue.
+    // Create the key only if it is absent, so that a retry after a lost reply keeps the candidate's
+    // place in the queue.
     const request = { compare: [absent(key)], success };
     await hosts.txn("election", request, { signal });
   } catch (error) {
@@ -109,7 +113,10 @@ async function stand(
   return { lease, lost: lost.signal, resign };
 }
 
-/** Waits until no candidate is older than this one. @returns false when its key is gone, and its place with it. */
+/**
+ * Waits until this candidate is the oldest in the election.
+ * @returns false if its own key has disappeared, so that it has lost its place in the queue
+ */
 async function waitForTurn(
   etcd: Etcd,
   name: string,

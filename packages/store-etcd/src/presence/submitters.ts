@@ -11,12 +11,12 @@ export interface SubmitterFormats {
 }
 
 export interface RunningSubmitter {
-  /** Its name as a candidate: host, process id and a random part. */
+  /** The submitter's name in elections: its host, its process id and a random part. */
   readonly name: string;
   readonly formats: SubmitterFormats;
 }
 
-/** The versions of release 0.1.0, which does not announce any. */
+/** The versions assumed for a submitter that announces none, which are those of release 0.1.0. */
 const UNANNOUNCED: SubmitterFormats = { data: 2, rules: 1, schema: 4 };
 
 const storedFormats = fieldsOf({
@@ -29,7 +29,10 @@ export function writeSubmitterFormats({ data, rules, schema }: SubmitterFormats)
   return JSON.stringify({ data, rules, schema });
 }
 
-/** Every submitter that leads or stands by. One that was killed is listed until its lease ends. */
+/**
+ * Lists the running submitters, both leaders and standbys. A killed submitter stays listed until
+ * its lease expires.
+ */
 export async function readSubmitters(
   { hosts, keys }: Etcd,
   options?: AbortOptions,

@@ -3,10 +3,16 @@ import { ABORT_REQUEST_IDS_MAX, type AbortRequests } from "@quorate/ports";
 import * as op from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
 
-/** The first line of a request. An id follows on each further line. */
+/**
+ * The first line of a node's request for missed abort certificates. Each further line is a
+ * transaction id.
+ */
 const FORMAT = "quorate-abort-request/1";
 
-/** One key for each node, so requests take bounded room even if no submitter reads them. */
+/**
+ * Stores nodes' requests for missed abort certificates. Each node has one key, so the space is
+ * bounded even if no submitter reads them.
+ */
 export function abortRequestsIn({ hosts, keys }: Etcd): AbortRequests {
   return {
     requestAborts: async (nodeId, txIds, options) => {

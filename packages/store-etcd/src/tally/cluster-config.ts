@@ -34,7 +34,8 @@ import { epochOf, type Keys } from "../layout/keys.ts";
 import { readCount } from "../layout/values.ts";
 import * as op from "../client/ops.ts";
 
-// A charter has at most 30 kB, and etcd accepts 1.5 MiB per request.
+// Maximum charters written in one Txn. A charter has at most 30 kB, and etcd accepts 1.5 MiB per
+// request.
 const CHARTERS_PER_TXN = 20;
 
 type Calls = "initCluster" | "readConfig" | "advanceCharter" | "restoreCharters";
@@ -70,14 +71,14 @@ export function chartersIn(etcd: Etcd): Pick<TallyStore, Calls> {
           ...removed.map(({ nodeId }) => op.remove(keys.trustee(nodeId))),
           ...[keys.proposals, keys.approvals].map(op.removeRange),
         ]);
-        // The guard fails only after a concurrent change, which the next read shows.
+        // The Txn's condition fails only after a concurrent change, which the next read will show.
         const written = await hosts.write("config", { compare, success }, options);
         if (written.succeeded) return "changed";
       }
     },
 
-    // The charters are verified, so every writer writes the same ones. Only the epoch key needs a
-    // guard.
+    // Every writer restores the same verified charters, so only the write of the epoch key needs a
+    // condition.
     restoreCharters: async (known, options) => {
       const newest = known.at(-1);
       if (newest === undefined) return;
@@ -124,7 +125,7 @@ function writeTrustee({ peerId, publicKey, evmAddress }: Trustee): string {
   });
 }
 
-// A charter has at most 30 kB, so a reply has at most 6 MB.
+// Maximum charters per read. A charter has at most 30 kB, so a reply has at most 6 MB.
 const CHARTERS_PER_READ = 200;
 
 /**
@@ -208,7 +209,10 @@ async function refusalOfNewer(
   return newer && lasting("SCHEMA", newer.message);
 }
 
-/** The pre-charter release kept unsigned trustee sets where the charters are now. */
+/**
+ * Detects data of the legacy release, which stored unsigned trustee sets under the keys that now
+ * hold charters.
+ */
 const isTrusteeSet = ({ value }: IKeyValue): boolean =>
   /^\{"threshold":\d+,"trustees":\[\{"node_id":/.test(op.textOf(value));
 

@@ -9,13 +9,13 @@ import { readVotes } from "../layout/read-votes.ts";
 import { openIndexIn } from "./open-index.ts";
 
 const PAGE_MAX = 1_000;
-// The maximum statuses that our own commits create in one revision.
+// The maximum number of transactions that Quorate opens in one etcd revision.
 const SIBLINGS_MAX = 128;
 const CURSORS_MAX = 1_000;
 
 interface Place {
   readonly txId: TxId;
-  /** Revision in which it was opened. */
+  /** The revision in which the transaction was opened. */
   readonly created: bigint;
 }
 
@@ -74,8 +74,8 @@ export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> & TransactionLists 
         const last = page.at(-1);
         if (last === undefined) {
           if (cut === null) return [];
-          // Junk keys filled the reply, since our commits never create this many in one revision.
-          // Skip past them.
+          // The reply was filled by a single revision, which must be forged, since Quorate never
+          // creates this many keys at once. Skip past it.
           since = cut > since ? cut : since + 1n;
           continue;
         }

@@ -16,7 +16,7 @@ import { type Etcd, ignore, readKey } from "../layout/changes.ts";
 import type { Keys } from "../layout/keys.ts";
 
 const PAGE_MAX = 1_000;
-/** Each repair is a nested Txn, and etcd allows 128 operations per Txn. */
+/** Maximum index repairs per Txn. Each is a nested Txn, and etcd allows 128 operations per Txn. */
 const REPAIRS_PER_TXN = 100;
 
 /** The keys of one transaction, not parsed yet. */
@@ -26,7 +26,10 @@ interface Row {
   readonly record: IKeyValue | undefined;
 }
 
-/** The index of open ids, and the list of all ids from which it is repaired. */
+/**
+ * Reads and repairs the index of open transactions. It also lists all stored transactions, against
+ * which the index is checked.
+ */
 export function openIndexIn(etcd: Etcd): TransactionLists & OpenIndex {
   const { hosts, keys } = etcd;
   const readIndex = idsBelow(etcd, keys.openIndex);
@@ -130,8 +133,8 @@ function pageOf(
       continue;
     }
     orphans.push({ txId, version });
-    // A missing record is not worth a warning: the collector may have purged the id between the two
-    // reads.
+    // A missing record is not worth a warning, because garbage collection may have purged the id
+    // between the two reads.
     if (row.record !== undefined)
       logger.warn("transaction without a readable status and record is not listed", { txId });
   }

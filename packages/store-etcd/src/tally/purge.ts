@@ -16,11 +16,14 @@ const PER_TXN_MAX = 25;
 const READS = 5;
 
 interface Found extends PurgeRequest {
-  /** Null when there is no status any more. */
+  /** The id's stored status, or null if it has been purged already. */
   readonly status: { readonly word: string; readonly version: bigint } | null;
   readonly hasVotes: boolean;
   readonly hasDecision: boolean;
-  /** Null if the id is not settled, or its record does not give the outcome. */
+  /**
+   * The id's final decision. Null if the id is neither confirmed nor aborted, or if its record does
+   * not give the outcome.
+   */
   readonly decision: FinalDecision | null;
 }
 
@@ -76,8 +79,8 @@ async function purgeSome(
 }
 
 /**
- * @returns the outcome for an id that needs no purge or must be kept, or null if it should be
- * purged
+ * Checks whether an id should be purged.
+ * @returns null if it should, and otherwise the outcome to report
  */
 function verdictOf(found: Found): PurgeOutcome | null {
   const { status, hasVotes } = found;

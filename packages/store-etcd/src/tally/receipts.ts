@@ -10,12 +10,16 @@ import * as op from "../client/ops.ts";
 // How long one lease is reused for new receipts. Its TTL is extended by this much, so that the last
 // receipts still get their full lifetime.
 const LEASE_USED_SECONDS = LIMITS.receiptsTtlSeconds / 4;
-// Maximum receipts per read. This many key names take 1 MB, and values are fetched only as needed.
+// Maximum receipts that one call may list. The names of this many keys take 1 MB, and values are
+// fetched only as needed.
 const LIMIT_MAX = 10_000;
 // Keys per read, since each value can have 60 kB.
 const GETS_PER_TXN = 50;
 
-/** Stores receipts under leases, so that they expire, long after the history has copied them. */
+/**
+ * Stores receipts (signed refusals of votes) under etcd leases. They expire long after they have
+ * been copied to PostgreSQL.
+ */
 export function receiptsIn(etcd: Etcd): Pick<TallyStore, "recordReceipts" | "readReceipts"> {
   const { hosts, keys, clusterId, clock } = etcd;
   let current: { readonly lease: Promise<Lease>; readonly untilMs: number } | null = null;

@@ -10,8 +10,8 @@ import { type Keys, parseKey } from "../layout/keys.ts";
 import { ProofCollector } from "./shared-proofs.ts";
 
 /**
- * Each id has up to 100 missed-deadline violations and seven other deletions, so 20 ids stay within
- * etcd's 128 operations.
+ * Maximum ids deleted per Txn. Each id has up to 100 missed-deadline violations and seven other
+ * deletions, so 20 ids stay within etcd's 128 operations.
  */
 const IDS_PER_TXN = 20;
 const SILENCES_MAX = 100;

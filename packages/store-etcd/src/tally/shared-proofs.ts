@@ -10,8 +10,9 @@ import type { Etcd } from "../layout/changes.ts";
 import { IDS_PER_PROOFS, Proofs, PROOFS_NAME, writeProofs } from "../layout/proofs.ts";
 import { proofsNamedBy } from "../layout/vote-value.ts";
 
-// Creating and deleting the keys `proofs/NAME`. One Txn writes each, under a unique name. So once
-// no vote refers to a key, none ever will, and it can be deleted without a guard.
+// Creates and deletes the keys `proofs/NAME`, which hold the Merkle proofs that several votes
+// share. Each is written by one Txn, under a unique name. So once no vote refers to a key, none
+// ever will, and it can be deleted unconditionally.
 
 export interface PlannedProofs {
   readonly name: string;
@@ -34,7 +35,9 @@ export function planProofs(commits: readonly TxCommit[]): PlannedProofs[] {
   });
 }
 
-/** Uses a plain deletion, which etcd accepts even when it is full. */
+/**
+ * Deletes a key of shared proofs with a plain deletion, which etcd accepts even when it is full.
+ */
 export async function removeProofs(
   etcd: Etcd,
   name: string,
@@ -52,8 +55,8 @@ export class ProofCollector {
   readonly #etcd: Etcd;
   readonly #pager: KeyPager;
   /**
-   * The sweep's cursor. It starts at a random name, so that frequent restarts don't always check
-   * the same keys.
+   * The cursor of the scan for orphaned proofs. It starts at a random name, so that frequent
+   * restarts don't always check the same keys.
    */
   #sweptThrough: Buffer | null;
 
@@ -63,7 +66,7 @@ export class ProofCollector {
     this.#sweptThrough = op.keyBytes(etcd.keys.proofs(newName()));
   }
 
-  /** Runs `removeVotes`, and then removes the proofs that only the votes on these ids had needed. */
+  /** Runs `removeVotes`, and then deletes the shared proofs that no remaining vote needs. */
   async releasing<T>(
     txIds: readonly TxId[],
     options: AbortOptions | undefined,
@@ -77,7 +80,10 @@ export class ProofCollector {
     return result;
   }
 
-  /** The next few names to check for orphans. None while etcd is too full for a Txn. */
+  /**
+   * The next few names of shared proofs to check for being orphaned. Empty while etcd is too full
+   * for a Txn.
+   */
   async #sweep(options?: AbortOptions): Promise<string[]> {
     try {
       const page = await this.#pager.read(this.#sweptThrough, SWEPT_AT_ONCE, options);
@@ -101,7 +107,7 @@ export class ProofCollector {
     return (await this.#namedBy(txIds, options)).has(name);
   }
 
-  /** The proofs that the votes of these ids name. */
+  /** The names of the shared proofs that the votes on these ids refer to. */
   async #namedBy(txIds: readonly TxId[], options?: AbortOptions): Promise<ReadonlySet<string>> {
     const { hosts, keys } = this.#etcd;
     const names = new Set<string>();

@@ -26,7 +26,7 @@ import { readSignature, writeBatch } from "../layout/values.ts";
 // Maximum batches per read. At 30 kB each, a reply has at most 15 MB. A submitter has only a few
 // open at once.
 const BATCHES_READ = 500;
-// Each batch takes two of a Txn's 128 operations.
+// Maximum batches deleted per Txn. Each takes two of a Txn's 128 operations.
 const WITHDRAWN_PER_TXN = 60;
 // Maximum signatures read per batch or proposal, which covers all that honest trustees can write. A
 // writer that adds more can hide signatures, but that only causes delay.
@@ -40,7 +40,8 @@ export function batchesIn(etcd: Etcd): SignatureExchange {
       await hosts.write("signing", op.putOnce(key, writeBatch(batch)), options);
     },
 
-    // The guard avoids leaving a signature behind for a batch that was withdrawn meanwhile.
+    // The signature is written only if its batch still exists, so that none is left behind for a
+    // batch that was withdrawn meanwhile.
     answer: async (batchId, signer, signature, options) => {
       const compare = [op.present(keys.batch(batchId))];
       const success = [op.put(keys.signature(batchId, signer), signature)];

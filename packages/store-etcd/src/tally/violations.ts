@@ -10,8 +10,8 @@ import { type Keys, parseKey } from "../layout/keys.ts";
 import { readBanGrade, writeBan, writeViolation } from "../layout/values.ts";
 
 const PAGE_MAX = 1_000;
-// Evidence of a minority vote among 100 trustees has 100 kB, so this many keys stay far below the
-// maximum reply size.
+// Maximum violations per read. Evidence of a minority vote among 100 trustees has 100 kB, so this
+// many stay far below the maximum reply size.
 const KEYS_PER_READ = 100;
 
 type Calls = "recordViolation" | "restoreBan" | "readBans" | "readViolations" | "listViolations";
@@ -43,8 +43,8 @@ export function violationsIn(etcd: Etcd): Pick<TallyStore, Calls> {
           (entry.ban.grade !== "PROOF" || readBanGrade(op.textOf(ban.value)) === "PROOF");
         const compare = [op.absent(key), op.unchanged(banKey, BigInt(ban?.mod_revision ?? 0))];
         const success = stands ? puts.slice(0, 1) : puts;
-        // The guard fails only if another writer recorded this violation or changed this ban, which
-        // the next read shows.
+        // The Txn's condition fails only if another writer recorded this violation or changed this
+        // ban, which the next read will show.
         if ((await hosts.write("violation", { compare, success }, options)).succeeded) return true;
       }
     },
