@@ -11,11 +11,14 @@ export type RouteAccess = "open" | ApiRole;
 
 declare module "fastify" {
   interface FastifyContextConfig {
-    /** Default: `read` for GET and HEAD, and `operate` for all other methods. */
+    /**
+     * The role that the route requires. Default: `read` for GET and HEAD, and `operate` for all
+     * other methods.
+     */
     access?: RouteAccess;
   }
   interface FastifyRequest {
-    /** The token's name; empty on an open route. */
+    /** The name of the request's token. Empty on a route that needs no token. */
     caller: string;
   }
 }
@@ -89,7 +92,7 @@ function accessOf({ is404, method, headers, routeOptions }: FastifyRequest): Rou
   const { access = method === "GET" || method === "HEAD" ? "read" : "operate" } =
     routeOptions.config;
   const hasBody = "transfer-encoding" in headers || Number(headers["content-length"]) > 0;
-  // Even on an open route, a request with a body or a WebSocket upgrade needs a token.
+  // Even on a public route, a request with a body or a WebSocket upgrade needs a token.
   return access === "open" && (hasBody || "upgrade" in headers) ? "read" : access;
 }
 

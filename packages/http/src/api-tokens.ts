@@ -29,7 +29,7 @@ const TOKEN_BYTES = 32;
  * @param name identifies the holder: 1 to 80 of `A-Z a-z 0-9 . _ -`
  */
 export function createApiToken(name: string, role: ApiRole): { token: string; entry: ApiToken } {
-  // Base64url, so that it fits a header and a WebSocket's subprotocol as it is.
+  // Use base64url, so that the token needs no escaping in a header or a WebSocket subprotocol.
   const token = `qrt_${role}_${randomBytes(TOKEN_BYTES).toString("base64url")}`;
   return { token, entry: { name, role, sha256: hashOf(token).toString("hex") } };
 }
@@ -43,7 +43,7 @@ export function roleOfToken(text: string): ApiRole | null {
   return isApiRole(role) ? role : null;
 }
 
-/** The text of a token file, one entry a line. */
+/** Serializes a token file, with one entry per line. */
 export function formatTokenList(entries: readonly ApiToken[]): string {
   return `[\n${entries.map((entry) => `  ${JSON.stringify(entry)}`).join(",\n")}\n]\n`;
 }
@@ -56,7 +56,10 @@ export function isApiRole(text: unknown): text is ApiRole {
   return API_ROLES.some((role) => role === text);
 }
 
-/** Reads a token file's text: a JSON list of `{name, role, sha256}`. The error says which entry is wrong, and never quotes one. */
+/**
+ * Parses a token file: a JSON list of `{name, role, sha256}`. An error identifies the invalid entry
+ * without quoting it.
+ */
 export function parseTokenList(text: string): Result<readonly ApiToken[], string> {
   const json = parseSavedJson(text);
   if (!json.ok) return json;

@@ -30,7 +30,10 @@ const LEAVE_MS = 2_000;
  */
 export function createEventFeed({ hello, logger }: { hello: () => object; logger: Logger }) {
   const answered = new Map<FeedSocket, boolean>();
-  /** A random prefix for positions, so that those of an earlier process are never valid. */
+  /**
+   * A random prefix for message positions, so that a position from an earlier run of this process
+   * is never valid.
+   */
   const run = randomBytes(6).toString("hex");
   let count = 0;
   /**
@@ -40,7 +43,7 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
   let kept: { readonly position: string; readonly text: string }[] = [];
   let keptBytes = 0;
   let idleMs = 0;
-  /** Listeners that were dropped, and may still hold a full buffer. */
+  /** Listeners that are being disconnected, and whose send buffers may still be full. */
   const leaving = new Set<FeedSocket>();
   const drop = (socket: FeedSocket, code: number, reason: string): void => {
     if (!answered.delete(socket)) return;
@@ -54,7 +57,10 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
     logger.warn("an event listener is too slow and is cut off");
     drop(socket, TRY_LATER, "too slow: connect again with the last position");
   };
-  /** Sends to all. A listener that does not read is disconnected, so that it slows no other and fills no memory. */
+  /**
+   * Sends a message to all listeners. A listener that does not keep up is disconnected, so that it
+   * can't slow the others or exhaust memory.
+   */
   const publish = (message: object): void => {
     const position = `${run}-${count++}`;
     const text = JSON.stringify({ position, ...message });
@@ -97,7 +103,7 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
       send(socket, JSON.stringify({ position: last?.position, ...hello(), resumed: at >= 0 }));
       for (const { text } of missed) send(socket, text);
     },
-    /** Idempotent. */
+    /** Closes the feed and all its listeners. Idempotent. */
     close: () => {
       clearInterval(timer);
       for (const socket of answered.keys()) drop(socket, GOING_AWAY, "the server stops");

@@ -21,8 +21,8 @@ export async function listenWidely(
   const options = { ...address, backlog: HTTP_LIMITS.httpBacklog };
   const further: Server[] = [];
   const close = async (): Promise<void> => void (await Promise.all(further.map(closed)));
-  // Share only an IP address. For "localhost" Fastify binds several addresses, which the trial bind
-  // does not cover.
+  // Share the port only if the host is an IP address. For "localhost" Fastify binds several
+  // addresses, which the trial bind does not cover.
   const mayShare = process.platform === "linux" && address.port !== 0 && isIP(address.host) !== 0;
   // The lock is an abstract socket: it is scoped to the network namespace, like the port, and is
   // released when its process ends.
@@ -49,7 +49,7 @@ async function tryListen(
   options: ListenOptions,
   onConnection = (socket: Socket): void => void socket.destroy(),
 ): Promise<Server | null> {
-  // The options of node:http's own listener.
+  // Use the same socket options as node:http's own server.
   const server = createServer({ allowHalfOpen: true, noDelay: true }, onConnection);
   try {
     await once(server.listen(options), "listening");

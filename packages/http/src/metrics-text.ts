@@ -1,4 +1,4 @@
-/** Something that can be scraped. */
+/** A source of metrics that Prometheus can scrape. */
 export interface MetricsText {
   /** Every series in Prometheus' text format. Runs the gauges' `collect`. */
   text(): Promise<string>;

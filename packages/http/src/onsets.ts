@@ -2,8 +2,8 @@ import type { Problem } from "@quorate/api";
 import { isoTime } from "@quorate/core";
 
 /**
- * Maximum time between two calls, in ms. After a longer pause the start times are dropped, because
- * a problem may have ended and returned.
+ * Maximum time between two health checks, in ms. After a longer pause the problems' start times are
+ * forgotten, because a problem may have ended and returned.
  */
 const PAUSE_MS_MAX = 60_000;
 

@@ -4,7 +4,7 @@ import { HTTP_LIMITS } from "./limits.ts";
 
 const COSTLY = { rateLimit: { max: HTTP_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } };
 
-/** A string is already serialized JSON, and is sent unchanged. */
+/** The result of a route's handler. A string is taken as serialized JSON, and is sent unchanged. */
 type Outcome<R extends Route> = Answer<R> | Refusal | string;
 
 export type Handler<R extends Route> = (

@@ -1,7 +1,7 @@
 import type { FastifyInstance } from "fastify";
 
 export interface StaticFile {
-  /** Where it is served. */
+  /** The URL path at which the file is served. */
   readonly path: string;
   readonly contentType: string;
   readonly body: string;
