@@ -23,7 +23,8 @@ export class LogStream {
     const stream = pino.destination({
       dest: fd,
       sync: false,
-      // With 0, sonic-boom's flush would return at once, even with writes still in flight.
+      // With a `minLength` of 0, sonic-boom's flush would return at once, even with writes still in
+      // flight.
       minLength: 1,
       maxLength: TELEMETRY_LIMITS.logBufferBytesMax,
       retryEAGAIN: () => performance.now() < this.#giveUpAtMs,
@@ -42,7 +43,10 @@ export class LogStream {
     this.#stream.write(line);
   }
 
-  /** @throws TelemetryError LOG_FLUSH */
+  /**
+   * Writes out the buffered lines.
+   * @throws TelemetryError LOG_FLUSH
+   */
   flush(): Promise<void> {
     this.#limitWaiting();
     const { promise, resolve, reject } = Promise.withResolvers<void>();
@@ -59,7 +63,7 @@ export class LogStream {
     try {
       flushSync();
     } catch {
-      // The reader has stalled, and there is nowhere else to report that.
+      // Ignore the error: the log's reader has stalled, and there is nowhere else to report that.
     }
   }
 

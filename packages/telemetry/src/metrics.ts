@@ -52,8 +52,9 @@ const LAG_FIGURES = ["min", "max", "mean", "stddev", "p50", "p90", "p99"];
 const DAY_MS = 86_400_000;
 
 /**
- * Adds the process metrics with our own lag gauges. prom-client's count the sampling interval as
- * lag. Its monitor can't be turned off, so it is set to sample once a day.
+ * Adds the process metrics, with our own gauges for event loop lag, because prom-client's gauges
+ * count the sampling interval as lag. prom-client's monitor can't be turned off, so it is set to
+ * sample once a day.
  */
 function addProcessMetrics(registry: Registry): void {
   collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: DAY_MS });

@@ -19,7 +19,7 @@ export function storageMetrics(factory: MetricsFactory) {
 
 export interface StorageUse {
   readonly usedBytes: number;
-  /** Null if it is unknown. */
+  /** The store's capacity, or null if it is unknown. */
   readonly capacityBytes: number | null;
 }
 
@@ -43,8 +43,9 @@ const INTERVAL_MS = 60_000;
 const SAMPLES_MAX = (7 * 86_400_000) / INTERVAL_MS;
 
 /**
- * Measures each store in the background until the signal aborts. `doctor` and the dashboard divide
- * the two gauges to get the days until it is full.
+ * Samples each store's size in the background until the signal aborts, and exports its free space
+ * and growth rate. `doctor` and the dashboard divide the two to get the days until the store is
+ * full.
  */
 export function watchStorageGrowth(
   stores: Readonly<Record<string, MeasureStorage>>,

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import type { TxId } from "@quorate/core";
 import type { KnownSpan } from "@quorate/ports";
 
-// The lengths that W3C Trace Context sets.
+// The lengths of trace and span ids in hex digits, as W3C Trace Context defines them.
 const TRACE_ID_DIGITS = 32;
 const SPAN_ID_DIGITS = 16;
 

@@ -6,13 +6,19 @@ import { spanIdOf, traceIdOf, traceShareOf } from "./trace-ids.ts";
 
 export interface TracingOptions {
   readonly serviceName: string;
-  /** Which process of the service it is. */
+  /** Identifies this process among the instances of its service. */
   readonly instanceId: string;
   readonly clusterId: string;
   readonly version: string;
-  /** OTLP collector over HTTP, e.g. `http://collector:4318`; `/v1/traces` is added to a bare address. Absent: no tracing. */
+  /**
+   * The URL of an OTLP/HTTP collector, such as `http://collector:4318`. `/v1/traces` is added to a
+   * URL without a path. If absent, tracing is off.
+   */
   readonly otlpUrl?: string | undefined;
-  /** Share of transactions that are traced, 0 to 1; chosen by their ids, so the same ones in all processes. */
+  /**
+   * The fraction of transactions that are traced, from 0 to 1. They are chosen by their ids, so all
+   * processes trace the same ones.
+   */
   readonly sampleRatio: number;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs">;
   /** Gets a warning when spans are lost because the collector does not accept them. */
@@ -31,13 +37,19 @@ export function createTracing(options: TracingOptions) {
   const next: NextIds = { traceId: "", spanId: "" };
   let sdk: Awaited<ReturnType<typeof startSdk>> | undefined;
   return {
-    /** Not `enabled` without a collector, or with a ratio of 0. Spans before `start` are lost. */
+    /**
+     * The tracer is disabled if there is no collector or the sample ratio is 0. Spans that are
+     * created before `start` are lost.
+     */
     tracer: url === undefined ? noTracer : createTracer(options, next),
     /** Loads the SDK and begins to export. Call it once. */
     start: async () => {
       if (url !== undefined) sdk = await startSdk(options, new URL(url), next);
     },
-    /** Exports what is left. Idempotent. Spans that the collector does not take are lost, with a warning. */
+    /**
+     * Exports the remaining spans and stops. Idempotent. Spans that the collector does not accept
+     * are lost, with a warning.
+     */
     shutdown: async () => {
       if (sdk === undefined) return;
       await sdk.shutdown().catch((error: unknown) => {
@@ -93,7 +105,10 @@ async function startSdk(options: TracingOptions, url: URL, next: NextIds) {
 }
 
 const { SERVER, CLIENT, CONSUMER, INTERNAL } = otel.SpanKind;
-/** The spans that are not INTERNAL. A vote that came by gossip is a CONSUMER. */
+/**
+ * The OpenTelemetry kind of each span that is not INTERNAL. Receiving a vote by gossip is a
+ * CONSUMER span.
+ */
 const KINDS: Partial<Record<SpanName, otel.SpanKind>> = {
   "vote.receive": SERVER,
   "vote.store": CLIENT,
