@@ -25,7 +25,7 @@ import {
 } from "./manifest.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
-/** Timeout for one etcd call, and for silence during a snapshot. */
+/** The timeout of one etcd call, which is also the idle timeout of the snapshot stream. */
 const TIMEOUT_MS = 10_000;
 
 /** etcd's cluster id, and its revision at some moment. */
@@ -34,21 +34,24 @@ interface Lineage {
   readonly revision: bigint;
 }
 
-/** Where a snapshot may come from. */
+/** The etcd hosts from which a snapshot may be taken. */
 interface Source {
   readonly lineage: Lineage;
-  /** The configured hosts that are not in a stray cluster. */
+  /** The configured hosts that belong to the right etcd cluster. */
   readonly hosts: readonly string[];
 }
 
 export interface MakeBackupParameters extends AbortOptions {
-  /** Must not exist yet. It appears only when the backup is complete and verified. */
+  /**
+   * The backup's directory, which must not exist yet. It appears only when the backup is complete
+   * and verified.
+   */
   readonly directory: string;
   readonly clusterId: ClusterId;
   readonly etcd: { readonly hosts: readonly string[]; readonly security?: ServerSecurity };
-  /** `env` is passed to pg_dump, which is looked up on that PATH. */
+  /** The parameters of the PostgreSQL dump. pg_dump is looked up on the PATH of their `env`. */
   readonly postgres: Parameters<typeof dumpPostgres>[0];
-  /** The release, for the manifest. */
+  /** The Quorate release that makes the backup, as recorded in the manifest. */
   readonly tool: string;
   /** Receives progress messages. */
   readonly onProgress?: (message: string) => void;
@@ -134,7 +137,7 @@ async function writeAll(
     ...(await writeFileFrom(create, join(partial, POSTGRES_FILE), archive)),
   }));
   onProgress?.(`PostgreSQL: ${postgres.tables.length} tables, ${postgres.bytes} bytes`);
-  // Ask again, because members may have failed or returned during the dump.
+  // Look for usable etcd hosts again, because members may have failed or returned during the dump.
   const { hosts } = await findSource(parameters, dependencies);
   const etcd = await writeEtcd(partial, { lineage, hosts }, parameters, dependencies);
   onProgress?.(`etcd: revision ${etcd.revisionAtLeast} or later, ${etcd.bytes} bytes`);
@@ -196,7 +199,8 @@ async function writeEtcd(
 }
 
 /**
- * A member that was started with `--force-new-cluster` keeps the cluster id, but lacks the later writes.
+ * Whether a snapshot comes from the real etcd cluster. The cluster id is not enough: a member that
+ * was started with `--force-new-cluster` keeps it, but lacks the later writes.
  * @param earlier read from the real cluster before the snapshot began
  */
 export function isSnapshotOf(

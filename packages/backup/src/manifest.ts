@@ -34,7 +34,7 @@ export interface FileEntry {
 export interface Manifest {
   readonly format: typeof BACKUP_FORMAT;
   readonly clusterId: ClusterId;
-  /** When its PostgreSQL part was taken, ISO 8601. */
+  /** When the backup's PostgreSQL dump was taken, in ISO 8601. */
   readonly createdAt: string;
   readonly tool: string;
   readonly etcd: FileEntry & {

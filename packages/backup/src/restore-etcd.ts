@@ -18,7 +18,7 @@ interface EtcdMemberAddress {
 
 /** Parameters for restoring one etcd member's data directory from a backup. */
 export interface EtcdRestore {
-  /** The backup. */
+  /** The backup's directory. */
   readonly directory: string;
   /** Path of `etcdctl` (3.4, 3.5) or `etcdutl` (3.5 and later). */
   readonly tool: string;
@@ -27,23 +27,24 @@ export interface EtcdRestore {
    * cluster a new identity.
    */
   readonly token: string;
-  /** The whole new cluster, in order. */
+  /** All members of the new etcd cluster, in order. */
   readonly members: readonly EtcdMemberAddress[];
   readonly member: EtcdMemberAddress;
-  /** Must not exist. */
+  /** The member's data directory to create. It must not exist yet. */
   readonly dataDir: string;
 }
 
 const OUTPUT_CHARS_MAX = 2_000;
 
-/** A token that no cluster had before. */
+/** Generates a unique value for etcd's initial cluster token. */
 export function freshToken(clusterId: ClusterId): string {
   return `quorate-${clusterId}-${randomBytes(8).toString("hex")}`;
 }
 
 /**
- * Without etcdutl's `--bump-revision` and `--mark-compacted`: the projector needs the revisions between
- * the dump and the snapshot, and processes detect a restore by the cluster's new id.
+ * The restore tool's arguments. They omit `--bump-revision` and `--mark-compacted`, because the
+ * revisions between the PostgreSQL dump and the snapshot must still be copied to the history.
+ * Processes detect the restore by the cluster's new id instead.
  */
 function argumentsOf({ directory, token, members, member, dataDir }: EtcdRestore): string[] {
   return [
@@ -62,7 +63,10 @@ export function etcdRestoreCommand(restore: EtcdRestore): string {
   return isEtcdutl(restore.tool) ? line : `ETCDCTL_API=3 ${line}`;
 }
 
-/** Makes a member's data directory out of a backup that was checked. @throws BackupError EXISTS, ETCD_TOOL */
+/**
+ * Creates an etcd member's data directory from a verified backup.
+ * @throws BackupError EXISTS, ETCD_TOOL
+ */
 export async function restoreEtcdMember(restore: EtcdRestore & AbortOptions): Promise<void> {
   const { tool, signal } = restore;
   const dataDir = resolve(restore.dataDir);

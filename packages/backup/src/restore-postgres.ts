@@ -11,9 +11,9 @@ export interface RestorePostgresParameters extends AbortOptions {
   readonly security?: ServerSecurity | undefined;
   /** Restores even where `default_transaction_read_only` is on. */
   readonly overrideReadOnly?: boolean | undefined;
-  /** The environment of pg_restore and psql. Its PATH finds them. */
+  /** The environment for pg_restore and psql, which are looked up on its PATH. */
   readonly env: NodeJS.ProcessEnv;
-  /** Default: the schema of the backup's cluster. */
+  /** The schema to restore into. Defaults to the schema of the backup's cluster. */
   readonly schema?: string | undefined;
   /** The expected cluster. A backup of another cluster is refused. */
   readonly clusterId?: ClusterId | undefined;
