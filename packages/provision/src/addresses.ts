@@ -2,21 +2,21 @@
 export interface NodeAddresses {
   /** Multiaddr to listen on. */
   readonly listen: string;
-  /** Multiaddr under which others dial it, without its peer id. */
+  /** The multiaddr at which other nodes dial this node, without its peer id. */
   readonly reachable: string;
   readonly api: { readonly host: string; readonly port: number };
 }
 
 /** The addresses of a cluster's nodes and submitter. */
 export interface AddressPlan {
-  /** In the order of the trustees. */
+  /** The nodes' addresses, in the order of the trustees. */
   readonly nodes: readonly NodeAddresses[];
   readonly submitterApi: { readonly host: string; readonly port: number };
 }
 
 /**
- * The submitter's API is at the base port, trustee i at base + i, and its API at base + 100 + i. So
- * up to 100 trustees do not collide.
+ * The default base port. The submitter's API uses the base port itself. Trustee i uses base + i for
+ * gossip and base + 100 + i for its API, so up to 100 trustees do not collide.
  */
 export const BASE_PORT_DEFAULT = 7_600;
 const API_PORT_OFFSET = 100;
@@ -24,7 +24,10 @@ const API_PORT_OFFSET = 100;
 const CONTAINER_NETWORK_PORT = 4_001;
 const CONTAINER_API_PORT = 7_701;
 
-/** All on 127.0.0.1, on the given ports: first the submitter's API, then network and API port of each node. */
+/**
+ * Assigns the given ports on 127.0.0.1: first the submitter's API port, then each node's network
+ * port and API port.
+ */
 export function loopbackAddresses(ports: {
   readonly submitterApi: number;
   readonly nodes: readonly { readonly network: number; readonly api: number }[];

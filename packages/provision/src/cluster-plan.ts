@@ -30,7 +30,7 @@ import { configFile, jsonFile, type PlannedFile, secretFile, tokenFiles } from "
 export interface ChainPlace {
   readonly rpcUrls: readonly string[];
   readonly chainId: number;
-  /** A block tag, or a number of confirmations. */
+  /** When a block counts as final: a block tag, or a number of confirmations. */
   readonly finality: "finalized" | "safe" | number;
   readonly pollMs?: number;
 }
@@ -39,16 +39,19 @@ export interface ChainPlace {
 export interface ClusterRequest {
   readonly clusterId: ClusterId;
   /**
-   * The trustees from their cards. For development, a count instead: this machine then generates
-   * and holds all keys.
+   * The trustees, taken from their public identity files. For development, pass a count instead,
+   * and this machine generates and holds all keys.
    */
   readonly trustees: readonly Trustee[] | number;
   readonly threshold: number;
   readonly rules: Rules;
-  /** Default 64. */
+  /** The width of voted values, in bits. Default 64. */
   readonly valueBits?: ValueBits | undefined;
   readonly precharter?: Charter["precharter"];
-  /** Null for BFT mode, which has no etcd, PostgreSQL or submitter. */
+  /**
+   * The addresses of etcd and PostgreSQL. Null in BFT mode, which uses neither and has no
+   * submitter.
+   */
   readonly servers: { readonly etcdHosts: readonly string[]; readonly postgresUrl: string } | null;
   readonly chain: ChainPlace;
   readonly feeCapGwei?: number | undefined;
@@ -165,8 +168,8 @@ export function planCluster(
 }
 
 /**
- * Marks a key that has signed no block yet. A node with neither this marker nor a journal has lost
- * its disk.
+ * A marker file that says that this key has signed no consensus block yet. A node with neither this
+ * marker nor a journal has lost its disk.
  */
 const NEW_LOG = secretFile("blocks/new", "This key has signed no block. Never restore this file.");
 
@@ -184,8 +187,8 @@ export interface JoinRequest {
 }
 
 /**
- * Generates new keys, a card and a configuration for a joining node, in memory. The node becomes a
- * trustee only once a charter lists it.
+ * Generates new keys, a public identity file (card) and a configuration for a joining node, in
+ * memory. The node becomes a trustee only once a charter lists it.
  */
 export function planJoin({ nodeId, ...told }: JoinRequest): Member {
   return withConfiguration(makeMember(nodeId, told.addresses.reachable), told);

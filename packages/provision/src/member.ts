@@ -14,8 +14,8 @@ import { createVoteSigner, generateSeed } from "@quorate/crypto-sodium";
 import { jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";
 
 /**
- * A trustee and its initial files: its two keys, its tokens, and the card that it gives to the
- * other trustees.
+ * A trustee and its initial files: its two keys, its API tokens, and the public identity file
+ * (card) that it gives to the other trustees.
  */
 export interface Member {
   readonly trustee: Trustee;
@@ -72,7 +72,8 @@ export async function makeRemoteMember(
 }
 
 export function makeEvmKey(): { readonly key: string; readonly address: EvmAddress } {
-  // About one draw in 2^128 is outside the curve's order. The signer then throws.
+  // About one random key in 2^128 is outside the curve's order. That case is not handled here, and
+  // makes the signer throw.
   const key = `0x${bytesToHex(randomBytes(32))}`;
   return { key, address: createLocalSigner({ privateKey: key }).address };
 }

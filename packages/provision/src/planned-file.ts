@@ -2,10 +2,10 @@ import { type ApiToken, createApiToken, formatTokenList } from "@quorate/http/ap
 
 /** One file of a cluster's directory, or of a node's. */
 export interface PlannedFile {
-  /** Relative to the directory, with slashes. */
+  /** The file's path relative to the directory, with forward slashes. */
   readonly path: string;
   readonly content: string;
-  /** Readable by its owner alone. */
+  /** If true, only the file's owner may read it. */
   readonly secret: boolean;
 }
 
@@ -31,8 +31,9 @@ export const secretFile = (path: string, content: string): PlannedFile => ({
 });
 
 /**
- * Makes the tokens of one API, in memory: `ROLE.token`, `read.token`, and their hashes in `tokens.json`.
- * @param guests tokens that the list also accepts, and that other directories hold
+ * Generates the token files of one API, in memory: `ROLE.token`, `read.token`, and their hashes in
+ * `tokens.json`.
+ * @param guests further tokens that the API accepts, whose secrets are stored in other directories
  */
 export function tokenFiles(
   role: "vote" | "operate",
