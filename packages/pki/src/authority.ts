@@ -10,9 +10,12 @@ export interface Certificate {
 }
 
 export interface CertificateRequest {
-  /** Host names or IP addresses. Without any, the certificate is a client's and no server can use it. */
+  /**
+   * The host names or IP addresses that the certificate is valid for. If empty, it is a client
+   * certificate, which no server can use.
+   */
   readonly hosts: readonly string[];
-  /** How long it is valid from now. Default: 730. */
+  /** How many days the certificate is valid from now. Default 730. */
   readonly days?: number;
 }
 
@@ -38,7 +41,8 @@ export async function openAuthority(
   directory: string,
   readText: (file: string) => string = (file) => readFileSync(file, "utf8"),
 ): Promise<Authority> {
-  // Loaded here: few commands need the library, and it needs this polyfill first.
+  // Import lazily, because few commands need the X.509 library. It requires this polyfill to be
+  // loaded first.
   await import("reflect-metadata");
   const x509 = await import("@peculiar/x509");
   const caFile = join(directory, "ca.pem");
@@ -127,7 +131,7 @@ async function writePair(
 ): Promise<Certificate> {
   const [certFile, keyFile] = [`${path}.pem`, `${path}.key`];
   await mkdir(dirname(path), { recursive: true });
-  // A crash must not leave the old certificate beside the new key.
+  // Delete the old certificate first, so that a crash can't leave it beside the new key.
   await rm(certFile, { force: true });
   const key = KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" });
   await writeFile(keyFile, key, { mode: 0o600 });
