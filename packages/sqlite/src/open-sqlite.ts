@@ -1,7 +1,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { NewerFormatError } from "@quorate/core";
 
-/** One kind of SQLite file. */
+/** Describes one kind of SQLite file: its name, its migrations and the advice for its errors. */
 export interface SqliteFormat {
   /** The file's name in messages, such as "the vote journal". */
   readonly name: string;
@@ -48,7 +48,7 @@ const DEFAULT_REMEDIES = {
   other: "check its disk and its permissions",
 };
 
-/** How long an owner and its guests wait for each other's transactions. */
+/** How long a process waits for another process's transaction on the same file. */
 const BUSY_TIMEOUT_MS = 5_000;
 
 /** A file that can't be opened. The message names the file and the remedy. */
@@ -89,8 +89,8 @@ export function openSqlite(path: string, format: SqliteFormat, access: SqliteAcc
 }
 
 /**
- * Checks every page of a file, opening it as a guest. Merely opening a file reads only its first
- * pages.
+ * Checks the integrity of every page of a file, without migrating it. Merely opening a file reads
+ * only its first pages.
  * @throws NewerFormatError, SqliteFileError
  */
 export function verifySqlite(path: string, format: SqliteFormat): void {
