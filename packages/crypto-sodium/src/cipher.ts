@@ -3,7 +3,10 @@ import sodium from "sodium-native";
 
 const TAG_BYTES = 16;
 
-/** ChaCha20-Poly1305 on libsodium. For a small packet, node:crypto takes eight times as long. */
+/**
+ * ChaCha20-Poly1305 implemented with libsodium, because node:crypto takes eight times as long for a
+ * small packet.
+ */
 export const chaCha20Poly1305: Cipher = {
   encrypt(plaintext, nonce, data, key) {
     const sealed = Buffer.allocUnsafe(plaintext.length + TAG_BYTES);
