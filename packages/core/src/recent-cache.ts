@@ -23,7 +23,7 @@ export class RecentCache<Key, Value extends {} | null> {
     return value === undefined ? this.#older.get(key) : value;
   }
 
-  /** @returns the value */
+  /** Caches a value, and returns it. */
   set(key: Key, value: Value): Value {
     if (this.#newer.size >= this.#size) {
       this.#older = this.#newer;

@@ -53,12 +53,12 @@ const RULES: Readonly<Record<ViolationType, string>> = {
 /** Identifies a violation uniquely within a cluster. */
 export type EvidenceId = Pick<Violation, "txId" | "peerId" | "type">;
 
-/** `txId/peerId/TYPE`. */
+/** Formats a violation's id as `txId/peerId/TYPE`. */
 export function evidenceIdText({ txId, peerId, type }: EvidenceId): string {
   return `${txId}/${peerId}/${type}`;
 }
 
-/** Reads `txId/peerId/TYPE`. */
+/** Parses a violation's id from the form `txId/peerId/TYPE`. */
 export function parseEvidenceId(
   text: string,
 ): Result<

@@ -16,7 +16,7 @@ export interface ChangeTerms {
    * epoch.
    */
   readonly validUntilSeconds: number;
-  /** Defaults to the current threshold. */
+  /** How many trustees must agree under the new charter. Defaults to the current threshold. */
   readonly threshold?: number | undefined;
 }
 
