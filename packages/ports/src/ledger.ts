@@ -11,7 +11,7 @@ export interface LedgerFiles {
 }
 
 /**
- * A position in the sequence of decided results: a store revision, and the index of a result within
+ * A position in commit order: a store revision, and the index of a candidate ledger entry within
  * that revision.
  */
 export interface LedgerPosition {
@@ -33,7 +33,7 @@ export interface LedgerHead {
    * those in `kept`.
    */
   readonly oldest: number;
-  /** The position of the first decided result that the ledger has not processed yet. */
+  /** The commit position of the first candidate entry that the ledger has not processed yet. */
   readonly next: LedgerPosition;
 }
 

@@ -47,7 +47,7 @@ export interface NewSubmission {
   readonly value: Value;
   /** The epoch of the charter under which the result was decided. */
   readonly epoch: Epoch;
-  /** etcd revision of the write-once decision. */
+  /** The etcd revision in which this result's final decision was written. */
   readonly decisionRevision: bigint;
 }
 

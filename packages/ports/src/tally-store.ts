@@ -146,7 +146,7 @@ export type Change =
   | {
       readonly kind: "ban";
       readonly peerId: PeerId;
-      /** Null if the key was deleted. Deleting the key does not lift the ban. */
+      /** The new ban, or null if its key was deleted. Deleting the key does not lift the ban. */
       readonly ban: StandaloneViolation["ban"] | null;
     }
   | { readonly kind: "receipts"; readonly receipts: readonly Receipt[] }

@@ -229,7 +229,7 @@ export type CastOutcome =
    */
   | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 
-/** One condition of readiness. */
+/** One health check that contributes to a process's readiness. */
 export interface Check {
   readonly name: string;
   readonly ok: boolean;

@@ -33,7 +33,7 @@ export interface SpanAttributes {
   readonly "quorate.step"?: string;
   /** Distinct votes of the transaction, new ones included. */
   readonly "quorate.votes"?: number;
-  /** Violations found. */
+  /** The number of violations found. */
   readonly "quorate.violations"?: number;
   /** How many transactions shared the round trip. */
   readonly "quorate.batch"?: number;
@@ -58,7 +58,7 @@ export type KnownSpan =
   | "claim";
 
 export interface StartSpanOptions {
-  /** Null for a root of the transaction's trace. */
+  /** The parent span, or null for a root span of the transaction's trace. */
   readonly parent: Span | KnownSpan | null;
   readonly knownAs?: KnownSpan | undefined;
   /** The start time in ms, by the process's monotonic `Clock`. It may be in the past. */
