@@ -9,7 +9,7 @@ interface Row {
   readonly code?: string;
   /** If this error refuses a vote, the reason to put in the node's signed receipt. */
   readonly reason?: Json<typeof receiptReason>;
-  /** For the OpenAPI document, where the message alone does not explain the code. */
+  /** A description for the OpenAPI document, if the message alone does not explain the error. */
   readonly about?: string;
 }
 
