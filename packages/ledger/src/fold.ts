@@ -87,7 +87,10 @@ class State {
   gap: (Kept<"gap"> & LedgerPosition) | null = null;
   anchor: Kept<"anchor"> | null = null;
   readonly facts = new Map<TxId, Fact[]>();
-  /** For each remembered entry's index, the ids that the entry added facts about. */
+  /**
+   * The ids that each recent entry concerns, by entry index. It is used to evict their data when
+   * the entry gets too old.
+   */
   readonly window = new Map<number, readonly TxId[]>();
   weight = 0;
   /** The index of the oldest entry in the window. */

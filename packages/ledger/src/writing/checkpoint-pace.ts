@@ -1,8 +1,8 @@
 /** The interval between two checkpoints under steady traffic, in ms. */
 const INTERVAL_MS = 5_000;
 /**
- * How many checkpoints may be made without delay after an idle period. A single id needs up to
- * three from its first vote to its final result.
+ * How many checkpoints may be made without delay after an idle period. Deciding a single id takes
+ * up to three checkpoints.
  */
 const BURST = 4;
 
