@@ -7,7 +7,7 @@ import { DamagedFileError, PLEDGE, parsePledgedHead } from "./state-files.ts";
 export interface LedgerDamage {
   /** Describes the damage, and names the file. */
   readonly problem: string;
-  /** Null if no safe repair exists. */
+  /** Repairs the damage. Null if no safe repair exists. */
   readonly repair: (() => Promise<void>) | null;
 }
 
