@@ -52,7 +52,10 @@ export class OutcomeIndex {
   readonly #database: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
 
-  /** @throws SqliteFileError, NewerFormatError */
+  /**
+   * Opens the index that belongs to a journal file.
+   * @throws SqliteFileError, NewerFormatError
+   */
   constructor(journalPath: string, access: "owner" | "guest") {
     this.#path = indexPathOf(journalPath);
     if (access === "owner" && !existsSync(this.#path))
