@@ -24,7 +24,7 @@ type StartAnvilParameters = {
   readonly chainId?: number;
   /**
    * How many recent blocks keep their state in memory. Older states are not saved to disk. With a
-   * short block time, the limit is raised to 1,500.
+   * short block time, Anvil raises the limit to 1,500.
    */
   readonly statesMax?: number;
   /** The EVM hard fork, such as "london". Defaults to the newest. */
