@@ -82,7 +82,7 @@ export function openSqlite(path: string, format: SqliteFormat, access: SqliteAcc
     if (access !== "guest") migrate(database, format);
     return database;
   } catch (cause) {
-    // Closing rolls a failed migration back.
+    // Closing the database rolls back a failed migration.
     database?.close();
     throw cause instanceof NewerFormatError ? cause : new SqliteFileError(path, format, cause);
   }
