@@ -145,7 +145,7 @@ function permissionsOf(keys: Keys, role: "node" | "operator"): readonly IPermiss
   const write = (key: Buffer, range_end: Buffer) =>
     ({ permType: "Write", key, range_end }) as const;
   if (role === "operator") return [read, write(keyBytes(keys.config), rangeEnd(keys.config))];
-  // This list must be sorted by key.
+  // The key ranges that a node must not write. This list must be sorted by key.
   const withheld: readonly (readonly [Buffer, Buffer])[] = [
     [keyBytes(keys.batches), rangeEnd(keys.batches)],
     [keyBytes(keys.claims), rangeEnd(keys.claims)],
