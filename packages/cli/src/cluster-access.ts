@@ -64,7 +64,10 @@ export interface ClusterAccess {
   readonly nowSeconds: number;
   /** Opens the configured trustee's EVM key. Returns null for a submitter's configuration. */
   readonly openOwnKey: () => TrusteeKey | null;
-  /** Reads the guards that the node knows. Absent for a cluster whose values are too short for a bridge. */
+  /**
+   * Reads the guards that the node knows. Absent if the cluster has 64-bit values, because a bridge
+   * needs 256-bit values.
+   */
   readonly readGuards?: (() => Promise<readonly ListedGuard[]>) | undefined;
   /**
    * Calls the recorder, and waits until the transaction is mined. `key` pays for gas, and is either

@@ -89,7 +89,8 @@ export const up = command({
     const { keep, detach, typed, rpc, finality, payWith, basePort } = given;
     if (rpc === undefined && (finality ?? payWith) !== undefined)
       throw usageError("--finality and --pay-with need --rpc");
-    // The cluster's processes inherit the variable, and would resolve it in their own directories.
+    // Make the path absolute. The cluster's processes inherit the variable, and would resolve a
+    // relative path in their own directories.
     const headersFile = headersFlag().path ?? process.env[HEADERS_VARIABLE];
     if (headersFile !== undefined) process.env[HEADERS_VARIABLE] = resolve(headersFile);
     const dir = resolve(given.dir);

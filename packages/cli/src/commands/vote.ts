@@ -134,8 +134,8 @@ async function voteOnce(given: Given, asks: boolean, out: Output): Promise<numbe
       answerDryRun(1, conflicts, out, ballot);
       return exitCodeIf(conflicts.length === 0);
     }
-    // Do not ask about a vote that the node will refuse anyway. With `--all`, another node may
-    // accept it.
+    // Do not prompt the user about a vote that the node will refuse anyway. With `--all`, do
+    // prompt, because another node may accept it.
     await confirmConflicts(
       conflicts.filter(({ refused }) => given.all || !refused),
       out,

@@ -39,7 +39,7 @@ export async function play(scenario: Scenario, starting: Promise<LocalCluster>, 
   const { name, expected } = scenario;
   const txId = unwrap(parseTxId(scenario.txId ?? `${name}-tx`));
   let found: Evidence | undefined;
-  /** From the first vote to the final status. */
+  /** The time from the first vote to the final status. */
   let latencyMs: number | null = null;
   let problems: readonly string[];
   try {

@@ -43,9 +43,9 @@ export interface ClusterNeeds {
 
 export interface Scenario extends ClusterNeeds {
   readonly title: string;
-  /** Default: NAME-tx. */
+  /** The id that the scenario votes on. Defaults to the scenario's name followed by `-tx`. */
   readonly txId?: string;
-  /** A misbehaving peer takes the place of the absent trustee. */
+  /** Whether a misbehaving peer runs with the absent trustee's key. */
   readonly impostor: boolean;
   /**
    * The name of a scenario whose cluster this scenario reuses afterwards. That scenario must have

@@ -110,7 +110,10 @@ async function requireFreePorts({
     );
 }
 
-/** The shape of a cluster that is to be resumed. @throws CliError if a flag asks for another */
+/**
+ * The fixed settings of a cluster that is to be resumed, such as its number of trustees.
+ * @throws CliError if a flag asks for different settings
+ */
 export function shapeOf(last: DevSummary, asked: Partial<ClusterShape>): ClusterShape {
   const members = last.etcd?.endpoints.length ?? asked.etcd;
   const shape: ClusterShape = {

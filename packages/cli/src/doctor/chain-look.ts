@@ -15,9 +15,9 @@ import {
 export interface ChainWorld {
   readonly finality: FinalityMode;
   readonly pollMs: number;
-  /** Results in a full batch. */
+  /** Maximum number of results in one batch. */
   readonly batchMax: number;
-  /** Undefined while the charter is unknown. */
+  /** The width of the cluster's values, in bits. Undefined while the charter is unknown. */
   readonly valueBits?: ValueBits | undefined;
   readonly feeCapWei: bigint;
   readonly quiet?: boolean | undefined;
@@ -56,8 +56,8 @@ const HEAD_LAG_WARN_BLOCKS = 5n;
 /** Warn about a slower endpoint, because a submitter waits for several calls at each new block. */
 const LATENCY_WARN_MS = 2_000;
 /**
- * Warn if the balance pays for fewer full batches. This is 2.5 times a window of eight pending
- * batches, which leaves time to fund the account.
+ * Warn if the account's balance pays for fewer full batches than this. It is 2.5 times the eight
+ * batches that may be pending at once, which leaves time to add funds.
  */
 const BATCHES_WARN = 20n;
 /** By default, Geth refuses a transaction that may cost more than this (`--rpc.txfeecap`). */
@@ -75,7 +75,7 @@ export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
 export const NO_KEY = "the account is unknown";
 const NO_ENDPOINT = "no endpoint can be used";
 
-/** The settings, and what the endpoints have said. */
+/** The chain's settings, with each endpoint's report. */
 interface Look extends ChainWorld {
   readonly reports: readonly EndpointReport[];
   /** The newest block that any endpoint has. */

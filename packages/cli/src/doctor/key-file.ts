@@ -59,8 +59,8 @@ export async function checkJournal(name: string, path: string): Promise<DoctorCh
 const SQLITE_HEADER = "SQLite format 3\0";
 
 /**
- * Reads only the header, because a running node locks the database. An empty file passes, because
- * SQLite treats it as a new database.
+ * Checks the vote journal. Only its header is read, because a running node locks the database. An
+ * empty file passes, because SQLite treats it as a new database.
  */
 export async function checkVoteJournal(path: string): Promise<DoctorCheck> {
   const place = await checkJournal("vote journal", path);

@@ -68,7 +68,10 @@ export async function readStoredLog(settings: NodeSettings): Promise<StoredLog> 
   }
 }
 
-/** Checks chain, paying account and the other trustees. The node need not run. */
+/**
+ * Checks a BFT-mode node's chain, its paying account and the other trustees. The node need not be
+ * running.
+ */
 export async function lookAtLog(
   settings: NodeSettings,
   { height, config, known }: StoredLog,

@@ -18,7 +18,7 @@ export interface SenderWorld extends ChainWorld {
   readonly schemaName: string;
   /** Returns the signing key's address, without signing anything. */
   readonly address: () => Promise<EvmAddress>;
-  /** Null when etcd can't be asked. */
+  /** The submitters' leader election. Null if etcd can't be queried. */
   readonly election: Pick<Election, "leader"> | null;
   readonly schema: () => Promise<SchemaState>;
   readonly tablesAheadOfSequences?: (signal: AbortSignal) => Promise<readonly string[]>;
@@ -26,7 +26,10 @@ export interface SenderWorld extends ChainWorld {
 }
 
 const GAPS_SHOWN_MAX = 10;
-/** Warn about a submission that is pending for longer. Finality is faster on every chain in use. */
+/**
+ * Warn about a submission that has been pending for longer than this. Every chain in use reaches
+ * finality sooner.
+ */
 const PENDING_AGE_WARN_MS = 45 * 60_000;
 const NO_DATABASE = "PostgreSQL is not ready";
 

@@ -1,7 +1,7 @@
 import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 
 const DAY_SECONDS = 86_400;
-/** Warn if a store will be full in fewer days. This leaves time to enlarge a disk. */
+/** Warn if a store will be full within this many days, which leaves time to enlarge a disk. */
 const WARN_DAYS = 14;
 /** The setting that gives each server's capacity. A local disk's capacity needs no setting. */
 const CAPACITY_SETTINGS = new Map([

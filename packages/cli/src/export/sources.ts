@@ -12,7 +12,7 @@ import { readPatiently } from "../voting/look-up.ts";
 export interface FinalResult {
   readonly txId: string;
   readonly value: Value;
-  /** The transaction that delivered it, if the source knows it. */
+  /** The chain transaction that delivered the result, if the ledger or submitter knows it. */
   readonly chainTx: string | null;
   /** The value of `--after` that resumes the export after this result. */
   readonly cursor: string;

@@ -51,7 +51,10 @@ type SignerFile = (typeof SIGNER_FILES)[number];
 /** The default of the setting `timeoutMs`. */
 const TIMEOUT_MS = 10_000;
 
-/** Null if no flag names a signer. @throws CliError */
+/**
+ * The remote signer that the flags describe. Null if no flag names one.
+ * @throws CliError
+ */
 export function signerFrom(given: ValuesOf<typeof SIGNER>): RemoteSource | null {
   const { signerUrl: url, signerAddress: address } = given;
   const files = filesOf(given, (file) => file);

@@ -6,7 +6,7 @@ import { renderBridge, renderGuard, renderRoute } from "./observed.ts";
 import { fields, table } from "./table.ts";
 import { paintHealth } from "./transaction.ts";
 
-/** A trustee's state in a word. */
+/** Formats a trustee's state as a short, coloured label. */
 export function paintTrustee(trustee: Partial<TrusteeView>, style: Style): string {
   if (trustee.banned) return style.bad(`banned: ${trustee.banReason ?? "unknown reason"}`);
   if (trustee.absence) return style.warn("absent");

@@ -1,5 +1,5 @@
-// `--rpc-headers-file`, which each command with `--rpc` has. It is apart from use-headers.ts, so
-// that other commands load no chain code.
+// Defines `--rpc-headers-file` for every command that has `--rpc`. This module is separate from
+// use-headers.ts, so that other commands load no chain code.
 
 import type { Command } from "commander";
 import { outputOf, type Terminal } from "../terminal.ts";
@@ -13,7 +13,7 @@ interface HeadersFlag {
 
 let current: HeadersFlag = { path: undefined, warn: () => {} };
 
-/** The flag of the running command. */
+/** The state of `--rpc-headers-file` for the running command. */
 export const headersFlag = (): HeadersFlag => current;
 
 const takesEndpoints = ({ options }: Command): boolean =>
@@ -30,7 +30,10 @@ export function addHeadersFlags(parent: Command): void {
   }
 }
 
-/** Stores the flag's value before a command runs. @returns whether it or the environment names a file */
+/**
+ * Stores the value of `--rpc-headers-file` before a command runs.
+ * @returns whether the flag or the environment names a file
+ */
 export function readHeadersFlag(command: Command, terminal: Terminal): boolean {
   const { rpcHeadersFile: path } = command.optsWithGlobals<{ rpcHeadersFile?: string }>();
   current = { path: path || undefined, warn: outputOf(terminal, false).warn };

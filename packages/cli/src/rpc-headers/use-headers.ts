@@ -9,10 +9,13 @@ import { usageError } from "../failure.ts";
 import { isInside, nameFrom } from "../keys/directories.ts";
 import { headersFlag, HEADERS_VARIABLE } from "./flag.ts";
 
-/** The name of the copy in a process's directory. */
+/** The file name under which the RPC headers file is copied into a process's directory. */
 const HEADERS_COPY = "rpc-headers.txt";
 
-/** The file in use, so that a command that loads its configuration twice warns only once. */
+/**
+ * The headers file in use. It is cached so that a command that loads its configuration twice warns
+ * only once.
+ */
 let inUse: { readonly file: HeadersFile; readonly flag: object } | null = null;
 
 /**
@@ -47,8 +50,8 @@ export function givenHeaders(): { readonly path: string; readonly text: string }
 }
 
 /**
- * The setting that gives a process the headers of `givenHeaders`. It names a file in the process's
- * directory, because a container sees only that directory.
+ * The `rpcHeadersFile` setting for a process, if the user gave a headers file. It names a file in
+ * the process's directory, because a container sees only that directory.
  */
 export function headersSetting(directory: string): { readonly rpcHeadersFile?: string } {
   const given = givenHeaders();
@@ -57,7 +60,10 @@ export function headersSetting(directory: string): { readonly rpcHeadersFile?: s
   return { rpcHeadersFile: isOwn ? nameFrom(directory, given.path) : HEADERS_COPY };
 }
 
-/** Writes the copy that `headersSetting` names, if it names one. */
+/**
+ * Copies the user's RPC headers file into a process's directory, if `headersSetting` refers to such
+ * a copy.
+ */
 export async function copyHeaders(directory: string, note: (text: string) => void): Promise<void> {
   const given = givenHeaders();
   if (given === null || isInside(directory, given.path)) return;

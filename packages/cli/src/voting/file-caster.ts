@@ -8,8 +8,8 @@ import { usedBefore } from "./conflicts.ts";
 import { lookUp } from "./look-up.ts";
 
 /**
- * Maximum number of undecided ids at once. It is half of a trustee's quota of ids whose deadline
- * has not started, and takes a cluster a few seconds to decide.
+ * Maximum number of undecided ids at once. This is half of the ids that one trustee may have open
+ * without a running deadline, and a cluster decides that many in a few seconds.
  */
 export const WINDOW = 1_024;
 /**
@@ -168,7 +168,8 @@ export class FileCaster {
     const batch = [...this.#unrecorded].slice(0, this.#batchSize);
     if (batch.length === 0) return;
     await this.#send(batch);
-    // Keep the batch size: parked votes expire unless all of them are repeated.
+    // Do not shrink the batch: votes that the node has queued ("parked") expire unless all of them
+    // are sent again.
     if (this.#parkedForMs !== null) return;
     const wasRefused = batch.every((vote) => this.#unrecorded.has(vote));
     this.#batchSize = wasRefused

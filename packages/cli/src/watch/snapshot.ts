@@ -22,7 +22,7 @@ export interface Snapshot {
   readonly atMs: number;
   readonly nodeUrl: string;
   readonly node: Asked<NodeStatus>;
-  /** Newest first. Null if the node does not answer. */
+  /** The node's recent transactions, newest first. Null if the node does not answer. */
   readonly transactions: readonly WatchedTransaction[] | null;
   readonly submitterUrl: string;
   readonly submitter: Asked<SenderView>;

@@ -1,5 +1,6 @@
-// Reads an adapter's path, which identifies the one application that it serves, and checks that
-// `source.where` matches that path.
+// Reads an adapter's path: the origin chain, sender, destination chain and recipient of the one
+// application that the adapter serves. Also checks that the filter `source.where` matches that
+// path.
 
 import {
   argumentFilterOf,
@@ -36,7 +37,10 @@ export async function readPath(consumer: ContractAt): Promise<ReadonlyMap<string
 export const argumentNamed = (group: Tree, name: string): unknown =>
   Object.entries(group).find(([key]) => bareName(key) === name)?.[1];
 
-/** The path in the file's arguments, given whole or member by member. Empty unless it is complete. */
+/**
+ * The adapter's path according to the bridge file's constructor arguments, given as one struct or
+ * as separate members. Empty if any member is missing.
+ */
 export function plannedPath({ bridge }: BridgeFile): ReadonlyMap<string, bigint> {
   const whole = argumentNamed(bridge.arguments, "path");
   const path = new Map<string, bigint>();

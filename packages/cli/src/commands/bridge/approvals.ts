@@ -24,13 +24,19 @@ export const BASIC_GUARD: DoctorCheck = check(
 const writtenApprovals = (bridge: Bridge): unknown =>
   Object.entries(bridge.arguments).find(([name]) => bareName(name) === APPROVALS_ARGUMENT)?.[1];
 
-/** The file's k. Null if the file has none, or if it is not a whole number. */
+/**
+ * The number of required approvals (k) in the bridge file. Null if it is missing or not a whole
+ * number.
+ */
 export function approvalsOf(bridge: Bridge): number | null {
   const required = integerOf(writtenApprovals(bridge));
   return required === null ? null : Number(required);
 }
 
-/** Sets k to t + 1 if the constructor takes k and the file omits it. */
+/**
+ * Defaults the number of required approvals to the cluster's threshold plus one, if the constructor
+ * takes that argument and the bridge file omits it.
+ */
 export function withDefaultApprovals(
   file: BridgeFile,
   artifact: Artifact,
@@ -51,8 +57,8 @@ function takesApprovals({ abi, isApprovalGuard }: Artifact): boolean {
 }
 
 /**
- * Checks k before a deployment.
- * @param allowsFew reduces an unsafe or unverified k to a warning
+ * Checks the number of required approvals before a deployment.
+ * @param allowsFew reports an unsafe or unverified number as a warning instead of a failure
  */
 export function checkPlannedApprovals(
   bridge: Bridge,
@@ -91,7 +97,10 @@ export function checkPlannedApprovals(
   return [fail(`${risk}.${remedy} ${OVERRIDE_ADVICE}`)];
 }
 
-/** Compares the contract's k with the file's. @param found null for a basic guard */
+/**
+ * Compares the number of approvals that the contract requires with the number in the bridge file.
+ * @param found the contract's number, or null for a basic guard, which has no approvals
+ */
 export function compareApprovals(bridge: Bridge, found: number | null): readonly DoctorCheck[] {
   const { ok, fail } = verdicts(KEY);
   const expected = approvalsOf(bridge);
@@ -101,8 +110,8 @@ export function compareApprovals(bridge: Bridge, found: number | null): readonly
 }
 
 /**
- * Warns about a deployed guard that matches the file but is still risky: a basic guard, a k that is
- * too low, or no spare guardian.
+ * Warns about a deployed guard that matches the bridge file but is still risky: it requires no
+ * approvals, too few, or those of all its guardians.
  */
 export function adviseOnApprovals(
   bridge: Bridge,

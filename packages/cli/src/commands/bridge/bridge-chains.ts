@@ -45,11 +45,14 @@ export interface BridgeChains {
   readonly at: (address: string) => ContractAt;
 }
 
-/** An allowance from the bridge file, with its key in that file and the asset's unit. */
+/**
+ * An allowance (a guard's rate limit for one asset) from the bridge file, with its key in that file
+ * and the asset's unit.
+ */
 export type PlannedAllowance = Allowance & { readonly key: string; readonly unit: AssetUnit };
 
 const TIMEOUT_MS = 10_000;
-/** A guard's capacity is a uint128. */
+/** The maximum capacity of a guard's rate limit, which the contract stores as a uint128. */
 const CAPACITY_MAX = 2n ** 128n - 1n;
 
 const chainAt = (rpcUrls: readonly string[], chainId: number): AgreedChain =>

@@ -32,8 +32,8 @@ export interface BridgeAccess {
 }
 
 /**
- * Warn about a shorter guard delay. To expose a forged hold, a watch needs the source's finality
- * time plus its own margin.
+ * The minimum advised delay of a guard's held payments. To detect a forged payment, a watch needs
+ * the source chain's finality time plus its own safety margin.
  */
 const DELAY_SECONDS_ADVISED = 3_600;
 const SET_RESULT = "setResult(string,string,uint256)";
@@ -178,8 +178,8 @@ export async function checkPlan(
 }
 
 /**
- * An adapter that vouches for a number of confirmations needs a `source.finality` that waits for at
- * least as many.
+ * Checks `source.finality` for an adapter that attests a number of block confirmations: the
+ * observers must wait for at least that many.
  */
 function checkFinality(
   { finality }: Bridge["source"],
@@ -250,8 +250,8 @@ export async function checkDeployment(access: BridgeAccess): Promise<readonly Do
 }
 
 /**
- * Checks that `deployment.block` is not after the real deployment. Watches start at that block, and
- * would never see earlier holds.
+ * Checks that `deployment.block` is not after the real deployment. Watches start reading the
+ * guard's events at that block, so they would miss payments that were held earlier.
  */
 async function checkBlock(
   { chains }: BridgeAccess,

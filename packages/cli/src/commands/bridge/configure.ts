@@ -262,8 +262,8 @@ export const configure = group({ observer, watch, relay }, (self) => {
 });
 
 /**
- * The setting for a given RPC headers file. Without one, the configuration keeps its own file, and
- * the command uses that.
+ * Returns the `rpcHeadersFile` setting if the user gave a headers file. Otherwise the existing
+ * configuration keeps its headers file, and this command sends those headers too.
  * @throws CliError
  */
 function chooseHeaders(directory: string, before: Tree): Tree {
@@ -304,7 +304,10 @@ async function trusteeIn(directory: string): Promise<readonly Account[]> {
   return [{ role: "trustee", name: nodeId, address: evmAddress }];
 }
 
-/** The key of the bridge's watch. @throws CliError */
+/**
+ * Chooses the guardian key with which the bridge's watch signs.
+ * @throws CliError
+ */
 function watchKey(
   given: Parameters<typeof chooseKey>[0],
   directory: string,

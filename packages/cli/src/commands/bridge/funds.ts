@@ -42,8 +42,8 @@ export const guardiansOf = ({ guard }: Bridge): readonly Account[] =>
   }));
 
 /**
- * The balance that a role needs for one call. A guardian that approves also needs its reserve for
- * pauses, because a watch never spends that reserve on approvals.
+ * The balance that an account in this role needs for one call. A guardian that approves payments
+ * also needs a reserve for pausing the guard, which its watch never spends on approvals.
  */
 async function minimumBalanceOf(
   { file, chains }: BridgeAccess,

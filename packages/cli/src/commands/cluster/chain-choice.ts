@@ -46,7 +46,7 @@ export async function chooseChain(given: {
   readonly rpc: readonly string[];
   readonly chainId?: number | undefined;
   readonly finality?: Finality | undefined;
-  /** Default 64. */
+  /** The width of the cluster's values, in bits. Defaults to 64. */
   readonly valueBits?: ValueBits | undefined;
   /** The advice to print if no endpoint answers, for a command that has no `--chain-id`. */
   readonly ifSilent?: string;

@@ -16,8 +16,8 @@ import { useRpcHeaders } from "../../rpc-headers/use-headers.ts";
 import { readCharterFile } from "../../signed-files.ts";
 
 /**
- * Accepts a cluster's directory, or its `charter.json` or `cluster.json`. The pre-charter release's
- * commands took the path of `cluster.json`.
+ * Accepts a cluster's directory, or the `charter.json` or `cluster.json` in it. Old scripts may
+ * pass `cluster.json`, as the release before charters required.
  */
 export const directoryOf = (path: string): string =>
   ["cluster.json", "charter.json"].includes(basename(path)) ? dirname(path) : path;

@@ -32,7 +32,7 @@ export const COMPOSE_TRUSTEES = 5;
 /** The uid of the image's own user, which runs the containers if root creates the cluster. */
 const IMAGE_USER = 1_000;
 
-/** False for a cluster in BFT mode. */
+/** Whether the cluster in this directory has a submitter, which is only the case in etcd mode. */
 export const hasSubmitter = (directory: string): boolean =>
   Object(peekConfig(join(directory, "trustee-1", "node.json"))).order !== "trustees";
 

@@ -11,7 +11,7 @@ import { table } from "../../render/table.ts";
 export interface Process {
   readonly name: string;
   readonly kind: "node" | "submitter";
-  /** The newest version that it understands; null while it is offline. */
+  /** The newest data or rules version that the process supports. Null while it is offline. */
   readonly understands: number | null;
   readonly state: "ready" | "outdated" | "offline" | "banned" | "left-out";
 }

@@ -38,7 +38,10 @@ export const upgradeCluster = command({
     withCluster(config, out, (cluster) => upgradeAction(request, out, cluster)),
 });
 
-/** @returns the exit code */
+/**
+ * Raises the version of the cluster's data in etcd, if all processes support it.
+ * @returns the exit code
+ */
 export async function upgradeAction(
   { dryRun, without }: UpgradeRequest,
   out: Output,

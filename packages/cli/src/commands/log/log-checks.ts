@@ -14,15 +14,18 @@ import { COMMAND } from "../../command-name.ts";
 import { CliError } from "../../failure.ts";
 import type { Output } from "../../terminal.ts";
 
-/** An older status is treated as missing. A running node stores its status every 2 s. */
+/**
+ * Maximum age of a node's stored status, beyond which it is treated as missing. A running node
+ * stores its status every 2 s.
+ */
 const STATUS_AGE_MS_MAX = 15_000;
 
 /** The minimum number of trustees that tolerates one Byzantine node. */
 const TRUSTEES_MIN = 4;
 
 /**
- * An ordinary charter must leave room in the restart block for this many restart charters: one
- * restart, and two that correct it.
+ * A restart of the BFT log puts all pending charters into one block. An ordinary charter must leave
+ * room there for this many more charters: one for the restart, and two to correct it.
  */
 const RESTARTS_RESERVED = 3;
 
@@ -59,8 +62,8 @@ export function nameOf(
 }
 
 /**
- * The restart that this node would propose.
- * @throws CliError unless the node itself is halted
+ * The plan for restarting the halted BFT log, as this node would propose it.
+ * @throws CliError unless this node is halted
  */
 export function ownPlan(next: Charter, cluster: ClusterAccess): RestartPlan {
   const status = statusOf(cluster);
@@ -97,7 +100,11 @@ export function checkPendingCharters(next: Charter, { log, config }: ClusterAcce
   );
 }
 
-/** A trustee signs a restart only if its own node finds the same last block. @throws CliError */
+/**
+ * Checks a charter that restarts the BFT log. A trustee signs it only if its own node agrees on the
+ * log's last block.
+ * @throws CliError
+ */
 export function checkRestart(charter: Charter, out: Output, cluster: ClusterAccess): void {
   if (charter.restart === undefined) return;
   const { restart, missing, signersLacking, mayLoseBlocks } = ownPlan(charter, cluster);

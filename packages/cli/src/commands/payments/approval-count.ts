@@ -21,7 +21,10 @@ export const ALLOW_FEW_APPROVALS = toggle(
 
 export const OVERRIDE_ADVICE = "To accept that risk, add --allow-few-approvals";
 
-/** Says why k does not protect against a theft of t trustees' machines. Null if it does. */
+/**
+ * Explains why the required number of approvals is too low to stop a thief who controls `threshold`
+ * trustees' machines. Null if it is high enough.
+ */
 export function whyTooFew(required: number, threshold: number): string | null {
   if (required > threshold) return null;
   return `k = ${required} is not above the cluster's threshold t = ${threshold}. A thief who takes t trustees' machines has their guardian keys too, and can approve a forgery of all funds`;

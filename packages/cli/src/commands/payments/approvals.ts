@@ -1,4 +1,4 @@
-// Reads which guardians have approved a hold, and which have not.
+// Reads which guardians have approved a held (timelocked) payment, and which have not.
 
 import type { GuardReader } from "@quorate/chain-evm/internal";
 import type { Hex } from "@quorate/ports";
@@ -26,7 +26,11 @@ export async function readApprovalRule(
   return required === null ? null : { required, guardians: await guard.guardianAddresses(block) };
 }
 
-/** @param lack completes "a basic guard, which …" @throws CliError for a basic guard */
+/**
+ * Reads the guard's approval rule, for a command that needs one.
+ * @param lack the end of the error message "… is a basic guard, which …"
+ * @throws CliError if the guard does not use approvals
+ */
 export async function requireApprovalGuard(
   { history: { guard }, block }: GuardAccess,
   lack: string,

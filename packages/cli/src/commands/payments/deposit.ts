@@ -124,8 +124,8 @@ async function findAtAnyRoute(
     lookUps.map(async (one) => (await one).find(hash, signal)),
   );
   const found = results.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-  // An old guard's route and its successor's read the same source, so ignore those that exclude the
-  // deposit.
+  // A replaced guard's route and its successor's route read the same source, so ignore the routes
+  // that exclude this deposit.
   const served = found.filter(({ logs }) => logs.some(({ stage }) => stage !== "excluded"));
   if (served.length > 1)
     throw usageError("the transaction has deposits of several routes: name one with --route");
@@ -163,8 +163,8 @@ function describeUndelivered({ logs }: Deposit): string | null {
 }
 
 function describeProgress({ logs, isGuard }: Deposit): string | null {
-  // A displaced log becomes payable again only through a guard's move. Without a guard, stop
-  // waiting.
+  // A log is `displaced` if a forged log was paid in its place. It becomes payable again only when
+  // a guard moves to a new cluster, so without a guard, stop waiting.
   const hopeless: readonly Stage[] = isGuard ? ["excluded"] : ["excluded", "displaced"];
   const open = logs.find((log) => !isDone(log) && !hopeless.includes(log.stage));
   if (open === undefined) return null;

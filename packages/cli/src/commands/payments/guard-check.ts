@@ -31,11 +31,14 @@ import { assetOf, timeOf } from "./words.ts";
 
 export interface Finding extends PaymentEvent, AssetUnit {
   readonly verdict: CheckVerdict;
-  /** The finding belongs to an earlier theft, and is not evidence against the current cluster. */
+  /**
+   * Whether the finding belongs to an earlier theft, and so is not evidence against the current
+   * cluster.
+   */
   readonly isOld: boolean;
   /**
-   * The owner has settled the deposit with this KEY, so this payment no longer blocks a real
-   * deposit.
+   * Whether the owner has settled the real deposit outside the guard, so that this payment no
+   * longer blocks it.
    */
   readonly isSettled: boolean;
   /** The time of the event's block on the guard's chain. Null if the endpoints do not serve it. */
@@ -85,8 +88,8 @@ interface Scope {
 }
 
 /**
- * Compares each payment whose KEY is still spent, and each open hold, with the final receipt on the
- * source chain.
+ * Looks for forgeries: compares each payment that still marks its deposit as spent, and each
+ * payment that is still held, with the final receipt on the source chain.
  */
 export async function compareWithSource(
   access: GuardAccess,
@@ -99,8 +102,8 @@ export async function compareWithSource(
   const { events, omission, ...searched } = await searchEvents(access, { kinds, fromBlock }, out);
   const lateStart = omission === null ? whyStartIsLate(events, access, fromBlock) : null;
   if (lateStart !== null) out.warn(lateStart);
-  // For `guard resume`, a late start makes the check incomplete rather than just warning, because
-  // watches ignore all payments from before a resume.
+  // If the event search started too late, `guard resume` treats the check as incomplete instead of
+  // only warning. After a resume, watches ignore all earlier payments.
   const incomplete = stall ?? omission ?? (isOfPresentCluster ? lateStart : null);
   const firstRecorder = await firstRecorderOf(events, access, out);
   const isOld = oldClaimsAmong(events, firstRecorder);
@@ -138,8 +141,9 @@ function whyStartIsLate(
 }
 
 /**
- * The recorder that the guard used before the first move among the events. No event names it, so it
- * is read from the state before that move. Null without a move, or if that state is unavailable.
+ * The recorder that the guard used before its first move to another cluster among these events. No
+ * event names that recorder, so it is read from the state before the move. Null without a move, or
+ * if that state is unavailable.
  */
 async function firstRecorderOf(
   events: readonly GuardEvent[],

@@ -94,7 +94,7 @@ export async function searchEvents(
 }
 
 /**
- * The open holds, in chain order.
+ * The payments that the guard still holds, in chain order.
  * @param events must include the kinds `held` and `moved`
  */
 export async function openHoldsAmong(

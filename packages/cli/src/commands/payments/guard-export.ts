@@ -38,7 +38,10 @@ import {
 } from "./route-access.ts";
 import { depositedUnitOf } from "./units.ts";
 
-/** Only an approval guard can settle a deposit. */
+/**
+ * An approval guard's export has an extra column, because only such a guard lets its owner settle a
+ * deposit by hand.
+ */
 const APPROVAL_GUARD_COLUMNS = [...COLUMNS, "settled"];
 
 const INPUTS = {

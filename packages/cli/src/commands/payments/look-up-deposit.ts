@@ -69,27 +69,34 @@ export interface LogStanding {
    * delay.
    */
   readonly heldUntil: string | null;
-  /** Why presenting a recorded or matured log would fail now. Null if no failure is known. */
+  /**
+   * Why submitting this log to the consumer for payment would fail now, although it is recorded or
+   * its delay has ended. Null if no failure is known.
+   */
   readonly refusal: string | null;
   /**
-   * The transaction that spent the log's KEY. Null if there is none, or the endpoints can't find
-   * it.
+   * The transaction in which the consumer marked this deposit as spent. Null if there is none, or
+   * the endpoints can't find it.
    */
   readonly payment: (Inclusion & { readonly final: boolean }) | null;
-  /** What the guard has paid or holds for the log, in the smallest unit. Null before either. */
+  /**
+   * The payment that the guard has made or holds for the log, in the asset's smallest unit. Null if
+   * there is none yet.
+   */
   readonly payout: Payout | null;
   /** The log's own recipient and amount, if its event has such arguments, with the deposited asset's unit. */
   readonly logged: Logged | null;
-  /** Null unless an approval guard holds the log. */
+  /** The guardians' approvals of the held payment. Null unless an approval guard holds it. */
   readonly approvals: HoldApprovals | null;
   /**
-   * Null unless the owner has settled the log's KEY. The stage is then `paid`, or `displaced` if
-   * the settlement was for another log.
+   * The owner's declaration that this deposit is paid outside the guard, or null if there is none.
+   * With a settlement the stage is `paid`, or `displaced` if the settlement was for a different
+   * log.
    */
   readonly settlement: Settlement | null;
   /**
-   * Null unless the consumer is an adapter without a guard. For an adapter, the stage `paid` means
-   * attested.
+   * Whether the third-party bridge has delivered the message. Null unless the consumer is an
+   * adapter without a guard. For an adapter, the stage `paid` only means attested.
    */
   readonly delivery: Delivery | null;
 }
@@ -245,8 +252,8 @@ export class DepositLookUp {
       return await this.#spentStandingOf(log, known, reads);
     if (stage.kind === "paid" || stage.kind === "displaced") {
       const settlement = await this.#settlementOf(known, reads);
-      // Any payment with a settled KEY was for a forged log, and must not be shown as this log's
-      // payment.
+      // If the owner has settled this deposit, any payment under its key was for a forged log, and
+      // must not be shown as this log's payment.
       const paid = settlement === null ? await reads.history.paymentOf(known.key) : null;
       const payment = await this.#withFinality(paid, reads);
       return { ...known, stage: stage.kind, payment, settlement };
@@ -259,8 +266,8 @@ export class DepositLookUp {
   }
 
   /**
-   * Works out whether a spent KEY was spent on this log or on a forged one. A consumer without a
-   * guard stores only that the KEY is spent, and not for which content.
+   * The consumer has marked this deposit's key as spent. Works out whether it paid this log or a
+   * forged one, since a consumer without a guard does not store which content it paid.
    */
   async #spentStandingOf(log: ObservedLog, known: LogStanding, reads: Reads): Promise<LogStanding> {
     const { consumer, adapter, history, head, signal } = reads;
@@ -283,7 +290,8 @@ export class DepositLookUp {
       spending = attestation?.at ?? null;
     }
     isOwn ??= attempt !== null || !(await consumer.hasOnlyOtherRecords(log, this.#attempts));
-    // At a repeatable DVN, the transaction that first spent the KEY may have presented another log.
+    // A repeatable LayerZero verifier accepts the same key more than once, so the first transaction
+    // with this key may have carried another log.
     if (adapter?.isRepeatable !== true) spending ??= await history.spendingOf(key, log);
     const payment = await this.#withFinality(spending, reads);
     return { ...known, stage: isOwn ? "paid" : "displaced", payment };
@@ -318,7 +326,8 @@ export class DepositLookUp {
         { signal },
       );
       if (simulation.kind !== "refused") return null;
-      // The simulation sees a newer block than the stage. A relay may have presented the log since.
+      // The simulation runs at a newer block than the one that the stage was read from, so a relay
+      // may have submitted the log in between.
       const isOvertaken = /\b(StillHeld|AlreadySpent)\(/.test(simulation.reason);
       if (isOvertaken) return null;
       const token = hasTokenAmount(simulation.reason)
@@ -346,7 +355,8 @@ export class DepositLookUp {
   ): Promise<Settlement | null> {
     const { guard } = history;
     if (rule === null || (await guard.settledHashOf(key, head)) === null) return null;
-    // If this log was paid, the settlement is for another log with the same KEY.
+    // If this log itself was paid, the owner's settlement must be for another log with the same
+    // key.
     if ((await guard.paidHashOf(key, head)) === logHash) return null;
     // Finality is read first, so that no reorg can remove the event between the two reads.
     const final = await this.#chain.finalBlock(this.#place.destination.finality, { signal });
@@ -436,7 +446,10 @@ interface Reads {
   readonly adapter: Adapter | null;
   readonly history: ConsumerHistory;
   readonly head: number;
-  /** Null unless the consumer is an approval guard. */
+  /**
+   * The guard's guardians, and how many must approve. Null unless the consumer is an approval
+   * guard.
+   */
   readonly rule: ApprovalRule | null;
   readonly signal: AbortSignal;
 }

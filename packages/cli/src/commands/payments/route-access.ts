@@ -81,13 +81,16 @@ export interface Destination {
   readonly consumer: EvmAddress;
   readonly finality: FinalityMode;
   readonly timeoutMs: number;
-  /** `watch.quorum`, if these are the watch's endpoints. The default is a majority. */
+  /**
+   * How many endpoints must agree: the setting `watch.quorum`, if these are the watch's endpoints.
+   * The default is a majority.
+   */
   readonly watchQuorum?: number | undefined;
   readonly quiet?: boolean | undefined;
   readonly leastTipGwei?: number | undefined;
   /**
-   * `function` comes from a relay's configuration or a bridge file, and `gasMax` only from a
-   * relay's.
+   * The consumer's function that pays a log, from a relay's configuration or a bridge file.
+   * `gasMax` comes only from a relay's configuration.
    */
   readonly function?: string | undefined;
   readonly gasMax?: bigint;
@@ -98,8 +101,8 @@ export interface RoutePlace {
   readonly destination: Destination;
   readonly watch: WatchSettings | null;
   /**
-   * Set only if the route was read from the guard, without a configuration. Then only the event's
-   * topic is known, and the source's finality is assumed.
+   * The topic of the source's event. Set only if the route was read from the guard, without a
+   * configuration. Then the rest of the event is unknown, and the source's finality is assumed.
    */
   readonly topic?: Hex;
 }
@@ -352,7 +355,10 @@ export async function openGuard(given: Given, rank?: "pause"): Promise<GuardAcce
   };
 }
 
-/** The hash of the log for which the owner has settled a KEY outside the bridge, or null. */
+/**
+ * The hash of the log that the owner has settled outside the bridge under this deposit key, or
+ * null.
+ */
 export async function settledHashOf(
   { history, block, isApprovalGuard }: GuardAccess,
   key: Hex,

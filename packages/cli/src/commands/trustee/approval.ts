@@ -55,7 +55,7 @@ export interface ApproveOptions {
   readonly payWith?: string | undefined;
   /** File to which the charter and its signatures are written, for passing to other trustees. */
   readonly out?: string | undefined;
-  /** Processes that need not understand a new version of the rules. */
+  /** The processes to leave out of the check that all processes support a new rules version. */
   readonly without?: readonly string[] | undefined;
 }
 

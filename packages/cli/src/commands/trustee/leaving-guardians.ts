@@ -64,8 +64,9 @@ function warningOf(
   const place = `--guard ${address} --rpc URL`;
   if (guardians === null)
     return `guard ${address} may trust ${who} as a guardian, but its guardians can't be read. See: ${COMMAND} guard status ${place}`;
-  // Guardians are self-reported, so the remaining trustees' reports take precedence. Otherwise a
-  // departing trustee could get another's guardian removed by reporting it as its own.
+  // Each trustee reports its own guardian address unverified, so the remaining trustees' reports
+  // take precedence. Otherwise a departing trustee could claim another trustee's guardian, and get
+  // it removed.
   const staying = reports.filter(({ nodeId }) => haveLeft || !leavers.includes(nodeId));
   const leaving = (haveLeft ? formerReports : reports).filter(({ nodeId }) =>
     leavers.includes(nodeId),

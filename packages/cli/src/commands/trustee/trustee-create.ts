@@ -263,7 +263,10 @@ function settingsLike(file: string): NodeSettings {
   throw new CliError(`${file} is not a node's configuration: ${describeProblems(loaded.error)}`);
 }
 
-/** The same kinds of credentials as the other node has, in the files that `secure-etcd` makes. */
+/**
+ * The new node's etcd settings: the hosts and kinds of credentials of an existing node, with the
+ * file names that `secure-etcd` creates.
+ */
 function etcdLike({ etcd }: NodeSettings, userName: NodeId): NonNullable<ClusterPlace["etcd"]> {
   const { caFile, ...own } = CERTIFICATE_FILES;
   return {

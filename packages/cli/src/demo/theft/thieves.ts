@@ -35,7 +35,7 @@ export class Thieves {
    * loss.
    */
   static readonly RECIPIENT = `0x${"bad0".repeat(10)}`;
-  /** The charter that the thieves sign under. `signers` holds its stolen keys. */
+  /** The charter that the thieves sign under. `signers` holds the stolen keys of its trustees. */
   charter: Charter;
   signers: readonly CertificateSigner[];
   readonly #stage: GuardedStage;
@@ -54,8 +54,8 @@ export class Thieves {
   }
 
   /**
-   * A copy of a real deposit that pays this amount to the thieves. It keeps the deposit's KEY,
-   * which identifies the log's position on the source chain.
+   * Forges a copy of a real deposit that pays this amount to the thieves. The copy has the
+   * deposit's key, which identifies the log's position on the source chain.
    */
   swap(deposit: ObservedLog, amountWei: bigint): ObservedLog {
     const { transactionHash, ordinal, topics } = deposit;
@@ -81,7 +81,10 @@ export class Thieves {
     await this.callRecorder(encodeDelivery({ charter, certificate: { batch, signatures } }));
   }
 
-  /** @returns `paid`, `held`, or the name of the guard's error */
+  /**
+   * Submits a log to the guard for payment.
+   * @returns `paid`, `held`, or the name of the guard's error
+   */
   async present(log: ObservedLog, attempt: number): Promise<string> {
     const { bridge, destination } = this.#stage;
     const { privateKey } = accountOf(destination, "thieves");

@@ -36,7 +36,10 @@ export async function checkApprovals(
   return [...checks, ok(`${guardian.address} is a guardian, and can pay for an approval`)];
 }
 
-/** @param rule null for a basic guard */
+/**
+ * Checks the guard's number of required approvals.
+ * @param rule null for a basic guard, which has no approvals
+ */
 export function checkApprovalRule(
   rule: ApprovalRule | null,
   threshold: Threshold,

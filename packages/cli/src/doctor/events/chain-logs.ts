@@ -9,11 +9,17 @@ import { type DoctorCheck, PART_TIMEOUT_MS, probe, verdicts } from "../check.ts"
  * requests.
  */
 const SEARCH_MS = 30_000;
-/** The index of spent keys reads one range of blocks a second. */
+/**
+ * The number of block ranges that a node reads per day, at one per second, while it builds its
+ * index of the results on the chain.
+ */
 const STEPS_A_DAY = 86_400n;
 const CONSEQUENCE = "or this node can't vote during a chain outage once results leave etcd";
 
-/** Whether each endpoint serves the recorder's old and new events, which fill the index of spent keys. */
+/**
+ * Checks that each endpoint serves the recorder's old and new events, from which a node builds its
+ * index of the results on the chain.
+ */
 export async function checkChainLogs(
   { rpcUrls, contractAddress }: Pick<NodeSettings["chain"], "rpcUrls" | "contractAddress">,
   clock: Clock,

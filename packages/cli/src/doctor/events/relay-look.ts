@@ -67,7 +67,10 @@ export async function lookAtRelay(
   return checks.flat();
 }
 
-/** Only the running relay knows which payments wait, and why. */
+/**
+ * Turns the running relay's failed checks about delayed payments into warnings. Only that process
+ * knows which payments wait, and why.
+ */
 function checkDelays(checks: readonly Check[]): readonly DoctorCheck[] {
   return checks
     .filter(({ name, ok }) => !ok && [...DELAY_CHECKS, CHANNEL_CHECK].includes(name))

@@ -2,7 +2,10 @@ import { localOrigin } from "@quorate/ports";
 import { type DoctorCheck, probe, verdicts } from "../check.ts";
 
 const MONTH_SECONDS = 30 * 86_400;
-/** In a shorter time, the calls of the start are a large part of the count. */
+/**
+ * Minimum uptime for a reliable estimate. Before that, the calls made during start-up distort the
+ * rate.
+ */
 const SETTLED_SECONDS = 600;
 const SERIES = /^chain_rpc_calls_total\{(.*)\} (\S+)$/gm;
 
@@ -10,8 +13,8 @@ const SERIES = /^chain_rpc_calls_total\{(.*)\} (\S+)$/gm;
 const { ok } = verdicts("rpc calls");
 
 /**
- * Estimates a month's RPC calls from the counters of the process. It gives no check unless the
- * process runs here, because the calls depend on the chain and the traffic, not only on settings.
+ * Estimates a month's RPC calls from the running process's counters. Returns no check if the
+ * process is not running here, because the settings alone do not determine the number of calls.
  */
 export async function askRpcCalls(
   api: { readonly host: string; readonly port: number },
@@ -23,7 +26,10 @@ export async function askRpcCalls(
   return metrics.ok ? estimateRpcCalls(metrics.value, nowMs) : [];
 }
 
-/** @param metrics a process's `/metrics` text. Releases before 0.5.0 have no counters */
+/**
+ * Extrapolates the RPC call counters to a month.
+ * @param metrics a process's `/metrics` text. Releases before 0.5.0 have no counters
+ */
 export function estimateRpcCalls(metrics: string, nowMs: number): DoctorCheck[] {
   const callsByEndpoint = new Map<string, number>();
   for (const [, labels = "", count] of metrics.matchAll(SERIES)) {

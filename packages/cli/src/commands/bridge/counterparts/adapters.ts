@@ -163,7 +163,8 @@ async function compareConfirmations(consumer: Consumer): Promise<DoctorCheck> {
   const label = "the source half's confirmationsMax";
   const own = await readSetting(consumer, "confirmationsMax");
   const other = await readWord(consumer.source, "confirmationsMax");
-  // A stricter source half is safe, because a packet that it refuses is never sent.
+  // The source-chain contract may allow fewer confirmations than the adapter. That is safe, because
+  // a packet that the source refuses is never sent.
   if (own !== null && other !== null && own > other)
     return verdicts(key).ok(`${own} covers ${label}, which is ${other}`);
   return comparePair(

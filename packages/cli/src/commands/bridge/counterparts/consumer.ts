@@ -11,7 +11,7 @@ import { type BridgeAccess, isAddress } from "../compare.ts";
 export interface Consumer extends BridgeAccess {
   /** The consumer's deployed or planned address. Null if there is neither. */
   readonly address: string | null;
-  /** Null before the deployment. */
+  /** The deployed consumer contract. Null before the deployment. */
   readonly deployed: ContractAt | null;
   /** The data of the transaction that is about to deploy the consumer. */
   readonly plannedCode: Hex | undefined;

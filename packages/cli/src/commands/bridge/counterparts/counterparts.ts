@@ -97,7 +97,10 @@ export async function orNotChecked(
   }
 }
 
-/** @param allowedMismatches the value of `--allow-mismatch` */
+/**
+ * Turns each failed check that the user has allowed into a warning.
+ * @param allowedMismatches the value of `--allow-mismatch`: comma-separated names of checks
+ */
 export function applyOverrides(
   checks: readonly DoctorCheck[],
   allowedMismatches = "",

@@ -92,7 +92,7 @@ export async function compareTokens(consumer: Consumer): Promise<readonly Doctor
 
 function compareAllowances({ allowances }: Consumer, paid: PaidAsset): readonly DoctorCheck[] {
   const assets: readonly string[] = allowances.map(({ asset }) => asset);
-  // An owner may list no allowance on purpose, so that every payment is held.
+  // An empty list of allowances is valid: the owner may want the guard to delay every payment.
   if (assets.length === 0 || assets.includes(paid.address)) return [];
   return [
     verdicts("guard.allowances").fail(

@@ -63,7 +63,9 @@ export interface SourceRequest {
 /** A placeholder for `source.address`, used in memory until the real address is known. */
 const UNDEPLOYED = `0x${"1".repeat(40)}`;
 
-/** The last step after the deployment of the receiving half. */
+/**
+ * The instruction to print once the verifier's contract on the destination chain is deployed too.
+ */
 export const INSTALL_DVN =
   "the application's owner: install both halves in the order of docs/build/adapters.md. Do not use lz:oapp:wire for that: it changes both sides at once, which blocks the channel if a packet is in flight. Afterwards add both halves to its configuration, or its next run removes them";
 
@@ -110,8 +112,8 @@ function encodeCreation(file: BridgeFile, { artifact, sendLibrary }: SourceReque
 }
 
 /**
- * Deploys the source half. Its address is saved before the transaction is signed, so that a rerun
- * can find the same nonce.
+ * Deploys `QuorateDvnSource` on the source chain. Its address is saved before the transaction is
+ * signed, so that a rerun can find the same nonce.
  * @returns null in a dry run
  */
 async function create(
@@ -180,8 +182,8 @@ async function chooseCreation(file: BridgeFile, creator: ContractCreator): Promi
 }
 
 /**
- * Checks the send library and its endpoint id. The source half accepts jobs only from this library,
- * and only if that id is the path's origin.
+ * Checks LayerZero's send library and its endpoint id. `QuorateDvnSource` accepts jobs only from
+ * this library, and only if that id is the configured origin chain.
  */
 async function requireSendLibrary(
   file: BridgeFile,

@@ -78,7 +78,10 @@ export async function compareWithDeployed(
   return { checks, gaps: [...gapsAround(own, series)], cleared };
 }
 
-/** @param series the other routes that pay the same kind of log on the same chain */
+/**
+ * Warns of source blocks just before or after this route's range whose deposits no route pays.
+ * @param series the other routes that pay the same kind of log on the same chain
+ */
 function* gapsAround(own: Coverage, series: readonly Neighbour[]): Iterable<DoctorCheck> {
   const unpaid = (end: number, start: number): string =>
     `so deposits in blocks ${end + 1} to ${start - 1} would never be paid`;
@@ -137,7 +140,8 @@ function neighboursOf(file: BridgeFile, succeeds: string | undefined): readonly 
     .filter((path) => resolve(path) !== resolve(file.path))
     .flatMap((path) => readIfBridgeFile(path) ?? []);
   if (succeeds === undefined) return neighbours;
-  // Ignore other copies of the predecessor's file, because an outdated copy may lack its end block.
+  // The predecessor is the consumer that this one replaces. Ignore other copies of its bridge file,
+  // because an outdated copy may lack its end block.
   const old = readBridgeFile(succeeds);
   const address = old.bridge.deployment?.address;
   return [old, ...neighbours.filter(({ bridge }) => bridge.deployment?.address !== address)];

@@ -14,7 +14,10 @@ export interface BookEntry {
   readonly event: PaymentEvent | undefined;
 }
 
-/** A payment or a settlement. */
+/**
+ * The event that closes a deposit: the guard's payment, or a settlement, by which the owner pays
+ * outside the guard.
+ */
 export type Closing = PaymentEvent | Extract<GuardEvent, { kind: "settled" }>;
 
 export interface PaymentBook {
@@ -42,8 +45,8 @@ export async function openPaymentBook(
   const unlisted = byHash([...settlements, ...payments.values()]);
 
   /**
-   * Falls back to the guard's views, because the event search may have started too late to find the
-   * event.
+   * Determines a deposit's payment state. Without a matching event it calls the guard's views,
+   * because the event search may have started after that event.
    */
   async function stateOf(log: FinalLog, settledHash: Hex | null): Promise<BookEntry["state"]> {
     const { key, hash } = log;

@@ -65,8 +65,8 @@ export const setApprovals = printing(
 );
 
 /**
- * Refuses to lower k if that would release an open hold. A hold that only some guardians have
- * approved may be a forgery that the others reject.
+ * Refuses to lower the number of required approvals if that would release a held payment. A payment
+ * that only some guardians have approved may be a forgery that the others reject.
  */
 async function refuseRelease(
   access: GuardAccess,

@@ -8,7 +8,7 @@ import { durationOf, timeOf } from "../words.ts";
 export interface OwnerCall {
   /** A readable description of the call. */
   readonly call: string;
-  /** The old and the new value, for display. */
+  /** Describes what the call changes, such as a setting's old and new value, for display. */
   readonly change: string | null;
   readonly when: string;
   /** An `announced` call can be made only after its `announcement` and the guard's delay. */
