@@ -89,7 +89,7 @@ for (const order of ["etcd", "trustees"])
 
     isDown = true;
     await Promise.all(everyone.map((node) => createNodeClient(node).vote("paid", "7")));
-    await soon(() => readFileSync(logFile, "utf8"), 90_000).toContain("a batch is not signed");
+    await soon(() => readFileSync(logFile, "utf8"), 90_000).toContain("signing a batch failed");
     expect((await client.transaction("paid")).status).not.toBe("CONFIRMED");
     isDown = false;
     await soon(() => client.transaction("paid"), 90_000).toMatchObject({

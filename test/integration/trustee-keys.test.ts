@@ -57,7 +57,7 @@ for (const order of ["etcd", "trustees"])
       (await client.status()).checks.find(({ name }) => name === "EVM signer");
     await soon(check).toMatchObject({ ok: false, detail: expect.stringContaining("503") });
     await Promise.all(cluster.nodes.map((node) => createNodeClient(node).vote("paid", "7")));
-    await soon(() => withRemote.logTail()).toContain("a batch is not signed");
+    await soon(() => withRemote.logTail()).toContain("signing a batch failed");
     losesAnswers = false;
     await soon(() => client.transaction("paid"), 90_000).toMatchObject({
       status: "CONFIRMED",

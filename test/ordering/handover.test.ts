@@ -119,7 +119,9 @@ describe("attestations", () => {
     await clock.advance(10_000);
     expect((await agreed("a")).status).toBe("SUBMITTED");
     expect(seats[0].logger.records.map(({ message }) => message)).toContainEqual(
-      expect.stringContaining("the contract holds another value than the log has claimed"),
+      expect.stringContaining(
+        "the contract holds a different value from the one that the log has claimed",
+      ),
     );
   });
 

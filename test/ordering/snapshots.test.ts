@@ -153,7 +153,7 @@ test("false and cut chunks are refused, their senders are named, and a third pee
   second.compressed = (name) => honest.compressed(name).subarray(0, -9);
   await start(3);
   await working(1, [3]);
-  expect(new Set(logged(3, "false or cut").map(({ fields }) => fields.nodeId))).toEqual(
+  expect(new Set(logged(3, "invalid or truncated").map(({ fields }) => fields.nodeId))).toEqual(
     new Set(["node-001", "node-002"]),
   );
   expect((await agreed("id-0")).claim).toBe(7n);

@@ -36,7 +36,7 @@ test.each(["its statements", "its owner's name"])(
     await working(1, [3]);
     expect(seats[3].logger.records.map(({ message }) => message)).toEqual(
       expect.arrayContaining([
-        expect.stringContaining("is another trustee's"),
+        expect.stringContaining("belongs to another trustee"),
         expect.stringContaining("rejoins before it signs"),
       ]),
     );

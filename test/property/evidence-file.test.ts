@@ -195,7 +195,10 @@ describe("the charters in a file", () => {
     const text = unwrap(makeEvidenceFile(input, signAsStranger, verify));
     expect(unwrap(judge(text)).sets.map((s) => s.epoch)).toEqual([1, 4]);
     const unknown = makeEvidenceFile({ ...input, sets: onlySet(set) }, signAsStranger, verify);
-    expect(unknown).toMatchObject({ ok: false, error: expect.stringContaining("in no epoch") });
+    expect(unknown).toMatchObject({
+      ok: false,
+      error: expect.stringContaining("not a trustee in any known epoch"),
+    });
   });
 
   it("give the exporter the name of the newest of them, for a name may change with an epoch", () => {
@@ -276,7 +279,7 @@ describe("what is exported", () => {
     const empty = { snapshot: emptySnapshot(txIdOf("tx")), revision: 1n };
     expect(make({ ...INPUTS.SILENT_FAILURE, tally: empty })).toContain("nothing of tx any more");
     const tally = { ...empty, snapshot: { ...silent.snapshot, votes: new Map() } };
-    expect(make({ ...INPUTS.SILENT_FAILURE, tally })).toContain("who is said to have voted");
+    expect(make({ ...INPUTS.SILENT_FAILURE, tally })).toContain("is listed as a voter");
   });
 });
 

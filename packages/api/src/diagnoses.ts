@@ -13,7 +13,7 @@ export const DIAGNOSED_REMEDIES = {
   "etcd-corrupt":
     "Stop the corrupt member, and replace it: docs/operate/etcd.md#replace-a-member. Then run: etcdctl alarm disarm",
   "etcd-full":
-    "etcd runs, but is full, and refuses all writes. A running submitter frees space. If this lasts, see docs/operate/recovery.md#when-etcd-is-full",
+    "etcd runs, but is full, and refuses all writes. A running submitter frees space. If this continues, see docs/operate/recovery.md#when-etcd-is-full",
   "etcd-no-quorum":
     "This etcd member runs, but can't reach a majority. Start the other members, or reconnect their peer ports.",
   "etcd-no-users":
@@ -57,14 +57,15 @@ export const DIAGNOSED_REMEDIES = {
     "PostgreSQL does not answer. Check the host in postgres.url, the network, and whether the server hangs. Decided results wait in etcd.",
   "process-runs":
     "The process runs. Fix what the cause names. For more, run: quorate doctor --config FILE",
-  "job-fails": "Fix what the error names. The process retries, and goes on with its other work.",
+  "job-fails": "Fix what the error names. The process retries, and continues its other work.",
   "sender-frozen":
-    "Look into the reason for the freeze. Then run: quorate submissions unfreeze --reason TEXT",
+    "Investigate the reason for the freeze. Then run: quorate submissions unfreeze --reason TEXT",
   "sending-fails":
     "The submitter runs, and keeps trying. Fix what the cause names. For more, run: quorate doctor --config submitter.json",
   "signer-fails":
     "Check that the signer runs, holds the key, and accepts this process's credentials. The process keeps trying.",
-  "submitter-blocked": "Fix the submitter's own problem in this list. The results then follow.",
+  "submitter-blocked":
+    "Fix the submitter's own problem in this list. The results are then delivered.",
   "submitter-token":
     "The submitter runs. Give this node a token of the submitter with the role read, in submitter.tokenFile.",
 } as const;

@@ -15,26 +15,28 @@ export const evidenceSummary = z.object({
 });
 
 const absence = z.object({
-  number: whole.describe("Counts the trustee's stretches from 1."),
-  missed: whole.describe("Ids that it has missed in this stretch."),
+  number: whole.describe("The number of this period of absence for the trustee, from 1."),
+  missed: whole.describe("Ids that the trustee has missed in this period of absence."),
   lastMissedAt: time,
-  returnedAt: time.nullable().describe("Null until it votes again."),
+  returnedAt: time.nullable().describe("Null until the trustee votes again."),
 });
 
 const listed = evidenceSummary.extend({
-  absence: absence.optional().describe("With `group`: the stretch that this silence begins."),
+  absence: absence
+    .optional()
+    .describe("With `group`: the period of absence that this silence begins."),
 });
 
 export const evidencePage = z.object({
   evidence: z.array(listed),
   next: text.nullable(),
-  lacking: text.optional().describe("Why the silences that have left etcd are not listed."),
+  lacking: text.optional().describe("Why the silences that were removed from etcd are not listed."),
 });
 
 export const violationId = z.object({ tx: txId, peer: peerId, type: violationType });
 
 export const storedViolation = evidenceSummary.extend({
-  evidence: z.unknown().describe("As it is stored."),
+  evidence: z.unknown().describe("The evidence in its stored form."),
 });
 
 export const EVIDENCE_FILTERS = {
@@ -45,5 +47,5 @@ export const EVIDENCE_FILTERS = {
   group: z
     .enum(["absence"], "must be absence")
     .optional()
-    .describe("From history, with one row for each stretch of absence. `tx` turns grouping off."),
+    .describe("From history, with one row for each period of absence. `tx` turns grouping off."),
 };

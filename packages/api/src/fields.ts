@@ -116,7 +116,10 @@ export type Check = Json<typeof check>;
 
 /** Builds the schema of a pagination cursor in a query string. */
 export const cursor = (form: RegExp) =>
-  text.regex(form, "must be the `next` of the page before").optional().describe("The last `next`.");
+  text
+    .regex(form, "must be the `next` of the previous page")
+    .optional()
+    .describe("The `next` of the previous page.");
 
 /** A query parameter of words, separated by commas. */
 export function listOf<Word extends string>({ options }: { readonly options: readonly Word[] }) {

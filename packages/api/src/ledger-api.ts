@@ -55,7 +55,7 @@ export const LEDGER_API = {
       query: z.object({ from }),
       answer: z.object({
         sequence: whole,
-        root: text.describe("Of the tree that ends with this entry, in base64."),
+        root: text.describe("The root of the tree that ends with this entry, in base64."),
         transactions: z.array(
           z.object({
             txId,
@@ -65,7 +65,7 @@ export const LEDGER_API = {
             entry: whole,
           }),
         ),
-        banned: z.array(text).describe("Peers that got a ban in these entries."),
+        banned: z.array(text).describe("Peers that were banned in these entries."),
       }),
     },
     discardReceipts: {
@@ -84,7 +84,9 @@ export const LEDGER_API = {
         "A c2sp.org/tlog-proof of the decision, if it is within 32 MB of entries before `to`",
       params: z.object({ txId }),
       query: z.object({ to }),
-      answer: z.object({ proof: text.describe("The file. Its line `extra` holds the entry.") }),
+      answer: z.object({
+        proof: text.describe("The proof file. Its line `extra` holds the entry."),
+      }),
     },
     verifyChain: {
       ...READ,

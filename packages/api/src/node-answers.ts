@@ -26,11 +26,15 @@ const cast = z.object({
   value,
   outcome: z
     .enum(["RECORDED", "PENDING"])
-    .describe("PENDING: parked, or published and not recorded within ten seconds. Repeat it."),
+    .describe(
+      "PENDING: parked, or published and not recorded within ten seconds. Send the vote again.",
+    ),
   status: txStatus.nullable(),
   parked: flag
     .optional()
-    .describe("It waits unsigned for room. Repeat it after Retry-After, or it expires."),
+    .describe(
+      "The vote is queued unsigned, because the node is overloaded. Send it again after Retry-After, or it expires.",
+    ),
 });
 export type CastVote = Json<typeof cast>;
 
@@ -55,7 +59,9 @@ export const transaction = z.object({
   reason: text.nullable().describe("Why it was aborted."),
   epoch: whole.nullable(),
   openedAt: time.nullable(),
-  deadlineAt: time.nullable().describe("Null while it waits for the votes that start its clock."),
+  deadlineAt: time
+    .nullable()
+    .describe("Null while it waits for the votes that start its deadline."),
   unanimous: flag,
   offenders: z.array(text),
   absent: z.array(text).nullable(),
@@ -75,13 +81,15 @@ const trustee = z.object({
   version: text.nullable(),
   apiUrl: text.nullable(),
   absence: z
-    .object({ since: time, missed: text.optional().describe("An id that it has missed.") })
+    .object({ since: time, missed: text.optional().describe("An id that the trustee has missed.") })
     .nullable()
-    .describe("It missed a deadline and has not voted since."),
+    .describe("The trustee missed a deadline and has not voted since."),
   upSince: time.nullable(),
   participation: z.object({
-    votes: whole.describe("Of the newest decided transactions in view, how many it voted on."),
-    transactions: whole.describe("How many those are, at most 100."),
+    votes: whole.describe(
+      "How many of the newest decided transactions in this node's view the trustee voted on.",
+    ),
+    transactions: whole.describe("The number of those newest decided transactions, at most 100."),
   }),
   clockOffsetMs: z
     .number()
@@ -92,17 +100,19 @@ const trustee = z.object({
 export type TrusteeView = Json<typeof trustee>;
 
 const logStatus = z.object({
-  height: whole.describe("Of the last block that this node has executed."),
-  round: whole.describe("Of the next block. It rises with each leader that fails."),
+  height: whole.describe("The height of the last block that this node has executed."),
+  round: whole.describe("The round of the next block. It rises with each leader that fails."),
   leader: text,
-  connected: whole.describe("Trustees, this one included."),
-  signing: whole.describe("Those of them that have their journal and are not halted."),
+  connected: whole.describe("Connected trustees, this one included."),
+  signing: whole.describe("Connected trustees that have their journal and are not halted."),
   undelivered: whole.describe("Claimed results that this node has yet to see confirmed."),
   needed: whole.describe("Trustees that must sign each block."),
   behind: whole.describe("Blocks that this node lacks."),
   waitMs: whole.describe("How long work has waited for the next block."),
-  snapshotHeight: whole.describe("Of this node's newest snapshot; 0 without one."),
-  hasDiverged: flag.describe("Its state differs from that of a quorum, so it signs nothing."),
+  snapshotHeight: whole.describe("The height of this node's newest snapshot; 0 without one."),
+  hasDiverged: flag.describe(
+    "This node's state differs from that of a quorum, so it signs nothing.",
+  ),
 });
 
 export const nodeStatus = z.object({
@@ -125,8 +135,8 @@ export const nodeStatus = z.object({
     .literal([64, 256])
     .optional()
     .describe("The width of the cluster's values. Release 0.1.0 leaves it out, and has 64."),
-  order: z.enum(["etcd", "trustees"]).optional().describe("Who orders the votes. Absent in 0.1.0."),
-  log: logStatus.nullable().optional().describe("Null with etcd. Absent in 0.1.0."),
+  order: z.enum(["etcd", "trustees"]).optional().describe("The ordering mode. Absent in 0.1.0."),
+  log: logStatus.nullable().optional().describe("Null in etcd mode. Absent in 0.1.0."),
   threshold: whole,
   totalNodes: whole,
   faultBounds: z.object({
@@ -177,8 +187,8 @@ const storedVote = z.object({
   signature: text.describe("Ed25519 over the frame's size and Merkle root, in base64."),
   peer_id: text,
   leaf: text.describe("The vote's signed bytes, in base64."),
-  index: whole.describe("Its place in the frame."),
-  size: whole.describe("Votes of the frame."),
+  index: whole.describe("The vote's position in the frame."),
+  size: whole.describe("The number of votes in the frame."),
   path: text.describe("The hashes from the leaf to the root, joined, in base64."),
 });
 
@@ -194,7 +204,7 @@ const ban = z.object({
   reason: violationType.exclude(["SILENT_FAILURE"]),
   grade,
   bannedAt: time,
-  evidenceId: text.nullable().describe("Null for a ban that rests on no single violation."),
+  evidenceId: text.nullable().describe("Null for a ban that is not based on a single violation."),
 });
 export type BanView = Json<typeof ban>;
 
@@ -211,7 +221,7 @@ export const evidenceDetail = evidenceSummary.extend({
   trusteeSets: z.array(
     z.object({ epoch: whole, threshold: whole, trustees: whole, fingerprint: text }),
   ),
-  evidence: z.unknown().describe("As it is stored."),
+  evidence: z.unknown().describe("The evidence in its stored form."),
 });
 export type EvidenceDetail = Json<typeof evidenceDetail>;
 

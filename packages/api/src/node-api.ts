@@ -105,7 +105,9 @@ export const NODE_API = {
       query: z.object({
         wait: listOf(txStatus)
           .optional()
-          .describe("Statuses to wait for. The wait also ends when none of them can come."),
+          .describe(
+            "Statuses to wait for. The wait also ends when none of them can be reached any more.",
+          ),
         timeoutMs: limit(5_000, WAIT_MS_MAX).describe("How long to wait."),
       }),
       answer: answers.transaction,
@@ -293,7 +295,7 @@ export const NODE_API = {
         reason: z
           .enum(receiptReason.options, `must be one of ${receiptReason.options.join(", ")}`)
           .optional(),
-        node: trustee.optional().describe("Who refused."),
+        node: trustee.optional().describe("The node that refused the messages."),
       }),
       answer: answers.receiptList,
     },

@@ -315,7 +315,7 @@ function recorded<Vote extends CastVote>(vote: Vote): Vote {
   const why = vote.parked
     ? `the node is overloaded, and has parked the vote on ${vote.txId}. It ${MAY_BE_CAST}`
     : `the vote on ${vote.txId} is signed, but it is not recorded yet; repeat it`;
-  throw new ApiError("PENDING", `${why}. If that lasts, "quorate status" says why`, {
+  throw new ApiError("PENDING", `${why}. If this continues, "quorate status" says why`, {
     httpStatus: 202,
   });
 }

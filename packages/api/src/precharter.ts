@@ -34,7 +34,7 @@ const lift = z.object({
   peerId: text,
   nodeId: text.nullable(),
   banReason: text,
-  kind: z.literal("OPERATOR").describe("People ended the ban, by approving a charter."),
+  kind: z.literal("OPERATOR").describe("The trustees ended the ban by approving a charter."),
   by: text.describe("That charter, such as `charter 2`."),
   reason: text,
   liftedAt: text.describe("Empty, because a charter records no time."),

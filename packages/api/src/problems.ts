@@ -3,9 +3,11 @@ import { DIAGNOSED_REMEDIES, remedyFor } from "./diagnoses.ts";
 import { type Check, diagnosis as diagnosisField, type Json, text, time } from "./fields.ts";
 
 const problem = z.object({
-  alert: text.describe("The alert that follows if it lasts. Its runbook has the same name."),
+  alert: text.describe(
+    "The alert that fires if the problem continues. Its runbook has the same name.",
+  ),
   severity: z.enum(["critical", "warning"]),
-  cause: text.describe("What does not work, and where. What may change follows a colon."),
+  cause: text.describe("What does not work, and where. Details that may change follow a colon."),
   remedy: text,
   diagnosis: diagnosisField,
   since: time.nullable().describe("Null where this process has not seen its beginning."),

@@ -179,7 +179,10 @@ const SUBMITTER = {
 const POSTGRES = {
   POSTGRES_REFUSED: detailed(500, "PostgreSQL refused the statement"),
   POSTGRES_CORRUPT: detailed(500, "PostgreSQL holds a row that can't be read"),
-  POSTGRES_SCHEMA: detailed(500, "PostgreSQL has another schema than this version needs"),
+  POSTGRES_SCHEMA: detailed(
+    500,
+    "PostgreSQL has a different schema from the one that this version needs",
+  ),
   POSTGRES_UNAVAILABLE: detailed(503, "PostgreSQL can't be reached"),
   POSTGRES_TIMEOUT: detailed(503, "PostgreSQL did not answer in time"),
   POSTGRES_NO_SPACE: detailed(503, "PostgreSQL's disk is full"),
@@ -212,13 +215,13 @@ export const codeOf = (name: RefusalName): string => REFUSALS[name].code ?? name
 export const receipt = z
   .object({
     clusterId: text,
-    nodeId: text.describe("Who refused."),
+    nodeId: text.describe("The node that refused the messages."),
     peerId: text,
     sequence: whole,
     runStartedAtMs: whole,
     issuedAtMs: whole,
     reason: text.describe(`One of ${receiptReason.options.join(", ")}.`),
-    count: whole.min(1).describe("Messages that it stands for."),
+    count: whole.min(1).describe("The number of refused messages that the receipt covers."),
     firstAtMs: whole,
     lastAtMs: whole,
     messageHash: text.describe("BLAKE3 of the refused bytes, base64."),

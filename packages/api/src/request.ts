@@ -170,7 +170,7 @@ async function request<R extends Route>(server: Server, route: R, call: Call = {
  */
 function proxyAdvice(status: number, url: string): string {
   if (status >= 300 && status < 400)
-    return ". It redirects, and no token follows a redirect: give the final URL";
+    return ". It redirects, and tokens are not sent after a redirect: give the final URL";
   if (status === 401 || status === 403)
     return ". A proxy in front of it must forward the header Authorization, and ask for no password of its own";
   if (status === 404 && new URL(url).pathname !== "/")

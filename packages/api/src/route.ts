@@ -98,7 +98,7 @@ export const OPERATIONS_ROUTES = {
   metrics: {
     ...OPEN,
     path: "/metrics",
-    summary: "For Prometheus",
+    summary: "Metrics for Prometheus",
     answer: text,
     mediaType: "text/plain",
   },

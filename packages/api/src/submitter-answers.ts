@@ -36,14 +36,14 @@ export const reputation = z.object({
   nodeId: text.nullable(),
   score: z.number().min(0).max(1),
   totalVotes: whole,
-  violations: whole.describe("Those whose evidence verifies."),
-  absences: whole.optional().describe("Stretches of absence. Each lowers the score once."),
+  violations: whole.describe("Violations whose evidence verifies."),
+  absences: whole.optional().describe("Periods of absence. Each lowers the score once."),
   lastSeenAt: time,
 });
 
 export const submission = z.object({
   txId,
-  key: text.describe("The contract's key."),
+  key: text.describe("The id's key in the contract."),
   value,
   state: submissionState,
   epoch: whole,
@@ -111,8 +111,8 @@ export const sender = z.object({
   chainId: whole,
   address: text,
   contractAddress: text,
-  leading: flag.describe("Whether the process that was asked leads."),
-  known: flag.describe("False when no submitter has ever led with this account."),
+  leading: flag.describe("Whether the process that was asked is the leader."),
+  known: flag.describe("False when no submitter has ever been the leader with this account."),
   leaderEpoch: decimal.nullable(),
   nextNonce: decimal.nullable(),
   frozen: z.object({ reason: text, since: time }).nullable(),

@@ -20,7 +20,7 @@ const order = z
     { reason: line(API_LIMITS.reasonCharsMax), operator: line(API_LIMITS.operatorCharsMax) },
     { error: "must have a reason and an operator" },
   )
-  .describe("Who orders it, and why. Both are kept for ever.");
+  .describe("Who requests the action, and why. Both are kept for ever.");
 export type OperatorRequest = Json<typeof order>;
 
 const UNKNOWN = ["SENDER_UNKNOWN", ...POSTGRES_REFUSALS] as const;

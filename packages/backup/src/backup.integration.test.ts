@@ -406,7 +406,7 @@ test("a snapshot is one that etcd starts from, as another cluster with all that 
   // Whoever watches while it is replaced is told, and does not wait for revisions that mean something else.
   const begun = Promise.withResolvers<void>();
   const watching = again.watch(0n, () => begun.resolve(), {});
-  const told = expect(watching).rejects.toThrow("etcd is another cluster now");
+  const told = expect(watching).rejects.toThrow("etcd's cluster id has changed");
   await begun.promise;
   await replace(members[0]!);
   await told;

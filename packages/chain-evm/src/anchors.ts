@@ -31,7 +31,10 @@ export function createAnchorReader(
     anchored: async (how) => {
       const anchor = await readCurrent(pool, newest, { ...how });
       if (anchor !== null) return anchor;
-      throw passing("RPC_DISAGREE", "no two chain endpoints show the same newest anchor");
+      throw passing(
+        "RPC_DISAGREE",
+        "no two chain endpoints agree on the contract's newest ledger anchor",
+      );
     },
   };
 }

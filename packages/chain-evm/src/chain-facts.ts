@@ -57,7 +57,7 @@ export async function costOfCall(
 ): Promise<bigint> {
   const signer = {
     address: toEvmAddress(NATIVE_ASSET),
-    sign: () => Promise.reject(new Error("a quote signs nothing")),
+    sign: () => Promise.reject(new Error("this signer only serves fee quotes, and cannot sign")),
   };
   const settings = { ...SENDING, rpcUrls, chainId, leastTipGwei, signer };
   const caps = { feeCapWei: NO_CAP_WEI, loneCapWei: NO_CAP_WEI };

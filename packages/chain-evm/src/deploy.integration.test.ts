@@ -68,7 +68,7 @@ describe("a deployment", () => {
     await failure(
       deploy({ first, factory: nobody }),
       { code: "NO_CONTRACT" },
-      "no CREATE2 factory",
+      "is not a CREATE2 factory",
     );
   });
 

@@ -117,7 +117,7 @@ export async function deployRecorder(
   if (!(await hasCode(address, quantity(receipt.blockNumber))))
     throw lasting(
       "NO_CONTRACT",
-      `transaction ${receipt.hash} made no contract at ${address}: ${factory} is no CREATE2 factory that takes a salt and creation code`,
+      `transaction ${receipt.hash} created no contract at ${address}: ${factory} is not a CREATE2 factory that takes a salt and creation code`,
     );
   const { hash, blockNumber } = receipt;
   return { address, factory, made: { hash, blockNumber } };

@@ -119,7 +119,8 @@ export async function pay(
     const { kind, receipt, nonce } = await sendOnce(sender, call, gas, dependencies, options);
     const { hash, status, blockNumber, gasUsed } = receipt;
     const changed = "the contract's state has changed since it was simulated";
-    if (kind === "cancelled") throw lasting("REVERTED", `${hash} has cancelled it: ${changed}`);
+    if (kind === "cancelled")
+      throw lasting("REVERTED", `the call was cancelled by transaction ${hash}: ${changed}`);
     if (status === "success") {
       const created = call.to === null ? toEvmAddress(getContractAddress({ from, nonce })) : null;
       return { receipt, created };

@@ -19,7 +19,7 @@ export class Health {
     essential: readonly string[] = [],
   ) {
     this.#essential = essential;
-    this.#problems = new Map(essential.map((name) => [name, "not asked yet"]));
+    this.#problems = new Map(essential.map((name) => [name, "not checked yet"]));
     this.#clock = dependencies.clock;
     this.#logger = dependencies.logger;
   }
@@ -30,7 +30,7 @@ export class Health {
     if (problem === null) return;
     const withoutFigures = problem.replaceAll(/0x[0-9a-f]+|\d+/g, "");
     if (this.#pace.isDue(`${check} ${withoutFigures}`, this.#clock.monotonicMs()))
-      this.#logger.warn("a check fails", { check, problem });
+      this.#logger.warn("a health check fails", { check, problem });
   }
 
   /**

@@ -131,7 +131,7 @@ test.each(Object.entries(METHODS))(
 
 test.each([
   [2n, /another submitter has taken over/],
-  [0n, /PostgreSQL has lost commits.*the leader's number went back from 1 to 0/],
+  [0n, /PostgreSQL has lost commits.*the leader epoch went back from 1 to 0/],
 ])("a leader that finds the number %s in the database ends with %s", async (leaderEpoch, says) => {
   const { submissions, fatal, pass } = await start();
   await pass(BLOCK_MS);

@@ -242,7 +242,7 @@ export class SubmitterService {
     });
     this.#campaign("projector", "projector", {
       work: (signal) => this.#project(signal),
-      end: () => this.#history.stop(new Error("the projector stops")),
+      end: () => this.#history.stop(new Error("the projector is stopping")),
     });
     const { collector } = this.#deps;
     if (collector !== undefined) tasks.start("collector", (until) => collector.run(until));
@@ -250,7 +250,7 @@ export class SubmitterService {
   }
 
   async stop(options: AbortOptions = {}): Promise<void> {
-    const reason = new Error("the submitter stops");
+    const reason = new Error("the submitter is stopping");
     await Promise.all([this.#tasks.stop(reason), this.#history.stop(reason)]);
     await this.#deps.chain.stop(options);
     await this.#deps.store.stop(options);
@@ -340,7 +340,9 @@ export class SubmitterService {
     };
     this.#tasks.start(role, async (until) => {
       while ((await election.campaign(name, candidate, leaseTtlSeconds, lead, until)) !== "done")
-        logger.warn("a lease was lost while history catches up, standing again", { role });
+        logger.warn("a leader lease was lost while history was catching up; campaigning again", {
+          role,
+        });
     });
   }
 
@@ -376,7 +378,7 @@ export class SubmitterService {
       spans,
     };
     const lead = (o: Options) => leadAccount(account, shared, o);
-    const lease = await untilDone("taking the lead", lead, shared, { signal });
+    const lease = await untilDone("becoming the leader", lead, shared, { signal });
     logger.info("this process leads", { leaderEpoch: lease.leaderEpoch.toString() });
     const job = (name: string, work: (options: Options) => Promise<void>): Job =>
       new Job({ name, everyMs: () => EVERY_MS, work }, shared);
@@ -410,7 +412,7 @@ export class SubmitterService {
     const list = async (o: Options): Promise<void> => {
       for await (const page of pagesAtStart(store, o)) onListed(page);
     };
-    await untilDone("listing what is open", list, shared, { signal });
+    await untilDone("listing open transactions", list, shared, { signal });
     const sweep = unfinishedSweep(onListed, { ...shared, store, config });
     this.#leading = true;
     this.#metrics.leader.set({}, 1);
@@ -460,7 +462,7 @@ export class SubmitterService {
     const stored = state?.leaderEpoch ?? 0n;
     if (stored < lease.leaderEpoch)
       throw new LostCommitsError(
-        `the leader's number went back from ${lease.leaderEpoch} to ${stored}`,
+        `the leader epoch went back from ${lease.leaderEpoch} to ${stored}`,
       );
   }
 

@@ -44,9 +44,9 @@ export function tokensOf(path: string, logger: Logger): TokenSource {
     version = present;
     try {
       tokens = readTokensFile(path);
-      logger.info("api tokens read again", { tokens: tokens.length });
+      logger.info("API tokens reloaded", { tokens: tokens.length });
     } catch (error) {
-      logger.error("api tokens could not be read again; the ones before stay in force", { error });
+      logger.error("API tokens could not be reloaded; the previous ones stay in force", { error });
     }
     return tokens;
   };

@@ -54,7 +54,7 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
   const send = (socket: FeedSocket, text: string): void => {
     if (!answered.has(socket)) return;
     if (socket.bufferedAmount <= HTTP_LIMITS.feedBufferBytesMax) return socket.send(text);
-    logger.warn("an event listener is too slow and is cut off");
+    logger.warn("an event listener is too slow, and is disconnected");
     drop(socket, TRY_LATER, "too slow: connect again with the last position");
   };
   /**
@@ -95,7 +95,9 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
       socket.on("error", () => undefined);
       socket.on("close", () => answered.delete(socket) || leaving.delete(socket));
       socket.on("pong", () => answered.has(socket) && answered.set(socket, true));
-      socket.on("message", () => drop(socket, POLICY, "nothing is heard here"));
+      socket.on("message", () =>
+        drop(socket, POLICY, "this stream accepts no messages from clients"),
+      );
       answered.set(socket, true);
       idleMs = 0;
       const at = kept.findIndex(({ position }) => position === after);

@@ -172,7 +172,8 @@ function addLive(app: FastifyInstance, files: LedgerFiles): void {
   app.get(path, { websocket: true }, (socket, request) => {
     const [named, asked] = [params.safeParse(request.params), query.safeParse(request.query)];
     if (!named.success || !asked.success) return socket.close(1008, "session or from is malformed");
-    if (listeners.size >= LISTENERS_MAX) return socket.close(1013, "too many listen");
+    if (listeners.size >= LISTENERS_MAX)
+      return socket.close(1013, "too many clients are listening");
     const stop = new AbortController();
     listeners.add(stop);
     socket.on("close", () => stop.abort());
@@ -189,7 +190,7 @@ function addLive(app: FastifyInstance, files: LedgerFiles): void {
       .catch((error: unknown) =>
         socket.close(
           1011,
-          error instanceof Refusal ? error.body.error.message : "it can't be read",
+          error instanceof Refusal ? error.body.error.message : "the ledger can't be read",
         ),
       )
       .finally(() => listeners.delete(stop));

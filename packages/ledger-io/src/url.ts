@@ -51,7 +51,8 @@ export function ledgerAt(url: string): LedgerFiles {
       if (tries > 1) return await read(path, signal, tries - 1);
     }
     if (status !== 200) throw new Error(`HTTP ${status}`);
-    if (headers["content-type"]?.includes("html")) throw new Error("a web page has answered");
+    if (headers["content-type"]?.includes("html"))
+      throw new Error("the answer is a web page, not a ledger file");
     // Treat an empty or compressed response as a network error, or an audit would mistake a proxy's
     // fault for a forged file.
     if (chunks.length === 0 || (headers["content-encoding"] ?? "identity") !== "identity")

@@ -105,7 +105,7 @@ export class Session {
     const { found, next } = await this.scan(from, sequence + 1);
     if (next !== null)
       throw refuse("QUERY_INVALID", {
-        why: `one request reads only from ${from} up to ${next}: name a later from`,
+        why: `one request reads only the entries from ${from} up to ${next}: use a higher value of "from"`,
       });
     const outcomes = new Outcomes();
     const banned: string[] = [];

@@ -67,7 +67,9 @@ export async function auditChain(
 ): Promise<void> {
   const { shard, charters, charterSeqs } = fold.state;
   if (before.chainId !== shard.chainId)
-    throw new Error(`the endpoint has chain ${before.chainId}, and the ledger ${shard.chainId}`);
+    throw new Error(
+      `the endpoint serves chain ${before.chainId}, but the ledger is for chain ${shard.chainId}`,
+    );
   const end = { year: shard.year, entry: fold.size };
   const wrong = (message: string, at: LedgerError["at"]) =>
     new LedgerError({ invariant: "S1", message }, at);
@@ -95,7 +97,7 @@ export async function auditChain(
       const root = await rootAt(event.size);
       anchoredSize = event.size;
       if (root === null && event.block <= before.block)
-        laterAnchor = `the contract has anchored ${event.size} entries: the checkpoint is older`;
+        laterAnchor = `the contract has anchored ${event.size} entries: the audited checkpoint is older`;
       if (root !== null && root !== event.root)
         throw wrong(`the contract has anchored another history of ${event.size} entries`, null);
     } else {

@@ -198,7 +198,8 @@ class Audit {
     const note = await readText(files, "checkpoint", options);
     if (note === null) throw new Error(`${files.name} has no certified checkpoint`);
     const head = headIn(note);
-    if (head === null) throw new Error(`the file "checkpoint" of ${files.name} is no ledger's`);
+    if (head === null)
+      throw new Error(`the file "checkpoint" of ${files.name} is not a ledger checkpoint`);
     this.#shards = await shardsOf(files, head, options);
     if (this.#index.progress !== null) await this.#resume(this.#index.progress);
     const verifiedAnchors = this.#anchors.length;
@@ -206,7 +207,7 @@ class Audit {
     this.progress = this.#progressAt(note);
     if (this.#placedResults > 0)
       this.remarks.add(
-        `${this.#placedResults} results follow a gap: no trustee has seen their order`,
+        `${this.#placedResults} results follow a gap: no trustee has verified their order`,
       );
     if (!isManifestVerified)
       this.remarks.add("the manifest was not verified: it is missing, or names no certified entry");
@@ -247,7 +248,7 @@ class Audit {
       // If the earlier copy is available, `#compare` throws an error that names the first entry
       // that differs.
       await this.#compare().catch(blameEarlierCopy);
-      const message = `it does not extend the ${old.size} entries of shard ${old.year} that have passed before`;
+      const message = `it does not extend the ${old.size} entries of shard ${old.year} that passed an earlier audit`;
       throw new LedgerError({ invariant: "S1", message }, null);
     }
     await restoreFold(this.fold, shard, { ...progress, size: old.size });

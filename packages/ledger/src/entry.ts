@@ -41,7 +41,9 @@ const peerId = parsedBy(parsePeerId);
 const bytes32 = parsedBy(parseBytes32);
 const value = parsedBy(parseWideValue);
 const year: Reader<number> = (input, at) =>
-  typeof input === "number" && /^\d{4}$/.test(String(input)) ? ok(input) : err(`${at} is no year`);
+  typeof input === "number" && /^\d{4}$/.test(String(input))
+    ? ok(input)
+    : err(`${at} is not a year`);
 
 /**
  * The decision on one id: either a result, which has a `value`, or an abort, which has a `reason`.

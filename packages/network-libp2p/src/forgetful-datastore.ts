@@ -8,7 +8,9 @@ type Datastore = KadDHTComponents["datastore"];
  */
 export function forgetfulDatastore(): Datastore {
   const notFound = (): never => {
-    throw Object.assign(new Error("nothing is stored"), { name: "NotFoundError" });
+    throw Object.assign(new Error("this DHT datastore stores no records"), {
+      name: "NotFoundError",
+    });
   };
   const datastore: Datastore = {
     put: (key) => key,

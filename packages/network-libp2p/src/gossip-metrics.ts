@@ -37,7 +37,7 @@ export function createGossipMetrics(
   });
   const duplicates = factory.counter({
     name: "gossipsub_duplicates_dropped_total",
-    help: "Copies of gossip messages that had already arrived by another way.",
+    help: "Copies of gossip messages that had already arrived by another path.",
     initial: [{}],
   });
   factory.gauge({

@@ -134,7 +134,9 @@ export class Libp2pGossip implements Gossip {
    */
   start(options?: AbortOptions): Promise<void> {
     if (this.#stopping !== null)
-      return Promise.reject(new GossipError("STOPPED", "a stopped gossip is not started again"));
+      return Promise.reject(
+        new GossipError("STOPPED", "gossip can't be started again after it was stopped"),
+      );
     this.#starting ??= this.#start(options);
     return this.#starting;
   }
@@ -182,11 +184,11 @@ export class Libp2pGossip implements Gossip {
     if (node === null || this.#stopping !== null)
       throw new GossipError("NOT_RUNNING", "gossip is not running");
     if (data.length === 0)
-      throw new GossipError("FRAME_EMPTY", "a gossip frame has at least a byte");
+      throw new GossipError("FRAME_EMPTY", "a gossip frame must have at least one byte");
     if (data.length > LIMITS.voteFrameBytesMax)
       throw new GossipError(
         "FRAME_TOO_LARGE",
-        `a gossip frame has at most ${LIMITS.voteFrameBytesMax} bytes, but got ${data.length}`,
+        `a gossip frame may have at most ${LIMITS.voteFrameBytesMax} bytes, but got ${data.length}`,
       );
     // A copy, because the router keeps the message to serve it again.
     const { recipients } = await node.services.router.publish(this.#topic, new Uint8Array(data));
@@ -304,7 +306,7 @@ export class Libp2pGossip implements Gossip {
     const cancel = this.#clock.schedule(GOSSIP_LIMITS.stopTimeoutMs, () => late.resolve("late"));
     try {
       if ((await Promise.race([node.stop(), late.promise])) === "late") {
-        this.#logger.warn("gossip did not close in time, connections are cut");
+        this.#logger.warn("gossip did not close in time, so its connections are aborted");
         for (const connection of node.getConnections()) connection.abort(new Error("stopped"));
       }
     } finally {
@@ -400,7 +402,7 @@ export class Libp2pGossip implements Gossip {
     const peer = toPeerId(remotePeer);
     const kept = peer !== null && this.#mayConnect(peer) ? GOSSIP_LIMITS.connectionsPerPeerMax : 0;
     for (const connection of node.getConnections(remotePeer).toReversed().slice(kept))
-      connection.abort(new Error("no place for this connection"));
+      connection.abort(new Error("the peer is not admitted, or has too many connections"));
   }
 
   /** Dials the admitted peers, and disconnects all others. */

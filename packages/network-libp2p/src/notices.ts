@@ -91,7 +91,7 @@ export class Notices {
 
   /** Runs the work, and aborts the stream when the work ends or times out. */
   async #within(stream: Stream, work: () => Promise<void>): Promise<void> {
-    const end = (): void => stream.abort(new Error("the notice is over"));
+    const end = (): void => stream.abort(new Error("the notice's stream has ended or timed out"));
     const cancel = this.#deps.clock.schedule(STREAM_MS, end);
     try {
       await work();

@@ -98,7 +98,7 @@ export function meter(stream: MessageStream, allows: (bytes: number) => boolean)
   stream.dispatchEvent = (event) => {
     if (!(event instanceof StreamMessageEvent) || allows(event.data.byteLength))
       return dispatch(event);
-    stream.abort(new Error("the peer sends too much"));
+    stream.abort(new Error("the peer sends too much data"));
     return false;
   };
 }

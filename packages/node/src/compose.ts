@@ -276,7 +276,7 @@ export function composeNode(
       watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });
     },
     stop: async (options = {}) => {
-      const ended = tasks.stop(new Error("the node stops"));
+      const ended = tasks.stop(new Error("the node is stopping"));
       // Stop the node before the server, so that a vote request in flight is answered while the
       // pipeline still works.
       await node.stop(options);

@@ -42,6 +42,6 @@ async function repairLedger(directory: string, logger: Logger): Promise<void> {
     logger.warn("a file of the ledger was rebuilt", { reason: damage.problem });
   } catch (error) {
     if (error instanceof NewerFormatError) throw error;
-    logger.error("the ledger's files can't be used, votes go on", { error });
+    logger.error("the ledger's files can't be used; voting continues", { error });
   }
 }

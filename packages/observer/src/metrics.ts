@@ -18,12 +18,12 @@ export function observerCounters(factory: MetricsFactory): ObserverCounters {
   return {
     events: factory.counter({
       name: "observer_events_total",
-      help: "Steps of events: seen, recovered after the first reading had missed them, voted on, aborted, confirmed.",
+      help: "Source events that reached each step: seen, recovered after the first read had missed them, voted on, aborted, confirmed.",
       ...oneLabel("step", ["seen", "recovered", "voted", "aborted", "confirmed"]),
     }),
     conflicts: factory.counter({
       name: "observer_conflicts_total",
-      help: "Events with two hashes: the cluster's, an earlier vote's or an earlier reading's differs from the observer's.",
+      help: "Events for which the observer's hash differs from that of the cluster, of an earlier vote or of an earlier read.",
     }),
     endpointFaults: factory.counter({
       name: "observer_endpoint_faults_total",

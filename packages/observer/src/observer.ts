@@ -35,7 +35,7 @@ export class Observer {
     const whyFull = (): string | null =>
       agenda.size < OBSERVER_LIMITS.openEventsMax
         ? null
-        : `reading pauses until some of ${agenda.size} open events are confirmed`;
+        : `reading of the source is paused until some of ${agenda.size} open events are confirmed`;
     this.#scanner = new ScanDriver(
       { ...source, startBlock: state.startBlock },
       { check: "source", whyFull },

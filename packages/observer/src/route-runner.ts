@@ -148,7 +148,7 @@ export class RouteRunner implements Runner {
     if (scope.problem !== null) health.report("end", scope.problem);
     if (!hasNewFilter) return;
     const ofRoute = this.name === null ? "" : ` --route ${this.name}`;
-    logger.warn("source.where has changed, and holds from the cursor on", {
+    logger.warn("source.where has changed, and applies only to blocks after the cursor", {
       where: filter?.text ?? null,
       fromBlock: state.cursor().block + 1,
       advice: `to read earlier blocks again, restart once with --from-block ${state.startBlock}${ofRoute}`,
@@ -207,7 +207,10 @@ export class RouteRunner implements Runner {
       );
     const next = state.cursor().block + 1;
     if (fromBlock > next)
-      this.#environment.logger.warn("--from-block skips blocks", { from: next, to: fromBlock - 1 });
+      this.#environment.logger.warn("--from-block skips source blocks that have not been read", {
+        from: next,
+        to: fromBlock - 1,
+      });
     state.restartAt(fromBlock);
     this.#fromBlock = undefined;
   }
@@ -236,7 +239,7 @@ export class RouteRunner implements Runner {
       await unlessRefused(readStatus(node, signal));
       health.report(
         "node",
-        `no log gets a vote until the consumer is read once: ${verdict.detail}`,
+        `voting waits until the consumer contract has been read once: ${verdict.detail}`,
       );
       before = verdict;
     }
@@ -359,7 +362,7 @@ export class RouteRunner implements Runner {
     const { startBlock } = this.#route.settings.source;
     health.report("route", kind === "suspect" ? detail : skippedBlocksProblem(startBlock, verdict));
     if (kind !== "suspect" && kind !== before?.kind)
-      logger.info("the route is compared with its consumer", { verdict: kind, detail });
+      logger.info("the route was checked against its consumer contract", { verdict: kind, detail });
     return verdict;
   }
 

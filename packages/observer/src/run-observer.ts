@@ -111,7 +111,7 @@ export async function runRoutes(routes: Routes, options: RoutesOptions): Promise
       signal.throwIfAborted();
       throwIfAllFailed(runners);
       const fields = { route: runner.name, problem: messageOf(runner.fault) };
-      logger.error("a route has stopped, and the others go on", fields);
+      logger.error("a route has stopped, and the other routes continue", fields);
       await clock.sleep(RESTART_MS, { signal });
     }
   };

@@ -62,9 +62,9 @@ const FORMAT: SqliteFormat = {
   additions: [RECEIPT_TABLES, SCAN_TABLES, SCOPE_TABLE, LEAD_QUEUE_INDEX, WITHHELD_TABLE],
   remedies: {
     locked:
-      "another process uses it. For a further event, add a route to that observer. Else stop it first",
+      "another process uses it. To observe another event, add a route to that observer. Otherwise stop it first",
     damaged:
-      "first check source.startBlock and source.endBlock: without this file the observer forgets a reorg and a passed end, and deposits could be paid twice. Then move it and its -wal file aside. The observer then reads again from source.startBlock",
+      "first check source.startBlock and source.endBlock: without this file the observer forgets any reorg and any end block that it has passed, and deposits could be paid twice. Then move it and its -wal file aside. The observer then reads again from source.startBlock",
   },
 };
 
@@ -158,7 +158,7 @@ export class ObserverState {
       if (stored !== undefined && isUsed)
         throw new ObserverError(
           `${this.#path} was made for ${name} ${String(stored)}, not ${value}. Correct the configuration, or name a new stateFile. ` +
-            "For a new consumer, all trustees first give the old route a source.endBlock, and raise source.startBlock past that block. Else both consumers pay the same deposits",
+            "For a new consumer, all trustees first give the old route a source.endBlock, and raise source.startBlock past that block. Otherwise both consumers pay the same deposits",
         );
       insert.run(name, String(value));
     }
@@ -243,7 +243,7 @@ export class ObserverState {
     if (before !== null) logger.info("source.startBlock has changed", { before, startBlock });
     if (dropped > 0)
       logger.warn(
-        "open events before source.startBlock get no more votes: lower it again only if none is paid in another way",
+        "open events before source.startBlock get no more votes: lower source.startBlock again only if none of them was paid in another way",
         {
           events: Number(dropped),
           startBlock,

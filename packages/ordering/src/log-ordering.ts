@@ -332,7 +332,7 @@ export class LogOrdering implements Ordering {
       if (value === claim) matching.push(txId);
       else
         this.#deps.logger.error(
-          "the contract holds another value than the log has claimed: audit the ledger",
+          "the contract holds a different value from the one that the log has claimed: audit the ledger",
           { txId },
         );
     }

@@ -88,7 +88,7 @@ export async function verifyConsumer(
   const facts = await readConsumerFacts(chain.contractReader(options), route, topic, number);
   if (!facts.isGuard && destination.function === undefined)
     throw new RelayError(
-      `the consumer ${route.consumer} is no guard: set destination.function to the name of its function that takes a log and an attempt, such as pay`,
+      `the consumer ${route.consumer} is not a guard: set destination.function to the name of its function that takes a log and an attempt, such as pay`,
     );
   return facts;
 }

@@ -58,7 +58,7 @@ export class Delays {
     const needed = Math.max(...this.#costly.values());
     // A payment's gas varies a little, so the advice adds a tenth and rounds up.
     const advised = Math.ceil((1.1 * needed) / 10_000) * 10_000;
-    return `payments that sender.usualGasMax delays: ${this.#costly.size}. They need up to ${needed} gas, and such payments have used their half of sender.dailyGasMax. Unless they are a flood, set sender.usualGasMax to ${advised} and restart the relay`;
+    return `payments that sender.usualGasMax delays: ${this.#costly.size}. They need up to ${needed} gas, and such payments have used their half of sender.dailyGasMax. Unless they are spam, set sender.usualGasMax to ${advised} and restart the relay`;
   }
 }
 

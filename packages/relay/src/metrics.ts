@@ -28,7 +28,7 @@ export function relayCounters(factory: MetricsFactory): RelayCounters {
     }),
     transactions: factory.counter({
       name: "relay_transactions_total",
-      help: "This relay's payments, by what has used their nonce. One reverts when another relay is faster.",
+      help: "This relay's payment transactions, by what used their nonce. A payment reverts when another relay is faster.",
       ...oneLabel("outcome", ["success", "reverted", "cancelled", "lost"]),
     }),
     endpointFaults: factory.counter({
@@ -65,7 +65,7 @@ export function relayGauges(factory: MetricsFactory): RelayGauges {
     }),
     blocked: factory.gauge({
       name: "relay_blocked",
-      help: "1 while it can't pay: the destination or the signer fails, funds are lacking, or a cap is reached.",
+      help: "1 while the relay can't pay: the destination or the signer fails, funds are lacking, or a cap is reached.",
     }),
     dailyGasRatio: factory.gauge({
       name: "relay_daily_gas_ratio",

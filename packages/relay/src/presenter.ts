@@ -294,7 +294,7 @@ export class Presenter {
     counters.transactions.inc({ outcome });
     const fields = { logKey: entry.key, hash: receipt?.hash, outcome };
     // A success may be a payment or a hold. The log's next stage says which.
-    if (outcome === "success") logger.debug("a transaction is mined", fields);
-    else logger.info("a transaction has failed or was replaced", fields);
+    if (outcome === "success") logger.debug("a payment transaction was mined", fields);
+    else logger.info("a payment transaction has failed or was replaced", fields);
   }
 }

@@ -115,7 +115,7 @@ async function finalLogsOf(
   const logs = found.logs.filter((log) => isKept(log, source.filter));
   if (logs.length === 0)
     throw new RelayError(
-      `the transaction is no deposit: source.where keeps only logs with ${source.filter?.text}`,
+      `the transaction is not a deposit: source.where keeps only logs with ${source.filter?.text}`,
     );
   return { block: found.block, logs };
 }

@@ -412,7 +412,7 @@ describe("a relay", () => {
     const { route, startRelay } = await setStage();
     const stepWith = async (changes) => (await startRelay(changes)).step();
     await expect(stepWith({ destination: { function: undefined } })).rejects.toThrow(
-      "is no guard: set destination.function",
+      "is not a guard: set destination.function",
     );
     await expect(stepWith({ destination: { consumer: `0x${"12".repeat(20)}` } })).rejects.toThrow(
       "has no QuorateGuard or QuorateLogConsumer",

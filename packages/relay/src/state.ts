@@ -38,7 +38,7 @@ const FORMAT: SqliteFormat = {
   remedies: {
     locked: "another relay uses it. Each needs its own stateFile and its own key",
     damaged:
-      "first check source.endBlock, because without this file the relay forgets a passed end. Then move it and its -wal file aside. The relay then reads again from source.startBlock",
+      "first check source.endBlock, because without this file the relay forgets an end block that it has passed. Then move it and its -wal file aside. The relay then reads again from source.startBlock",
   },
 };
 

@@ -134,7 +134,7 @@ export async function runTogether(parts: readonly Running[], { signal }: Options
   try {
     await Promise.race(running);
   } finally {
-    stop.abort(new Error("another part has ended"));
+    stop.abort(new Error("another part of the job has ended"));
     await Promise.allSettled(running);
   }
 }

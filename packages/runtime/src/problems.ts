@@ -113,7 +113,12 @@ export class Problems {
       return tasks.includes(first.name) ? first.text : `${tasks.join(", ")}: ${first.text}`;
     });
     const diagnosis = firstDiagnosis(lasting.map(([, found]) => found));
-    const jobs = checkOf("jobs", texts.join("; ") || null, "none keeps failing", diagnosis);
+    const jobs = checkOf(
+      "jobs",
+      texts.join("; ") || null,
+      "no background job keeps failing",
+      diagnosis,
+    );
     return { ...jobs, advisory: true };
   }
 
@@ -131,7 +136,10 @@ export class Problems {
     const present = distinct([...this.#found.values()]);
     const isDue = (key: string): boolean => this.#pace.isDue(key, clock.monotonicMs());
     if (found !== null && present.includes(found) && isDue(keyOf(found)))
-      logger.warn("not all work can be done", { problem: found.name, reason: found.text });
+      logger.warn("a problem is blocking some of this process's work", {
+        problem: found.name,
+        reason: found.text,
+      });
     const { name } = before ?? {};
     const isOver = name !== undefined && !present.some((other) => other.name === name);
     if (isOver && isDue(`over: ${name}`)) logger.info("a problem is over", { problem: name });

@@ -12,7 +12,7 @@ const broken = new Error("broken");
 
 test.each([
   ["rejects", () => Promise.reject(broken), broken],
-  ["returns", async () => {}, new Error("counting ended by itself")],
+  ["returns", async () => {}, new Error("the background task counting ended unexpectedly")],
   [
     "throws before its first wait",
     () => {

@@ -39,7 +39,7 @@ export class Tasks {
   async #watch(name: string, task: Task): Promise<void> {
     try {
       await task(this.untilStopped);
-      throw new Error(`${name} ended by itself`);
+      throw new Error(`the background task ${name} ended unexpectedly`);
     } catch (error) {
       if (this.#stop.signal.aborted) return;
       this.#deps.logger.error("background task failed", { task: name, error });
@@ -61,7 +61,7 @@ export async function runTasks(
   const tasks = new Tasks({ logger, onFatal: (error) => failure.abort(error) });
   for (const [name, task] of Object.entries(named)) tasks.start(name, task);
   await untilAborted({ signal: AbortSignal.any([options.signal, failure.signal]) });
-  await tasks.stop(new Error("the tasks stop"));
+  await tasks.stop(new Error("the background tasks are stopping"));
   failure.signal.throwIfAborted();
 }
 

@@ -80,7 +80,7 @@ export function createAuditLog(pool: Pool): FullAuditLog {
           return "stale";
         const { id, reason } = next;
         if (reason !== null)
-          await tx.query("noting the restart of history", NOTE_RESTART, [id, reason]);
+          await tx.query("recording the restart of history", NOTE_RESTART, [id, reason]);
         await tx.query("beginning a lineage", reason === null ? ADOPT : RESTART, [id]);
         return "begun";
       }),
@@ -98,7 +98,7 @@ async function appendIn(
   if (expected !== null && batch.revision < expected)
     throw refused(`a batch up to revision ${batch.revision} cannot follow ${expected}`);
   if (batch.rows.some(({ revision }) => revision > batch.revision))
-    throw refused(`a batch up to revision ${batch.revision} holds rows past it`);
+    throw refused(`a batch up to revision ${batch.revision} holds rows of a later revision`);
   const { revision: position, offset } = await readPosition(tx, "FOR UPDATE");
   if (position !== expected) return "stale";
   if (batch.ledger && (await appendLedger(tx, batch.ledger)) === "stale") return "stale";

@@ -204,7 +204,7 @@ async function addWhatLacks(
   try {
     const timeout = `SET LOCAL lock_timeout = ${ADDITIONS_LOCK_TIMEOUT_MS}`;
     await queries.query(doing, `BEGIN; ${timeout}; ${additionsFrom(version)} COMMIT`);
-    logger.info("the schema has got its additions", { schema, version: ADDITIONS_VERSION });
+    logger.info("the additions to the schema were applied", { schema, version: ADDITIONS_VERSION });
   } catch (error) {
     logger.warn(
       "the schema lacks additions, such as vote_proof: start a submitter once as the owner of the tables, while no dump runs",
@@ -222,7 +222,7 @@ async function create(
   if (!state.mayCreate)
     throw lasting(
       "SCHEMA",
-      `this user may not create schema ${schema}; a database administrator makes room by: CREATE SCHEMA ${schema} AUTHORIZATION ${connection.client.user}`,
+      `this user may not create schema ${schema}; ask a database administrator to run: CREATE SCHEMA ${schema} AUTHORIZATION ${connection.client.user}`,
     );
   await connection.query(doing, "BEGIN");
   // Even `CREATE SCHEMA IF NOT EXISTS` needs the right to create a schema, so skip it if the schema

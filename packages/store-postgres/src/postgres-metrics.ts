@@ -13,7 +13,7 @@ export function postgresMetrics(
   });
   factory.gauge({
     name: "postgres_pool_idle_connections",
-    help: "Of those, the idle ones.",
+    help: "Idle connections of this process to PostgreSQL.",
     collect: () => pool.idleCount ?? Number.NaN,
   });
   factory.gauge({

@@ -132,7 +132,12 @@ export function createRetentionStore(pool: Pool): FullRetentionStore {
   return {
     purgeable: async ({ level, settledForMs, after, limit }, options) => {
       const values = [settledForMs / 1_000, ...placeOf(after), limit + 1];
-      const rows = await db.rows(options, "listing what may be purged", PURGEABLE[level], values);
+      const rows = await db.rows(
+        options,
+        "listing transactions that may be purged",
+        PURGEABLE[level],
+        values,
+      );
       const last = rows.length > limit ? rows[limit - 1] : undefined;
       return {
         txIds: rows.slice(0, limit).map((row) => txIdOf(row, "tx_id")),
@@ -143,7 +148,7 @@ export function createRetentionStore(pool: Pool): FullRetentionStore {
       // Sort the ids to avoid a deadlock with the job that copies etcd's history, which locks rows
       // in that order too.
       const values = [txIds.toSorted(), level === "all"];
-      await db.rows(options, "noting what is purged", NOTE_PURGED, values);
+      await db.rows(options, "recording purged transactions", NOTE_PURGED, values);
     },
     purgedResults: async (txIds, options) => {
       const rows = await db.rows(options, "reading purged results", PURGED_RESULTS, [txIds]);
@@ -159,12 +164,17 @@ export function createRetentionStore(pool: Pool): FullRetentionStore {
     },
     overdue: async ({ waitingForMs, beforeEpoch, after, limit }, options) => {
       const values = [waitingForMs / 1_000, beforeEpoch, after ?? "", limit];
-      const rows = await db.rows(options, "listing what waits for votes", OVERDUE, values);
+      const rows = await db.rows(
+        options,
+        "listing transactions that wait for votes",
+        OVERDUE,
+        values,
+      );
       return rows.map((row) => txIdOf(row, "tx_id"));
     },
     noteDropped: async (txIds, { waitingForMs, beforeEpoch }, options) => {
       const values = [waitingForMs / 1_000, beforeEpoch, txIds];
-      await db.rows(options, "noting what is dropped", NOTE_DROPPED, values);
+      await db.rows(options, "recording dropped transactions", NOTE_DROPPED, values);
     },
     archiveSubmissions: async ({ confirmedForMs, limit }, options) => {
       const values = [confirmedForMs / 1_000, limit];
@@ -192,6 +202,6 @@ export function createRetentionStore(pool: Pool): FullRetentionStore {
 function placeOf(after: string | null): readonly [settledAt: string | null, txId: string | null] {
   if (after === null) return [null, null];
   const bar = after.indexOf("|");
-  if (bar <= 0) throw refused("unknown place to continue the list at");
+  if (bar <= 0) throw refused("the page cursor is not valid");
   return [after.slice(0, bar), after.slice(bar + 1)];
 }

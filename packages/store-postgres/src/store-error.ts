@@ -86,7 +86,7 @@ const ADVICE: readonly (readonly [words: RegExp, advice: string, diagnosis: Diag
   ],
   [
     /unsupported startup parameter/,
-    "a pooler stands before PostgreSQL: leave this parameter out of postgres.url",
+    "a connection pooler is in front of PostgreSQL: leave this parameter out of postgres.url",
     "postgres-setup",
   ],
 ];

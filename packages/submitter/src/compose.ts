@@ -319,7 +319,10 @@ export async function composeSubmitter(
         tasks.start("pruning", (until) => job.run(until));
     },
     stop: async (options = {}) => {
-      await Promise.all([tasks.stop(new Error("the submitter stops")), service.stop(options)]);
+      await Promise.all([
+        tasks.stop(new Error("the submitter is stopping")),
+        service.stop(options),
+      ]);
       await server.stop(options);
       await pool.end();
       await tracing.shutdown();

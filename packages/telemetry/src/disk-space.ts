@@ -7,12 +7,12 @@ export function diskMetrics(factory: MetricsFactory) {
   return {
     free: factory.gauge({
       name: "disk_free_bytes",
-      help: "What this process may still write to the file system of one of its data directories; not a number while it can't be measured.",
+      help: "Free space for this process on the file system of one of its data directories. NaN while it can't be measured.",
       labels: ["volume"],
     }),
     size: factory.gauge({
       name: "disk_size_bytes",
-      help: "Size of the file system that one of its data directories lies on.",
+      help: "Size of the file system that holds one of this process's data directories.",
       labels: ["volume"],
     }),
   };

@@ -6,12 +6,12 @@ export function storageMetrics(factory: MetricsFactory) {
   return {
     free: factory.gauge({
       name: "storage_free_bytes",
-      help: "Room left in a store: a node's disk, etcd.quotaBytes or postgres.capacityBytes; not a number while it is unknown.",
+      help: "Space left in a store: a node's disk, etcd.quotaBytes or postgres.capacityBytes; NaN while it is unknown.",
       labels: ["store"],
     }),
     growth: factory.gauge({
       name: "storage_growth_bytes_per_second",
-      help: "The trend of a store's size over the last seven days, or since this process started; not a number in its first minute.",
+      help: "The trend of a store's size over the last seven days, or since this process started; NaN in its first minute.",
       labels: ["store"],
     }),
   };

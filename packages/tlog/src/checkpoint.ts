@@ -89,7 +89,10 @@ export function verifyCheckpoint(
   const hasSigned = ({ key }: Policy["logs"][number]): boolean =>
     signers.value.some((signer) => signer.key === key);
   if (!logs.some(hasSigned))
-    return refuse("UNKNOWN_LOG", `no key that the policy has for the log ${origin} has signed`);
+    return refuse(
+      "UNKNOWN_LOG",
+      `the checkpoint is not signed by any key that the policy lists for the log ${origin}`,
+    );
   const witnesses = policy.witnesses.filter(hasSigned).map(({ name }) => name);
   if (meetsQuorum(policy, witnesses)) return ok({ ...checkpoint.value, signers: signers.value });
   const names = witnesses.join(", ") || "no witness";

@@ -86,7 +86,7 @@ export function parseKey(text: string): Result<NoteKey, string> {
   if (type === undefined || bytes.length !== 1 + KEY_BYTES)
     return err(`the key of ${name} must be an Ed25519 key of type 0x01 or 0x04`);
   const key = { type, name, publicKey: bytes.subarray(1) };
-  return formatKey(key) === text ? ok(key) : err(`the id does not fit the key of ${name}`);
+  return formatKey(key) === text ? ok(key) : err(`the id does not match the key of ${name}`);
 }
 
 function assertText(text: string): void {

@@ -132,7 +132,7 @@ export const REFUSED: Row[] = [
     "no contract there",
     { key: "deployment.address" },
   ),
-  wrong("arguments.tokn", to.usd6, "a misspelled name", "is no argument"),
+  wrong("arguments.tokn", to.usd6, "a misspelled name", "is not a constructor argument"),
   made(
     "arguments.vault",
     "another vault than the source",

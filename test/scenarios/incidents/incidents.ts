@@ -106,7 +106,7 @@ const INCIDENTS: readonly Incident[] = [
     name: "account-empty",
     logRemedy: LOG_REMEDIES.SubmitterLowBalance,
     alert: "SubmitterLowBalance",
-    cause: /pays for no transaction: fund 0x/,
+    cause: /is too little for any transaction: fund 0x/,
     begin: async ({ places: { rpcUrl }, set, submitterAddress }) => {
       const senderAddress = ORDER === "etcd" ? submitterAddress : set.trustees[0].evmAddress;
       const had = await jsonRpc(rpcUrl, "eth_getBalance", [senderAddress, "latest"]);
@@ -119,7 +119,7 @@ const INCIDENTS: readonly Incident[] = [
     logRemedy: "Fix the cause at this node. Meanwhile the next trustee delivers, a turn later.",
     etcdRemedy: DIAGNOSED_REMEDIES["sending-fails"],
     alert: "SubmissionsStuck",
-    cause: /the chain stands still/,
+    cause: /the chain is stalled/,
     patienceMs: 45_000,
     begin: async ({ nodes, places: { rpcUrl } }) => {
       await jsonRpc(rpcUrl, "evm_setIntervalMining", [0]);

@@ -12,7 +12,7 @@ const guardianCount = whole.min(0).max(255);
 const waitingHold = z.object({
   transactionHash: hash,
   ordinal: count,
-  isLate: flag.describe("It has waited for 15 minutes, or for half of its delay."),
+  isLate: flag.describe("The hold has waited for 15 minutes, or for half of its delay."),
   approvals: guardianCount,
   missing: z.array(address).max(255).describe("The guardians that have not approved it."),
 });
@@ -34,10 +34,10 @@ export const watchReport = z.object({
     .array(text.regex(/^[a-z]{1,12}$/))
     .max(8)
     .describe(
-      "Why it does not count: stopped, source, destination, behind, unarmed, funds. Empty if it counts.",
+      "Why the watch is unhealthy: stopped, source, destination, behind, unarmed, funds. Empty if it is healthy.",
     ),
-  isBlind: flag.describe("It would not see a theft."),
-  isPaused: flag.nullable().describe("Null until it has read the guard."),
+  isBlind: flag.describe("The watch would not detect a theft."),
+  isPaused: flag.nullable().describe("Null until the watch has read the guard."),
   pausedBy: address.nullable(),
   refuted: sample(
     z.object({
@@ -64,7 +64,7 @@ export const watchReport = z.object({
     .object({
       required: guardianCount.describe("How many guardians must approve a hold."),
       guardians: guardianCount,
-      canApprove: flag.describe("This watch would approve a true hold."),
+      canApprove: flag.describe("This watch would approve a genuine hold."),
     })
     .optional()
     .describe("Absent for a basic guard, and from a watch of release 0.4.0."),
@@ -130,7 +130,7 @@ export const fundsReport = z.object({
 export const observedGuard = z.object({
   chainId,
   address,
-  name: text.optional().describe("Of its route, in this trustee's own configuration."),
+  name: text.optional().describe("The name of its route in this trustee's own configuration."),
   watches: z
     .array(
       z.object({
@@ -138,7 +138,9 @@ export const observedGuard = z.object({
         state: z.enum(["counts", "does not count", "blind", "stale", "no watch", "no report"]),
         detail: text.describe("The reason for that state, in words. It may be empty."),
         heardAt: time.nullable(),
-        report: watchReport.nullable().describe("The last one. This node has verified none of it."),
+        report: watchReport
+          .nullable()
+          .describe("The last report. This node has verified none of it."),
       }),
     )
     .describe("One for each trustee."),
@@ -147,7 +149,7 @@ export const observedGuard = z.object({
       z.object({
         kind: z.enum(["paused", "unpaused", "refuted", "overdue", "announced"]),
         text,
-        trustees: z.array(text).describe("Who says so."),
+        trustees: z.array(text).describe("The trustees that report it."),
       }),
     )
     .describe("The reports in words, without repetitions."),

@@ -49,7 +49,7 @@ const routeOptions = z.object({
     .object({ consumer: address, isRefused: flag.describe("True if the route gets no votes.") })
     .optional()
     .describe(
-      "Another consumer that takes the same logs, undeclared. Only for the node's own trustee.",
+      "Another consumer that accepts the same logs, and is not listed in `source.sharedWith`. Only for the node's own trustee.",
     ),
   adapterFaults: z
     .array(installationCheck)
@@ -86,20 +86,18 @@ export const observedRoute = routeTerms.extend({
 });
 
 export const consumerLook = z.object({
-  chainId: chainId.describe("Of the cluster's chain."),
+  chainId: chainId.describe("The id of the cluster's chain."),
   found: z
     .enum(["views", "no views", "no contract", "unknown"])
     .describe("`unknown`: too few of the node's endpoints give the same answer."),
   views: z
     .object({ recorder: address, clusterId: text, sourceChainId: text, source: address })
     .nullable()
-    .describe("Null unless the contract has all four views of QuorateLogConsumer."),
+    .describe("Null unless the contract has all four view functions of QuorateLogConsumer."),
   guard: z
     .object({ firstSourceBlock: text.regex(/^\d+$/), sourceEvent: text })
     .optional()
-    .describe(
-      "Only for a QuorateGuard. No earlier log than its first source block may get a vote.",
-    ),
+    .describe("Only for a QuorateGuard. No log before its first source block may get a vote."),
   confirmationsMax: text
     .regex(/^\d+$/)
     .optional()
@@ -117,5 +115,5 @@ export const installationLook = z.object({
       }),
     )
     .describe("Empty for a consumer that is not an adapter, and if there is a problem."),
-  problem: text.nullable().describe("Why the node's endpoints gave no agreed answer."),
+  problem: text.nullable().describe("Why the node's endpoints did not agree on an answer."),
 });

@@ -75,7 +75,9 @@ const deposit = z.object({
   reason: plainText(300).nullable().describe("Why its payment reverts."),
   heldUntil: reportedTime.nullable(),
   approvals: approvals.nullable(),
-  seenAt: reportedTime.describe("Like the next three, when this trustee's observer noticed it."),
+  seenAt: reportedTime.describe(
+    "This time and the next three are when this trustee's observer noticed each step.",
+  ),
   recordedAt: reportedTime.nullable(),
   heldAt: reportedTime.nullable(),
   paidAt: reportedTime.nullable(),
@@ -108,7 +110,9 @@ export const bridgeExchange = z.object({
   answers: z
     .array(z.object({ id: count, deposits: z.array(deposit).max(PAGE_MAX + 1) }))
     .max(8)
-    .describe("To the last queries. Each has one deposit beyond its limit, if there is one."),
+    .describe(
+      "The answers to the last queries. Each has one deposit beyond its limit, if there is one.",
+    ),
 });
 export type BridgeExchange = Json<typeof bridgeExchange>;
 
@@ -162,7 +166,7 @@ export const depositFindings = z.object({
     z.object({
       asset: address,
       decimals: count.nullable(),
-      logDecimals: count.nullable().describe("Of an amount in a source log."),
+      logDecimals: count.nullable().describe("The decimals of an amount in a source log."),
       symbol: text.nullable(),
     }),
   ),

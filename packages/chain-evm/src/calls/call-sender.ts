@@ -150,10 +150,10 @@ export class CallSender {
     const advices: Partial<Record<SendOutcome["kind"], string>> = {
       "insufficient-funds": `. Fund ${this.#account.address}`,
       "cost-capped": `. ${COST_CAP_ADVICE}`,
-      unknown: ". If the chain demands a least tip, set leastTipGwei",
+      unknown: ". If the chain demands a minimum priority fee, set leastTipGwei",
     };
     const advice = advices[head.outcome.kind] ?? "";
-    return `no endpoint takes the transaction of nonce ${head.nonce}: ${head.outcome.detail}${advice}`;
+    return `no endpoint accepts the transaction with nonce ${head.nonce}: ${head.outcome.detail}${advice}`;
   }
 
   /** The oldest pending call, or null if there is none. */
@@ -324,11 +324,14 @@ export class CallSender {
       for (let nonce = this.#count; nonce < lowest.nonce; nonce++)
         await this.#open(nonce, empty, options);
     } else if (remedy === "abandon") {
-      this.#logger.warn("eth_getTransactionCount has fallen, so a call gives up its nonce", {
-        endpoints: this.#account.pool.labels.join(),
-        nonce: lowest.nonce.toString(),
-        count: this.#count.toString(),
-      });
+      this.#logger.warn(
+        "the account's eth_getTransactionCount has decreased, so a pending call gives up its nonce",
+        {
+          endpoints: this.#account.pool.labels.join(),
+          nonce: lowest.nonce.toString(),
+          count: this.#count.toString(),
+        },
+      );
       for (const slot of this.#waiting())
         this.#end(slot, { kind: "lost", receipt: null }, onEnding);
     }
@@ -387,7 +390,7 @@ export class CallSender {
 
   async #replace(slot: Slot, bid: Bid, options: AbortOptions): Promise<void> {
     slot.replaceBy(await this.#sign(slot.nonce, bid, options), this.#clock.monotonicMs());
-    this.#logger.warn("a chain transaction that is not mined is replaced", {
+    this.#logger.warn("replacing a chain transaction that has not been mined", {
       nonce: slot.nonce.toString(),
       kind: bid.call === null ? "CANCEL" : "BUMP",
       maxFeePerGasWei: bid.fees.maxFeePerGasWei.toString(),

@@ -140,7 +140,7 @@ export function escalatingFees(rivalOffer: (nonce: bigint) => Fees | null): FeeR
     },
     capWei: affordableCapWei,
     explainCap: ({ address }) =>
-      `its transaction offers all that the fee cap and the balance allow: raise the cap, or fund ${address}`,
+      `its transaction already offers the highest fee that the fee cap and the balance allow: raise the cap, or fund ${address}`,
   };
 }
 
@@ -165,7 +165,7 @@ export function feesBesideReserve(
       return max(0n, min(spendableWei, ordinaryCap(pauseCapWei)));
     },
     explainCap: ({ address }) =>
-      `its transaction can't offer more and still leave room for a pause: wait, raise the fee cap, or fund ${address}`,
+      `its transaction can't offer a higher fee and still leave room for a pause transaction: wait, raise the fee cap, or fund ${address}`,
   };
 }
 

@@ -61,7 +61,7 @@ export async function currentCount(
   if (at === "latest" || counts.length !== 2 || counts[0] === counts[1]) return middleOf(counts);
   throw passing(
     "RPC_DISAGREE",
-    `two endpoints name the next nonces ${counts.join(" and ")} for ${from}, so nothing was sent: wait until its transactions are mined, or add a third endpoint to chain.rpcUrls`,
+    `two endpoints report different next nonces, ${counts.join(" and ")} for ${from}, so nothing was sent: wait until its transactions are mined, or add a third endpoint to chain.rpcUrls`,
   );
 }
 

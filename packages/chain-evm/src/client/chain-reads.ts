@@ -67,7 +67,7 @@ export async function blockByNumber(call: RpcCall, number: bigint): Promise<Bloc
   });
   const block = readBlock(answer);
   if (block !== null && block.number !== number)
-    throw malformed("is another block than the one asked for");
+    throw malformed("is not the block that was requested");
   return block;
 }
 
@@ -97,7 +97,7 @@ export function keptBy<T>(work: Work<T>, at: "latest" | "pending" | bigint): Wor
       if (!isRefusal(error) || !isPruned(error.words)) throw error;
       throw lasting(
         "STATE_PRUNED",
-        `endpoint ${label} no longer has what is asked of block ${at}, only an archive node has: ${error.message}`,
+        `endpoint ${label} no longer has the requested state of block ${at}, which only an archive node keeps: ${error.message}`,
         error,
       );
     }

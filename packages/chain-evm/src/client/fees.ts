@@ -76,7 +76,7 @@ export const priceOf = (fees: Fees): bigint =>
 function refuseOne(): never {
   throw passing(
     "RPC_DISAGREE",
-    "only one chain endpoint says what gas costs, and two must: the others do not answer",
+    "only one chain endpoint reports the gas price, and two must: the others do not answer",
   );
 }
 

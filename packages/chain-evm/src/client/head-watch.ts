@@ -114,9 +114,9 @@ export function createHeadWatch(pool: EndpointPool) {
         pool.lagging(
           from,
           still
-            ? `its head stays at block ${head.number} while others go on`
+            ? `its head stays at block ${head.number} while other endpoints advance`
             : behind > HEAD_LAG_BLOCKS_MAX
-              ? `its head is ${behind} blocks behind that of others`
+              ? `its head is ${behind} blocks behind other endpoints`
               : null,
         );
       }

@@ -65,11 +65,18 @@ export class LogProbe {
     const hash = transactionsOf(block, null)?.[0];
     if (hash === undefined) return;
     const receipt = await receiptIn(this.#call, Number(number), hash);
-    if (receipt === null) throw new RpcFailure("error", "it has no receipt of that block");
+    if (receipt === null)
+      throw new RpcFailure(
+        "error",
+        "the endpoint has no receipt for a transaction of the probed block",
+      );
     const log: unknown = Array.isArray(receipt["logs"]) ? receipt["logs"][0] : undefined;
     if (!isRecord(log)) return;
     if ((await this.countLogs(readData(log["address"], "log address"), number, number)) === 0)
-      throw new RpcFailure("error", "eth_getLogs omits a log that its own receipt has");
+      throw new RpcFailure(
+        "error",
+        "the endpoint's eth_getLogs omits a log that its own receipt has",
+      );
   }
 
   /**
@@ -88,7 +95,10 @@ export class LogProbe {
       if ((await this.#timeOf(block)) !== sinceSeconds) break;
       if ((await this.countLogs(recorder, block, block)) > 0) return block;
     }
-    throw new RpcFailure("error", `it does not show the contract's event near block ${from}`);
+    throw new RpcFailure(
+      "error",
+      `the endpoint does not return the contract's event near block ${from}`,
+    );
   }
 
   /** Roughly how many blocks the endpoint serves in one `eth_getLogs`, up to 1,000. */

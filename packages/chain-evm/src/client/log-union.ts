@@ -150,7 +150,7 @@ export class LogUnion {
       this.#pool.outvoted(from, `its eth_getLogs ${fault}`);
       this.#problems.set(
         from,
-        `${nameOf(listing)} ${fault} of transaction ${hash} in block ${block}. Replace it if that lasts`,
+        `${nameOf(listing)} ${fault} of transaction ${hash} in block ${block}. Replace that endpoint if this continues`,
       );
     }
     return logs;

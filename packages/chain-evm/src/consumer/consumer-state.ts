@@ -157,7 +157,7 @@ export class ConsumerAt {
     );
     if (!recorder || !clusterId || paused === null)
       throw new Error(
-        `the consumer ${route.consumer} names no recorder and cluster id: the endpoint may be behind`,
+        `the consumer ${route.consumer} did not return its recorder and cluster id: the endpoint may be behind`,
       );
     return { recorder, clusterId, isPaused: paused === "true", moves: Number(moves) };
   }

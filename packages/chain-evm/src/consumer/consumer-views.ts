@@ -101,7 +101,7 @@ export async function readLogState(guard: ContractAt, log: ObservedLog): Promise
   if (data === "0x") return null;
   const [index, heldUntil, isPaused] = decodeFunctionResult({ abi: STATE_OF, data });
   const state = STATES[index];
-  if (state === undefined) throw new Error(`the guard names the unknown state ${index}`);
+  if (state === undefined) throw new Error(`the guard returned the unknown state ${index}`);
   return { state, heldUntil: heldUntil === 0n ? null : Number(heldUntil), isPaused };
 }
 

@@ -9,6 +9,6 @@ test("a log of another contract is rejected, and the source's is asked for in an
   const hash = `0x${"11".repeat(32)}`;
   const log = { transactionHash: hash, ordinal: 0, topics: [hash], data: "0x" };
   const ask = (address) => recordedAttemptOf(cluster, route, { ...log, address });
-  await expect(ask(token)).rejects.toThrow("not of the route's source");
+  await expect(ask(token)).rejects.toThrow("not by the route's source");
   await expect(ask(`0x${"AB".repeat(20)}`)).rejects.toThrow("asked");
 });

@@ -104,7 +104,7 @@ export async function recordedAttemptOf(
   // A receipt also has other contracts' logs, such as a token's Transfer. None is ever recorded.
   const address = "address" in log ? log.address : null;
   if (typeof address === "string" && address.toLowerCase() !== route.source.toLowerCase())
-    throw new Error(`the log is of ${address}, not of the route's source ${route.source}`);
+    throw new Error(`the log was emitted by ${address}, not by the route's source ${route.source}`);
   const key = logKeyOf(route, log);
   const ids = Array.from({ length }, (_, i) => attemptIdOf(key, FIRST_ATTEMPT + i));
   const index = (await resultsOf(cluster, ids, "latest")).indexOf(BigInt(logHashOf(route, log)));

@@ -154,6 +154,6 @@ function readDocument(path: string): Result<unknown, string> {
     return ok(JSON.parse(text.value));
   } catch {
     const saved = parseSavedJson(text.value);
-    return err(`${path} ${saved.ok ? "is no JSON" : saved.error}. ${KINDS}`);
+    return err(`${path} ${saved.ok ? "is not JSON" : saved.error}. ${KINDS}`);
   }
 }

@@ -66,7 +66,7 @@ export function creationDataOf(
   for (const name of unused)
     problems.push({
       name,
-      message: `is no argument that the file leaves open. ${contract} needs: ${wanted}`,
+      message: `is not a constructor argument that the file leaves open. ${contract} needs: ${wanted}`,
     });
   if (problems.length > 0) return err(problems);
   return ok(concatHex([bytecode, encodeAbiParameters(parameters, values)]));

@@ -77,7 +77,7 @@ describe.each([
 
   test("in its blocks and receipts too, the search fails", async () => {
     const history = await historyAt([{}, { logs: lie([paid(7n), unspent]) }]);
-    await expect(eventsOf(history)).rejects.toThrow("no two chain endpoints say the same");
+    await expect(eventsOf(history)).rejects.toThrow("no two chain endpoints agree on");
   });
 });
 

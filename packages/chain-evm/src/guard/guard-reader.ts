@@ -203,11 +203,13 @@ export class GuardReader {
     const required = await this.#optionalView("approvalsRequired", [], block);
     if (required !== null) {
       if (required >= 1 && required <= APPROVALS_REQUIRED_MAX) return required;
-      throw malformed(`has the impossible result ${required} of approvalsRequired`);
+      throw malformed(`has the impossible result ${required} for approvalsRequired()`);
     }
     await this.delaySeconds(block);
     if ((await this.#optionalView("paidAndHeldCount", [], block)) === null) return null;
-    throw malformed("has no result of approvalsRequired for an approval guard");
+    throw malformed(
+      "has no result for approvalsRequired(), although the contract is an approval guard",
+    );
   }
 
   /** The guardians that have approved a hold of an approval guard. Empty if the log is not held. */

@@ -43,9 +43,10 @@ export async function blockUpTo(call: RpcCall, height: number): Promise<Fields> 
 async function blockAt(call: RpcCall, at: number | "latest"): Promise<Fields> {
   const tag = at === "latest" ? at : quantity(BigInt(at));
   const block = await call("eth_getBlockByNumber", [tag, false]);
-  if (block === null) throw new RpcFailure("error", `it has no block ${at}`);
+  if (block === null) throw new RpcFailure("error", `the endpoint says that it has no block ${at}`);
   if (!isRecord(block)) throw malformed("has a bad block");
-  if (at !== "latest" && heightOf(block) !== at) throw malformed("is another block");
+  if (at !== "latest" && heightOf(block) !== at)
+    throw malformed("is not the block that was requested");
   return block;
 }
 
@@ -64,8 +65,10 @@ async function ancestorUpTo(call: RpcCall, height: number): Promise<Fields> {
   while (heightOf(block) > height) {
     const hash = readBytes(block["parentHash"], 32, "block parentHash");
     const parent = await call("eth_getBlockByHash", [hash, false]);
-    if (!isRecord(parent) || parseHex(parent["hash"]) !== hash) throw malformed("is no parent");
-    if (heightOf(parent) >= heightOf(block)) throw malformed("is no earlier block");
+    if (!isRecord(parent) || parseHex(parent["hash"]) !== hash)
+      throw malformed("is not the requested parent block");
+    if (heightOf(parent) >= heightOf(block))
+      throw malformed("is a parent block whose number is not lower than its child's");
     block = parent;
   }
   return block;
@@ -81,7 +84,7 @@ async function blockAfter(call: RpcCall, height: number): Promise<Fields> {
       if (!mayBeGap(error)) throw error;
     }
   }
-  throw new RpcFailure("error", `it has no block after ${height}`);
+  throw new RpcFailure("error", `the endpoint has no block after ${height}`);
 }
 
 /**

@@ -72,7 +72,7 @@ export async function listLogs(
   // `BlockSpan` sees only the filtered count, so it would miss this truncation. Throwing makes it
   // narrow the range.
   if (range.from < range.to && mayBeCut(entries) && wanted.length < entries.length)
-    throw new RpcFailure("error", `its list of ${entries.length} logs may be cut`);
+    throw new RpcFailure("error", `the endpoint's list of ${entries.length} logs may be truncated`);
   return wanted;
 }
 
@@ -131,7 +131,7 @@ async function entriesInReceipts(
     // Anyone can make a receipt too large to read, and that must not block the reader. Fall back to
     // the `eth_getLogs` list, which may be complete.
     if (cut !== null && isOversized(error.words)) return cut;
-    const text = `it can't list all logs of block ${block}, nor serve its receipts: ${error.message}`;
+    const text = `the endpoint can't list all logs of block ${block}, nor serve its receipts: ${error.message}`;
     throw new RpcFailure(error.kind, text, error);
   }
 }

@@ -44,7 +44,8 @@ export function precharterRecorderAt(
     blocksOf: async (keys) => {
       const data = await ask(encodeFunctionData({ abi, functionName: "recordsOf", args: [keys] }));
       const records = decodeFunctionResult({ abi, functionName: "recordsOf", data });
-      if (records.length !== keys.length) throw new Error("the answer lacks records");
+      if (records.length !== keys.length)
+        throw new Error("the contract's answer lacks some of the requested records");
       return records.map(({ set, blockNumber }) => (set ? blockNumber : null));
     },
     finalBlock: async (finality) => {

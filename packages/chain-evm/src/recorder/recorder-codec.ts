@@ -129,7 +129,7 @@ export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | 
   decode: (data) => {
     const [at, count, ...words] = readWords(data, 2 + 3 * keys.length, 256, "recordsOf result");
     if (at !== BigInt(LIST_AT) || count !== BigInt(keys.length))
-      throw malformed("has another number of records than was asked");
+      throw malformed("does not have the requested number of records");
     return keys.map((_, i) => {
       const [value = 0n, blockNumber = 0n, set = 0n] = words.slice(3 * i, 3 * i + 3);
       if (set > 1n || blockNumber >> 64n !== 0n) throw malformed("has a bad recordsOf result");

@@ -199,7 +199,7 @@ export function createEvmChain(
       if (counts.length < pairOf(pool.labels.length))
         throw passing(
           "RPC_DISAGREE",
-          `only one chain endpoint says which nonces the account has used, and two must: ${summarize(failures).message}`,
+          `only one chain endpoint reports the account's nonce, and two must: ${summarize(failures).message}`,
         );
       return nonceFloorOf(counts);
     },
@@ -244,7 +244,10 @@ export function createEvmChain(
           });
           if (outcome instanceof ChainError) {
             if (pace.isDue(outcome.message, clock.monotonicMs()))
-              logger.warn("head polling fails", { code: outcome.code, reason: outcome.message });
+              logger.warn("polling the chain's newest block failed", {
+                code: outcome.code,
+                reason: outcome.message,
+              });
           } else if (outcome !== null) {
             // Compare hashes instead of numbers, because a reorg to a block of the same height is a
             // new head.

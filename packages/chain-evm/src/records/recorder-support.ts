@@ -53,7 +53,7 @@ async function probe(call: RpcCall, bits: ValueBits): Promise<RecorderSupport> {
   if (typeof deployment === "bigint") {
     const block = await blockGasLimit(call);
     if (block === null || deployment <= block) return { kind: "supported" };
-    return tooLarge(`it needs ${deployment}, and a block has ${block}`);
+    return tooLarge(`it needs ${deployment}, and the block gas limit is ${block}`);
   }
   // Detect support for PUSH0 by comparing two programs, because clients' error texts for an invalid
   // opcode vary too much to match.

@@ -252,9 +252,12 @@ export class RequestBudget {
     if (lastMs - firstMs <= WINDOW_MS_MAX && isPatient?.() === true) {
       // A command logs only errors, and a silent minute looks like a hang.
       if (!limit.hasToldOfWait)
-        logger?.error("an endpoint refuses requests for their rate: waiting up to a minute", {
-          endpoint: this.#label,
-        });
+        logger?.error(
+          "an endpoint refuses requests because of its rate limit: waiting up to a minute",
+          {
+            endpoint: this.#label,
+          },
+        );
       limit.hasToldOfWait = true;
       return;
     }

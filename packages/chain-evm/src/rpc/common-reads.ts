@@ -15,7 +15,8 @@ export async function requireBlock(
 ): Promise<BlockRef> {
   const tag = typeof at === "number" ? quantity(BigInt(at)) : at;
   const block = readBlock(await call("eth_getBlockByNumber", [tag, false]));
-  if (block === null) throw new RpcFailure("error", `it has no block ${at}`);
-  if (typeof at === "number" && block.number !== BigInt(at)) throw malformed("is another block");
+  if (block === null) throw new RpcFailure("error", `the endpoint says that it has no block ${at}`);
+  if (typeof at === "number" && block.number !== BigInt(at))
+    throw malformed("is not the block that was requested");
   return block;
 }

@@ -91,7 +91,7 @@ describe("a JSON-RPC call", () => {
   test.each([
     [308, "https://other.example/v2/s3cret-key", "https://other.example: use that URL"],
     [301, "/login", "another path: see the provider's URL"],
-    [302, "http://", "what is no URL"],
+    [302, "http://", "an invalid URL"],
   ])("follows no redirect %i to %s, and says where it leads", async (httpStatus, location, to) => {
     const said = { kind: "unreachable", httpStatus, message: `it redirects to ${to}` } as const;
     await failure(callBy(http(httpStatus, "", { location })), said);

@@ -139,7 +139,7 @@ export class Panel<Endpoint extends { readonly label: string }> {
     const [agreed] = this.agreeing(answersOf(replies), partOf);
     if (agreed === undefined) throw this.disagreement(what, replies);
     const blameDissenters = (all: readonly Reply<T>[]): void => {
-      const problem = `of the ${what} it says otherwise than ${this.#quorumInWords} others`;
+      const problem = `asked for the ${what}, it says otherwise than ${this.#quorumInWords} others`;
       for (const answer of answersOf(all))
         if (agreeing([agreed, answer], 2, partOf).length === 0)
           this.blame(this.endpointAt(answer.from), "contradicted", problem);
@@ -170,7 +170,7 @@ export class Panel<Endpoint extends { readonly label: string }> {
 
   /** Creates the error for replies on which no quorum agrees. */
   disagreement(what: string, replies: readonly Reply<unknown>[]): Error {
-    const summary = `no ${this.#quorumInWords} chain endpoints say the same of the ${what}`;
+    const summary = `no ${this.#quorumInWords} chain endpoints agree on the ${what}`;
     return this.#errorOf(`${summary}: ${describeReplies(replies)}`, replies);
   }
 

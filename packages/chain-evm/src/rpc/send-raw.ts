@@ -61,5 +61,5 @@ export function mergeOutcomes(outcomes: readonly SendOutcome[]): SendOutcome {
   const [best] = outcomes.toSorted(
     (a, b) => SEND_OUTCOMES.indexOf(a.kind) - SEND_OUTCOMES.indexOf(b.kind),
   );
-  return best ?? { kind: "unreachable", detail: "there is no endpoint" };
+  return best ?? { kind: "unreachable", detail: "there is no endpoint to send the transaction to" };
 }

@@ -75,7 +75,7 @@ export function decryptKeystore(text: string, password: string): Hex {
   } catch {
     throw new KeyError(
       "KEYSTORE_PASSWORD_WRONG",
-      "the keystore does not open: the password is another one, or the file was changed",
+      "the keystore can't be decrypted: the password is wrong, or the file was changed",
     );
   }
   const address = toAccount(privateKey).address.slice(2).toLowerCase();
@@ -141,7 +141,7 @@ function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
   if (!json.ok)
     throw new KeyError(
       "KEYSTORE_INVALID",
-      `the file is no keystore of version 3: it ${json.error}`,
+      `the file is not a version 3 keystore: it ${json.error}`,
     );
   const file = json.value;
   // Old geth keystores capitalize the field as `Crypto`.
@@ -152,6 +152,9 @@ function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
   if (issue?.message === UNSUPPORTED)
     throw new KeyError(UNSUPPORTED, `the keystore's ${field} is not supported`);
   if (issue?.message === TOO_EXPENSIVE)
-    throw new KeyError(TOO_EXPENSIVE, `the keystore's ${field} asks for too much work`);
-  throw new KeyError("KEYSTORE_INVALID", `the file is no keystore of version 3: bad ${field}`);
+    throw new KeyError(
+      TOO_EXPENSIVE,
+      `the keystore's ${field} would make decryption too expensive`,
+    );
+  throw new KeyError("KEYSTORE_INVALID", `the file is not a version 3 keystore: bad ${field}`);
 }

@@ -47,7 +47,7 @@ export function createRemoteCertificateSigner(
       const signature = signatureOf(await call("eth_signTypedData", params, { signal }));
       if (signature === null) throw mismatch(label, "its answer is no signature");
       if (recoverSigner(signingDigest(document.id, domain), signature) !== address)
-        throw mismatch(label, `its signature is not that of ${address} on what was asked for`);
+        throw mismatch(label, `its signature is not by ${address}, or not on the requested data`);
       failures.delete(purpose);
       failures.delete("probe");
       return signature;

@@ -60,7 +60,10 @@ export async function signMessageRemotely(
   const signature = signatureOf(text.trim());
   if (signature === null) throw mismatch(label, "its answer is no signature");
   if (recoverSigner(keccak256(message), signature) !== options.address)
-    throw mismatch(label, `its signature is not that of ${options.address} on what was asked for`);
+    throw mismatch(
+      label,
+      `its signature is not by ${options.address}, or not on the requested data`,
+    );
   return signature;
 }
 

@@ -191,7 +191,7 @@ describe("the check at start", () => {
     const away = await serve();
     await away.close();
     await signerAt(away.url).check();
-    expect(logged()).toMatch(/does not tell.*can't be reached/);
+    expect(logged()).toMatch(/does not list.*can't be reached/);
     await failure(signerAt(away.url).probe(), { code: "UNREACHABLE" });
   });
 });

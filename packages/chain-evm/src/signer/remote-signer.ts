@@ -95,7 +95,7 @@ export function createRemoteSigner(
       if (error instanceof RpcFailure && isMethodMissing(error.rpcCode, error.words)) return false;
       throw signerErrorOf(error, label);
     }
-    if (!Array.isArray(answer)) throw mismatch(label, "its list of accounts is none");
+    if (!Array.isArray(answer)) throw mismatch(label, "its answer to eth_accounts is not a list");
     if (answer.some((account: unknown) => parseHex(account) === from)) return true;
     throw new SignerError(
       "REFUSED",
@@ -114,7 +114,7 @@ export function createRemoteSigner(
       // Web3Signer returns the raw transaction, whereas geth and clef wrap it in an object.
       const raw = parseHex(isRecord(answer) ? answer["raw"] : answer);
       if (raw === null || !isEip1559(raw))
-        throw mismatch(label, "what came back is no EIP-1559 transaction");
+        throw mismatch(label, "its answer is not an EIP-1559 transaction");
       await verify(raw, transaction, from, label);
       return { hash: keccak256(raw), raw: hexToBytes(raw) };
     },
@@ -124,7 +124,7 @@ export function createRemoteSigner(
     check: async (options) => {
       try {
         if (await servesAddress(options)) logger.info("remote signer connected", { address: from });
-        else logger.warn("the remote signer does not tell which accounts it serves");
+        else logger.warn("the remote signer does not list which accounts it serves");
       } catch (error) {
         if (!(error instanceof SignerError) || !error.retryable) throw error;
         logger.warn("the remote signer can't be reached yet", { code: error.code });
@@ -156,7 +156,7 @@ async function verify(
   label: string,
 ): Promise<void> {
   const { signed, sender } = await decodeSigned(raw).catch(() => {
-    throw mismatch(label, "what came back can't be decoded");
+    throw mismatch(label, "its answer can't be decoded");
   });
   const fields: readonly (readonly [string, unknown, unknown])[] = [
     ["chain id", signed.chainId, asked.chainId],
@@ -171,15 +171,16 @@ async function verify(
     ["sender", sender, from],
   ];
   for (const [name, got, wanted] of fields)
-    if (got !== wanted) throw mismatch(label, `it signed another ${name} than it was asked for`);
+    if (got !== wanted) throw mismatch(label, `it signed another ${name} than the one requested`);
   const { r, s, yParity } = signed;
   if (r === undefined || s === undefined || yParity === undefined)
-    throw mismatch(label, "what came back is not signed");
-  if (BigInt(s) > S_MAX) throw mismatch(label, "its signature is not in the lower half");
+    throw mismatch(label, "the returned transaction is not signed");
+  if (BigInt(s) > S_MAX)
+    throw mismatch(label, "its signature's s value is not in the lower half of the curve's order");
   // Require the canonical encoding, or our hash of these bytes would differ from the network's
   // transaction hash.
   if (serializeTransaction(signed, { r, s, yParity }) !== raw)
-    throw mismatch(label, "what came back is not encoded as it must be");
+    throw mismatch(label, "the returned transaction is not canonically encoded");
 }
 
 export function mismatch(label: string, why: string): SignerError {

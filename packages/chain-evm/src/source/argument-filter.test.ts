@@ -41,7 +41,7 @@ test("neither order nor spelling makes another filter", () => {
 });
 
 test.each([
-  [TRANSFER, { recipient: VAULT }, /where.recipient is no argument .* are: from, to$/],
+  [TRANSFER, { recipient: VAULT }, /where.recipient is not an argument .* are: from, to$/],
   [TRANSFER, { value: 1 }, /where.value is not indexed .* are: from, to$/],
   ["Transfer(address,address,uint256)", { to: VAULT }, /names no indexed argument/],
   [

@@ -53,7 +53,7 @@ export function argumentFilterOf(
   if (stranger !== undefined) {
     const fault = inputs.some(({ name }) => name === stranger)
       ? "is not indexed"
-      : "is no argument";
+      : "is not an argument";
     const choice =
       names.length > 0
         ? `Its indexed arguments are: ${names.join(", ")}`

@@ -105,6 +105,8 @@ describe("an endpoint with a timeout of 10 s", () => {
 
   test("tells other logs that fill the bloom from logs that were pruned", async () => {
     expect((await serving([otherLog()]).receipt(transactionHash, {})).logs).toEqual([]);
-    await expect(serving([]).receipt(transactionHash, {})).rejects.toThrow("logs of its bloom");
+    await expect(serving([]).receipt(transactionHash, {})).rejects.toThrow(
+      "lacks the logs which its bloom filter indicates",
+    );
   });
 });

@@ -189,7 +189,7 @@ export function readSourceReceipt(answer: unknown, filter: EventFilter): SourceR
   const isReverted = answer["status"] === false || quantityOrNull(answer["status"]) === 0n;
   if (isReverted && entries.length > 0) throw malformed("has a reverted receipt with logs");
   if (listOf(answer["logs"], "logs").length === 0 && bloomHas(answer["logsBloom"], filter) === true)
-    throw malformed("has a receipt without the logs of its bloom");
+    throw malformed("has a receipt that lacks the logs which its bloom filter indicates");
   // List the fields instead of using object spread, which takes several times the memory. A receipt
   // may have 80,000 logs.
   const placed = entries.map(({ address, topics, data, logIndex }) => ({

@@ -16,12 +16,12 @@ export function stallGauges(factory: MetricsFactory): StallGauges {
   return {
     stalled: factory.gauge({
       name: "chain_endpoint_stalled",
-      help: "1 while an endpoint, by its place in rpcUrls, lacks a block that another has had for a minute.",
+      help: "1 while an endpoint lacks a block that another has had for a minute. Endpoints are labelled by their position in rpcUrls.",
       labels: ["chain", "endpoint"],
     }),
     standstillSeconds: factory.gauge({
       name: "chain_standstill_seconds",
-      help: "Time since a quorum of endpoints had a new block, from 20 usual gaps and two minutes on. Else 0.",
+      help: "Time since a quorum of endpoints had a new block. 0 until it exceeds both 20 usual block intervals and two minutes.",
       labels: ["chain"],
     }),
   };

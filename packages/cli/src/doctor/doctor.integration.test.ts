@@ -158,7 +158,7 @@ it("freeze holds a queued value back and the doctor says so; unfreeze lets it th
   expect((await ofSubmitter()).failed).toEqual(only(/^fail frozen/));
   await expect
     .poll(async () => (await ofSubmitter()).told, within(30_000))
-    .toEqual(only(/^fail SubmissionsStuck: .*frozen.*, since .* → Look into .* unfreeze/));
+    .toEqual(only(/^fail SubmissionsStuck: .*frozen.*, since .* → Investigate .* unfreeze/));
   await expect
     .poll(async () => (await ofNode()).told, within(30_000))
     .toEqual(only(/^fail SubmissionsStuck: the submitter says: .*frozen/));

@@ -204,7 +204,7 @@ export function verifyEvidenceFile(
   const needed = neededSets(evidence, tally, exportedBy.peerId, sets.value);
   if (!needed.ok) return needed;
   if (needed.value.length !== sets.value.size)
-    return err("the file holds a charter that it has no use for");
+    return err("the file holds a charter that its evidence does not need");
   const claim = { id: id.value, evidence, tally, exporter: exportedBy.nodeId, sets: sets.value };
   const statement = prove(claim, verify);
   if (!statement.ok) return statement;
@@ -246,7 +246,7 @@ function setsOf(content: Content): Result<Charters, string> {
     if (!read.ok) return read;
     const { charter, signatures } = read.value;
     if (charter.clusterId !== content.clusterId || signatures.length > 0)
-      return err("a charter in the file is not one of its cluster, without signatures");
+      return err("each charter in the file must belong to its cluster, and have no signatures");
     if (json.epoch <= last) return err("the charters are not in the order of their epochs");
     last = json.epoch;
     sets.set(json.epoch, charter);
@@ -264,7 +264,8 @@ function checkExporter(
   const member = [...sets.values()]
     .map((set) => set.byPeerId.get(peerId))
     .find((trustee) => trustee?.nodeId === nodeId);
-  if (member === undefined) return err("who exported the file is in none of its charters");
+  if (member === undefined)
+    return err("the node that exported the file is in none of the file's charters");
   const bytes = fromBase64(signature);
   if (bytes === null || !verify(member.publicKey, signedBytes(content), bytes))
     return err(`the file is not as ${nodeId} exported it: its signature is not valid`);
@@ -308,7 +309,7 @@ function neededSets(
     );
   }
   if (!include((set) => set.byPeerId.has(exporter)))
-    return err(`the exporting node ${exporter} is a trustee in no epoch that is known`);
+    return err(`the exporting node ${exporter} is not a trustee in any known epoch`);
   return ok([...needed.values()].sort((a, b) => a.epoch - b.epoch));
 }
 

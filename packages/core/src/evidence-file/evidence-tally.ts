@@ -104,7 +104,7 @@ export function silenceFinding(
   const votes = new Map(tally.votes.map((entry) => [entry.nodeId as string, entry.vote]));
   for (const voter of voters)
     if (!votes.has(voter))
-      return err(`there is no vote that ${voter}, who is said to have voted, signed`);
+      return err(`${voter} is listed as a voter, but there is no vote that it signed`);
   const own = votes.get(nodeId);
   const late = own === undefined ? "" : `; its vote, signed at ${own.timestamp}, came later`;
   const deadline = isoTime(evidence.deadlineAtMs);

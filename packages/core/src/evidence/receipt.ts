@@ -190,7 +190,9 @@ export function verifyReceipt(
     .map((set) => set.byPeerId.get(peerId));
   const member = members.find((trustee) => trustee?.nodeId === nodeId);
   if (member === undefined)
-    return err(`${nodeId} with the key ${peerId} is no trustee of ${clusterId} in a known epoch`);
+    return err(
+      `${nodeId} with the key ${peerId} is not a trustee of ${clusterId} in a known epoch`,
+    );
   const signature = fromBase64(receipt.signature);
   if (signature === null || !verify(member.publicKey, receiptSigningBytes(receipt), signature))
     return err(`signature is not by ${nodeId}`);
@@ -202,9 +204,9 @@ export function receiptFromJson(json: unknown): Result<Receipt, string> {
   const read = readFields(json, "receipt");
   if (!read.ok) return read;
   const { count, firstAtMs, lastAtMs } = read.value;
-  if (count === 0) return err("receipt stands for no message");
+  if (count === 0) return err("receipt covers no message");
   if (firstAtMs > lastAtMs) return err("receipt's first message comes after its last");
   // Reject extra fields, because the signature does not cover them.
   const hasOthers = Object.keys(json as object).length !== Object.keys(FIELDS).length;
-  return hasOthers ? err("receipt has fields that are none of its") : read;
+  return hasOthers ? err("receipt has unknown fields") : read;
 }

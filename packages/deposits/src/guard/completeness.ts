@@ -123,7 +123,7 @@ async function checkLandmarks(
   if (earlier === null)
     return {
       kind: "unconfirmed",
-      problem: `a search before block ${fromBlock} did not reach ${lacking}, so nothing confirms that the endpoints list all logs`,
+      problem: `a search before block ${fromBlock} did not find ${lacking}, so nothing confirms that the endpoints list all logs`,
     };
   return (await lackingIn([...earlier, ...events])) === null ? CONSISTENT : incomplete;
 }

@@ -69,7 +69,7 @@ export class Channel {
     const { guard } = this.historyAt(0, signal);
     if ((await guard.isArmed(account)) || (await guard.status()).owner === account) return;
     const isGuardian = (await guard.guardians()).some(({ address }) => address === account);
-    const why = isGuardian ? "has paused before, and is not re-armed" : "is no guardian";
+    const why = isGuardian ? "has paused before, and is not re-armed" : "is not a guardian";
     throw new PauseError(
       `${account} ${why}. Ask the owner, or a guardian that \`quorate guard status\` lists`,
     );

@@ -31,7 +31,7 @@ const TURN_MS = 15_000;
 /** How long to wait for slower endpoints after the first has reported the guard's state, in ms. */
 const GRACE_MS = 2_000;
 const RETRY_MS = 1_000;
-const UNMINED = "the pause is in no block yet";
+const UNMINED = "the pause is not mined yet";
 
 export interface PauseRequest {
   readonly target: PauseTarget;
@@ -88,7 +88,7 @@ class Pausing {
   readonly #endpoints: readonly Endpoint[];
   readonly #told = new Set<string>();
   #hasSent = false;
-  #lastProblem = "it is in no block yet";
+  #lastProblem = "it is not mined yet";
   /** The mined pause transaction that each channel has seen. Such a channel is not used again. */
   readonly #mined = new Map<Channel, Inclusion>();
 
@@ -121,7 +121,7 @@ class Pausing {
         await this.#clock.sleep(RETRY_MS, { signal: this.#signal }).catch(() => null);
     }
     const why = this.#endpoints.some(({ state }) => state === "paused")
-      ? `may NOT be paused, because the endpoints differ: ${this.#describeEndpoints()}`
+      ? `may NOT be paused, because the endpoints disagree: ${this.#describeEndpoints()}`
       : `is NOT paused: ${this.#lastProblem}`;
     throw new PauseError(`the guard ${why}. It is safe to repeat the command`);
   }
@@ -219,7 +219,7 @@ class Pausing {
     const witnesses = this.#endpoints.filter(({ state }) => state === "paused");
     if (witnesses.length <= this.#endpoints.length / 2)
       this.#request.warn(
-        `no majority of the endpoints confirms the pause, so look at it elsewhere too: ${this.#describeEndpoints()}`,
+        `no majority of the endpoints confirms the pause, so verify it with another source too: ${this.#describeEndpoints()}`,
       );
     const [mined] = this.#mined.values();
     if (mined !== undefined) return { by: mined, hasSent: true };

@@ -39,11 +39,11 @@ test.each([
   ["1e6", OUSD, "has the unit e6"],
   ["0x10", OUSD, "has the unit x10"],
   ["1.000", OUSD, "needs a unit"],
-  ["50.000 OUSD", OUSD, "dot between thousands"],
+  ["50.000 OUSD", OUSD, "dot could separate thousands"],
   ["1.5 units", OUSD, "fraction of the smallest"],
   ["5 USDC", OUSD, "takes tokens or OUSD"],
   ["0.0000001 OUSD", OUSD, "6 decimals"],
-  ["5 tokens", UNKNOWN, "names no decimals"],
+  ["5 tokens", UNKNOWN, "does not report its decimals"],
 ])("%j is refused", (text, unit, words) => {
   expect(parseAmount(text, unit).error).toContain(words);
 });

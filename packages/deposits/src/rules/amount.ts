@@ -73,13 +73,13 @@ export function parseAmount(text: string, { decimals, symbol }: AssetUnit): Resu
     return fraction === "" ? ok(BigInt(whole)) : err("has a fraction of the smallest unit");
   if (/^[1-9]\d{0,2}$/.test(whole) && fraction.length === 3)
     return err(
-      "could have a dot between thousands: write it without the dot, or with a fourth decimal",
+      "is ambiguous, because its dot could separate thousands: write it without the dot, or with a fourth decimal",
     );
   const suffixes = symbol === null ? [ANY_SYMBOL] : [ANY_SYMBOL, symbol];
   if (!suffixes.some((one) => one.toLowerCase() === suffix.toLowerCase()))
     return err(`has the unit ${suffix}, but this asset takes ${suffixes.join(" or ")}`);
   if (decimals === null)
-    return err("is in whole tokens, but the asset names no decimals: check its address");
+    return err("is in whole tokens, but the asset does not report its decimals: check its address");
   const digits = fraction.replace(/0+$/, "");
   if (digits.length > decimals) return err(`has more than the asset's ${decimals} decimals`);
   return ok(BigInt(whole + digits.padEnd(decimals, "0")));

@@ -87,7 +87,7 @@ export function evidenceOn(
     invented: `its receipt in block ${block} has no log at that ordinal`,
     displacing: `its receipt in block ${block} has the log ${logHashes[claim.ordinal]} there`,
     replayed: `its block ${block} is before the guard's firstSourceBlock`,
-    late: `block ${block} is after source.endBlock ${endBlock}: trustees' ends may differ`,
+    late: `block ${block} is after source.endBlock ${endBlock}: the trustees may have set different end blocks`,
   };
   return { kind: "refuted", why: why[verdict] };
 }

@@ -274,7 +274,7 @@ export class AgreedSource {
 }
 
 export const describeDoubt = ({ transactionHash, block }: Lead, problem: string): string =>
-  `no quorum has the same receipt of ${transactionHash} in block ${block}: ${problem}`;
+  `no quorum of endpoints agrees on the receipt of ${transactionHash} in block ${block}: ${problem}`;
 
 async function list(
   endpoint: LogEndpoint,

@@ -125,7 +125,7 @@ export class Auditor {
       problems.push(`${source.panel.nameOf(endpoint)}: ${problem}`);
     }
     state.endAudit(block, {
-      problem: problems.toSorted().join("; ") || "no endpoint calls it final",
+      problem: problems.toSorted().join("; ") || "no endpoint reports the block as final",
       dueMs: clock.monotonicMs() + SCAN_LIMITS.doubtRetryMs.max,
     });
   }

@@ -87,7 +87,7 @@ export class RouteScope {
     const cursor = this.#scan.cursor();
     if (end < cursor.block)
       throw new SourceSettingError(
-        `source.endBlock ${end} is behind the cursor: blocks up to ${cursor.block} are read, and their logs may be paid. ` +
+        `source.endBlock ${end} is behind the cursor: blocks up to ${cursor.block} have already been read, and their logs may be paid. ` +
           "Agree with the other trustees on a future block. If they have ended the route there already, " +
           "keep that source.endBlock, check that source.startBlock is after any reorg of a final block, and then move the state file aside",
       );

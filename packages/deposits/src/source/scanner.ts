@@ -221,7 +221,9 @@ export class Scanner {
     const { count, first } = state.doubts();
     health.report(
       "receipts",
-      first ? `${count} transactions wait: ${describeDoubt(first, first.problem ?? "")}` : null,
+      first
+        ? `${count} transactions wait for verification: ${describeDoubt(first, first.problem ?? "")}`
+        : null,
     );
     return backlog;
   }
@@ -253,7 +255,7 @@ export class Scanner {
     if (this.#isDenied(verdict)) {
       this.#blameFinders(
         lead,
-        `it names ${transactionHash}, which a quorum's block ${block} lacks`,
+        `it lists transaction ${transactionHash}, which block ${block} lacks according to a quorum of endpoints`,
       );
       return state.closeLead(lead);
     }
@@ -300,7 +302,7 @@ export class Scanner {
       if (dropped > 0)
         this.#blameFinders(
           lead,
-          `it has named ${count} events that the chain lacks, so ${dropped} more are ignored. Replace it`,
+          `it has listed ${count} events that the chain lacks, so ${dropped} more are ignored. Replace it`,
         );
     }
   }
@@ -351,7 +353,7 @@ function isDisproved({ lead, verdict }: Ruling): boolean {
 
 function reorgDoubt({ block }: Cursor): Doubt {
   return new Doubt(
-    `the source has replaced block ${block}, which counted as final, so voting has stopped. ` +
+    `the source has replaced block ${block}, which was considered final, so voting has stopped. ` +
       "Reading the new blocks may pay a deposit twice. Raise source.finality, agree with the other trustees " +
       "on a source.startBlock after the reorg, and restart once with that block as --from-block",
   );

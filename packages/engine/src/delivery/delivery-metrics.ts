@@ -12,11 +12,11 @@ export function deliveryMetrics(factory: MetricsFactory) {
   return {
     able: factory.gauge({
       name: "delivery_able",
-      help: "1 while this node could deliver: it is set to, an endpoint answers, its account can pay, and its sender runs and is not frozen.",
+      help: "1 while this node could send results to the chain: delivery is enabled, an endpoint answers, its account can pay, and its sender runs and is not frozen.",
     }),
     balance: factory.gauge({
       name: "delivery_balance_ether",
-      help: "The balance of this node's paying account; not a number while it is unknown, or if the node does not deliver.",
+      help: "The balance of this node's paying account; NaN while it is unknown, or if the node does not deliver.",
     }),
     quarantined: factory.gauge({
       name: "delivery_quarantined",
@@ -30,7 +30,7 @@ export function deliveryMetrics(factory: MetricsFactory) {
       }),
       latency: factory.histogram({
         name: "delivery_latency_seconds",
-        help: "From this node's queue to broadcast, inclusion and finality.",
+        help: "Time from queueing a result at this node to its broadcast, inclusion and finality.",
         ...oneLabel("stage", ["broadcast", "included", "finalized"]),
         buckets: [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900],
       }),

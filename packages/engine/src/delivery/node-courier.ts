@@ -277,7 +277,7 @@ export class NodeCourier implements Courier {
     this.#reportAbility();
     if (!isKnown) return;
     this.#deps.outcomes.noteAbility(this.#canPay && this.#canSign);
-    const text = `the paying account holds ${leastWei} wei, which pays for no transaction: fund ${signer.address}`;
+    const text = `the paying account holds ${leastWei} wei, which is too little for any transaction: fund ${signer.address}`;
     problems.set("balance", this.#canPay ? null : text);
   }
 

@@ -200,7 +200,8 @@ export class Witness {
 
   async #load(options: Options): Promise<LedgerCopy> {
     const { files, store, clock } = this.#deps;
-    if (clock.monotonicMs() < this.#replayAtMs) throw new Error("a verified replay comes first");
+    if (clock.monotonicMs() < this.#replayAtMs)
+      throw new Error("this node must replay and verify its ledger before it cosigns again");
     this.#lineage = (await store.lineage(options)).id;
     if (this.#mustRewind) await files.rewind((await this.#pledge(options)).head, options);
     const copy = await LedgerCopy.load(files, this.#deps, options).catch((error: unknown) => {
@@ -220,14 +221,16 @@ export class Witness {
     const target = headIn(request.checkpoint ?? "");
     if (!note.ok || target === null) return;
     if (target.year > new Date(clock.nowMs() + CLOCK_SLACK_MS).getUTCFullYear())
-      throw new Error(`the writer names the year ${target.year}: compare the clocks`);
+      throw new Error(
+        `the ledger's writer asks to cosign a checkpoint of the future year ${target.year}: compare the clocks`,
+      );
     const copy = this.#copy ?? (await this.#load(options));
     await copy.flush(options);
     // Publish the certified checkpoint now as well as at the end, because this round may fail.
     await copy.publish(request.certified, options);
     // A deposed writer may request an older checkpoint.
     const pledge = await this.#pledge(options);
-    const message = "the writer asks for an older checkpoint than this node has stored";
+    const message = "the ledger's writer asks for an older checkpoint than this node has stored";
     if (pledge.head !== null && isLonger(pledge.head, target)) throw new Error(message);
     if (copy.head !== null && isLonger(copy.head, target))
       throw new LedgerError({ invariant: "S1", message }, null);
@@ -290,7 +293,7 @@ export class Witness {
         hasGap &&
         (await new Shard(source, target, options).entry(gap)).entry.claim.type !== "gap"
       )
-        throw new Error("the writer names a gap that its ledger does not have");
+        throw new Error("the ledger's writer reports a gap that its ledger does not have");
       const certified = await this.#certifiedIn(source, copy, target, request, options);
       const inspect = async (read: ReadEntry, shard: Shard): Promise<Claim | undefined> => {
         const at = { year: shard.head.year, size: read.index + 1 };
@@ -352,7 +355,8 @@ export class Witness {
       throw new Error("the ledger's writer has not signed the checkpoint");
     if (fold.charter?.fingerprint !== config().set.fingerprint)
       throw new Error(`the ledger lacks charter ${config().set.epoch}`);
-    if (fold.lineage !== this.#lineage) throw new Error("the ledger follows another etcd");
+    if (fold.lineage !== this.#lineage)
+      throw new Error("the ledger was built from a different etcd cluster than this node uses");
     return fold.charter;
   }
 
@@ -363,7 +367,7 @@ export class Witness {
   async #verifyPlaced({ fold }: LedgerCopy, read: ReadEntry, shard: Shard, options: Options) {
     const { config, chain, anchors } = this.#deps;
     const { claim } = read.entry;
-    const wait = (what: string) => new Error(`entry ${read.index} names ${what}`);
+    const wait = (what: string) => new Error(`ledger entry ${read.index} names ${what}`);
     const wrong = (message: string) => shard.fault({ invariant: "RULES", message }, read.index);
     if (claim.type === "shard") {
       const isOurs = claim.charter === config().signed[0]?.charter.fingerprint;
@@ -406,13 +410,13 @@ export class Witness {
     const feed = this.#feed;
     const wrong = (message: string) => shard.fault({ invariant: "S3", message }, index);
     if (!fold.isEmpty && fold.lineage !== this.#lineage)
-      throw new Error("the ledger follows another etcd");
+      throw new Error("the ledger was built from a different etcd cluster than this node uses");
     const through = entry.placed && entry.step === 0 ? entry.revision - 1 : entry.revision;
     const peek = () =>
       feed.peek(through, options).catch((error: unknown) => {
         if (!isLost(error)) throw error;
         throw new Error(
-          `etcd has compacted the commits before entry ${index}: others must certify it`,
+          `etcd has compacted the commits before entry ${index}: other trustees must certify that entry`,
         );
       });
     let own = await peek();

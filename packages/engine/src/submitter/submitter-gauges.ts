@@ -20,7 +20,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
   return {
     balance: factory.gauge({
       name: "submitter_balance_ether",
-      help: "What the submitter's account has, in whole units of the chain's coin; not a number while no endpoint tells.",
+      help: "Balance of the submitter's account, in whole units of the chain's coin. NaN while no endpoint reports it.",
     }),
     nonceGap: factory.gauge({
       name: "submitter_nonce_gap",
@@ -28,7 +28,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
     }),
     oldestPending: factory.gauge({
       name: "submissions_oldest_pending_seconds",
-      help: "Age of the oldest submission that is in no block yet; 0 when there is none.",
+      help: "Age of the oldest submission that is not mined yet; 0 when there is none.",
     }),
     headAge: factory.gauge({
       name: "chain_head_age_seconds",
@@ -48,7 +48,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
     }),
     lastBackup: factory.gauge({
       name: "backup_last_success_timestamp_seconds",
-      help: "When the newest backup that PostgreSQL knows of was taken, since the Unix epoch; 0 when none ever was; not a number while this submitter can't read it.",
+      help: "When the newest backup that PostgreSQL knows of was taken, since the Unix epoch; 0 if there is none; NaN while this submitter can't read it.",
     }),
     failures: factory.counter({
       name: "submitter_watch_failures_total",
@@ -174,8 +174,8 @@ export class SubmitterGauges {
     const costWei = await this.#leastCost.readWei(options);
     if (costWei === null) return;
     const isPoor = balanceWei < costWei;
-    const text = `the submitter's account holds ${balanceWei} wei, which pays for no transaction: fund ${signer.address}`;
-    problems.set("looking at the account", isPoor ? text : null, "account");
+    const text = `the submitter's account holds ${balanceWei} wei, which is too little for any transaction: fund ${signer.address}`;
+    problems.set("checking the account", isPoor ? text : null, "account");
   }
 
   /**
@@ -188,14 +188,14 @@ export class SubmitterGauges {
     need?: Need,
   ): Promise<T | null> {
     const { problems, logger } = this.#deps;
-    const task = `looking at ${what}`;
+    const task = `probing ${what}`;
     try {
       const seen = await look();
       problems.noteTask(task, null);
       return seen;
     } catch (error) {
       this.#metrics.failures.inc({ what });
-      logger.debug("a look at a server failed", { what, error });
+      logger.debug("a probe of a server failed", { what, error });
       if (need !== undefined) problems.noteTask(task, failureOf(error), need);
       return null;
     }

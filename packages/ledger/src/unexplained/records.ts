@@ -140,10 +140,10 @@ function judgeOldest(
   if (isCopy && !isOverdue) return passesAsLater(record);
   const named = `${nameOf(record)}, ${signedBy(origin, fold)}`;
   if (!isOverdue) {
-    const when = `it fails once that record is ${DECISION_MINUTES_MAX} minutes old`;
+    const when = `the audit fails once that record is ${DECISION_MINUTES_MAX} minutes old`;
     return {
       verdict: "UNFINISHED",
-      message: `the ledger has no decision yet for ${named}: try again, ${when}`,
+      message: `the ledger has no decision yet for ${named}: try again later; ${when}`,
     };
   }
   const mayBeBehind = !isOvertaken && origin !== undefined && certifiedMs < origin.timeMs;

@@ -7,7 +7,7 @@ export function ledgerMetrics(factory: MetricsFactory) {
   return {
     mode: factory.gauge({
       name: "ledger_mode",
-      help: "1 for this process's mode. DEGRADED: it certifies nothing. SYNC_FV: it does again, since less than 30 s.",
+      help: "1 for this process's ledger mode. DEGRADED: it certifies nothing. SYNC_FV: it resumed certifying less than 30 s ago.",
       ...oneLabel("mode", MODES),
     }),
   };
@@ -37,13 +37,17 @@ export class LedgerHealth {
     const nowMs = this.#deps.clock.monotonicMs();
     this.modes.fail(nowMs, why);
     if (this.modes.problem !== null && this.#pace.isDue("failing", nowMs))
-      this.#deps.logger.warn("the ledger is not certified, votes go on", { reason: why });
+      this.#deps.logger.warn("the ledger is not being certified; voting continues", {
+        reason: why,
+      });
   }
 
   break(why: string): void {
     this.modes.break(why);
     if (this.#pace.isDue(why, this.#deps.clock.monotonicMs()))
-      this.#deps.logger.error("the ledger breaks an invariant, nothing is signed", { reason: why });
+      this.#deps.logger.error("the ledger breaks an invariant, so no checkpoint is signed", {
+        reason: why,
+      });
   }
 
   succeed(): void {

@@ -109,6 +109,6 @@ export class Round {
     const needed = quorumOf(this.#charter);
     const names = this.#charter.trustees.map(({ nodeId }) => nodeId);
     const missing = names.filter((name) => !this.#cosignatures.has(name)).slice(0, 5);
-    return `${this.#cosignatures.size} of ${needed} needed trustees have cosigned, and not ${missing.join(", ")}`;
+    return `${this.#cosignatures.size} of ${needed} needed trustees have cosigned; missing: ${missing.join(", ")}`;
   }
 }

@@ -37,7 +37,7 @@ function paceReading(stream: Stream, peer: string, budget: WorkBudget, clock: Cl
     try {
       stream.resume();
     } catch (cause) {
-      stream.abort(new Error("the circuit can't be resumed", { cause }));
+      stream.abort(new Error("the relayed connection can't be resumed", { cause }));
     }
     isResuming = false;
   };
@@ -66,7 +66,8 @@ function boundBacklog(stream: Stream, connection: Connection): void {
   stream.send = (data) => {
     if (send(data)) return true;
     const backlogBytes = connection.streams.reduce((sum, one) => sum + one.writeBufferLength, 0);
-    if (backlogBytes > backlogBytesMax) stream.abort(new Error("the circuit is read too slowly"));
+    if (backlogBytes > backlogBytesMax)
+      stream.abort(new Error("the relayed connection is read too slowly"));
     return true;
   };
 }

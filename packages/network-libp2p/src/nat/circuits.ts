@@ -60,7 +60,10 @@ export function circuitDialer(components: CircuitRelayTransportComponents): Circ
           errors.push(error);
         }
       }
-      throw new AggregateError(errors, `no peer relays: ${errors.join("; ") || "there is none"}`);
+      throw new AggregateError(
+        errors,
+        `no peer can relay the connection: ${errors.join("; ") || "there is none"}`,
+      );
     },
   };
 }

@@ -89,7 +89,7 @@ export class DialBack {
 
   async #ask(connection: Connection): Promise<number> {
     const stream = await connection.newStream(this.#protocol);
-    const end = (): void => stream.abort(new Error("the question is over"));
+    const end = (): void => stream.abort(new Error("the dial-back request has ended or timed out"));
     const cancel = this.#deps.clock.schedule(answerMs, end);
     try {
       for await (const chunk of stream) return chunk.subarray()[0] ?? ANSWER.notTried;

@@ -65,7 +65,7 @@ async function linked(a, b, way) {
 
 /** Waits until a node has tried its relays twice more, in vain. */
 async function failsToReach(node, peerId) {
-  const isFailure = (line) => line.includes(peerId) && line.includes("no peer relays");
+  const isFailure = (line) => line.includes(peerId) && line.includes("no peer can relay");
   const failures = () => node.lines.map((line) => JSON.stringify(line)).filter(isFailure).length;
   const before = failures();
   await expect.poll(failures).toBeGreaterThan(before + 1);

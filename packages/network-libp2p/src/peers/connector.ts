@@ -44,7 +44,8 @@ export class Connector {
       ...shared,
       isConnected: (peer) => this.#openTo(peer).length > 0,
       dial: async (peer) => {
-        if (!this.#maySearch("circuits")) throw new Error("other peers are being searched for");
+        if (!this.#maySearch("circuits"))
+          throw new Error("searches for other peers are still in progress");
         await this.#node?.services.circuits.dial(peer);
       },
     });

@@ -46,7 +46,7 @@ export async function dialPeer(
       errors.push(error);
     }
   }
-  throw new AggregateError(errors, errors.join("; ") || "no address is known");
+  throw new AggregateError(errors, errors.join("; ") || "no address is known for the peer");
 }
 
 /**

@@ -35,7 +35,10 @@ const ANNOUNCED_PEERS = 4;
  * @throws Error if GossipSub's internals differ from the expected ones
  */
 export function trustFirstHand<Router extends GossipSub>(router: Router): Router {
-  if (!hasInternals(router)) throw new Error("this version of gossipsub is not the one known here");
+  if (!hasInternals(router))
+    throw new Error(
+      "the installed version of gossipsub is not supported: its internals differ from the expected ones",
+    );
   /**
    * Authors that have sent a bad outer signature. Their messages are always verified, or they could
    * make this node keep announcing messages that it cannot serve.

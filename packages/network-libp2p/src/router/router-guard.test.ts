@@ -195,7 +195,7 @@ describe("the guard before the signature check", () => {
 
   it("refuses to run on a gossipsub that is built otherwise", () => {
     const harden = () => hardenRouter(Object.create(null), Object.create(null));
-    expect(harden).toThrow("not the one known");
+    expect(harden).toThrow("gossipsub is not supported");
   });
 });
 

@@ -67,7 +67,10 @@ const NO_CONTROL = { iwant: [], graft: [], prune: [], idontwant: [] };
  * silently disable the checks
  */
 export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
-  if (!isRouter(router)) throw new Error("this version of gossipsub is not the one known here");
+  if (!isRouter(router))
+    throw new Error(
+      "the installed version of gossipsub is not supported: its internals differ from the expected ones",
+    );
   const bounds = { max: LIMITS.gossipSeenMax, ttl: LIMITS.gossipSeenTtlMs };
   const seen = new BoundedTimeCache<true>(bounds);
   const fast = new BoundedTimeCache<string>(bounds, rules.onDuplicate);

@@ -65,7 +65,9 @@ test("an offline trustee and a wrong clock are named", () => {
 
 test("results that no submitter takes are a problem, also without a link to it", () => {
   const decidedAtMs = [2_000, 1_000, NOW_MS];
-  expect(causes([], { decidedAtMs })).toEqual(["no submitter takes the decided results: 2 wait"]);
+  expect(causes([], { decidedAtMs })).toEqual([
+    "no submitter is claiming the decided results: 2 wait",
+  ]);
   expect(said([], { decidedAtMs })).toMatchObject([
     { alert: "SubmissionsStuck", since: "1970-01-01T00:00:01.000Z" },
   ]);

@@ -39,7 +39,7 @@ const UNCONFIRMED_MS = 3_600_000;
 
 const ETCD_WORDS = {
   tally: "etcd",
-  unclaimed: "no submitter takes the decided results",
+  unclaimed: "no submitter is claiming the decided results",
   unclaimedRemedy: REMEDIES.SubmissionsStuck,
   remedies: REMEDIES,
 };
@@ -114,7 +114,7 @@ export function problemsOf(
       words.remedies.SubmissionsStuck,
     ),
   ];
-  const falsely = `${words.tally} calls results confirmed that the contract lacks: ${others.missing}`;
+  const falsely = `${words.tally} lists results as confirmed that the contract lacks: ${others.missing}`;
   const tampered = problemOf("critical", "StoreTampered", falsely);
   return worstFirst([
     ...ofChecks(status),
@@ -164,7 +164,7 @@ function quorum({ trustees, threshold, checks, log }: NodeStatus): Problem[] {
   if (voting < threshold)
     return [problemOf("warning", "QuorumAtRisk", `the next id may time out: ${cause}`)];
   if (log && log.signing < log.connected && log.signing === log.needed) {
-    const why = `${log.connected - log.signing} are halted or rejoin: see quorate log status`;
+    const why = `${log.connected - log.signing} are halted or rejoining: see quorate log status`;
     return [problemOf("warning", "QuorumAtRisk", `no node may fail, because ${why}`)];
   }
   const online = trustees.filter((t) => t.online).length;

@@ -148,7 +148,9 @@ export async function evidenceInHistory(
   if (answer.ok) return answer.body;
   if (answer.httpStatus === 400) return refuse("QUERY_INVALID", { why: answer.problem });
   const why =
-    answer.httpStatus === 404 ? "the submitter lists no history: upgrade it" : answer.problem;
+    answer.httpStatus === 404
+      ? "this version of the submitter can't list history: upgrade it"
+      : answer.problem;
   return refuse("SUBMITTER_UNAVAILABLE", { why });
 }
 

@@ -131,8 +131,8 @@ function lackOfWatches(guard: ObservedGuard, self: string): Problem[] {
   const so = isSaid(guard, "paused") ? ", so its owner must not resume yet" : "";
   const none = `no watch of ${nameOf(guard)}`;
   return speaking.length === watches.length
-    ? [problemOf("critical", "WatchBlind", `${none} counts${so}`)]
-    : [problemOf("warning", "WatchDoesNotCount", `${none} is known to count${so}`)];
+    ? [problemOf("critical", "WatchBlind", `${none} is healthy${so}`)]
+    : [problemOf("warning", "WatchDoesNotCount", `${none} is known to be healthy${so}`)];
 }
 
 /** Reports only the least healthy of a trustee's watches. */
@@ -148,7 +148,7 @@ function worstLapseOf(nodeId: string, guards: readonly ObservedGuard[]): Problem
   if (state === "blind")
     return [problemOf("critical", "WatchBlind", `${name} is blind: ${detail}`)];
   const since = state === "stale" ? heardAt : null;
-  return [problemOf("warning", "WatchDoesNotCount", `${name} does not count: ${detail}`, since)];
+  return [problemOf("warning", "WatchDoesNotCount", `${name} is unhealthy: ${detail}`, since)];
 }
 
 /** Reports a low balance, except during a theft, when added funds would go to the thief. */
@@ -156,7 +156,7 @@ function lackOfFunds(guard: ObservedGuard): Problem[] {
   const low = guard.funds?.assets.find(({ isLow }) => isLow);
   if (low === undefined || isSaid(guard, "refuted")) return [];
   const figures = `it has ${low.balance?.text}, for holds of ${low.held.text} and an allowance of ${low.capacity.text}`;
-  return [problemOf("warning", "GuardLowBalance", `${nameOf(guard)} runs dry: ${figures}`)];
+  return [problemOf("warning", "GuardLowBalance", `${nameOf(guard)} is low on funds: ${figures}`)];
 }
 
 const isSaid = ({ statements }: ObservedGuard, kind: Statement["kind"]): boolean =>

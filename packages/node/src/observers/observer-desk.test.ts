@@ -57,7 +57,7 @@ test.each([
   [[ROUTE], [{ ...ROUTE, destinationChainId: 1 }], "its destination.chainId is 1, not 2$"],
   [[ROUTE], [SECOND], "its source.event is 0x22"],
   [[ROUTE, SECOND], [ROUTE], "it does not observe .* event 0x22222222$"],
-  [[ROUTE], [ROUTE, SECOND], "most do not observe .* event 0x22222222$"],
+  [[ROUTE], [ROUTE, SECOND], "most trustees do not observe .* event 0x22222222$"],
 ])("a trustee with other routes is named, until it corrects them", async (usual, own, what) => {
   const { desk, pass, causes } = setUp();
   await pass(10, (at) => (at === 3 ? own : usual));
@@ -111,7 +111,7 @@ test("a trustee that never reports is not blamed, and one that stops is", async 
   await pass(60, (at) => (at === 3 ? [] : [ROUTE]));
   expect(causes()).toEqual([]);
   await pass(40, (at) => (at === 0 || at === 3 ? [] : [ROUTE]));
-  expect(causes()).toEqual(naming(ONE, "reports no more"));
+  expect(causes()).toEqual(naming(ONE, "has stopped reporting"));
 });
 
 test("a route that all have closed is forgotten, and a node without one tells nothing", async () => {

@@ -4,14 +4,14 @@ import { type ObservedRoute, SETTING_OF_TERM, TERMS } from "./route-board.ts";
 const COMPARE = "Compare the trustees' observer.json. All must name the same routes.";
 const AGREE =
   "Set the same value in each observer.json. An observer of 0.3.0 must be upgraded first.";
-const RESTART = "Ask the operators whose observers report no more to start them.";
+const RESTART = "Ask the operators whose observers have stopped reporting to start them.";
 const ASK = "Ask its operator to run: quorate doctor --config observer.json";
 
 const ADAPTER_FAULTS = new Map([
   ["installation.required", "the application does not require it, or can receive no message"],
   ["installation.verifiers", "the application requires no other verifier"],
   ["installation.origins", "another origin of the application bypasses it"],
-  ["installation.jobs", "the application's send configuration gives it no jobs"],
+  ["installation.jobs", "the application's send configuration assigns it no verification jobs"],
 ]);
 
 const observersOf = ({ trustees }: ObservedRoute): readonly string[] =>
@@ -53,7 +53,7 @@ function overlapsOf(route: ObservedRoute): Problem[] {
     const effect = overlap.isRefused
       ? `the observer of ${nodeId} does not vote for the first`
       : "a deposit can be paid twice";
-    const cause = `the consumers ${route.consumer} and ${overlap.consumer} take the same logs of ${nameOf(route)}, so ${effect}`;
+    const cause = `the consumers ${route.consumer} and ${overlap.consumer} accept the same logs of ${nameOf(route)}, so ${effect}`;
     const remedy = `Separate their routes with source.endBlock and source.startBlock. If the overlap is intended, add ${overlap.consumer} to source.sharedWith of the first one's route.`;
     return [warning(cause, remedy, null)];
   });
@@ -123,7 +123,7 @@ function delayOf(nodeId: string, routes: readonly ObservedRoute[]): Problem[] {
   for (const route of routes) {
     const own = route.trustees.find((trustee) => trustee.nodeId === nodeId);
     if (own === undefined || own.state === "current") continue;
-    const what = own.state === "silent" ? "reports no more" : "lags";
+    const what = own.state === "silent" ? "has stopped reporting" : "lags";
     const cause = `the observer of ${nodeId} ${what}: it is at block ${own.block} of ${nameOf(route)}`;
     return [warning(cause, ASK, own.since)];
   }
@@ -137,7 +137,7 @@ function describeDifference(
   const lacking = usual.find((route) => !own.includes(route));
   if (lacking === undefined) {
     const extra = own.find((route) => !usual.includes(route));
-    return extra === undefined ? null : `most do not observe ${nameOf(extra)}`;
+    return extra === undefined ? null : `most trustees do not observe ${nameOf(extra)}`;
   }
   // A route can't be a mistyped version of the missing route if all observers of the missing route
   // have it too.

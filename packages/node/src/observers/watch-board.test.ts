@@ -153,7 +153,9 @@ test("a stale report counts no more, and its theft stays shown for an hour", asy
 test("after the only watch has paused, the owner is told to wait", async () => {
   const { pass, problems } = setUp();
   await pass(10, [OFF, OFF, OFF, THEFT]);
-  expect(problems()[2].cause).toMatch(/^no watch of .* counts, so its owner must not resume yet$/);
+  expect(problems()[2].cause).toMatch(
+    /^no watch of .* is healthy, so its owner must not resume yet$/,
+  );
 });
 
 test("the only watch stays a critical problem for as long as its observer is down", async () => {

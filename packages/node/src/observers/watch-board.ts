@@ -23,7 +23,7 @@ export const WATCHES_OF_A_TRUSTEE_MAX = 32;
  * as new.
  */
 const PASSED_ON_MS = 15_000;
-const STALE = { state: "stale", detail: "it reports no more" } as const;
+const STALE = { state: "stale", detail: "it has stopped reporting" } as const;
 
 interface Entry {
   readonly report: WatchReport;
@@ -143,7 +143,7 @@ export class WatchBoard {
       // down.
       const down = observers.find(({ hasWatch, state }) => hasWatch === true && state === "silent");
       if (down !== undefined) return { ...STALE, heardAt: down.since, report: null };
-      return { state: "no report", detail: "it is down, or of release 0.3.0", ...unheard };
+      return { state: "no report", detail: "it is down, or runs release 0.3.0", ...unheard };
     }
     const { report } = entry;
     const heardAt = isoTime(Math.round(this.#clock.nowMs() - this.#ageMs(entry)));

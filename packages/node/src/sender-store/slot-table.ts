@@ -110,9 +110,9 @@ export class SlotTable {
     }
     const slot = this.#require(nonce);
     if (!isLiveSlot(slot.state) || (kind === "ORIGINAL") !== (slot.state === "RESERVED"))
-      throw refused(`slot ${nonce} is ${slot.state} and takes no ${kind}`);
+      throw refused(`slot ${nonce} is ${slot.state} and accepts no ${kind} attempt`);
     if (kind === "GAPFILL" && slot.certificate !== null)
-      throw refused(`slot ${nonce} carries a batch and takes no ${kind}`);
+      throw refused(`slot ${nonce} carries a batch and accepts no ${kind} attempt`);
     if (slot.state === "RESERVED") this.#move(slot, "SIGNED");
     this.#file.run(
       `INSERT INTO attempt (hash, account, nonce, kind, max_fee_wei, tip_wei, created_at_ms, raw)
@@ -132,7 +132,7 @@ export class SlotTable {
     const slot = this.#require(nonce);
     if (!isLiveSlot(slot.state) && slot.tx_hash === hash) return;
     const mined = this.#attempts(nonce).find((attempt) => attempt.hash === hash);
-    if (mined === undefined) throw refused(`${hash} is no open attempt of nonce ${nonce}`);
+    if (mined === undefined) throw refused(`${hash} is not an open attempt of nonce ${nonce}`);
     if (slot.state !== "INCLUDED") this.#move(slot, "INCLUDED");
     const sql = `UPDATE slot SET tx_hash = ?, block_number = ?, block_hash = ? WHERE ${OF_SLOT}`;
     this.#file.run(sql, hash, blockNumber, blockHash, this.#account, nonce);
@@ -171,7 +171,7 @@ export class SlotTable {
     for (const row of this.#resultsOf(slot)) {
       const item = byId.get(row.tx_id);
       if (item === undefined)
-        throw refused(`nothing is said of ${row.tx_id} in nonce ${slot.nonce}`);
+        throw refused(`no outcome was given for ${row.tx_id} in the batch of nonce ${slot.nonce}`);
       const key = `${item.outcome} ${item.outcome === "finalized" ? item.txHash : row.tries}`;
       const group = groups.get(key);
       if (group === undefined) groups.set(key, { item, rows: [row] });

@@ -221,7 +221,8 @@ export class SubmissionTable {
 
   list(page: Parameters<SenderStore["list"]>[0]): SubmissionsPage {
     const { states = SUBMISSION_STATES, order, after, limit } = page;
-    if (after !== null && !/^\d{1,18}$/.test(after)) throw refused(`no page begins at "${after}"`);
+    if (after !== null && !/^\d{1,18}$/.test(after))
+      throw refused(`"${after}" is not a valid page cursor`);
     const isNewestFirst = order === "newest";
     const range = isNewestFirst ? "seq < ? ORDER BY seq DESC" : "seq > ? ORDER BY seq";
     const from = BigInt(after ?? (isNewestFirst ? Number.MAX_SAFE_INTEGER : 0));

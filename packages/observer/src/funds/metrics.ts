@@ -27,14 +27,30 @@ export function fundsMetrics(factory: MetricsFactory, ageSeconds?: () => number)
   return {
     balance: amount(
       "observer_guard_balance",
-      "In whole tokens, like the next four. NaN if it is unknown, or with watch.mints.",
+      "The guard's balance in whole tokens. NaN if it is unknown, or with watch.mints.",
     ),
-    available: amount("observer_guard_allowance_available", "What the guard would pay at once."),
-    capacity: amount("observer_guard_allowance_capacity", "The full allowance."),
-    held: amount("observer_guard_held", "The sum of the open holds."),
-    paid: factory.counter({ name: "observer_guard_paid_total", help: "The sum paid.", labels }),
-    low: amount("observer_guard_low", "1 if the balance is below allowance and verified holds."),
-    holds: factory.gauge({ name: "observer_guard_holds", help: "Open holds." }),
+    available: amount(
+      "observer_guard_allowance_available",
+      "The guard's remaining allowance, which it would pay without a delay, in whole tokens.",
+    ),
+    capacity: amount(
+      "observer_guard_allowance_capacity",
+      "The guard's full allowance, in whole tokens.",
+    ),
+    held: amount("observer_guard_held", "The sum of the guard's open holds, in whole tokens."),
+    paid: factory.counter({
+      name: "observer_guard_paid_total",
+      help: "The sum that the guard has paid, in whole tokens.",
+      labels,
+    }),
+    low: amount(
+      "observer_guard_low",
+      "1 if the guard's balance is below its full allowance plus its verified holds.",
+    ),
+    holds: factory.gauge({
+      name: "observer_guard_holds",
+      help: "The number of the guard's open holds.",
+    }),
     holdsComplete: factory.gauge({
       name: "observer_guard_holds_complete",
       help: "0 if these figures may lack holds.",

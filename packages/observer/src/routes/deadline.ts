@@ -34,7 +34,7 @@ export function deadlineProblem(deadlineMs: number, spreadMs: number): string | 
   // Twice the spread, rounded up to five minutes.
   const minutes = 5 * Math.ceil((2 * spreadMs) / 300_000);
   return (
-    `the source's endpoints call a block final up to ${Math.round(spreadMs / 1_000)} s apart, and the cluster's deadline is ${formatDuration(deadlineMs)}. ` +
+    `the source's endpoints report a block as final up to ${Math.round(spreadMs / 1_000)} s apart, and the cluster's deadline is ${formatDuration(deadlineMs)}. ` +
     `First attempts will abort. Propose a longer one: quorate trustee rules --deadline-ms ${minutes}m`
   );
 }

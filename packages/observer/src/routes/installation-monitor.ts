@@ -159,7 +159,8 @@ export class InstallationMonitor {
     );
     this.#findings.set(side, [...kept, ...findings]);
     return kept.map(({ name }) => {
-      const reason = findings.find((one) => one.name === name)?.detail ?? "it has no result";
+      const reason =
+        findings.find((one) => one.name === name)?.detail ?? "the check returned no result";
       return `${name} could not be repeated: ${reason}`;
     });
   }

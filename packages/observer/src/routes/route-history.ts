@@ -18,7 +18,7 @@ const FORMAT: SqliteFormat = {
   ],
   remedies: {
     damaged:
-      "check that no route takes the blocks of a removed route, or blocks before a reorg. Then move the file aside",
+      "check that no route reads the blocks of a removed route, or blocks before a reorg. Then move the file aside",
   },
 };
 

@@ -67,11 +67,11 @@ function judge(route: RouteSettings, status: NodeStatus, look: ConsumerLook): Ro
       : { kind: "wrong", detail: `${detail}, and its checksum is wrong. Copy the address again` };
   }
   if (look.found === "no views") {
-    const why = "it lacks the views of QuorateLogConsumer";
+    const why = "it lacks the view functions of QuorateLogConsumer";
     return { ...unlessMistyped(route, "unverifiable", why), firstSourceBlock: null };
   }
   if (look.views === null) {
-    const why = "the node's chain endpoints give no agreed answer";
+    const why = "the node's chain endpoints do not agree on an answer";
     return { ...unlessMistyped(route, "unknown", why), isOutage: true };
   }
   const topic = eventTopicOf(source.event);

@@ -29,13 +29,13 @@ export function trackerMetrics(
     }),
     oldestSeconds: factory.gauge({
       name: "observer_deposits_oldest_unpaid_seconds",
-      help: "Time since the oldest of them was first seen. 0 without one.",
+      help: "Time since the oldest unpaid final deposit was first seen. 0 if there is none.",
       labels,
       initial,
     }),
     payableSeconds: factory.gauge({
       name: "observer_deposits_payable_seconds",
-      help: "The longest time that a payable deposit has waited for a relay. 0 without one.",
+      help: "The longest time that a payable deposit has waited for a relay. 0 if there is none.",
     }),
     revertingSeconds: factory.gauge({
       name: "observer_deposits_reverting_seconds",
@@ -43,7 +43,7 @@ export function trackerMetrics(
     }),
     unchecked: factory.gauge({
       name: "observer_deposits_unchecked",
-      help: "Old deposits that are not looked up yet, as after an upgrade.",
+      help: "Old deposits that have not been checked yet, for example after an upgrade.",
     }),
   };
 }

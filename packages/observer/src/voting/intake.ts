@@ -73,11 +73,15 @@ export class Intake implements TransactionSink {
     agenda.add(events.filter((event) => event.isOpen));
     counters.events.inc({ step: isRecovered ? "recovered" : "seen" }, fresh);
     if (isRecovered && fresh > 0)
-      logger.warn("the endpoints had omitted logs", { events: fresh, block, transactionHash });
+      logger.warn("found events that the source's endpoints had omitted earlier", {
+        events: fresh,
+        block,
+        transactionHash,
+      });
     for (const { key, hash } of superseded) {
       counters.conflicts.inc({});
       logger.error(
-        "an older release has stored an event that its receipt lacks: see whether it was paid",
+        "an older release has stored an event that is not in its transaction's receipt: check whether it was paid",
         {
           block,
           transactionHash,

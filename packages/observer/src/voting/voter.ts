@@ -249,7 +249,10 @@ export class Voter {
     const { agenda, state, clock, counters, logger } = this.#deps;
     state.setAttempt(entry.key, entry.attempt + 1);
     counters.events.inc({ step: "aborted" });
-    logger.info("an attempt is aborted, and the next one follows", { ...fieldsOf(entry), pauseMs });
+    logger.info("a vote on an event was aborted, so the next attempt follows", {
+      ...fieldsOf(entry),
+      pauseMs,
+    });
     entry.attempt += 1;
     entry.opensAtMs = clock.monotonicMs() + pauseMs;
     agenda.setPhase(entry, "unread");
@@ -297,7 +300,10 @@ export class Voter {
     entry.hasConflict = true;
     this.#deps.counters.conflicts.inc({});
     const fields = { ...fieldsOf(entry), hash: entry.hash, other };
-    this.#deps.logger.error("an event has two hashes: compare its log at other endpoints", fields);
+    this.#deps.logger.error(
+      "two different hashes were computed for one event: compare its log at other endpoints",
+      fields,
+    );
   }
 
   #reportWaits(): void {
@@ -323,7 +329,7 @@ export class Voter {
     health.report(
       "aborts",
       waiting[0]
-        ? `${waiting.length} events wait for their abort to become final, first ${idOf(waiting[0])}. After a change of charter that takes a day. Otherwise see \`quorate status\``
+        ? `${waiting.length} events wait for their abort to become final, first ${idOf(waiting[0])}. After a change of charter that takes a day. In other cases, see \`quorate status\``
         : null,
     );
   }

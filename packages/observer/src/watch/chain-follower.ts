@@ -346,7 +346,7 @@ export class ChainFollower {
     });
     this.#readUntilMs = 0;
     this.#deps.onRewind?.(mark.block);
-    logger.info("a block is replaced, and the watch reads again", {
+    logger.info("a reorg has replaced a block, so the watch reads the affected blocks again", {
       replaced,
       fromBlock: mark.block + 1,
     });

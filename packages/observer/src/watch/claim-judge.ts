@@ -129,7 +129,7 @@ export class ClaimJudge {
       },
       {
         ...behind,
-        detail: `it can't judge a payment or hold: ${hindrance?.why}`,
+        detail: `it can't verify a payment or hold: ${hindrance?.why}`,
         lateMs: hindrance === null ? 0 : hindrance.lastMs - hindrance.sinceMs,
       },
     ];
@@ -251,7 +251,7 @@ export class ClaimJudge {
       standing = await guard.standingOf(claim, look, signal);
     } catch (error) {
       if (!(error instanceof Doubt)) throw error;
-      const why = `the guard's word on it can't be read: ${error.message}`;
+      const why = `its state in the guard can't be read: ${error.message}`;
       const judgement: Judgement =
         claim.judgement === "refuted"
           ? { kind: "refuted", why: claim.why ?? why }
@@ -350,7 +350,7 @@ export class ClaimJudge {
     const describe = ({ count, first: [first] }: ReturnType<ClaimBook["judged"]>): string | null =>
       first === undefined
         ? null
-        : `${count} payments or holds, first that of ordinal ${first.ordinal} of ${first.transactionHash}: ${first.why ?? "it awaits its first look"}`;
+        : `${count} payments or holds, first that of ordinal ${first.ordinal} of ${first.transactionHash}: ${first.why ?? "it has not been checked yet"}`;
     health.report("refuted", describe(this.#claims.judged("refuted")));
     const unverified = this.#claims.judged("unverified");
     const isLate =
@@ -358,7 +358,7 @@ export class ClaimJudge {
     const overdue = describe(this.#claims.judged("overdue"));
     health.report("unverified", overdue ?? (isLate ? describe(unverified) : null));
     const problem = this.#pauseProblem;
-    health.report("pause", problem && `the guard must be paused, and is not: ${problem}`);
+    health.report("pause", problem && `the guard must be paused, but is not: ${problem}`);
   }
 }
 

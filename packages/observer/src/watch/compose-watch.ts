@@ -97,11 +97,11 @@ export async function readOwnGuard(
   const origin = await guard.origin(signal);
   if (origin === null)
     throw new ObserverError(
-      `destination.consumer ${route.consumer} is no QuorateGuard. Correct it, or remove the settings of watch from this route`,
+      `destination.consumer ${route.consumer} is not a QuorateGuard. Correct it, or remove the settings of watch from this route`,
     );
   const differences = mismatchesOf(origin, route, topic);
   if (differences.length === 0) return origin;
   throw new ObserverError(
-    `the guard ${route.consumer} is of another route: ${differences.join("; ")}`,
+    `the guard ${route.consumer} belongs to another route: ${differences.join("; ")}`,
   );
 }

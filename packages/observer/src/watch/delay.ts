@@ -27,7 +27,7 @@ export function delayProblem({ delayMs, finalityMs, marginMs, rollup }: RouteTim
   const needs = [
     {
       ms: finalityMs + marginMs,
-      why: `the source is final after ${formatDuration(finalityMs)}, and watch.marginMs is ${formatDuration(marginMs)}. So endpoints that lag can pause it for a true deposit`,
+      why: `the source is final after ${formatDuration(finalityMs)}, and watch.marginMs is ${formatDuration(marginMs)}. So lagging endpoints can cause a pause for a genuine deposit`,
     },
     {
       ms: rollup === null ? 0 : FORCED_INCLUSION_MS[rollup],

@@ -75,7 +75,7 @@ export function dutiesOnEvents({ health, follower, clock }: ChainReaders): reado
   return [
     {
       ...behind,
-      detail: `events of the guard await their receipts: ${problemOf(health, "receipts") ?? "they are many"}`,
+      detail: `events of the guard await their receipts: ${problemOf(health, "receipts") ?? "there is a backlog"}`,
       lateMs: clock.nowMs() - (follower.oldestLeadMs ?? Infinity),
     },
     {
@@ -100,8 +100,8 @@ export function dutyToBeCurrent(
   const isBehind = isPassed || stalls.isQuorumStalled;
   const isOld = ageMs >= (isBehind ? lapseMs : usualMsMax);
   const advice = isBehind
-    ? "An endpoint has shown later ones"
-    : "If the chain makes no empty blocks, send it a transaction every minute. watch.quiet ends this check instead, and hides a stall of all endpoints";
+    ? "An endpoint has reported later blocks"
+    : "If the chain makes no empty blocks, send it a transaction every minute. Setting watch.quiet disables this check instead, but hides a stall of all endpoints";
   return {
     reason: "destination",
     detail: `the newest block of a quorum of watch.rpcUrls is ${Math.round(ageMs / 1_000)} s old. ${advice}`,

@@ -150,7 +150,7 @@ class KeyGuardian implements ApprovingGuardian {
         waitMs: this.#waitMs,
       });
       if (sent.kind === "unmined")
-        return { kind: "failed", problem: this.#pauser.problem ?? "it is in no block yet" };
+        return { kind: "failed", problem: this.#pauser.problem ?? "it is not mined yet" };
       if (sent.kind === "refused") return { kind: "refused", problem: sent.reason };
       isMined = true;
       const { hash, status } = sent.receipt;
@@ -230,5 +230,5 @@ export async function obstacleToPause(
   signal: AbortSignal,
 ): Promise<string | null> {
   if (isArmed) return await guardian.probe(signal);
-  return `${guardian.address} is no guardian, or has paused and is not re-armed. Ask the guard's owner`;
+  return `${guardian.address} is not a guardian, or has paused and is not re-armed. Ask the guard's owner`;
 }

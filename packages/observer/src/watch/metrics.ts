@@ -31,7 +31,7 @@ export function watchCounters(factory: MetricsFactory): WatchCounters {
     }),
     approvals: factory.counter({
       name: "observer_watch_approvals_total",
-      help: "Approvals of holds that this watch has sent, and that a block has taken.",
+      help: "Approvals of holds that this watch has sent, and that were mined.",
     }),
     endpointFaults: factory.counter({
       name: "observer_watch_endpoint_faults_total",
@@ -58,7 +58,7 @@ export function watchGauges(factory: MetricsFactory, read?: () => WatchFigures):
   gauge(
     "oldestUnverifiedSeconds",
     "observer_watch_oldest_unverified_seconds",
-    "Time for which the oldest of them has waited.",
+    "How long the oldest unverified payment or hold has waited.",
   );
   gauge(
     "refuted",
@@ -69,7 +69,7 @@ export function watchGauges(factory: MetricsFactory, read?: () => WatchFigures):
   gauge(
     "canPause",
     "observer_watch_can_pause",
-    "1 if the guardian is armed, has money and a signer that answers, and its last pause did not fail.",
+    "1 if the guardian is armed, has funds and a signer that answers, and its last pause did not fail.",
   );
 }
 
@@ -83,7 +83,7 @@ export function watchStateGauges(factory: MetricsFactory, read?: () => WatchStat
   };
   const lapse = factory.gauge({
     name: "observer_watch_lapse",
-    help: "1 for each reason why the watch does not count.",
+    help: "1 for each reason why the watch is unhealthy.",
     ...oneLabel("reason", WATCH_LAPSES),
   });
   gauge(

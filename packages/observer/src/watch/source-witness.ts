@@ -132,7 +132,7 @@ export class SourceWitness {
       };
     const without = receipts.filter((block) => block === null).length;
     if (without >= this.#deps.source.panel.quorum) return { kind: "absent", readUntilMs };
-    return { kind: "unknown", why: "no quorum has its receipt in a final block" };
+    return { kind: "unknown", why: "no quorum of endpoints has its receipt in a final block" };
   }
 
   /** For each endpoint that answers, the block of its receipt, or null. @throws Doubt */

@@ -103,7 +103,7 @@ describe("a final receipt", () => {
       expect(stage.pauses).toBe(pauses);
       if (pauses > 0)
         expect(stage.check("refuted")).toContain(
-          "after source.endBlock 1: trustees' ends may differ",
+          "after source.endBlock 1: the trustees may have set different end blocks",
         );
     },
   );
@@ -800,7 +800,7 @@ test("a pause that fails is named, and is made after a restart with the source d
   for (const provider of stage.sourceProviders) provider.serve = refuse;
   stage.guard.mine({ kind: "paid", claim: SWAPPED });
   await stage.step();
-  expect(stage.check("pause")).toBe("the guard must be paused, and is not: no money");
+  expect(stage.check("pause")).toBe("the guard must be paused, but is not: no money");
   expect(stage.running.watch.figures().canPause).toBe(0);
   const lapse = { reason: "funds", detail: "its pause has failed: no money" };
   expect(stage.running.watch.state().lapses).toContainEqual(lapse);
@@ -816,7 +816,7 @@ test.each([
     (view) => (data, block) => view(data, block).replace(/^0x0{63}1$/, word(5)),
     "sourceChainId is 5",
   ],
-  [() => () => "0x", "is no QuorateGuard"],
+  [() => () => "0x", "is not a QuorateGuard"],
 ])("a watch refuses a contract that is not its route's guard: %#", async (change, message) => {
   const stage = setUp();
   for (const provider of stage.guardProviders) provider.serveCall = change(stage.guard.view);

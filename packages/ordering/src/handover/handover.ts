@@ -112,7 +112,7 @@ export class Handover {
     const { end, isOpening, isDropped } = this.segments.segment;
     const held = charters.verified()[charter.epoch - 1]?.charter ?? charter;
     if (held.fingerprint !== charter.fingerprint)
-      return `the log has another charter ${charter.epoch} than this node's endpoints show in the contract: check chain.rpcUrls`;
+      return `the log's charter ${charter.epoch} differs from the one that this node's endpoints show in the contract: check chain.rpcUrls`;
     if (isDropped)
       return `a restart of the log has dropped blocks that this node has: stop it, move its folder of blocks aside, and start it again`;
     if (end !== null)

@@ -61,10 +61,13 @@ export class Divergence {
     const own = store.tally.head.stateHash;
     const proposed = stateHashIn(block);
     if (proposed === own || !this.#logPace.isDue(block.proposer, clock.monotonicMs())) return;
-    logger.warn("a proposal names another state: its proposer or this node may have diverged", {
-      nodeId: store.tally.nameOf(block.proposer),
-      height: block.height,
-    });
+    logger.warn(
+      "a proposed block has a different state hash: its proposer or this node may have diverged",
+      {
+        nodeId: store.tally.nameOf(block.proposer),
+        height: block.height,
+      },
+    );
   }
 
   get #remedy(): string {

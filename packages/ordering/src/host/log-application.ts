@@ -143,7 +143,9 @@ export class LogApplication implements Application {
     const { standing, height } = after;
     this.#parts.gate.onStanding(before, after);
     if (standing !== "rejoining") return logger.info("this node signs blocks", { height });
-    logger.warn("the log's journal is missing or older, so this node rejoins before it signs");
+    logger.warn(
+      "the log's journal is missing or out of date, so this node rejoins before it signs",
+    );
     if (before.journal !== null)
       logger.error(
         "this node has signed more than its files show. If they are from a backup, its outcome journal is out of date too: stop it, and replace its keys",

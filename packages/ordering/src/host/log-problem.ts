@@ -25,17 +25,18 @@ export function logProblem(state: LogState): string | null {
     const away = committee.filter((peer) => peer !== self && !network.isConnected(peer));
     return `${needed} trustees are needed, and only ${connected} connected. Missing: ${away.map((peer) => tally.nameOf(peer)).join(", ")}`;
   }
-  if (behind > 50) return `it catches up, and lacks ${behind} blocks`;
+  if (behind > 50) return `this node is catching up, and lacks ${behind} blocks`;
   if (!committee.includes(self))
-    return "it follows the log, and is not among the trustees that sign it";
-  if (standing === "asking") return "it asks the others what it has signed before";
+    return "this node follows the log, but is not among the trustees that sign it";
+  if (standing === "asking")
+    return "this node is asking the other trustees what it has signed before";
   const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
   if (standing === "rejoining")
     return `${lost}, and ${needed} others must let it rejoin. If fewer can, the log needs "quorate log restart"`;
   if (connected - unable.length < needed)
     return `${needed} trustees are needed, and only ${connected - unable.length} can sign. Halted or rejoining: ${unable.map((peer) => tally.nameOf(peer)).join(", ")}`;
   if (!mayVote)
-    return "it waits a moment for missed blocks and votes, or a second process with its key";
+    return "this node is waiting briefly for missed blocks and votes, and to detect a second process with its key";
   const waitS = Math.round(waitMs / 1_000);
   return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
 }

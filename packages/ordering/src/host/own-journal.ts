@@ -14,7 +14,7 @@ export function claimJournal(blocks: BlockLog, self: PeerId, logger: Logger): Jo
   // Release 0.1.0 stored no owner, so infer it from the journal.
   const owner = blocks.notes<PeerId>("owner", "")[0] ?? journal?.statements[0]?.from ?? self;
   if (owner !== self) {
-    logger.warn("the log's journal is another trustee's, and counts as lost", { owner });
+    logger.warn("the log's journal belongs to another trustee, and is treated as lost", { owner });
     // Writes become durable in order, so the foreign journal is erased before the owner changes.
     blocks.note("journal", "", null);
   }

@@ -43,7 +43,9 @@ export function withReleasedMethods(store: LogStore, exchange: Exchange): LogSto
     lineage: async () => ({ id: "trustees", revision: await store.revision() }),
     initCluster: async () => "exists",
     commit: async () => {
-      throw new StoreError("REFUSED", "the log takes votes, and no commits", { retryable: false });
+      throw new StoreError("REFUSED", "in BFT mode the store accepts votes, but not commits", {
+        retryable: false,
+      });
     },
     restoreBan: async () => false,
     greet: (to) => store.roster.greet(to),

@@ -181,7 +181,7 @@ export class Anchorer {
       this.#problems.set("anchor", null);
     } catch (error) {
       if (options.signal.aborted || !(error instanceof Error)) throw error;
-      this.#problems.set("anchor", `no anchor reaches the chain: ${error.message}`);
+      this.#problems.set("anchor", `the ledger can't be anchored on the chain: ${error.message}`);
     } finally {
       this.#request = null;
       this.#sendAfterMs = clock.monotonicMs() + Math.min(RETRY_MS, anchorMs);
@@ -195,7 +195,9 @@ export class Anchorer {
     this.#request = { anchor, charter, signatures };
     for (let asks = 0; signatures.size < quorumOf(charter); asks++) {
       if (asks === ASKS_MAX)
-        throw new Error(`${signatures.size} of ${quorumOf(charter)} needed trustees sign it`);
+        throw new Error(
+          `only ${signatures.size} of the ${quorumOf(charter)} needed trustees have signed the ledger anchor`,
+        );
       tell(null, { kind: "anchor", anchor });
       this.onAsk(self, anchor);
       await clock.sleep(TICK_MS, options);

@@ -76,7 +76,10 @@ export async function findUsableHosts(
 /** Logs that maintenance is skipping an etcd member because of this error. */
 export function passOver(hosts: EtcdHosts, url: string, error: unknown): StoreError {
   const failure = storeErrorOf(error, `maintenance at ${url}`);
-  hosts.logger.warn("etcd member is passed over", { url, error: failure.message });
+  hosts.logger.warn("maintenance skips an etcd member that failed", {
+    url,
+    error: failure.message,
+  });
   return failure;
 }
 

@@ -73,7 +73,7 @@ test("a candidate that begins while etcd is away leads once it is back", async (
   const store = await started([plainUrl], {}, logger);
   await etcd.members[0]?.stop();
   const leading = store.campaign("submitter", "me", 5, () => Promise.resolve("led"));
-  await expect.poll(() => JSON.stringify(logger.records)).toContain("standing again");
+  await expect.poll(() => JSON.stringify(logger.records)).toContain("campaigning again");
   await etcd.members[0]?.restart();
   expect(await leading).toBe("led");
 });

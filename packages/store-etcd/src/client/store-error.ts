@@ -62,7 +62,7 @@ const TABLE: readonly Row[] = [
     "NO_SPACE",
     true,
     "etcd-full",
-    "its storage quota is used up (NOSPACE), and it takes no writes until room is made and the alarm is disarmed",
+    "its storage quota is used up (NOSPACE), and it refuses writes until space is freed and the alarm is disarmed",
   ],
   [says("too many operations", "duplicate key", "request is too large"), "REFUSED", false],
   // The token is stale: it has expired, or users or roles have just been changed.
@@ -75,7 +75,7 @@ const TABLE: readonly Row[] = [
   keptOut(
     says("user name is empty"),
     "etcd-password",
-    "it wants a user: set etcd.userName and etcd.passwordFile",
+    "it requires a login: set etcd.userName and etcd.passwordFile",
   ),
   keptOut(
     says(WITHOUT_USERS),
@@ -85,7 +85,7 @@ const TABLE: readonly Row[] = [
   keptOut(
     says("permission denied"),
     "etcd-permission",
-    "this user may not do that: `quorate cluster secure-etcd` gives each process the rights that it needs",
+    "this user lacks the permission: `quorate cluster secure-etcd` gives each process the rights that it needs",
   ),
   // etcd may notice a call's deadline before the client does, and then reports Go's own error.
   [says("request timed out", "Deadline exceeded", "context deadline exceeded"), "TIMEOUT", true],

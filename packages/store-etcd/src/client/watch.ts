@@ -226,7 +226,7 @@ async function checkLineage(
 ): Promise<void> {
   lineage.id ??= header.cluster_id;
   if (lineage.id !== header.cluster_id)
-    throw restored(`etcd is another cluster now (${header.cluster_id}, it was ${lineage.id})`);
+    throw restored(`etcd's cluster id has changed (${header.cluster_id}, it was ${lineage.id})`);
   if (BigInt(header.revision) >= after) return;
   // This member may merely be lagging, so confirm with a linearizable read.
   const key = keyBytes(target);

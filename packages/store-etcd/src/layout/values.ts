@@ -67,7 +67,9 @@ const accused = { node_id: nullable(parsedBy(parseNodeId)), grade };
 export const readStatus = (text: string): Read<TxStatus> => wordOf(TX_STATUSES)(text, "status");
 
 export function readCount(text: string): Read<number> {
-  return /^(?:0|[1-9][0-9]{0,8})$/.test(text) ? ok(Number(text)) : err("not a whole number");
+  return /^(?:0|[1-9][0-9]{0,8})$/.test(text)
+    ? ok(Number(text))
+    : err("the stored value is not a whole number");
 }
 
 /** Parses the value that the submitter has claimed for submission, which is stored in decimal. */
@@ -175,7 +177,7 @@ export function readVote(
   if (!peerId.ok) return err(peerId.error.message);
   const { vote } = signed.value;
   if (vote.txId !== place.txId || vote.nodeId !== place.nodeId)
-    return err("vote is signed for another transaction or by another node than its key says");
+    return err("the vote's transaction or signer does not match its etcd key");
   return ok({ vote: signed.value, peerId: peerId.value });
 }
 
@@ -295,10 +297,10 @@ export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly
   if (!read.ok) return read;
   for (const [at, { nodeId, runStartedAtMs, sequence }] of read.value.entries()) {
     if (nodeId !== key.nodeId || runStartedAtMs !== key.runStartedAtMs)
-      return err("receipt is by another node or of another run than its key says");
+      return err("the receipt's node or run does not match its etcd key");
     const before = read.value[at - 1]?.sequence;
     if (before === undefined ? sequence !== key.sequence : sequence <= before)
       return err("receipts are not in the order of their numbers");
   }
-  return read.value.length > 0 ? read : err("value is no list of receipts");
+  return read.value.length > 0 ? read : err("the stored value is not a list of receipts");
 }

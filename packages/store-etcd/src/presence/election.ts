@@ -55,7 +55,10 @@ export async function campaign<T>(
       signal.throwIfAborted();
       if (!(error instanceof StoreError) || !error.retryable) throw error;
       if (pace.isDue(error.code, clock.monotonicMs()))
-        logger.warn("no leader can be elected, standing again", { name, error: error.message });
+        logger.warn("the leader election failed; campaigning again", {
+          name,
+          error: error.message,
+        });
       await clock.sleep(waitMs, { signal });
       continue;
     }
@@ -79,7 +82,9 @@ async function becomeFirst(etcd: Etcd, parameters: Campaign): Promise<Candidacy>
       if (!isFirst) await candidacy.resign();
     }
     if (isFirst) return candidacy;
-    etcd.logger.warn("lease was lost while waiting to lead, standing again", { name });
+    etcd.logger.warn("the lease was lost while waiting to become the leader; campaigning again", {
+      name,
+    });
   }
 }
 

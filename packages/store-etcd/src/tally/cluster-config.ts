@@ -178,7 +178,7 @@ async function readClusterConfig(
   if (set === undefined || (problem !== null && known.length === 0))
     throw problem ?? lossOf(clusterId, named);
   if (!epoch.ok || set.epoch !== epoch.value)
-    logger.warn("the charter that etcd calls the one in force is not there", {
+    logger.warn("the charter that etcd marks as in force is missing from etcd", {
       named: named?.slice(0, 80) ?? null,
       newest: set.epoch,
     });
@@ -222,7 +222,9 @@ function readCharters(etcd: Etcd, kvs: readonly IKeyValue[] = []): SignedCharter
     if (!read.ok) return ignore(etcd, kv, read.error);
     const { clusterId, epoch } = read.value.charter;
     const isHere = clusterId === etcd.clusterId && epoch === epochOf(etcd.keys, op.textOf(kv.key));
-    return isHere ? [read.value] : ignore(etcd, kv, "the charter is of another epoch or cluster");
+    return isHere
+      ? [read.value]
+      : ignore(etcd, kv, "the charter belongs to another epoch or cluster");
   });
 }
 

@@ -127,7 +127,7 @@ export function proposalsIn(etcd: Etcd): CharterProposals {
       const { charter } = read.value;
       const isHere = keys.proposal(charter.fingerprint) === op.textOf(kv.key);
       if (isHere && charter.clusterId === clusterId) return [{ charter }];
-      return ignore(etcd, kv, "the proposal is another one than its key says");
+      return ignore(etcd, kv, "the proposal does not match its etcd key");
     });
     const prefixOf = ({ charter }: (typeof open)[number]) => keys.approvalsOf(charter.fingerprint);
     return await withSignatures(etcd, open, prefixOf, options);

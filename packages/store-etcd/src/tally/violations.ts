@@ -95,6 +95,6 @@ function keyOfCursor(keys: Keys, cursor: string): Buffer {
   const rest = Buffer.from(cursor, "base64url");
   const key = Buffer.concat([op.keyBytes(keys.root), rest]);
   if (rest.toString("base64url") !== cursor || !op.textOf(key).startsWith(keys.violations))
-    throw refused("unknown place to continue the list at");
+    throw refused("the page cursor is not valid");
   return key;
 }

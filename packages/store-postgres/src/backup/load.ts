@@ -140,7 +140,7 @@ async function planRoom(queries: Queries, parameters: LoadParameters): Promise<S
   const isTaken = objects !== null && objects > 0;
   if (isTaken && keepAs === null)
     throw refused(
-      `schema ${schema} holds ${objects} objects; a restore goes into an empty one, or puts what is there aside when it is told to (--replace)`,
+      `schema ${schema} holds ${objects} objects; restore into an empty schema, or use --replace to set the existing one aside`,
     );
   const keptAs = isTaken ? keepAs : null;
   const aside = keptAs === null ? [] : [rename(schema, keptAs)];
@@ -170,7 +170,7 @@ async function planRoom(queries: Queries, parameters: LoadParameters): Promise<S
  */
 async function countObjects(queries: Queries, schema: string): Promise<number | null> {
   const [row] = await queries.query(
-    "looking at the schema",
+    "inspecting the schema",
     `SELECT (
        SELECT count(*) FROM pg_depend
        WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid AND deptype = 'n'

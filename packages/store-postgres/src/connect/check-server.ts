@@ -56,7 +56,7 @@ export function problemOf(facts: Omit<ServerFacts, "pid" | "mayReadCatalog">): s
   if (encoding !== "UTF8")
     return `the database's encoding is ${encoding}: create one with ENCODING 'UTF8' TEMPLATE template0`;
   if (triggers !== "origin")
-    return `session_replication_role is ${triggers}, which turns the schema's guards off: reset it for this role and database`;
+    return `session_replication_role is ${triggers}, which disables the schema's protective triggers: reset it for this role and database`;
   return null;
 }
 
@@ -94,7 +94,7 @@ export async function refuseSharedSessions(
   if (isShared)
     throw unsuitable(
       "REFUSED",
-      "a connection pooler in transaction or statement mode stands before PostgreSQL: use one in session mode (pool_mode=session), or connect to PostgreSQL itself",
+      "a connection pooler in transaction or statement mode is in front of PostgreSQL: use one in session mode (pool_mode=session), or connect to PostgreSQL itself",
     );
 }
 

@@ -56,7 +56,9 @@ function tlsOptions(
 ): ClientConfig["ssl"] {
   const hasCertificates = rootCertificate !== undefined || certificateChain !== undefined;
   if (tls === "off" && hasCertificates)
-    throw refused("the PostgreSQL URL says sslmode=disable, and certificates are set: drop one");
+    throw refused(
+      "the PostgreSQL URL says sslmode=disable, but certificates are configured: remove one of the two",
+    );
   if (tls === "off") return false;
   if (tls === null && !hasCertificates && !directTls) return undefined;
   return {

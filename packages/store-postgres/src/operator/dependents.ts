@@ -118,13 +118,13 @@ export async function readDependents(queries: Queries, fromVersion: number): Pro
     const isOurs = booleanOf(row, "is_ours");
     if (kind === undefined)
       obstacles.push(
-        `${type} ${name} depends on a column value, whose type changes: drop it, and create it again after the migration`,
+        `${type} ${name} depends on a column named "value", whose type changes: drop it, and create it again after the migration`,
       );
     else if (isOurs || booleanOf(row, "may_recreate"))
       movable.push({ kind, oid: textOf(row, "oid"), name, isOurs });
     else
       obstacles.push(
-        `${type} ${name} must be made again, which this user may not do for its owner ${textOf(row, "owner")}: migrate as a superuser, or drop it and create it again afterwards`,
+        `${type} ${name} must be recreated, which this user may not do for its owner ${textOf(row, "owner")}: migrate as a superuser, or drop it and create it again afterwards`,
       );
   }
   for (const row of await queries.query(doing, STRICT_FUNCTIONS))

@@ -56,10 +56,10 @@ export async function whileSetAside(
   await change();
 
   // A function's body may refer to a view that is recreated later.
-  await queries.query("making functions again", "SET LOCAL check_function_bodies = off");
+  await queries.query("recreating functions", "SET LOCAL check_function_bodies = off");
   for (const { dependent, definition, grants } of saved) {
     const { kind, name } = dependent;
-    const doing = `making ${name} again (if that fails, drop it and start again)`;
+    const doing = `recreating ${name} (if that fails, drop it and start again)`;
     await queries.query(doing, definition);
     const [row = {}] = await queries.query(doing, OID_BY_NAME[kind], [name]);
     await revokeAll(queries, textOf(row, "oid"), targetOf(dependent));

@@ -111,7 +111,7 @@ export function certificateCalls(db: Calls) {
 
     uncertify: (lease, id, options) =>
       db.fenced(lease, options, (tx) =>
-        tx.query("queueing a batch to be signed anew", UNCERTIFY, [lease.chainId, bytesOfHex(id)]),
+        tx.query("queueing a batch to be signed again", UNCERTIFY, [lease.chainId, bytesOfHex(id)]),
       ),
 
     certificateOf: async (txId, options) => {

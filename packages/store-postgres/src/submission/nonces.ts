@@ -143,7 +143,7 @@ async function take(
   const stored = slot?.attempts[0]?.raw;
   const isSame = raw === undefined || (stored !== undefined && equalBytes(stored, raw));
   if (slot !== undefined && isSame) return slot;
-  const text = `slot ${nonce} reads back other than committed`;
+  const text = `slot ${nonce} differs from what was just committed`;
   throw lasting("CORRUPT", text);
 }
 
@@ -178,12 +178,12 @@ async function prepareSlot(
   const [slot] = await tx.query("looking for the slot", FIND_SLOT, key);
   if (slot === undefined) return openGap(tx, lease, sender, nonce, kind);
   const state = slotStateOf(slot, "state");
-  if (!isLiveSlot(state)) throw refused(`slot ${nonce} is final and takes no more attempts`);
+  if (!isLiveSlot(state)) throw refused(`slot ${nonce} is final and accepts no more attempts`);
   if ((kind === "ORIGINAL") !== (state === "RESERVED")) {
-    throw refused(`slot ${nonce} is ${state} and takes no ${kind}`);
+    throw refused(`slot ${nonce} is ${state} and accepts no ${kind} attempt`);
   }
   if (kind === "GAPFILL" && booleanOf(slot, "carries_batch")) {
-    throw refused(`slot ${nonce} carries a batch and takes no ${kind}`);
+    throw refused(`slot ${nonce} carries a batch and accepts no ${kind} attempt`);
   }
   if (state === "RESERVED") {
     await tx.query("marking the slot signed", SIGN_SLOT, [...key, lease.leaderEpoch]);
@@ -202,7 +202,8 @@ async function openGap(
   kind: AttemptKind,
 ): Promise<void> {
   if (kind !== "GAPFILL") throw refused(`nonce ${nonce} has no slot to add a ${kind} to`);
-  if (nonce >= sender.nextNonce) throw refused(`nonce ${nonce} was never taken and is no gap`);
+  if (nonce >= sender.nextNonce)
+    throw refused(`nonce ${nonce} was never reserved, so it is not a gap`);
   const reason = "a nonce nobody used is filled";
   const slot = [null, "SIGNED", GAPFILL_GAS_LIMIT, lease.leaderEpoch, reason];
   await tx.query("opening a slot for the gap", INSERT_SLOT, [...slotKey(lease, nonce), ...slot]);

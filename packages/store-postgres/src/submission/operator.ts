@@ -79,7 +79,7 @@ export function operatorCalls(db: Calls) {
       db.transaction(options, async (tx) => {
         const [row] = await tx.query("locking a submission", LOCK_SUBMISSION, [txId]);
         if (row === undefined) {
-          const archived = await tx.query("looking into the archive", IS_ARCHIVED, [txId]);
+          const archived = await tx.query("searching the archive", IS_ARCHIVED, [txId]);
           return archived.length > 0 ? "not-quarantined" : "unknown";
         }
         if (textOf(row, "state") !== "QUARANTINED") return "not-quarantined";

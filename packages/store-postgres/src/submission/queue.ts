@@ -175,7 +175,7 @@ async function insertSubmissions(
       ...columnsOf(fresh, "value", "epoch", "decisionRevision"),
       sender.chainId,
     ]),
-    tx.query("looking into the archive", ARCHIVED_KEYS, [keys]),
+    tx.query("searching the archive", ARCHIVED_KEYS, [keys]),
   ]);
   if (other !== undefined) {
     throw refused(`a key belongs to another transaction id, ${txIdOf(other, "tx_id")}`);

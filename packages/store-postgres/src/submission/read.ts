@@ -84,7 +84,7 @@ export function readCalls(db: Calls) {
     get,
 
     unconfirmed: async (limit, options) =>
-      (await db.rows(options, "reading what is unconfirmed", UNCONFIRMED, [limit])).map(
+      (await db.rows(options, "reading unconfirmed submissions", UNCONFIRMED, [limit])).map(
         submissionOf,
       ),
 
@@ -126,6 +126,6 @@ export function readCalls(db: Calls) {
 function positionOf(after: string | null, order: keyof typeof LIST): bigint {
   if (after === null) return order === "oldest" ? 0n : 2n ** 63n - 1n;
   // At most 18 digits, so that the number fits PostgreSQL's bigint.
-  if (!/^[0-9]{1,18}$/.test(after)) throw refused(`"${after}" is where no page begins`);
+  if (!/^[0-9]{1,18}$/.test(after)) throw refused(`"${after}" is not a valid page cursor`);
   return BigInt(after);
 }

@@ -58,7 +58,7 @@ export function senderCalls(db: Calls) {
     raiseFloor: (lease, floor, options) =>
       db.fenced(lease, options, async (tx, { nextNonce }) => {
         if (floor > nextNonce + BigInt(LIMITS.nonceJumpMax)) throw jumpRefused(floor);
-        await tx.query("raising the floor", RAISE_FLOOR, [...accountOf(lease), floor]);
+        await tx.query("raising the nonce floor", RAISE_FLOOR, [...accountOf(lease), floor]);
       }),
 
     senderState: async (sender, options) => {
@@ -79,6 +79,6 @@ export function senderCalls(db: Calls) {
 
 function jumpRefused(floor: bigint): Error {
   return refused(
-    `nonce ${floor} is more than ${LIMITS.nonceJumpMax} above the next one: no account uses so many at once, so the chain endpoint that named it is wrong`,
+    `nonce ${floor} is more than ${LIMITS.nonceJumpMax} above the next one: no account uses so many at once, so the chain endpoint that reported it is wrong`,
   );
 }

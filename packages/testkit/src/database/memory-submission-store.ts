@@ -290,7 +290,8 @@ export function createMemorySubmissionStore(
 
     list: ({ states = SUBMISSION_STATES, order, after, limit }, options) =>
       run("list", options, () => {
-        if (!/^[0-9]{1,18}$/.test(after ?? "0")) throw refused(`no page begins at "${after}"`);
+        if (!/^[0-9]{1,18}$/.test(after ?? "0"))
+          throw refused(`"${after}" is not a valid page cursor`);
         const all = tables.inState(states);
         const rows =
           order === "newest"

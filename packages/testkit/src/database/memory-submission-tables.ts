@@ -200,16 +200,17 @@ export class SubmissionTables {
     }
     if (slot === undefined) {
       if (kind !== "GAPFILL") throw refused(`nonce ${nonce} has no slot to add a ${kind} to`);
-      if (nonce >= sender.nextNonce) throw refused(`nonce ${nonce} was never taken and is no gap`);
+      if (nonce >= sender.nextNonce)
+        throw refused(`nonce ${nonce} was never reserved, so it is not a gap`);
       const gap = { nonce, certified: null, gasLimit: GAPFILL_GAS_LIMIT, state: "SIGNED" } as const;
       slot = this.#open(lease, gap, "a nonce nobody used is filled");
     }
     const { state } = slot;
-    if (!isLiveSlot(state)) throw refused(`slot ${nonce} is final and takes no more attempts`);
+    if (!isLiveSlot(state)) throw refused(`slot ${nonce} is final and accepts no more attempts`);
     if ((kind === "ORIGINAL") !== (state === "RESERVED"))
-      throw refused(`slot ${nonce} is ${state} and takes no ${kind}`);
+      throw refused(`slot ${nonce} is ${state} and accepts no ${kind} attempt`);
     if (kind === "GAPFILL" && slot.certified !== null)
-      throw refused(`slot ${nonce} carries a batch and takes no ${kind}`);
+      throw refused(`slot ${nonce} carries a batch and accepts no ${kind} attempt`);
     if (state === "RESERVED") this.#moveSlot(slot, "SIGNED", lease, "signed");
     this.#store(slot, attempt);
   }
@@ -222,7 +223,8 @@ export class SubmissionTables {
       throw refused(`slot ${nonce} is ${slot.state} and cannot be included by ${hash}`);
     }
     const mined = slot.attempts.find((attempt) => attempt.hash === hash);
-    if (mined === undefined) throw refused(`transaction ${hash} is no attempt of nonce ${nonce}`);
+    if (mined === undefined)
+      throw refused(`transaction ${hash} is not an attempt of nonce ${nonce}`);
     if (slot.included?.blockHash !== blockHash || slot.state !== "INCLUDED")
       this.#moveSlot(slot, "INCLUDED", lease, "receipt in a canonical block", blockNumber);
     slot.included = { hash, blockNumber, blockHash };
@@ -233,7 +235,7 @@ export class SubmissionTables {
   reorg(lease: SenderLease, nonce: bigint, reason: string): void {
     const slot = this.#slot(lease, nonce);
     const { state } = slot;
-    if (!isLiveSlot(state)) throw refused(`slot ${nonce} is ${state}, which no reorg undoes`);
+    if (!isLiveSlot(state)) throw refused(`slot ${nonce} is ${state}, which a reorg cannot undo`);
     if (state !== "INCLUDED") return;
     this.#moveSlot(slot, "SIGNED", lease, reason);
     slot.included = null;
@@ -253,7 +255,8 @@ export class SubmissionTables {
         throw refused(`submission ${txId} is not in the batch of ${nonce}`);
     const moving = this.#openIn(slot).map((row) => {
       const item = final.items.findLast(({ txId }) => txId === row.txId);
-      if (item === undefined) throw refused(`nothing is said of ${row.txId} in nonce ${nonce}`);
+      if (item === undefined)
+        throw refused(`no outcome was given for ${row.txId} in the batch of nonce ${nonce}`);
       return { ...item, row };
     });
     this.#moveSlot(slot, state, lease, "final", blockNumber ?? slot.included?.blockNumber ?? null);

@@ -205,7 +205,7 @@ export function pageOfViolations(
   const cursorOf = (place: string): string => Buffer.from(place, "latin1").toString("base64url");
   const from = Buffer.from(after ?? "", "base64url").toString("latin1");
   if (after !== null && !(cursorOf(from) === after && from.startsWith("violations/")))
-    throw refused("unknown place to continue the list at");
+    throw refused("the page cursor is not valid");
   const rest = [strayViolations, ...[...transactions.values()].map((tx) => tx.violations)]
     .flatMap((some) => [...some.values()])
     .filter((violation) => placeOf(violation) > from)

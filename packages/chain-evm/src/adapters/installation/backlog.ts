@@ -37,7 +37,7 @@ export async function judgeBacklog(
   const reader = new ViewReader(destination.chain, options);
   const adapter = addressIn(BigInt(destination.address));
   const path = await readMessagePath(reader.at(adapter));
-  if (path === null) return unknown(`${subject}: the consumer has no path`);
+  if (path === null) return unknown(`${subject}: the consumer names no message path`);
   const mailbox = await reader.address(path.recipient, "mailbox()");
   const { dispatches, gap } = await findDispatches(source, path, startBlock, options);
   const stuck: Dispatch[] = [];
@@ -56,7 +56,7 @@ export async function judgeBacklog(
     );
   return gap === null
     ? ok(`no message before block ${startBlock} waits for the adapter`)
-    : unknown(`${subject}: ${gap}. No message among those waits for the adapter`);
+    : unknown(`${subject}: ${gap}. None of the messages that were read waits for the adapter`);
 }
 
 /**

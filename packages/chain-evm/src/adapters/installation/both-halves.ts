@@ -20,7 +20,7 @@ export async function judgeChannel(ends: RouteEnds, options: AbortOptions): Prom
   if (missing > sent) return ok(`all ${sent} packets are verified`);
   return warn(
     `nonce ${missing} of ${sent} is not verified, and all later packets wait for it`,
-    "if it is not just in flight, see deploy/runbooks/ChannelBlocked.md",
+    "unless that packet is still in flight, see deploy/runbooks/ChannelBlocked.md",
   );
 }
 

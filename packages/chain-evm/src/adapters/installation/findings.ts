@@ -53,7 +53,7 @@ function wordsOf(rule: Rule, { address }: OwnAdapter): string {
 export function judgeRequirement(application: Hex, rule: Rule, own: OwnAdapter): Finding {
   const { ok, fail, unknown } = findingsOn("installation.required");
   const words = wordsOf(rule, own);
-  const advice = "install the adapter in the order of docs/build/adapters.md";
+  const advice = "install the adapter with the steps in docs/build/adapters.md";
   if (passes(rule, everyVerifier) === false)
     return fail(`${application} can receive no message from ${own.origin}: ${words}`, advice);
   const isBypassed = passes(rule, (one) => one.kind !== "adapter" || one.address !== own.address);
@@ -83,7 +83,7 @@ export function judgeVerifiers(rule: Rule, own: OwnAdapter): Finding {
   const [account] = accountsIn(rule);
   if (account === undefined) return ok("the trustees alone can't forge a message");
   return warn(
-    `the DVN ${account} has no code on the receiving chain. Unless it is a key that attests packets, those that need it block the channel`,
+    `the DVN ${account} has no code on the receiving chain. Unless it is a key that attests packets, packets that need it block the channel`,
     "list each DVN by its address on the receiving chain, with the endpoint's setConfig",
   );
 }

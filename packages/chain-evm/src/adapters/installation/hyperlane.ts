@@ -45,7 +45,10 @@ export class HyperlaneReceiver implements Receiver {
 
   async origins(): Promise<Origins> {
     const domains = await this.#domainsOf(this.address);
-    return { ids: (domains ?? []).map(String), gap: domains ? null : "it has no view domains()" };
+    return {
+      ids: (domains ?? []).map(String),
+      gap: domains ? null : "it has no view function domains()",
+    };
   }
 
   ruleOf(origin: string): Promise<Rule> {

@@ -231,7 +231,7 @@ describe("Hyperlane", () => {
       "modulesAndThreshold(bytes) returns (address[], uint8)": [Array(9).fill(loop), 1],
     });
     const { receiving, endpoint } = await open(install(() => loop).own);
-    await expect(receiving()).rejects.toThrow("calls to read");
+    await expect(receiving()).rejects.toThrow("verification rules takes over");
     expect(endpoint.count("eth_call")).toBeLessThan(10);
   });
 
@@ -242,7 +242,7 @@ describe("Hyperlane", () => {
       eth_call: ({ params }) => (params[0].data.startsWith(selector) ? pad(own) : undefined),
     };
     expect(await (await open(own, lying, {}, {})).receiving()).toMatch(/^fail required/);
-    await expect((await open(own, lying, {})).receiving()).rejects.toThrow("say the same");
+    await expect((await open(own, lying, {})).receiving()).rejects.toThrow("agree on");
   });
 });
 

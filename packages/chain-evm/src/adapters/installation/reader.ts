@@ -45,7 +45,7 @@ export class ViewReader {
       if (++this.#calls > CALLS_MAX)
         throw passing(
           "NO_CONTRACT",
-          `the application's rules take over ${CALLS_MAX} calls to read`,
+          `reading the application's verification rules takes over ${CALLS_MAX} calls`,
         );
       const key = call.to + call.data;
       const answer = this.#answers.get(key) ?? read(call, block);

@@ -44,7 +44,7 @@ it("a backup takes certificate and password: no certificate alone is a user", as
   expect((await snapshot({})).includes("/quorate/")).toBe(true);
   for (const name of ["submitter/etcd", SERVER]) {
     const alone = { certFile: at(`${name}.pem`), keyFile: at(`${name}.key`), userName: undefined };
-    await expect(snapshot(alone)).rejects.toThrow(/wants a user|may not do that/);
+    await expect(snapshot(alone)).rejects.toThrow(/requires a login|lacks the permission/);
   }
 });
 

@@ -260,7 +260,7 @@ describe("quorate guard", () => {
     const pause = (...flags) => bridge.ask("guard", "pause", ...flags);
     expect(await pause()).toEqual(failure(2, "name one guardian's key"));
     const strangers = save("stranger.key", heir.privateKey);
-    expect(await pause("--key-file", strangers)).toEqual(failure(1, "is no guardian"));
+    expect(await pause("--key-file", strangers)).toEqual(failure(1, "is not a guardian"));
     expect((await pause("--key-file", keyFiles[0])).stdout).toContain(
       "is paused in transaction 0x",
     );

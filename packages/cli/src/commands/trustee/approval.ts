@@ -150,7 +150,7 @@ export async function offerProposal(
       await store.approve(charter.fingerprint, signer, signature);
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    const text = `etcd does not take the proposal: ${error.message}`;
+    const text = `the proposal could not be stored: ${error.message}`;
     if (out === undefined)
       throw new CliError(`${text}. Use --out FILE to pass it to the other trustees as a file`, {
         cause: error,

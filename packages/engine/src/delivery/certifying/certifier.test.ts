@@ -258,7 +258,7 @@ describe("queued results", () => {
     await expectState("CERTIFIED", "later");
     await expectState("QUEUED", "forged");
     expect(stage.problems.text).toContain("1 transactions wait");
-    const message = "trustees run and do not sign the stored outcome of a transaction";
+    const message = "trustees are online, but do not sign the stored outcome of a transaction";
     expect(logged(stage.logger, "error")).toContain(message);
   });
 

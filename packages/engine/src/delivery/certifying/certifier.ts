@@ -284,7 +284,9 @@ export class BatchCertifier implements Running {
     // are never stored, and only show that their trustee has answered.
     const isSurplus = asked.batch.kind === "results" && isSigned(asked);
     if (!isSurplus && recover(signingDigest(id, chain.domain), signature) !== signer) {
-      logger.warn("a signature in etcd is not by the trustee in whose name it stands", { signer });
+      logger.warn("a signature in etcd was not made by the trustee under whose name it is stored", {
+        signer,
+      });
       return;
     }
     asked.signatures.set(signer, signature);
@@ -466,7 +468,7 @@ export class BatchCertifier implements Running {
     if (txIds.length > 1) return [partOf(batch, 0, half), partOf(batch, half)];
     if (txIds.some((txId) => this.#putOff.get(txId)?.isRefused)) return [];
     this.#putOffFor(REFUSED_MS, txIds, true);
-    logger.error("trustees run and do not sign the stored outcome of a transaction", {
+    logger.error("trustees are online, but do not sign the stored outcome of a transaction", {
       txIds,
       kind: batch.kind,
     });
@@ -595,7 +597,7 @@ export class BatchCertifier implements Running {
     const late = [...this.#asked.values()].filter(({ isLate }) => isLate);
     const refused = [...this.#putOff.values()].filter(({ isRefused }) => isRefused);
     const count = late.reduce((sum, { batch }) => sum + txIdsOf(batch).length, refused.length);
-    const words = `${count} transactions wait for trustees' signatures: too few trustees run and keep up, or they do not see the same outcomes`;
+    const words = `${count} transactions wait for trustees' signatures: too few trustees are online and keeping up, or they do not see the same outcomes`;
     this.#deps.problems.set("signatures", count === 0 ? null : words);
   }
 }

@@ -113,9 +113,10 @@ function reportBehind(used: bigint, nextNonce: bigint, deps: AccountDependencies
   const from = last > nextNonce && last < used ? last : nextNonce;
   deps.metrics.foreignNonces.inc({}, Number(used - from));
   const nonces = { chain: used.toString(), database: nextNonce.toString() };
-  if (deps.isKeyShared) return deps.logger.info("another program has paid with this key", nonces);
+  if (deps.isKeyShared)
+    return deps.logger.info("another program has sent a transaction with this key", nonces);
   deps.logger.error(
-    "the chain knows nonces that the database does not; a sender that is not frozen skips them. Unless the database was restored or lost commits in a failover, another program uses the key: replace it",
+    "the account has used nonces that the database does not record; the sender skips them unless it is frozen. Unless the database was restored or lost commits in a failover, another program uses the key: replace the key",
     nonces,
   );
 }

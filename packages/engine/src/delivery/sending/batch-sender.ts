@@ -297,12 +297,12 @@ export class BatchSender {
     throwIfFenced(await submissions.uncertify(this.#lease, batch, options));
     if (certificate === null)
       logger.error(
-        "a certificate in PostgreSQL can't be read: no submitter wrote it; find out who has the password. Its results are signed anew",
+        "a certificate in PostgreSQL can't be read, so no submitter wrote it: find out who has the database password. Its results will be signed again",
         { batch },
       );
     else
       logger.warn(
-        "results are to be signed anew: in smaller batches, or under a charter that counts",
+        "results must be signed again, in smaller batches or under a charter that is still valid",
         { batch, results: certificate.batch.items.length },
       );
     onUncertified();

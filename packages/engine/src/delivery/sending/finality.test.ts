@@ -99,7 +99,7 @@ describe("what a chain owes", () => {
     await world.clock.advance(30_000);
     expect(world.problems.text).toBeNull();
     await world.clock.advance(30_000);
-    expect(world.problems.text).toContain("name no new block");
+    expect(world.problems.text).toContain("report no new block");
     await world.expectPaid(3);
     expect(world.problems.text).toBeNull();
   });

@@ -76,7 +76,7 @@ export class Finality {
       return null;
     }
     if (++this.#misses < LOOKS_TO_BELIEVE) return null;
-    return `block ${last.number} (${last.hash}) counted as final and is no longer on the chain`;
+    return `block ${last.number} (${last.hash}) was considered final, but is no longer on the chain`;
   }
 
   /**

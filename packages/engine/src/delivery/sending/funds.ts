@@ -37,6 +37,6 @@ export async function checkFunds(
   options.signal.throwIfAborted();
   if (balanceWei !== null && balanceWei < newWei + inFlightWei)
     throw new FundsError(
-      `the paying account holds ${balanceWei} wei; what is in flight may cost ${inFlightWei} wei, and the next transaction ${newWei} wei: fund ${address}`,
+      `the paying account holds ${balanceWei} wei; pending transactions may cost ${inFlightWei} wei, and the next transaction ${newWei} wei: fund ${address}`,
     );
 }

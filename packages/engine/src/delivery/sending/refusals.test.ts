@@ -90,7 +90,7 @@ describe("batches", () => {
 });
 
 test.for([
-  ["what reaches no endpoint", 300, "no endpoint takes the transaction of nonce 0"],
+  ["what reaches no endpoint", 300, "no endpoint accepts the transaction with nonce 0"],
   ["one result that is too dear for the endpoints' cap", 50, "cost-capped"],
 ] as const)("%s waits as it is, and a person is told why", async ([, heads, why]) => {
   if (why === "cost-capped") world.chain.terms.costCapWei = 1n;

@@ -146,7 +146,7 @@ export class Repricer {
     // nonce, and filling the gap would only waste money.
     if (gaps.length > pooledNoncesMax)
       throw new Error(
-        `more than ${pooledNoncesMax} nonces from ${gaps[0]} on were never used, so nothing above them can be mined; none is filled. See that the chain endpoints agree, ${resetAdvice}. If the nonce stays high, a transaction is signed up there: change the submitter's key`,
+        `more than ${pooledNoncesMax} nonces from ${gaps[0]} on were never used, so nothing above them can be mined; the gap is not filled. Check that the chain endpoints agree, ${resetAdvice}. If the nonce stays high, a transaction was signed with such a high nonce: change the submitter's key`,
       );
     const nowMs = clock.monotonicMs();
     for (const nonce of this.#gapSinceMs.keys())
@@ -173,7 +173,9 @@ export class Repricer {
     for (const nonce of due) {
       const mayStillWait = nowMs - (this.#gapSinceMs.get(nonce) ?? 0) < this.#options.cancelAfterMs;
       if (nonce < agreed || (nonce < pooled && mayStillWait)) continue;
-      logger.warn("an unused nonce is filled", { nonce: nonce.toString() });
+      logger.warn("filling an unused nonce, so that later transactions can be mined", {
+        nonce: nonce.toString(),
+      });
       const signed = await signing.empty(nonce, gasLimit, fees, options);
       await this.#storeAndSend(nonce, "GAPFILL", signed, options);
     }
@@ -262,7 +264,7 @@ export class Repricer {
     if (reaction === "less-gas" && before > 0n && gasLimit >= before) return;
     const newWei = gasLimit * fees.maxFeePerGasWei;
     await checkFunds(chain, address, { newWei, inFlightWei: 0n }, options);
-    logger.warn("a chain transaction that is not mined is replaced", {
+    logger.warn("replacing a chain transaction that has not been mined", {
       nonce: nonce.toString(),
       kind,
       before: newest?.maxFeePerGasWei.toString(),
@@ -310,9 +312,9 @@ export class Repricer {
     const { problems, metrics } = this.#deps;
     const { feeCapWei, cancelAfterMs } = this.#options;
     metrics.feeCapReached.set({}, isCapped ? 1 : 0);
-    const cap = `a transaction waits that can't be replaced within the fee cap of ${feeCapWei} wei per gas: wait, or raise sender.feeCapGwei`;
+    const cap = `a pending transaction can't be replaced within the fee cap of ${feeCapWei} wei per gas: wait, or raise sender.feeCapGwei`;
     problems.set("fee cap", isCapped ? cap : null);
-    const words = `nonce ${cancelled} is being cancelled: its batch was not mined within ${cancelAfterMs} ms, or was too large for every endpoint; its results go again`;
+    const words = `nonce ${cancelled} is being cancelled: its batch was not mined within ${cancelAfterMs} ms, or was too large for every endpoint; its results will be sent again`;
     problems.set("cancelled", cancelled === undefined ? null : words);
   }
 }

@@ -83,7 +83,7 @@ export class Settlement {
       if (same) stages.reached(txId, "finalized");
       else {
         stages.forget(txId);
-        logger.error("the contract holds another value for a queued result", { txId, reason });
+        logger.error("the contract holds a different value for a queued result", { txId, reason });
       }
       onProgress?.();
     }

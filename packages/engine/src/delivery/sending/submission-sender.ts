@@ -115,7 +115,9 @@ export class SubmissionSender implements Running {
       // Needs the contract's records, a gas estimate, fees and the signer.
       send: job("sending certified results", EVERY_MS, (o) => this.#batches.sendCertified(o)),
       // Needs the contract's records and the final block.
-      settle: job("settling what the contract holds", EVERY_MS, (o) => this.#settlement.settle(o)),
+      settle: job("settling results that the contract already holds", EVERY_MS, (o) =>
+        this.#settlement.settle(o),
+      ),
       // Needs receipts and blocks.
       follow: job("reading receipts", EVERY_MS, async (o) => {
         const { live } = this.#reconciler;
@@ -127,7 +129,7 @@ export class SubmissionSender implements Running {
       // Needs only an endpoint that accepts transactions.
       resend: job("sending again", resendMs, (o) => broadcaster.resend(o)),
       // These two need the account's nonce count, fees and the signer.
-      replace: job("replacing what is stuck", soonMs, (o) => repricer.replaceStuck(o)),
+      replace: job("replacing stuck transactions", soonMs, (o) => repricer.replaceStuck(o)),
       fill: job("filling unused nonces", soonMs, (o) => repricer.fillGaps(o)),
     };
   }
@@ -187,7 +189,7 @@ export class SubmissionSender implements Running {
     const broken = await finality.findBroken(options);
     if (broken === null) return;
     logger.error("finality was broken; the sender is frozen", { broken });
-    const reason = `${broken}: results that were confirmed may be gone; look, and ${this.#unfreezeAdvice}`;
+    const reason = `${broken}: results that were confirmed may be gone; check the chain, and ${this.#unfreezeAdvice}`;
     await submissions.freeze(this.#lease, reason, options);
     finality.noteBroken();
   }
@@ -205,10 +207,10 @@ export class SubmissionSender implements Running {
     const nowMs = clock.monotonicMs();
     if (answer === null) this.#seenMs.head = nowMs;
     if (answer === null || answer.final !== null) this.#seenMs.final = nowMs;
-    const still = `${this.#reconciler.live} transactions wait, and the endpoints answer, but name no new block: the chain stands still. If it never has reorgs and makes blocks for transactions only, set chain.finality to 0 confirmations`;
+    const still = `${this.#reconciler.live} transactions wait, and the endpoints answer, but report no new block: the chain is stalled. If it never has reorgs and makes blocks for transactions only, set chain.finality to 0 confirmations`;
     problems.set("head", this.#isLate("head") ? still : null);
     const endless =
-      "the endpoints answer, but name no final block, so nothing can be confirmed: set chain.finality to a number of confirmations";
+      "the endpoints answer, but report no final block, so nothing can be confirmed: set chain.finality to a number of confirmations";
     // A stalled chain finalizes nothing either, so report only the stall then.
     const isEndless = this.#isLate("final") && !this.#isLate("head");
     problems.set("no final block", isEndless ? endless : null);

@@ -347,7 +347,9 @@ describe("failures of the store", () => {
     node.view.adopt({ snapshot, version: 5n, revision: 5n });
     node.hear("bad", [0]);
     expect(await within(10, node.record("good", 0))).toEqual(["RECORDED"]);
-    expect(logged(node.logger)).toContain("transaction can't be decided");
+    expect(logged(node.logger)).toContain(
+      "deciding a transaction failed unexpectedly, and will be retried",
+    );
     expect(node.pipeline.failingSinceMs).toBeNull();
   });
 });

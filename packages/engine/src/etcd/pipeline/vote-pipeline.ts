@@ -226,7 +226,7 @@ export class VotePipeline implements VoteRecorder {
    * votes too.
    */
   stop(): void {
-    this.#stopping.abort(new Error("the vote pipeline stops"));
+    this.#stopping.abort(new Error("the vote pipeline is stopping"));
     this.#cancelTimer?.();
     for (const cancel of this.#retries) cancel();
     for (const tx of this.#pending.values()) {
@@ -397,7 +397,10 @@ export class VotePipeline implements VoteRecorder {
         // it has been verified.
         const unseen = [...outcome.bans.keys()].some((peer) => !view.bans.has(peer));
         if (unseen && outcome.fresh.version === entry.base.version)
-          this.#retryLater(entry.tx, "a voter is banned in the store and not yet here");
+          this.#retryLater(
+            entry.tx,
+            "a voter is banned in the store, but this node has not verified the ban yet",
+          );
         else again.push(entry.tx);
       }
     }
@@ -424,7 +427,10 @@ export class VotePipeline implements VoteRecorder {
       return { tx, base, decision, votes, judged, spanned };
     } catch (error) {
       spanned?.ended("undecidable");
-      this.#deps.logger.error("transaction can't be decided", { txId: tx.txId, error });
+      this.#deps.logger.error("deciding a transaction failed unexpectedly, and will be retried", {
+        txId: tx.txId,
+        error,
+      });
       this.#retryLater(tx, "undecidable");
       return null;
     }
@@ -461,10 +467,13 @@ export class VotePipeline implements VoteRecorder {
     }
     if (judged && decision.outage && decision.writes !== null) {
       metrics.outages.inc({});
-      this.#deps.logger.error("too many are absent at once, so no trustee is blamed", {
-        txId: tx.txId,
-        absent: decision.writes.record?.absent ?? [],
-      });
+      this.#deps.logger.error(
+        "too many trustees missed a deadline at once, so it counts as an outage and no trustee is blamed",
+        {
+          txId: tx.txId,
+          absent: decision.writes.record?.absent ?? [],
+        },
+      );
     }
     if (judged) tx.overdueSinceMs = null;
     tx.hasDissenters = decision.more;
@@ -477,7 +486,7 @@ export class VotePipeline implements VoteRecorder {
 
   #retryLater(tx: PendingTx, why: string): void {
     const delayMs = backoffMs(++tx.failures, 25, 2_000);
-    this.#deps.logger.debug("a commit waits for its next try", { txId: tx.txId, why, delayMs });
+    this.#deps.logger.debug("a commit will be retried", { txId: tx.txId, why, delayMs });
     this.#wait(tx, delayMs);
   }
 

@@ -45,7 +45,7 @@ export interface Caution {
 
 const JOBS = {
   indexing: "indexing spent keys",
-  marking: "reading what has left etcd",
+  marking: "reading which results were removed from etcd",
   asking: "asking the contract for spent keys",
 } as const;
 const POLL_MS = 5_000;
@@ -114,7 +114,7 @@ export class SpentKeys {
     const lack =
       this.#mark === null
         ? "may lack results that etcd no longer has"
-        : `results have left etcd through block ${this.#mark}`;
+        : `results were removed from etcd up to block ${this.#mark}`;
     return `the index of spent keys holds ${held}, and ${lack}: ${effect}${causes}`;
   }
 
@@ -316,7 +316,7 @@ export class SpentKeys {
       for (const txId of some) this.#doubted.delete(txId);
       if (found.length > 0)
         logger.warn(
-          "results left etcd before the chain endpoints showed their events. If this recurs, see docs/operate/recovery.md#rebuild-the-index-of-spent-keys",
+          "results were removed from etcd before the chain endpoints showed their events. If this recurs, see docs/operate/recovery.md#rebuild-the-index-of-spent-keys",
           { txId: found[0]?.[0], results: found.length },
         );
     }

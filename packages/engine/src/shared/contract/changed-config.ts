@@ -19,7 +19,7 @@ export async function readChangedConfig(
     } catch (error) {
       options.signal.throwIfAborted();
       if (!(error instanceof StoreError) || !error.retryable) throw error;
-      logger.warn("a change of the configuration can't be read yet", { error });
+      logger.warn("the cluster's changed configuration can't be read yet; retrying", { error });
       await clock.sleep(waitMs, options);
     }
   }

@@ -8,7 +8,7 @@ export async function agreedHead(
 ): Promise<bigint> {
   const newest = { kind: "confirmations", blocks: 0 } as const;
   const head = await chain.finalizedHead(newest, { ...options, agreed: true });
-  if (head === null) throw new Error("the chain endpoints name no newest block");
+  if (head === null) throw new Error("the chain endpoints report no newest block");
   return head.number;
 }
 

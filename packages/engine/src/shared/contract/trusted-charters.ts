@@ -279,11 +279,11 @@ export class TrustedCharters {
     const charter = known[0]?.charter;
     if (charter === undefined)
       throw new CharterError(
-        `etcd holds no charter ${first}, which this process was told is the cluster's first: it is another cluster's etcd, or the setting "charter" is wrong`,
+        `etcd holds no charter ${first}, which is configured as the cluster's first: it is another cluster's etcd, or the setting "charter" is wrong`,
       );
     if (charter.fingerprint !== first || !isChain(known))
       throw new CharterError(
-        `the file of charters does not follow from ${first}, which this process was told is the cluster's first: remove the file, or correct the setting "charter"`,
+        `the file of charters does not follow from ${first}, which is configured as the cluster's first: remove the file, or correct the setting "charter"`,
       );
     if (charter.clusterId !== clusterId)
       throw new CharterError(
@@ -420,7 +420,7 @@ export class TrustedCharters {
     await file.save(kept);
     this.#known = kept.charters;
     this.#approved = kept.approved;
-    logger.info("another charter is in force", { epoch, fingerprint: held });
+    logger.info("a new charter is in force", { epoch, fingerprint: held });
     return "adopted";
   }
 
@@ -457,7 +457,7 @@ export class TrustedCharters {
       }
     } catch (error) {
       if (!(error instanceof StoreError) || error.retryable) throw error;
-      logger.error("etcd does not take the charters in force", { error });
+      logger.error("the charters in force can't be written to etcd", { error });
     }
     return config;
   }
@@ -482,7 +482,7 @@ export class TrustedCharters {
       final !== null && at === "recent" ? await recentBlock(chain, final, options) : final;
     const inForce = block && (await chain.charterInForce(block.number, agreed));
     if (final === null || block === null || inForce === null)
-      throw new ChainError("NO_CONTRACT", "the contract is in no final block yet", {
+      throw new ChainError("NO_CONTRACT", "the contract's deployment is not final yet", {
         retryable: true,
       });
     const { epoch, fingerprint, sinceSeconds } = inForce;

@@ -14,7 +14,7 @@ test.each([
   [trustee, trustee, first, [], "trustee node-001 of epoch 1"],
   [stranger, stranger, first, [], HOW_TO_JOIN],
   [gone, stranger, first, [], part("quorate trustee replace node-005 card.json")],
-  [stranger, gone, first, [], part("is that of trustee node-005 in epoch 1, not of node-006")],
+  [stranger, gone, first, [], part("belongs to trustee node-005 in epoch 1, not to node-006")],
   [gone, gone, second, [first.epoch], part("not in the trustee set of epoch 2, but transactions")],
   [gone, gone, second, [], part("it may be stopped")],
 ])(

@@ -23,12 +23,12 @@ export function describeMembership(nodeId: NodeId, self: PeerId, membership: Mem
   const member = set.byPeerId.get(self);
   if (member?.nodeId === nodeId) return `trustee ${nodeId} of epoch ${epoch}`;
   if (member !== undefined)
-    return `this node's key (${self}) is that of trustee ${member.nodeId} in epoch ${epoch}, not of ${nodeId}: set nodeId to ${member.nodeId}, or give this node its own key`;
+    return `this node's key (${self}) belongs to trustee ${member.nodeId} in epoch ${epoch}, not to ${nodeId}: set nodeId to ${member.nodeId}, or give this node its own key`;
   const outside = `this node's key (${self}) is not in the trustee set of epoch ${epoch}`;
   if (isDraining(self, membership))
-    return `${outside}, but transactions of an epoch in which it was are still open: let it run until they are over`;
+    return `${outside}, but transactions of an epoch in which it was a trustee are still open: let it run until they have ended`;
   if ([...sets.values()].some((s) => s.epoch < epoch && s.byPeerId.has(self)))
-    return `${outside} any more, and nothing that it had a say in is open: it may be stopped`;
+    return `${outside} any more, and no transaction of its epochs is still open: it may be stopped`;
   const proposal = set.byNodeId.has(nodeId)
     ? `quorate trustee replace ${nodeId} card.json`
     : "quorate trustee add card.json";

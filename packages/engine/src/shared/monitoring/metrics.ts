@@ -21,11 +21,11 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     framesPublished: factory.counter({
       name: "vote_frames_published_total",
-      help: "Gossip messages with own votes, each under one signature.",
+      help: "Gossip messages with this node's own votes. Each message has one signature.",
     }),
     votesRejected: factory.counter({
       name: "votes_rejected_total",
-      help: "Messages refused at admission, by reason; the copies of one already taken as duplicate.",
+      help: "Messages refused at admission, by reason. Copies of an accepted message have the reason duplicate.",
       ...oneLabel("reason", [...REFUSAL_REASONS, "duplicate"]),
     }),
     votesRefusedOverload: factory.counter({
@@ -53,7 +53,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     bannedPeers: factory.gauge({ name: "banned_peers_total", help: "Peers that are banned." }),
     pendingVotes: factory.gauge({
       name: "pending_votes",
-      help: "Votes that wait in this node to be recorded.",
+      help: "Votes in this node that are waiting to be recorded.",
     }),
     outages: factory.counter({
       name: "outage_judgements_total",
@@ -73,7 +73,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     commitConflicts: factory.counter({
       name: "commit_conflicts_total",
-      help: "Commits that lost the race for a transaction and were decided again.",
+      help: "Commits that conflicted with another write to the same transaction, and were retried.",
     }),
     commitTransactions: factory.histogram({
       name: "commit_batch_transactions",
@@ -82,12 +82,12 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     recordLatency: factory.histogram({
       name: "vote_record_seconds",
-      help: "From a vote's reception to its record in the tally, for votes this node wrote.",
+      help: "Time from receiving a vote to recording it in the tally, for votes that this node wrote.",
       buckets: SECONDS,
     }),
     banLatency: factory.histogram({
       name: "ban_enforcement_seconds",
-      help: "From the commit of a ban to its enforcement on this node.",
+      help: "Time from the commit of a ban to its enforcement on this node.",
       buckets: SECONDS,
     }),
     cosigned: factory.counter({
@@ -105,7 +105,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     confirmationsMissing: factory.gauge({
       name: "confirmations_missing",
-      help: "Transactions that etcd calls confirmed, and the contract has not held for a minute or longer.",
+      help: "Transactions that are confirmed in etcd, but have been missing from the contract for a minute or longer.",
     }),
     recordsUnexplained: factory.gauge({
       name: "records_unexplained",
@@ -113,7 +113,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     }),
     recordsUnjudgedSeconds: factory.gauge({
       name: "records_unjudged_seconds",
-      help: "Time since this node last had a verdict on every final record of the contract.",
+      help: "Time since this node last finished checking every final record of the contract.",
     }),
   };
 }
@@ -130,7 +130,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     latency: factory.histogram({
       name: "submission_latency_seconds",
-      help: "From the queue to broadcast, inclusion and finality, one series for each.",
+      help: "Time from queueing a result to its broadcast, inclusion and finality, one series for each.",
       ...oneLabel("stage", ["broadcast", "included", "finalized"]),
       buckets: [...SECONDS, 60, 120, 300, 900],
     }),
@@ -151,7 +151,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     certificates: factory.counter({
       name: "submission_certificates_total",
-      help: "Batches that enough trustees have signed, by what they are of.",
+      help: "Batches that enough trustees have signed, by kind.",
       ...oneLabel("kind", ["results", "aborts"]),
     }),
     attempts: factory.counter({
@@ -168,7 +168,10 @@ export function submitterMetrics(factory: MetricsFactory) {
       name: "submitter_foreign_nonces_total",
       help: "Nonces of the account that transactions unknown to the database used.",
     }),
-    leader: factory.gauge({ name: "submitter_leader", help: "1 while this process leads." }),
+    leader: factory.gauge({
+      name: "submitter_leader",
+      help: "1 while this process is the leader.",
+    }),
     frozen: factory.gauge({
       name: "submitter_frozen",
       help: "1 while the sender is frozen: no new batch is signed until an operator unfreezes it.",
@@ -179,7 +182,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     feeCapReached: factory.gauge({
       name: "submitter_fee_cap_reached",
-      help: "1 while a transaction waits that can't be replaced without going over the fee cap: a person must decide.",
+      help: "1 while a pending transaction can't be replaced within the fee cap. An operator must decide whether to raise it.",
     }),
     queue: factory.gauge({
       name: "submissions",
@@ -196,11 +199,11 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     historyRestarts: factory.counter({
       name: "history_restarts_total",
-      help: "Times that history began again here: another etcd than it was projected from (a restored snapshot), or one compacted beyond it.",
+      help: "Times that the projection of history restarted, because etcd was replaced or restored, or had compacted revisions that were not projected yet.",
     }),
     peerReputation: factory.gauge({
       name: "peer_reputation",
-      help: "Score of each trustee, from 1 (spotless) to 0. It bans no trustee. Only the leading projector's process has it.",
+      help: "Score of each trustee, from 1 (best) to 0. The score never causes a ban. Only the process of the leading projector exports it.",
       labels: ["node"],
     }),
   };

@@ -64,7 +64,7 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
     checkOf("charter", node.charterProblem, `charter ${set.epoch} is in force`),
     checkOf("standing", node.isBanned ? "this node is banned" : null, "not banned"),
     {
-      ...checkOf("load", node.loadProblem, "it takes every vote"),
+      ...checkOf("load", node.loadProblem, "it accepts all votes"),
       // Advisory, because no other node can cast this trustee's votes. If a load balancer removed
       // the node, it would miss votes on open ids too.
       advisory: true,

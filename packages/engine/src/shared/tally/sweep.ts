@@ -87,7 +87,7 @@ export class Sweep implements Running {
     this.#phase = "stored";
     await this.#finishPass(options);
     this.#phase = "pruning";
-    this.#deps.logger.info("all stored ids are swept", { ids: this.#swept });
+    this.#deps.logger.info("the sweep of all stored ids has finished", { ids: this.#swept });
   }
 
   async #finishPass(options: Options): Promise<void> {

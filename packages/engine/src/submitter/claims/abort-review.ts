@@ -58,7 +58,7 @@ export class AbortReview implements Running {
     this.#repair = new TallyRepair(dependencies);
     const work = (options: Options): Promise<void> => this.#review(options);
     const everyMs = (): number | null => this.#untilDueMs();
-    this.#job = new Job({ name: "looking at aborts", everyMs, work }, dependencies);
+    this.#job = new Job({ name: "reviewing aborts", everyMs, work }, dependencies);
   }
 
   run(options: Options): Promise<void> {
@@ -134,7 +134,7 @@ export class AbortReview implements Running {
     }
     const isVoted = isVotedOn(seen.complete(read.snapshot), this.#deps);
     if (!isVoted && this.#listed.has(txId)) {
-      logger.warn("a transaction is aborted in etcd, and no vote is left that shows why", { txId });
+      logger.warn("a transaction is aborted in etcd, but no remaining vote shows why", { txId });
       this.#forget(txId);
       return false;
     }
@@ -170,7 +170,7 @@ export class AbortReview implements Running {
     const { txId } = read.snapshot;
     metrics.claims.inc({ outcome: "unfounded-abort" });
     logger.error(
-      "a transaction is aborted in etcd, and the votes on it do not support that: it is open again",
+      "a transaction is aborted in etcd, but its votes do not support the abort, so it is reopened",
       { txId, votesInEtcd: read.snapshot.votes.size, votesSay: said.backing.kind },
     );
     const nowMs = clock.monotonicMs();

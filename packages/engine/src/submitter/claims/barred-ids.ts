@@ -34,10 +34,10 @@ export class BarredIds {
     for (const txId of this.#barred) if (!isOpen(txId)) this.#barred.delete(txId);
     for (const txId of aborted) this.#barred.add(txId);
     const [first] = this.#barred;
-    const text = `${this.#barred.size} decided results are not claimed, ${first} among them: PostgreSQL says that they are aborted for good. If "quorate certificate" shows no signed abort, another client has written to the database`;
+    const text = `${this.#barred.size} decided results are not claimed, ${first} among them: PostgreSQL says that their abort is final. If "quorate certificate" shows no signed abort, another client has written to the database`;
     problems.set("barred", first === undefined ? null : text);
     if (aborted.size > 0)
-      logger.error("transactions that are aborted for good are open again in etcd", {
+      logger.error("transactions whose abort is final are open again in etcd", {
         txIds: [...aborted],
       });
     return aborted;

@@ -147,7 +147,7 @@ describe("a writer of PostgreSQL", () => {
     await stage.votes("a", "77777");
     await stage.votes("b", "77777", 1_000);
     expect(queued).toEqual(["b"]);
-    expect(problems.text).toContain("a among them: PostgreSQL says that they are aborted for good");
+    expect(problems.text).toContain("a among them: PostgreSQL says that their abort is final");
     stage.submissions.abortedAmong = async () => new Set();
     await stage.pass(61_000);
     expect(await stage.status("a")).toBe("SUBMITTED");

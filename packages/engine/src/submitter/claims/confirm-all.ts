@@ -41,10 +41,13 @@ export async function confirmAll(
       done.push(base.snapshot.txId);
       states.move(base.snapshot.txId, "queued", null);
       if (base.snapshot.status !== "CONFIRMED")
-        dependencies.logger.error("a value is final on the chain, but etcd says otherwise", {
-          txId: base.snapshot.txId,
-          status: base.snapshot.status,
-        });
+        dependencies.logger.error(
+          "a value is final on the chain, but etcd holds a conflicting outcome",
+          {
+            txId: base.snapshot.txId,
+            status: base.snapshot.status,
+          },
+        );
     }
   }
   if (turns.length > 0) {

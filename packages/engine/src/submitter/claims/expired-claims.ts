@@ -37,7 +37,7 @@ export class ExpiredClaims implements Running {
     this.#repair = new TallyRepair(dependencies);
     const work = (options: Options): Promise<void> => this.#expireDue(options);
     const everyMs = (): number | null => (this.#dueMs.size === 0 ? null : PATIENCE_MS / 60);
-    this.#job = new Job({ name: "taking back claims", everyMs, work }, dependencies);
+    this.#job = new Job({ name: "aborting expired claims", everyMs, work }, dependencies);
   }
 
   run(options: Options): Promise<void> {
@@ -79,7 +79,7 @@ export class ExpiredClaims implements Running {
     if (!(await this.#repair.expire(read, charter, options))) return;
     metrics.claims.inc({ outcome: "expired" });
     logger.error(
-      "a claimed transaction is aborted: its charter counts no more, and too few trustees had signed the result. Once the abort is final, let them vote again under another id",
+      "a claimed transaction is aborted: its charter is no longer valid, and too few trustees had signed the result. Once the abort is final, have the trustees vote again under another id",
       { txId, epoch: charter.epoch },
     );
   }

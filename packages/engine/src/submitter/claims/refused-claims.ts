@@ -24,7 +24,7 @@ export function reportRefusedClaim(
     });
   else if (claim.kind === "expired")
     logger.error(
-      "a transaction was decided under a charter that counts no more; it is not submitted",
+      "a transaction was decided under a charter that is no longer valid; it is not submitted",
       { txId },
     );
   else logger.warn("a decided value is disputed; it is not submitted", { txId });
@@ -42,7 +42,7 @@ export function reportRefusedRow(
   { logger, metrics }: Reporters,
 ): void {
   if (outcome.kind === "aborted")
-    logger.error("a transaction is claimed in etcd that was aborted for good; it is refused", {
+    logger.error("a transaction is claimed in etcd although its abort is final; it is refused", {
       txId,
     });
   if (outcome.kind !== "conflict" && outcome.kind !== "archived") return;

@@ -314,7 +314,7 @@ export class Collection {
    * freed some space.
    */
   async #makeRoom(): Promise<void> {
-    this.#deps.logger.error("etcd is full and takes no writes; making room", {
+    this.#deps.logger.error("etcd is full and refuses writes; making room", {
       ...(await this.#storage()),
     });
     await this.#compactUrgently(NOSPACE_GRACE_MS);

@@ -55,7 +55,7 @@ const TURN_MS = 10_000;
 const STEPS = {
   campaign: "electing a collector",
   collect: "collecting garbage",
-  lone: "dropping lone ids",
+  lone: "dropping ids with too few votes",
   retire: "retiring results",
 } as const;
 
@@ -285,7 +285,7 @@ export class GarbageCollector {
       inUseBeforeBytes: before.dbSizeInUseBytes,
       inUseAfterBytes: after.dbSizeInUseBytes,
     };
-    if (report.skipped === null) logger.info("collection done", fields);
-    else logger.warn("nothing was taken from etcd", fields);
+    if (report.skipped === null) logger.info("garbage collection done", fields);
+    else logger.warn("garbage collection removed nothing from etcd", fields);
   }
 }

@@ -16,16 +16,16 @@ export function garbageMetrics(factory: MetricsFactory) {
   return {
     lastSuccess: factory.gauge({
       name: "gc_last_success_timestamp_seconds",
-      help: "When a collection last went through; only the leading collector's process has it.",
+      help: "When garbage collection last succeeded. Only the process of the leading collector exports it.",
     }),
     runs: factory.counter({
       name: "gc_runs_total",
-      help: "Collections, by how they ended.",
+      help: "Garbage collection runs, by outcome.",
       ...oneLabel("outcome", ["done", "failed", "skipped"]),
     }),
     duration: factory.histogram({
       name: "gc_duration_seconds",
-      help: "How long collections took.",
+      help: "How long garbage collection runs took.",
       buckets: [0.1, 0.5, 1, 5, 10, 30, 60, 300, 1_800],
     }),
     kept: factory.gauge({
@@ -34,7 +34,7 @@ export function garbageMetrics(factory: MetricsFactory) {
     }),
     purged: factory.counter({
       name: "gc_purged_total",
-      help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), ids that too few voted on, results that left etcd altogether, submissions moved to the archive, votes in history.",
+      help: "Items that garbage collection removed: transactions' votes and records in etcd (some early, because etcd was full), ids with too few votes, results removed from etcd altogether, submissions moved to the archive, and votes in history.",
       ...oneLabel("kind", GARBAGE_KINDS),
     }),
     activeTransactions: factory.gauge({
@@ -59,7 +59,7 @@ export function garbageMetrics(factory: MetricsFactory) {
     }),
     activeSubmissions: factory.gauge({
       name: "postgres_active_submissions",
-      help: "Submissions among the active ones in PostgreSQL.",
+      help: "Submissions in PostgreSQL that are not archived.",
     }),
     archivedSubmissions: factory.gauge({
       name: "postgres_archived_submissions",

@@ -189,8 +189,8 @@ export class Projector {
       metrics.historyRestarts.inc({});
       logger.error(
         isGap
-          ? "etcd's history was compacted away before it was projected: history begins again with the present state, and what was only between is lost (docs/operate/cluster.md#retention)"
-          : "etcd is not the one that history was projected from, it is folded again",
+          ? "etcd's history was compacted away before it was copied to PostgreSQL: history restarts from the present state, and the changes in between are lost (docs/operate/cluster.md#retention)"
+          : "etcd was replaced or restored since its history was copied to PostgreSQL, so it is copied again",
         { reason, position: position?.toString() ?? null, revision: revision.toString() },
       );
     }
@@ -209,7 +209,7 @@ export class Projector {
     try {
       await Promise.race([drain, watch]);
     } finally {
-      stop.abort(new Error("the projector stops"));
+      stop.abort(new Error("the projector is stopping"));
       await Promise.allSettled([drain, watch]);
     }
   }
@@ -227,7 +227,8 @@ export class Projector {
     for await (const changes of presentState(store, options)) {
       const rows = await this.#rowsOf([{ revision, changes }], options);
       const outcome = await audit.append(null, { revision, rows, partial: true }, options);
-      if (outcome === "stale") throw new Error("another projector records the present state");
+      if (outcome === "stale")
+        throw new Error("another submitter's projector is already recording etcd's present state");
     }
     const outcome = await audit.append(null, { revision, rows: [] }, options);
     const position = outcome === "stale" ? await audit.position(options) : revision;
@@ -326,7 +327,9 @@ export class Projector {
       return new Error(
         "the ledger in PostgreSQL is not as this process left it: PostgreSQL has lost commits in a failover, or another projector wrote to it. Restart this submitter",
       );
-    return new Error(`another projector moved the position to ${String(position)}`);
+    return new Error(
+      `another submitter's projector moved the history position to ${String(position)}`,
+    );
   }
 
   /**
@@ -407,11 +410,14 @@ export class Projector {
     for (const change of unproven)
       if (change.kind === "ban") this.#unproven.set(change.peerId, change);
     for (const { violation } of unproven.filter((change) => change.kind === "violation"))
-      logger.error("a violation in etcd is not supported by its evidence, it lowers no score", {
-        txId: violation.txId,
-        peer: violation.peerId,
-        type: violation.type,
-      });
+      logger.error(
+        "a violation in etcd is not supported by its evidence, so it lowers no reputation score",
+        {
+          txId: violation.txId,
+          peer: violation.peerId,
+          type: violation.type,
+        },
+      );
     return new Set(accusing.filter((change) => !unproven.includes(change)));
   }
 

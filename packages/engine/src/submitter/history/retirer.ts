@@ -119,7 +119,7 @@ export class Retirer {
     const verified = due.filter(({ txId, value }) => held.values.get(txId) === value);
     if (verified.length < due.length)
       logger.error(
-        "PostgreSQL calls results final that the contract does not hold, so they stay in etcd: run quorate doctor",
+        "PostgreSQL lists results as final that the contract does not hold, so they stay in etcd: run quorate doctor",
         {
           txId: due.find((one) => !verified.includes(one))?.txId,
           results: due.length - verified.length,

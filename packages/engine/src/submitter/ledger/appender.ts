@@ -201,7 +201,7 @@ export class Appender {
       return null;
     }
     for (const txId of found)
-      logger.error("etcd has a new decision on a retired id, which gets no entry", { txId });
+      logger.error("etcd has a new decision on a retired id, which gets no ledger entry", { txId });
     return { ...claim, decisions: claim.decisions.filter(({ txId }) => !found.has(txId)) };
   }
 
@@ -237,7 +237,7 @@ export class Appender {
     this.#copy.offer(claim, own);
     for (const { txId, value } of left)
       if (value !== null)
-        this.#deps.logger.error("a claim has too few votes, and gets no entry", { txId });
+        this.#deps.logger.error("a claim has too few votes, so it gets no ledger entry", { txId });
   }
 
   #hasResult(txId: TxId): boolean {
@@ -262,7 +262,7 @@ export class Appender {
   #gap(lineage: string, position: LedgerPosition, reason: string): void {
     this.#feed.seek(position);
     this.#place({ type: "gap", lineage, reason });
-    this.#deps.logger.error("the ledger has a gap, and says so in an entry", { reason });
+    this.#deps.logger.error("the ledger has a gap, which is recorded in a gap entry", { reason });
   }
 
   async #skipLost(options: Options): Promise<void> {

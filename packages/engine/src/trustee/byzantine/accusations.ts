@@ -87,7 +87,10 @@ export class Accusations {
       if (first.ok && verified !== null) this.conflict(first.value, verified);
       else {
         this.#unsettled = true;
-        this.#deps.logger.error("an accusation in the journal can't be judged; it stays there", {});
+        this.#deps.logger.error(
+          "an accusation in the journal can't be verified; it stays in the journal",
+          {},
+        );
       }
     }
   }
@@ -147,7 +150,10 @@ export class Accusations {
     if (!reads.take(1, clock.monotonicMs())) return;
     store.read(txId, { signal: this.#stopping.signal }).then(
       ({ snapshot }) => this.#holdAgainst(vote, snapshot.votes),
-      (error: unknown) => this.#deps.logger.debug("a refused vote stays unchecked", { error }),
+      (error: unknown) =>
+        this.#deps.logger.debug("a refused vote could not be compared with the recorded votes", {
+          error,
+        }),
     );
   }
 
@@ -188,7 +194,7 @@ export class Accusations {
    * restart.
    */
   async stop(): Promise<void> {
-    this.#stopping.abort(new Error("the node stops"));
+    this.#stopping.abort(new Error("the node is stopping"));
     await this.#deps.journal.close();
   }
 
@@ -246,7 +252,7 @@ export class Accusations {
     const { record, view, clock } = this.#deps;
     const outcomes = await Promise.all([record(first), record(second)]);
     if (outcomes.some((o) => o.kind === "EQUIVOCATION")) return;
-    if (outcomes.some((o) => o.kind === "STOPPED")) throw new Error("the node stops");
+    if (outcomes.some((o) => o.kind === "STOPPED")) throw new Error("the node is stopping");
     const { txId, nodeId } = second.vote;
     if (view.violations(txId).get(nodeId)?.has("DOUBLE_VOTING") === true) return;
     const who = { txId, nodeId, peerId: second.peerId };
@@ -268,7 +274,7 @@ export class Accusations {
         break;
       } catch (error) {
         if (signal.aborted || !(error instanceof StoreError) || !error.retryable) throw error;
-        logger.warn("violation is not recorded yet, it is tried again", { error });
+        logger.warn("a violation is not recorded yet; retrying", { error });
         await clock.sleep(backoffMs(attempt, 100, 5_000), { signal });
       }
     // Enforce the ban even if the store's key already existed, because the offender may have

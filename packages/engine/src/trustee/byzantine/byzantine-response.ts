@@ -105,7 +105,7 @@ export class ByzantineResponse {
       if (!hasEnded(ban, config())) continue;
       this.#set(peerId, null);
       gossip.unban(peerId);
-      logger.info("a ban has ended with its charter", { peer: peerId });
+      logger.info("a ban has ended with a change of charter", { peer: peerId });
       committed.tell(
         { revision: view.revision, changes: [{ kind: "ban", peerId, ban: null }] },
         new Set(),

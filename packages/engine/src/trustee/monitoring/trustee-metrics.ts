@@ -18,7 +18,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
     }),
     lateVotes: factory.counter({
       name: "trustee_late_votes_total",
-      help: "Of those, votes that were recorded after their transaction was claimed or aborted.",
+      help: "Votes of each trustee that were recorded after their transaction was claimed or aborted.",
       labels,
     }),
     missedVotes: factory.counter({
@@ -48,7 +48,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
     }),
     roundTrip: factory.gauge({
       name: "trustee_round_trip_seconds",
-      help: "Last ping to the trustee and back; absent until one was measured.",
+      help: "Round-trip time of the last ping to the trustee; absent until one was measured.",
       labels,
     }),
     clockOffset: factory.gauge({
@@ -58,7 +58,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
     }),
     threshold: factory.gauge({
       name: "quorum_threshold",
-      help: "Votes that a value needs, of the trustee set in force.",
+      help: "Votes that a value needs under the charter in force.",
     }),
     trustees: factory.gauge({
       name: "quorum_trustees",
@@ -74,11 +74,11 @@ export function trusteeMetrics(factory: MetricsFactory) {
     }),
     parked: factory.gauge({
       name: "parked_votes",
-      help: "Unsigned votes of this node's own clients that wait for room.",
+      help: "Unsigned votes of this node's own clients that are parked because the node is overloaded.",
     }),
     check: factory.gauge({
       name: "node_check",
-      help: "1 while this node passes the check of its readiness, by check; not a number for a check that it does not have.",
+      help: "1 while this node passes a readiness check, by check; NaN for a check that it does not have.",
       ...oneLabel("check", NODE_CHECKS),
     }),
   };

@@ -361,7 +361,7 @@ export class Confirmations {
       else {
         this.#awaited.add(txId);
         this.#deps.logger.error(
-          "the chain endpoint showed a value in the contract, and shows it no more: add another endpoint",
+          "the chain endpoint showed a value in the contract, and no longer shows it: add another endpoint",
           { txId },
         );
       }
@@ -388,7 +388,7 @@ export class Confirmations {
     if (first === undefined || !this.#pace.isDue("missing", readAtMs)) return;
     const [txId] = first;
     logger.error(
-      `etcd says that ${txId} is confirmed, but the contract does not hold it: bring it there with "quorate certificate" and "quorate deliver"`,
+      `etcd says that ${txId} is confirmed, but the contract does not hold it: deliver it with "quorate certificate" and "quorate deliver"`,
       { txId, transactions: lasting.length },
     );
   }

@@ -263,7 +263,7 @@ export class Cosigner implements BatchListener {
       } catch (error) {
         if (options.signal.aborted) return;
         asked.failure = error;
-        logger.warn("a batch is not signed, it is tried again", { batch: id, error });
+        logger.warn("signing a batch failed; retrying", { batch: id, error });
       }
     }
     const waiting = this.#waiting();
@@ -323,11 +323,11 @@ export class Cosigner implements BatchListener {
     if (old !== undefined) return `${old} was used before the migration`;
     const counting = charters.counting();
     const charter = counting.find(({ fingerprint }) => fingerprint === batch.charter);
-    if (charter === undefined) return `charter ${batch.charter} does not count`;
+    if (charter === undefined) return `charter ${batch.charter} is not valid`;
     if (!charter.signers.includes(signer.address))
-      return `this trustee is not one of charter ${charter.epoch}`;
+      return `this trustee is not a member of charter ${charter.epoch}`;
     const document = batchDocument(batch, charter);
-    if (document.id !== id) return "it stands under another batch's name";
+    if (document.id !== id) return "the batch is stored under another batch's id";
     // Accept only votes under charters that include this trustee. Otherwise a newcomer, whose
     // journal has no earlier aborts, could sign a result that its predecessors aborted.
     const own = counting.filter(({ signers }) => signers.includes(signer.address));
@@ -416,7 +416,7 @@ export class Cosigner implements BatchListener {
     const snapshot = this.seen.complete(stored);
     if (!isVotedOn(snapshot, this.#deps)) return `there is no genuine vote on ${txId}`;
     const { backing, charter, mayEnd } = await votesSay(snapshot, this.#deps, options);
-    if (!mayEnd) return `too few trustees have voted on ${txId} to start its clock`;
+    if (!mayEnd) return `too few trustees have voted on ${txId} to start its deadline`;
     // Allow a margin of half a deadline: trustees and submitter see votes at different times, so
     // they may disagree on what was late.
     const withinMs = charter.rules.deadlineMs / 2;

@@ -191,7 +191,9 @@ export class ReceiptBook implements RefusalSink {
         problems?.advise(TASK, error);
         // Log once per outage, not once per attempt.
         if (pauseMs === flushMs)
-          logger.warn("receipts can't be written; they are kept here and tried again", { error });
+          logger.warn("receipts can't be written; they are kept in memory and tried again", {
+            error,
+          });
         pauseMs = Math.min(2 * pauseMs, retryMsMax);
       }
     }
@@ -215,7 +217,9 @@ export class ReceiptBook implements RefusalSink {
       if (!this.#ended) this.#unwritten.push(receipt);
       return receipt;
     } catch (error) {
-      logger.error("a receipt was not signed, its messages are counted into another", { error });
+      logger.error("signing a receipt failed; its messages will be counted in another receipt", {
+        error,
+      });
       return null;
     }
   }
@@ -231,7 +235,7 @@ export class ReceiptBook implements RefusalSink {
 
   async #finish({ signal }: AbortOptions): Promise<void> {
     const { clock, logger } = this.#deps;
-    this.#running.abort(new Error("the receipt book stops"));
+    this.#running.abort(new Error("the receipt book is stopping"));
     await this.#loop;
     for (let round = 1; round <= LAST_ROUNDS; round++) {
       // Sign in each round, because more messages may have been refused during the previous write.

@@ -40,7 +40,7 @@ export interface ReviewDependencies
 }
 
 const JOBS = {
-  judging: "judging the contract's records",
+  judging: "checking the contract's records",
   noting: "storing the contract's records",
 };
 /**
@@ -188,10 +188,13 @@ export class RecordReview implements Running {
       // Blocks were skipped, because an older release ran meanwhile or the index of spent keys was
       // rebuilt.
       floor = fromBlock - 1n;
-      logger.warn("this node has not read the records of some blocks, and will not judge them", {
-        fromBlock: String(known + 1n),
-        throughBlock: String(floor),
-      });
+      logger.warn(
+        "this node has not read the records of some blocks, and will not check them against decisions",
+        {
+          fromBlock: String(known + 1n),
+          throughBlock: String(floor),
+        },
+      );
     }
     const suspects: SuspectRecord[] = [];
     for (const { key, value, block = fromBlock, txHash = null } of keys) {
@@ -224,7 +227,8 @@ export class RecordReview implements Running {
     const mark = (await this.#deps.etcd?.readRetiredThrough(options)) ?? null;
     // Records of results that were removed from etcd are not checked. etcd's marker of that block
     // range may be forged, so cap it at the last reviewed block, or it could exempt future records.
-    if (mark !== null) this.#raiseFloor(min(mark, lastBlock), "their results may have left etcd");
+    if (mark !== null)
+      this.#raiseFloor(min(mark, lastBlock), "their results may have been removed from etcd");
     this.#searchedThrough = lastBlock;
     // In BFT mode an alarm needs two searches: after a partition, a delayed heartbeat can make the
     // node look current once.
@@ -302,7 +306,11 @@ export class RecordReview implements Running {
     const records = file.excuse(block);
     if (block > this.#progress.floor) this.#save({ floor: block });
     if (records > 0)
-      logger.warn("records are not judged", { records, throughBlock: String(block), reason });
+      logger.warn("some contract records will not be checked against decisions", {
+        records,
+        throughBlock: String(block),
+        reason,
+      });
   }
 
   #save(changes: Partial<ReviewProgress>, suspects: readonly SuspectRecord[] = []): void {
@@ -343,11 +351,14 @@ export class RecordReview implements Running {
     const { lossEpoch, throughBlock } = this.#progress;
     const waiting = count === 0 ? "" : `. Records that wait: ${count}`;
     if (this.#isAfterLoss)
-      return `decisions may have been lost under charter ${lossEpoch}, whose certificates count until a day after the next charter${waiting}`;
-    if (throughBlock === null) return "it has read no final block yet";
-    if (!this.#isCurrent) return `it has read them only through block ${throughBlock}${waiting}`;
+      return `decisions may have been lost under charter ${lossEpoch}, whose certificates are valid until a day after the next charter${waiting}`;
+    if (throughBlock === null) return "this node has read no final block yet";
+    if (!this.#isCurrent)
+      return `this node has read the records only through block ${throughBlock}${waiting}`;
     if (count === 0) return null;
-    return this.#deps.isBehind?.() ? `it is behind the log${waiting}` : `it searches${waiting}`;
+    return this.#deps.isBehind?.()
+      ? `this node is behind the log${waiting}`
+      : `this node is still searching for their decisions${waiting}`;
   }
 
   #keyOf(txId: TxId): Hex {

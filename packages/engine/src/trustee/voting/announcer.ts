@@ -121,7 +121,7 @@ export class Announcer {
       this.#deps.store.announce(presence, this.#options.presenceTtlSeconds, { signal }),
     ]);
     return () => {
-      over.abort(new Error("the presence is withdrawn"));
+      over.abort(new Error("this node no longer announces its presence"));
       return ended;
     };
   }
@@ -154,5 +154,5 @@ const isSame = (a: Presence, b: Presence): boolean =>
 
 const doubleError = ({ addresses, startedAtMs }: Presence): Error =>
   new Error(
-    `another process runs with this key, at ${addresses.join(", ")}, since ${new Date(startedAtMs).toISOString()}. Two could sign different values, which bans the key for ever. Stop that one first, and bring its journals here. If it is not yours, replace the key`,
+    `another process runs with this key, at ${addresses.join(", ")}, since ${new Date(startedAtMs).toISOString()}. Two processes could sign different values, which bans the key for ever. Stop that process first, and move its journals here. If it is not yours, replace the key`,
   );

@@ -58,7 +58,10 @@ export async function completeJournal(
   journal.noteGaps();
   await journal.append(found);
   if (found.length > 0)
-    logger.warn("the vote journal was lost or older, and is completed from etcd", {
-      votes: found.length,
-    });
+    logger.warn(
+      "the vote journal was lost or out of date, so its missing votes were restored from etcd",
+      {
+        votes: found.length,
+      },
+    );
 }

@@ -396,7 +396,7 @@ export class VotePublisher {
     const frame = signOwnVotes(votes, set, (message) => signer.sign(message), verify);
     if (!frame.ok) {
       // The trustee set changed between the request and now.
-      logger.error("own votes do not verify", { reason: frame.error.code });
+      logger.error("this node's own votes fail verification", { reason: frame.error.code });
       for (const w of waiting) w.resolve({ kind: "UNKNOWN_TRUSTEE" });
       return;
     }

@@ -146,7 +146,9 @@ export class Approver {
     const { block } = await this.#witness.head(signal);
     const rule = await this.#witness.rule(block, signal);
     if (rule === null && this.#rule !== null)
-      throw new Doubt("the endpoints no longer show the view approvalsRequired");
+      throw new Doubt(
+        "the endpoints no longer return a result for the guard's approvalsRequired()",
+      );
     this.#rule = rule;
     // While any holds are stored, an outage ends only when one of them is read successfully.
     if (rule === null || this.holds.isEmpty) this.#outage = null;

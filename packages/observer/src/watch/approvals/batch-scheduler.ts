@@ -37,7 +37,7 @@ export class BatchScheduler {
   get problem(): string | null {
     const waitedMs = this.#deps.clock.monotonicMs() - (this.#waitingSinceMs ?? Infinity);
     const isStuck = waitedMs >= WATCH_LIMITS.lapseMs;
-    return this.#problem ?? (isStuck ? "no block has taken its approvals for two minutes" : null);
+    return this.#problem ?? (isStuck ? "its approvals have not been mined for two minutes" : null);
   }
 
   /**

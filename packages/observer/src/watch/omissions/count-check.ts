@@ -59,7 +59,7 @@ export class CountCheck {
 
   duties(): readonly Duty[] {
     const nowMs = this.#deps.clock.monotonicMs();
-    const problem = problemOf(this.#deps.health, "event count") ?? "it takes too long";
+    const problem = problemOf(this.#deps.health, "event count") ?? "the read takes too long";
     return [
       {
         reason: "behind",
@@ -147,7 +147,7 @@ export class CountCheck {
     // If the counts matched at this block before, that match was false, so read again from the
     // start block.
     const from = this.#matchedBlock < block ? this.#matchedBlock + 1 : this.#settings.startBlock;
-    const detail = `the guard counts ${count} payments and holds up to block ${block}, but the watch has found ${follower.hashesUpTo(block)}, and reads again from block ${from}. If this lasts, check watch.startBlock, and add an endpoint with complete logs to watch.rpcUrls`;
+    const detail = `the guard counts ${count} payments and holds up to block ${block}, but the watch has found ${follower.hashesUpTo(block)}, and reads again from block ${from}. If this continues, check watch.startBlock, and add an endpoint with complete logs to watch.rpcUrls`;
     const difference = (this.#difference ??= {
       sinceMs: nowMs,
       detail,

@@ -32,6 +32,6 @@ export async function priceCall(
   const aboveCap =
     unaffordableGwei === null
       ? null
-      : `gas costs ${unaffordableGwei} gwei, which watch.feeCapGwei does not allow. Raise that`;
+      : `gas costs ${unaffordableGwei} gwei, which watch.feeCapGwei does not allow. Raise that setting`;
   return { gasLimit, balanceWei, costWei, aboveCap };
 }
