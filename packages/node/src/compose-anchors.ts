@@ -5,7 +5,8 @@ import { nodeFeeCapWei } from "@quorate/settings/internal";
 import type { OrderParts } from "./composed-order.ts";
 
 /**
- * Builds what the trustees' log needs to anchor its ledger in the contract.
+ * Builds the parts with which a BFT-mode node anchors the ledger, which means recording its
+ * checkpoints in the contract.
  * @throws KeyError
  */
 export function composeAnchoring(settings: NodeSettings, parts: OrderParts): Anchoring {

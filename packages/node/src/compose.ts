@@ -152,8 +152,9 @@ export function composeNode(
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
   const bansFile = bansPathOf(settings.accusationsFile);
-  // A start creates both files after the vote journal, so either shows that the journal has
-  // existed. Both are checked because an operator may have removed a damaged charters file.
+  // Start-up creates the charters file and the bans file after the vote journal, so either one
+  // proves that the journal has existed. Both are checked because an operator may have removed a
+  // damaged charters file.
   const mayHaveVoted = existsSync(settings.chartersFile) || existsSync(bansFile);
   const startUp = new StartUp(shared);
   let diskProblem = (): string | null => null;

@@ -51,7 +51,10 @@ export interface OrderParts {
 /** The parts of a node that depend on the setting `order`. */
 export interface ComposedOrder {
   readonly ports: (OrderingPorts | OwnLogPorts) & NodePorts<CharterStore>;
-  /** Where the review of the contract's records finds old decisions, and learns of lost ones. */
+  /**
+   * The ports for the job that checks the contract's records against the cluster's decisions. They
+   * find old decisions, and report lost ones.
+   */
   readonly review: Omit<ReviewPorts, "file">;
   /** Asks for abort certificates that this node has missed. */
   readonly requestAborts: (txIds: readonly TxId[], options: Options) => Promise<void>;
@@ -60,15 +63,18 @@ export interface ComposedOrder {
    * certificates.
    */
   readonly certify?: (txId: TxId, options: Options) => Promise<Certificate | null>;
-  /** Absent in etcd mode, where the tally already names each result's chain transaction. */
+  /**
+   * Finds the chain transactions that recorded results. Absent in etcd mode, where the tally
+   * already names them.
+   */
   readonly findRecords?: FindRecords;
-  /** Absent in etcd mode. Returns null until the log is loaded. */
+  /** The status of the BFT log, or null until the log is loaded. Absent in etcd mode. */
   readonly logStatus?: () => LogStatus | null;
   /** The ledger that the node serves, if it keeps one. */
   readonly ledgerOf: (
     node: TrusteeNode,
   ) => (Parameters<typeof addLedgerRoutes>[1] & { readonly files: LedgerStore }) | undefined;
-  /** Folders that grow, by their label in the storage metrics. */
+  /** The data folders that grow over time, keyed by their label in the storage metrics. */
   readonly folders: Readonly<Record<string, string>>;
   /** Closes files that the HTTP server reads until it has stopped. */
   readonly close?: () => void;

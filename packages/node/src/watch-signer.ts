@@ -11,7 +11,7 @@ export async function watchSigner(
     await signer.probe({ signal }).catch((error: unknown) => {
       if (!signal.aborted) logger.warn("the remote signer fails: see evmSigner", { error });
     });
-    // It rejects only when aborted.
+    // `sleep` rejects only when the signal aborts.
     await clock.sleep(PROBE_MS, { signal }).catch(() => {});
   }
 }

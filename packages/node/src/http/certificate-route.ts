@@ -3,8 +3,9 @@ import { type Certificate, certificateToJson, parseTxId, type TxId, unwrap } fro
 import { serve } from "@quorate/http";
 
 /**
- * @param certify asks the trustees to sign an id's outcome. It returns undefined in etcd mode,
- * which does not support that
+ * Adds the route that returns an id's certificate, which is its outcome signed by the trustees.
+ * @param certify asks the trustees to sign. It returns undefined in etcd mode, which does not
+ * support that
  */
 export function addCertificateRoute(
   app: Parameters<typeof serve>[0],

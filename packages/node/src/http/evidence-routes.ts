@@ -56,7 +56,10 @@ const SCANNED_MAX = 10_000;
 const FILTERED_PAGE = 500;
 
 export interface EvidenceContext {
-  /** Returns a list only in a cluster that was migrated from the pre-charter release. */
+  /**
+   * The list of ids and bans from before a migration. Only a cluster that was migrated from the
+   * release before charters has such a list.
+   */
   readonly oldIds?: () => OldIdList | undefined;
   readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read" | "readBans">;
   /**
@@ -72,11 +75,14 @@ export interface EvidenceContext {
   readonly signer: VoteSigner;
   readonly verify: Verify;
   readonly clock: Clock;
-  /** This node's copy of the ledger, if it keeps one. It has the votes that are archived. */
+  /**
+   * This node's copy of the ledger, if it keeps one. The ledger still has the votes that were
+   * archived from the tally.
+   */
   readonly ledger?: ExportDependencies["ledger"];
   /** The link to the submitter, which serves the violations in its history. */
   readonly submitter?: SubmitterLink;
-  /** Present only in BFT mode. */
+  /** The status of the BFT log. Absent in etcd mode. */
   readonly logStatus?: StatusContext["logStatus"];
 }
 
@@ -136,7 +142,7 @@ function listRefusal(error: unknown): Refusal {
   return isRefused ? refuse("QUERY_INVALID", { why: error.message }) : storeRefusal(error);
 }
 
-/** One violation with what its evidence proves, or why it proves nothing. */
+/** Describes one violation, with what its evidence proves, or why the evidence is invalid. */
 async function told(context: EvidenceContext, violation: Violation): Promise<EvidenceDetail> {
   const file = await exported(context, violation);
   const verdict = file.ok ? verifyEvidenceFile(utf8(file.value), context.verify) : file;
@@ -151,15 +157,18 @@ async function told(context: EvidenceContext, violation: Violation): Promise<Evi
 }
 
 /**
- * The link to the submitter, whose history keeps the silences that were retired from etcd. Null if
- * this cluster retires no silences, or no submitter is configured.
+ * The link to the submitter, whose PostgreSQL history keeps the missed-vote violations ("silences")
+ * that were deleted from etcd. Null if this cluster deletes none, or no submitter is configured.
  */
 function keeperOfRetired({ node, submitter, logStatus }: EvidenceContext): SubmitterLink | null {
   const doSilencesLeave = logStatus === undefined && isUpgraded(node.config);
   return doSilencesLeave && submitter !== undefined && submitter.url !== null ? submitter : null;
 }
 
-/** Lists the tally's violations, followed by the retired silences. */
+/**
+ * Lists the tally's violations, followed by the missed-vote violations that remain only in the
+ * submitter's history.
+ */
 async function listedWithRetired(
   context: EvidenceContext,
   query: Query,
@@ -170,7 +179,7 @@ async function listedWithRetired(
   if (isAmongRetired(after)) return retiredSilences(keeper, context.store, { ...query, after });
   const own = await listed(context, query);
   if (own.next !== null) return own;
-  // One id's violations are never paged.
+  // A query for one id is not paged, so its limit is the most violations that an id can have.
   const room =
     tx === undefined ? limit - own.evidence.length : LIMITS.trusteesMax * VIOLATION_TYPES.length;
   if (room <= 0) return { ...own, next: FIRST_RETIRED };

@@ -10,7 +10,8 @@ import {
 import { everyCharter, type TrusteeNode } from "@quorate/engine";
 import type { BanEntry, ClusterConfig } from "@quorate/ports";
 
-// The fields that clients of the pre-charter release read, computed from the charters.
+// API fields that exist for clients of the release before charters. They are computed from the
+// charters.
 
 type NodeWithCharters = Pick<TrusteeNode, "set" | "config">;
 type Lifts = NonNullable<Answer<typeof NODE_API.routes.bans>["lifts"]>;
@@ -25,7 +26,10 @@ export function withPolicy(node: NodeWithCharters, view: TransactionView): Trans
   return { ...view, policy: charterOf(node, view.epoch)?.rules.policy ?? null, profile: null };
 }
 
-/** Running nodes that have not been admitted yet, or have been removed. */
+/**
+ * The running nodes that are not in the current charter, because they have not been admitted yet or
+ * have been removed.
+ */
 export function nonTrusteesOf(
   node: NodeWithCharters & Pick<TrusteeNode, "view">,
 ): NodeStatus["observers"] {

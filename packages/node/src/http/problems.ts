@@ -24,11 +24,14 @@ import {
 } from "./submitter-routes.ts";
 import { neededOnline } from "./views.ts";
 
-/** The same threshold as in the alert ClockSkew. */
+/**
+ * The clock offset that is reported as a problem. The Prometheus alert ClockSkew uses the same
+ * threshold.
+ */
 const CLOCK_OFFSET_MS = 2_000;
 /**
- * How long a result may stay unclaimed after its settle window. A submitter claims it immediately,
- * and a standby needs about this long to take over.
+ * How long a decided result may wait, after its settle window, for a submitter to claim it for
+ * delivery. The leader claims it immediately, and a standby needs about this long to take over.
  */
 const UNCLAIMED_MS = 20_000;
 /**
@@ -44,8 +47,8 @@ const ETCD_WORDS = {
   remedies: REMEDIES,
 };
 /**
- * The wording for BFT mode. There a claim needs blocks from f + 1 unbanned proposers, so unclaimed
- * results point to a lost quorum.
+ * The wording of problems in BFT mode. There, a result is released for delivery only after blocks
+ * from f + 1 unbanned proposers, so results that stay unclaimed indicate a lost quorum.
  */
 const LOG_WORDS = {
   tally: "the log",
@@ -158,7 +161,8 @@ function quorum({ trustees, threshold, checks, log }: NodeStatus): Problem[] {
     const tooFew = `${able.length} trustees can vote, and ${threshold} are needed`;
     return [problemOf("critical", "QuorumLost", `nothing is decided: ${tooFew}`)];
   }
-  // An absence lasts until the next vote, which in a quiet cluster may be hours away.
+  // A trustee that has missed a vote stays marked as absent until it votes again, which in a quiet
+  // cluster may take hours.
   const voting = able.filter((t) => !t.absence).length;
   const cause = `${voting} trustees vote, and ${threshold} are needed`;
   if (voting < threshold)

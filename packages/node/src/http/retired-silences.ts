@@ -5,14 +5,14 @@ import { inTime } from "./store-reads.ts";
 import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
 
 /**
- * The prefix of page cursors for retired silences, which follow the tally's violations in a node's
- * list. No cursor of the tally starts with it.
+ * The prefix of page cursors into the missed-vote violations ("silences") in the submitter's
+ * history, which are listed after the tally's violations. No cursor of the tally starts with it.
  */
 const IN_HISTORY = "~history-";
 /** Maximum concurrent reads of the tally for one request. */
 const READS_AT_ONCE = 20;
 
-/** The cursor for the first page of retired silences. */
+/** The cursor for the first page of the violations in the submitter's history. */
 export const FIRST_RETIRED = `${IN_HISTORY}0`;
 
 export const isAmongRetired = (place: string | undefined): place is string =>
@@ -26,8 +26,8 @@ export interface RetiredQuery {
 }
 
 /**
- * A page of the silences that are in the history but not in the tally, because they were retired
- * from etcd with their result.
+ * A page of the missed-vote violations that are in the submitter's history but no longer in the
+ * tally, because they were deleted from etcd with their result.
  */
 export async function retiredSilences(
   submitter: SubmitterLink,

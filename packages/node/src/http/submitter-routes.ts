@@ -42,7 +42,8 @@ const TIMEOUT_MS = 4_000;
  */
 const FRESH_MS = 1_000;
 /**
- * Maximum size of the submitter's response, in bytes. It fits 50 submissions, or 1,000 reputations.
+ * Maximum size of the submitter's response, in bytes. It fits 50 submissions, or the reputation
+ * scores of 1,000 trustees.
  */
 const BYTES_MAX = 1_048_576;
 
@@ -155,8 +156,8 @@ export async function evidenceInHistory(
 }
 
 /**
- * Fetches one silence from the submitter's history. Null if it is not found, which is always the
- * case with a submitter older than release 0.3.0.
+ * Fetches one missed-vote violation from the submitter's history. Null if it is not found, which is
+ * always the case with a submitter older than release 0.3.0.
  */
 export async function silenceInHistory(
   link: SubmitterLink,

@@ -39,7 +39,7 @@ export interface StatusContext {
   readonly nodeId: NodeId;
   readonly peerId: PeerId;
   readonly version: string;
-  /** Absent in etcd mode. */
+  /** The status of the BFT log. Absent in etcd mode. */
   readonly logStatus?: (() => LogStatus | null) | undefined;
 }
 

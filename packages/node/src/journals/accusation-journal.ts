@@ -14,7 +14,8 @@ export function createAccusationJournal(
 ): AccusationJournal {
   let fd: number | null = null;
   /**
-   * A damaged line may be the only trace of a proof, so `clear` leaves a damaged file untouched.
+   * Whether the file has an unreadable line. Such a line may be the only copy of a proof of
+   * misbehaviour, so `clear` leaves a damaged file untouched.
    */
   let damaged = false;
   return {
@@ -23,7 +24,7 @@ export function createAccusationJournal(
       damaged = damagedLines.length > 0;
       for (const line of damagedLines) onDamage(line);
       fd = openSync(path, "a", 0o600);
-      // A torn line must not run into the next one.
+      // End a line that a crash left incomplete, so that the next entry starts on its own line.
       if (isTorn) writeSync(fd, "\n");
       return accusations;
     },

@@ -1,4 +1,5 @@
-// Who can approve a guard's holds, and whose approvals are missing, for `status` and the page.
+// Describes who can approve a guard's held payments, and whose approvals are missing, for `status`
+// and the web page.
 
 import type { NodeStatus } from "@quorate/api";
 
@@ -17,7 +18,10 @@ export interface OwnKnowledge {
   readonly required: number | null | undefined;
 }
 
-/** Undefined unless the guard is known to require approvals. */
+/**
+ * Which trustees can approve the guard's held payments, and which can't. Undefined unless the guard
+ * is known to require approvals.
+ */
 export function approvalsOf(guard: Guard, own: OwnKnowledge): Approvals | undefined {
   const { watches } = guard;
   const required = requiredOf(watches, own);

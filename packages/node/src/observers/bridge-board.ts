@@ -10,7 +10,7 @@ import { isoTime } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import { FORGET_MS, SILENT_MS } from "./route-board.ts";
 
-/** The board's bounds. Times are in ms. */
+/** Limits and timeouts for tracking bridges. Times are in ms. */
 const LIMITS = {
   /**
    * Maximum bridges, matching the limit on a trustee's routes. A new bridge evicts the least
@@ -98,14 +98,15 @@ export class BridgeBoard {
     };
   }
 
-  /** Sorted by name. */
+  /** The tracked bridges, sorted by name. */
   view(): readonly TrackedBridge[] {
     const nowMs = this.#clock.nowMs();
     const bridges = this.#current().map((entry): TrackedBridge => {
       const { report } = entry;
       const ageMs = this.#ageMs(entry);
       const silentSince = ageMs > SILENT_MS ? isoTime(Math.round(nowMs - ageMs)) : null;
-      // Outdated figures prove nothing: a relay may have paid since.
+      // Counts from a silent or failing observer may be outdated, because a relay may have paid the
+      // deposits since.
       const isCurrent = silentSince === null && report.failingSince === null;
       const hasLasted = (since: string | null): boolean =>
         isCurrent && since !== null && nowMs - Date.parse(since) >= LIMITS.lateMs;
@@ -144,7 +145,7 @@ export class BridgeBoard {
     return all.filter((entry) => !isReplaced(entry));
   }
 
-  /** Null if the observer does not answer in time. */
+  /** Sends a deposit search to one observer. Null if the observer does not answer in time. */
   async #ask(entry: Entry, query: DepositQuery): Promise<readonly TrackedDeposit[] | null> {
     if (this.#ageMs(entry) > SILENT_MS || entry.waiting.size >= LIMITS.waiting) return null;
     const sent = { ...query, id: ++this.#lastQueryId };

@@ -18,7 +18,7 @@ export function problemsOfBridges(
   { bridges = [], guards }: Pick<NodeStatus, "bridges" | "guards">,
   nowMs: number,
 ): Problem[] {
-  // A silent observer is reported with its route.
+  // Skip silent observers, because the checks of routes already report them.
   const reporting = bridges.filter(({ silentSince }) => silentSince === null);
   return reporting.flatMap((bridge) =>
     problemsOfBridge(bridge, guardOfBridge(bridge, guards), nowMs),

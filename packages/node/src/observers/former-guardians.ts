@@ -11,7 +11,10 @@ const READ_EVERY_MS = 60_000;
 type FormerGuardian = NonNullable<ObservedGuard["formerGuardians"]>[number];
 
 interface Entry extends FormerGuardian {
-  /** `present` until the trustee leaves, then `unread` until the guard is found to list the guardian. */
+  /**
+   * `present` while the trustee is in the charter. After it leaves, `unread` until a read of the
+   * chain shows that the guard still has its guardian, and then `listed`.
+   */
   state: "present" | "unread" | "listed";
 }
 
@@ -25,7 +28,10 @@ export type ReadGuardians = (guard: string, signal: AbortSignal) => Promise<read
 export class FormerGuardians {
   readonly #read: ReadGuardians;
   readonly #clock: Clock;
-  /** By guard, and by the trustee's peer id. */
+  /**
+   * Each trustee's last reported guardian, keyed by guard address and then by the trustee's peer
+   * id.
+   */
   readonly #entries = new Map<string, Map<string, Entry>>();
   #dueMs = Number.NEGATIVE_INFINITY;
 
@@ -48,8 +54,8 @@ export class FormerGuardians {
   }
 
   /**
-   * Notes the reports of these guards, and forgets all other guards. It reads the chain only for a
-   * guard with a former trustee's guardian, and never rejects.
+   * Stores the guardians that trustees report for these guards, and forgets all other guards. It
+   * reads the chain only for a guard with a former trustee's guardian, and never rejects.
    */
   async refresh(
     guards: readonly ObservedGuard[],

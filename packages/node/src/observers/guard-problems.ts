@@ -30,7 +30,7 @@ const MEANINGS: Partial<Record<Statement["kind"], Meaning>> = {
  * or funds. A guard that only one other trustee names causes at most warnings.
  */
 export function problemsOfGuards({ guards = [], trustees, nodeId: self }: Status): Problem[] {
-  // An offline or banned trustee is reported already.
+  // Skip offline and banned trustees, which other checks already report.
   const present = trustees.filter(({ online, banned }) => online && !banned);
   const known = guards.filter((guard) => isKnownGuard(guard, self));
   const unknown = guards.filter((guard) => !isKnownGuard(guard, self));
@@ -76,7 +76,8 @@ function problemsOfStatements(guards: readonly ObservedGuard[], self: string): P
 }
 
 function dangerousChangeOf(guard: ObservedGuard): Problem[] {
-  // Each trustee's first such call is named, so that no trustee can hide another's report.
+  // Report the first dangerous announced call from each trustee's watch, so that no trustee can
+  // hide another's report.
   const reported = guard.watches.flatMap(({ nodeId, report }) => {
     const first = report?.announcements.first.find((one) => isDangerousCall(one.call));
     return first === undefined ? [] : { nodeId, call: wholeCallOf(first, guard.funds) };
@@ -126,8 +127,8 @@ function lackOfWatches(guard: ObservedGuard, self: string): Problem[] {
   // A guard that only one other trustee reports may be a mistake or a lie, so it raises no problem.
   const isKnown = speaking.length > 1 || speaking[0]?.nodeId === self;
   if (!isKnown || watches.some(({ state }) => state === "counts")) return [];
-  // A guardian is unarmed after it has paused, so this problem follows every pause by a guard's
-  // only watch.
+  // A guardian that has paused the guard can't pause it again until it is re-armed. So this problem
+  // follows every pause by a guard's only watch.
   const so = isSaid(guard, "paused") ? ", so its owner must not resume yet" : "";
   const none = `no watch of ${nameOf(guard)}`;
   return speaking.length === watches.length

@@ -24,8 +24,8 @@ const { routes } = NODE_API;
 
 const TELL_MS = 10_000;
 /**
- * Delay before a watch's changed report is forwarded, in ms, so that further changes go in the same
- * notice.
+ * Delay before a watch's changed report is sent to the other nodes, in ms, so that further changes
+ * go in the same message.
  */
 const NEWS_MS = 1_000;
 /**
@@ -34,14 +34,20 @@ const NEWS_MS = 1_000;
  */
 const LOOKS = { freshMs: 5_000, max: 32 } as const;
 
-/** Nodes do not exchange these fields, because a notice must fit the 16 KiB that older nodes read. */
+/**
+ * Removes the fields that nodes do not exchange, because a message must fit the 16 KiB that older
+ * nodes accept.
+ */
 const withoutLocalFields = (report: RouteReport): RouteReport => ({
   ...report,
   overlap: undefined,
   adapterFaults: undefined,
 });
 
-/** Other nodes read no longer notice about watches. All reports fit without their whole calls. */
+/**
+ * Maximum size of a message about watches that other nodes accept. All reports fit once the full
+ * text of announced calls is removed.
+ */
 const WATCH_NOTICE_BYTES_MAX = 64 * 1_024;
 
 function withoutWholeCalls(report: WatchReport): WatchReport {
@@ -60,7 +66,7 @@ export interface ObserverDeskDependencies {
   readonly logger?: Logger;
   readonly peerId: PeerId;
   readonly chain: ConsumerChain;
-  /** The charter in force. It is first called after `start`. */
+  /** Returns the charter in force. It is not called before `start`. */
   readonly charter: () => Charter;
   readonly notices: Notices;
   /**

@@ -28,12 +28,18 @@ export class RequiredApprovals {
     this.#clock = clock;
   }
 
-  /** Null for a basic guard, and undefined until it is read. */
+  /**
+   * The number of approvals that this guard requires. Null for a basic guard, and undefined until
+   * it has been read.
+   */
   of(address: string): number | null | undefined {
     return this.#entries.get(address)?.required;
   }
 
-  /** Reads at most one of these guards, and forgets all others. It never rejects. */
+  /**
+   * Reads the required approvals of at most one of these guards, and forgets the guards that are
+   * not listed. Never rejects.
+   */
   async refresh(addresses: readonly string[], signal: AbortSignal): Promise<void> {
     for (const address of this.#entries.keys())
       if (!addresses.includes(address)) this.#entries.delete(address);

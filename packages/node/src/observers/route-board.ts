@@ -5,7 +5,7 @@ import type { Clock } from "@quorate/ports";
 export type RouteReport = Checked<typeof NODE_API.routes.reportRoutes>["body"]["routes"][number];
 export type ObservedRoute = NonNullable<NodeStatus["routes"]>[number];
 
-/** The fields that make a route, each with the observer's setting for it. */
+/** The fields that identify a route, each mapped to the observer's setting for it. */
 export const SETTING_OF_TERM = {
   sourceChainId: "source.chainId",
   source: "source.address",

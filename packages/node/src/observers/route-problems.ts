@@ -28,7 +28,7 @@ export function problemsOfRoutes({
 }: Pick<NodeStatus, "routes" | "trustees" | "threshold">): Problem[] {
   const reporting = new Set(routes.flatMap(observersOf));
   const usual = routes.filter((route) => 2 * observersOf(route).length >= reporting.size);
-  // An offline or banned trustee is reported already.
+  // Skip offline and banned trustees, which other checks already report.
   const present = trustees.filter(({ online, banned }) => online && !banned);
   const ofTrustees = present.flatMap(({ nodeId }) => {
     if (!reporting.has(nodeId)) return delayOf(nodeId, routes);
@@ -118,7 +118,10 @@ function shortageOf(routes: readonly ObservedRoute[], total: number, threshold: 
   return worst === undefined ? [] : [worst];
 }
 
-/** One problem for all of a trustee's routes, so that no trustee can flood the list. */
+/**
+ * Reports a trustee's lagging or silent observer as one problem for all its routes, so that no
+ * trustee can flood the list.
+ */
 function delayOf(nodeId: string, routes: readonly ObservedRoute[]): Problem[] {
   for (const route of routes) {
     const own = route.trustees.find((trustee) => trustee.nodeId === nodeId);
@@ -139,8 +142,8 @@ function describeDifference(
     const extra = own.find((route) => !usual.includes(route));
     return extra === undefined ? null : `most trustees do not observe ${nameOf(extra)}`;
   }
-  // A route can't be a mistyped version of the missing route if all observers of the missing route
-  // have it too.
+  // Look for a route of this trustee that may be a mistyped copy of the route that it lacks. Rule
+  // out routes that all observers of the lacking route also have.
   const isSuspect = (route: ObservedRoute): boolean =>
     lacking.trustees.some(({ nodeId }) => !route.trustees.some((one) => one.nodeId === nodeId));
   const [differences] = own

@@ -80,7 +80,7 @@ export class WatchBoard {
     for (const old of [...funds.keys()].slice(0, -WATCHES_OF_A_TRUSTEE_MAX)) funds.delete(old);
   }
 
-  /** The trustee's reports that are new enough to be passed on. */
+  /** The trustee's watch reports that are recent enough to be forwarded to other nodes. */
   latestOf(trustee: PeerId): readonly WatchReport[] {
     const entries = [...(this.#entries.get(trustee)?.values() ?? [])];
     return entries.filter((one) => this.#ageMs(one) <= PASSED_ON_MS).map(({ report }) => report);
@@ -129,7 +129,10 @@ export class WatchBoard {
     });
   }
 
-  /** @param observers the trustee's reports of the routes to that guard */
+  /**
+   * The state of one trustee's watch on a guard.
+   * @param observers the trustee's reports of the routes to that guard
+   */
   #watchOf(
     entry: Entry | undefined,
     observers: ObservedRoute["trustees"],

@@ -1,4 +1,5 @@
-// The watches' reports in words. `status`, the page and the list of problems all show these.
+// Turns the watches' reports into sentences, which `status`, the web page and the list of problems
+// all show.
 
 import type { NodeStatus } from "@quorate/api";
 import { isoTime } from "@quorate/core";
@@ -29,7 +30,7 @@ const ORDER: readonly Statement["kind"][] = [
 export const lapsesInWords = (lapses: readonly string[]): string =>
   lapses.map((lapse) => LAPSES.get(lapse) ?? lapse).join("; ");
 
-/** What the watches say, each statement with the trustees that make it. */
+/** The statements that the watches make about a guard, each with the trustees that make it. */
 export function statementsOf(watches: readonly Watch[], funds?: Guard["funds"]): Statement[] {
   const said = watches.flatMap((watch) =>
     [...pauseOf(watch, watches), ...findingsOf(watch, funds)].map((one) => ({ ...one, ...watch })),
@@ -43,8 +44,8 @@ export function statementsOf(watches: readonly Watch[], funds?: Guard["funds"]):
 }
 
 /**
- * A watch's statement on whether the guard is paused. A stale or blind watch is never used to state
- * that it is unpaused.
+ * A watch's statement on whether the guard is paused. A watch that has stopped reporting (`stale`)
+ * or can't read the chain (`blind`) never counts as evidence that the guard is unpaused.
  */
 function pauseOf(watch: Watch, all: readonly Watch[]): Said[] {
   const seesNoPause = ({ state, report }: Watch): boolean =>

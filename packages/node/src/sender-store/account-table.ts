@@ -31,7 +31,7 @@ export class AccountTable {
     };
   }
 
-  /** The lease's account, or null if the lease is no longer valid. */
+  /** The account that this lease grants, or null if the lease is no longer valid. */
   heldBy(lease: SenderLease): SenderState | null {
     const account = this.get(lease);
     return account?.leaderEpoch === lease.leaderEpoch ? account : null;

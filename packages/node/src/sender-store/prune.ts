@@ -11,7 +11,8 @@ export interface KeptRows {
 }
 
 /**
- * Both numbers exceed what a full window of full batches needs. Together the rows take about 10 MB.
+ * The default numbers of rows to keep. Both exceed what the maximum number of pending batches can
+ * refer to. Together the rows take about 10 MB.
  */
 export const KEPT_ROWS: KeptRows = { results: 10_000, nonces: 256 };
 

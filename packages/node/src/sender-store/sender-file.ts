@@ -28,7 +28,10 @@ export class SenderFile {
     this.#database = openSqlite(path, SENDER_FILE, "exclusive");
   }
 
-  /** Transactions run one after another, so no reader sees signed bytes before they are on disk. */
+  /**
+   * Runs a database transaction. Transactions run one after another, so no reader sees a signed
+   * chain transaction before it is on disk.
+   */
   transaction<T>(
     durability: Durability,
     signal: AbortSignal | undefined,
@@ -54,12 +57,18 @@ export class SenderFile {
     return result;
   }
 
-  /** @returns how many rows it has changed */
+  /**
+   * Runs an SQL statement.
+   * @returns the number of changed rows
+   */
   run(sql: string, ...values: SQLInputValue[]): number {
     return Number(this.#prepared(sql).run(...values).changes);
   }
 
-  /** The tables are strict, and only this store writes them, so the rows have the declared type. */
+  /**
+   * Runs a query. The cast to `Row` is safe, because the tables are STRICT and only this store
+   * writes them.
+   */
   all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
     return this.#prepared(sql).all(...values) as Row[];
   }

@@ -81,7 +81,7 @@ export class SlotTable {
 
   gaps(from: bigint, nextNonce: bigint, limit: number): bigint[] {
     const gaps: bigint[] = [];
-    // All nonces below a final one are used, though their slots may be pruned.
+    // All nonces below a finalized nonce are used, even if their rows have been pruned.
     const sql = `SELECT nonce FROM slot WHERE account = ? AND NOT ${IS_LIVE} ORDER BY nonce LIMIT 1`;
     const used = this.#file.all<{ nonce: bigint }>(sql, this.#account)[0]?.nonce ?? 0n;
     for (let nonce = from > used ? from : used; nonce < nextNonce && gaps.length < limit; nonce++)
@@ -95,7 +95,7 @@ export class SlotTable {
     this.#submissions.move(rows, "ASSIGNED", { account: this.#account, nonce });
   }
 
-  /** Makes a slot for a skipped nonce, unless it has one. */
+  /** Inserts a row for a skipped nonce, unless one exists. */
   openGap(nonce: bigint): void {
     if (this.#find(nonce) === undefined) this.#insert(nonce, "SIGNED", TRANSFER_GAS, null);
   }
@@ -149,7 +149,10 @@ export class SlotTable {
     this.#submissions.move(this.#resultsOf(slot), "ASSIGNED");
   }
 
-  /** Also drops the signed bytes: a final nonce is never sent again. */
+  /**
+   * Marks a nonce as final, and updates its results. It also deletes the signed transactions,
+   * because a final nonce is never sent again.
+   */
   finalize(nonce: bigint, final: Final): void {
     const slot = this.#require(nonce);
     if (slot.state === final.state) return;
@@ -161,7 +164,10 @@ export class SlotTable {
     this.#file.run(`DELETE FROM attempt WHERE ${OF_SLOT}`, this.#account, nonce);
   }
 
-  /** Moves results with the same outcome in one statement. Usually that is the whole batch. */
+  /**
+   * Updates the state of a final nonce's results, with one SQL statement for each distinct outcome.
+   * Usually the whole batch has the same outcome.
+   */
   #settleResults(slot: SlotRow, final: Final): void {
     const byId = new Map(final.items.map((item) => [item.txId, item]));
     const groups = new Map<

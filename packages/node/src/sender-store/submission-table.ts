@@ -28,7 +28,7 @@ import type {
 } from "@quorate/ports";
 import { accountIdOf, refused, type SenderFile } from "./sender-file.ts";
 
-/** The columns that change with the state. */
+/** The columns of a submission that change as its state advances. */
 interface Progress {
   readonly certificate: Bytes32 | null;
   readonly account: string | null;
@@ -150,7 +150,10 @@ export class SubmissionTable {
     if (row.state !== state) this.move([row], state, changes);
   }
 
-  /** Returns results that are assigned to other accounts on the sender's chain to CERTIFIED. */
+  /**
+   * Takes over the results that are assigned to other accounts on the sender's chain, by moving
+   * them back to the state CERTIFIED.
+   */
   takeOver(sender: Sender): void {
     const condition = "state IN ('ASSIGNED', 'INCLUDED') AND chain_id = ? AND account <> ?";
     this.move(this.#moving(condition, sender.chainId, accountIdOf(sender)), "CERTIFIED");
@@ -174,7 +177,9 @@ export class SubmissionTable {
     this.move(rows, "CERTIFIED", { certificate: id });
   }
 
-  /** Aborts those of these results that have no certificate. */
+  /**
+   * Aborts the listed results that are still QUEUED, which means that they have no certificate yet.
+   */
   abortQueued(txIds: readonly TxId[], reason: string): void {
     const rows = this.#moving(`+state = 'QUEUED' AND tx_id IN ${LISTED}`, JSON.stringify(txIds));
     this.move(rows, "ABORTED", { reason });
@@ -200,7 +205,7 @@ export class SubmissionTable {
     return rows.map(({ certificate }) => this.batch(certificate));
   }
 
-  /** The results that wait for a nonce with this certificate. */
+  /** The results in this certificate that are still waiting for a nonce. */
   certifiedBy(id: Bytes32): MovingRow[] {
     return this.#moving("state = 'CERTIFIED' AND certificate = ?", id);
   }
