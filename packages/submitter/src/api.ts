@@ -218,7 +218,7 @@ function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
     add(route, async ({ body: { operator, reason } }) =>
       shown(await submissions.unfreeze(sender, `${operator}: ${reason}`, within())),
     );
-  // Lowers the nonce only as far as the endpoints agree that the nonces in between were never used.
+  // Lowers the sender's next nonce, but only past nonces that the endpoints agree were never used.
   add(routes.lowerNonce, async ({ body: { operator, reason } }) => {
     const before = await submissions.senderState(sender, within());
     if (before === null) return refuse("SENDER_UNKNOWN", sender);

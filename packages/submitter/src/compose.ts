@@ -89,13 +89,22 @@ export interface SubmitterPorts {
   readonly chain: Chain;
   readonly signer: ChainSigner;
   readonly ledger?: SubmitterDependencies["ledger"];
-  /** The same etcd, as the garbage collector uses it. */
+  /**
+   * The etcd store for the garbage collector. It is a separate port so that it can be decorated
+   * separately from `store`.
+   */
   readonly collectorStore: CollectorDependencies["store"];
-  /** The same database, as an operator's requests use it. */
+  /**
+   * The submission store for the HTTP API. It is a separate port so that it can be decorated
+   * separately from `submissions`.
+   */
   readonly apiSubmissions: SubmissionStore;
 }
 
-/** Quorate's own adapters, before a caller's decorators. They have each port's optional members. */
+/**
+ * The ports as Quorate's own adapters implement them, before a caller decorates them. These
+ * adapters also implement each port's optional methods.
+ */
 interface OwnSubmitterPorts extends SubmitterPorts {
   readonly store: SubmitterPorts["store"] & TransactionLists & OpenIndex;
   readonly audit: FullAuditLog;
@@ -105,14 +114,14 @@ interface OwnSubmitterPorts extends SubmitterPorts {
 /** How often etcd's size and alarms are polled, in ms. */
 const STORAGE_WATCH_INTERVAL_MS = 15_000;
 /**
- * Decided results gather for `windowMs`. `batchMax` fills the four etcd Txns that are sent
- * concurrently.
+ * Batching of claims: decided results are collected for `windowMs`, and `batchMax` of them fill the
+ * four etcd Txns that are sent concurrently.
  */
 const CLAIMS = { windowMs: 10, batchMax: 400 };
 
 /**
- * Puts a submitter together. Nothing is opened before `start`.
- * @param wrap puts decorators around the ports; `main.ts` passes none
+ * Builds a submitter from its settings. Nothing is opened before `start`.
+ * @param wrap decorates the ports. `main.ts` does not pass it
  * @throws KeyError, SettingFileError
  */
 export async function composeSubmitter(

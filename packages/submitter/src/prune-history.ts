@@ -19,8 +19,8 @@ interface PruningDependencies {
 }
 
 /**
- * `limit` is the rows per database transaction. It is low for deliveries, which each have up to 200
- * results to look up.
+ * The kinds of rows to prune. `limit` is the number of rows per database transaction. It is low for
+ * deliveries, because each has up to 200 results to look up.
  */
 const KINDS = [
   { period: "deliveriesMs", method: "pruneDeliveries", limit: 20 },
