@@ -59,7 +59,10 @@ export class ChannelMonitor {
     return RELAY_LIMITS.channelPollMs;
   }
 
-  /** @returns the problem, or null if every final packet is verified */
+  /**
+   * Compares the channel's nonces on both chains.
+   * @returns the problem, or null if every final packet is verified
+   */
   async #compareNonces(signal: AbortSignal): Promise<string | null> {
     const { source, destination } = this.#deps;
     const options = { signal };

@@ -13,9 +13,15 @@ export type DelayProblems = Readonly<Record<(typeof DELAY_CHECKS)[number], strin
  * new process examines every open log again.
  */
 export class Delays {
-  /** The source transaction of each matured hold that lacks approvals, by KEY. */
+  /**
+   * The source transaction of each held payment whose delay has passed but which lacks approvals,
+   * by the log's key.
+   */
   readonly #unapproved = new Map<Hex, Hex>();
-  /** The gas needed by each payment that `sender.usualGasMax` has parked, by KEY. */
+  /**
+   * The gas needed by each payment that is postponed for exceeding `sender.usualGasMax`, by the
+   * log's key.
+   */
   readonly #costly = new Map<Hex, number>();
 
   get unapprovedHolds(): number {
@@ -34,7 +40,10 @@ export class Delays {
     this.#costly.clear();
   }
 
-  /** @param parked the number of logs in that stage */
+  /**
+   * Describes the current delays for `/ready`.
+   * @param parked the number of logs in the stage `parked`, which wait out a backoff
+   */
   problems(parked: number): DelayProblems {
     const failed = parked - this.#costly.size;
     return {

@@ -40,7 +40,7 @@ export interface Entry {
   readonly stageSinceMs: number;
   readonly dueMs: number;
   readonly looks: number;
-  /** The attempt number under which the recorder was last found to have the log. */
+  /** The voting attempt under which the log was last found in the recorder contract. */
   readonly attempt: number | null;
   /** How many of this relay's transactions for the log have failed on the chain. */
   readonly failures: number;
@@ -67,10 +67,14 @@ export interface Finding {
   readonly detail?: string;
   /** When the stage is expected to end. */
   readonly untilMs?: number;
-  /** True if the hold's delay has passed, but it still lacks guardians' approvals. */
+  /**
+   * True if the guard's delay for this payment has passed, but guardians' approvals are still
+   * missing.
+   */
   readonly awaitsApprovals?: boolean;
   /**
-   * The gas that the payment needs, if it has just been parked for exceeding `sender.usualGasMax`.
+   * The gas that the payment needs, if it has just been postponed for exceeding
+   * `sender.usualGasMax`.
    */
   readonly costlyGas?: bigint | undefined;
   /** This relay's transaction that moved the log to this stage. */
@@ -87,11 +91,11 @@ export interface Payment {
   /** The gas that the simulation used. `gasLimit` adds a margin to it. */
   readonly gasNeeded: bigint;
   readonly gasLimit: bigint;
-  /** True if the payment releases a hold. */
+  /** True if this call releases a payment that the guard has held for its delay. */
   readonly isRelease: boolean;
   /**
-   * True if the hold lacks approvals, so the payment reverts unless the guard's allowance still
-   * covers it when it is mined.
+   * True if the held payment lacks approvals. The call then reverts unless the payment still fits
+   * the guard's rate limit (allowance) when it is mined.
    */
   readonly needsAllowance?: boolean;
 }

@@ -17,8 +17,8 @@ export interface Charge {
 export type Grant =
   | Charge
   /**
-   * Only this payment must wait. `costlyGas` is the gas that it needs, if `sender.usualGasMax` is
-   * the cause.
+   * This payment must wait, but others may proceed. `costlyGas` is the gas that it needs, if
+   * `sender.usualGasMax` is the cause.
    */
   | { readonly kind: "deferred"; readonly why: string; readonly costlyGas?: bigint }
   /** The daily gas budget has no room for this gas limit. */
@@ -53,7 +53,7 @@ export class GasBudget {
     this.#clock = dependencies.clock;
     const nowMs = this.#clock.nowMs();
     this.#clockOffsetMs = nowMs - this.#clock.monotonicMs();
-    // The clock of an earlier process may have been ahead.
+    // Move future-dated gas records to now, because an earlier process's clock may have been ahead.
     this.#state.moveGas(nowMs, nowMs);
   }
 
@@ -84,8 +84,8 @@ export class GasBudget {
   grant(payment: Payment, { isRetry }: { readonly isRetry: boolean }): Grant {
     const atMs = this.followClock();
     const half = this.#daily / 2n;
-    // The day's first payment is exempt from both half-budget rules. Otherwise a payment above half
-    // of a small budget would wait for ever.
+    // Retries and costly payments are limited to half of the daily budget, except for the day's
+    // first payment. Otherwise a payment above half of a small budget would wait for ever.
     const isFirstOfDay = this.#state.gasOfDay(atMs) === 0n;
     if (isRetry && !isFirstOfDay && !this.hasRoomFor(payment.gasLimit + half))
       return {

@@ -21,18 +21,18 @@ export const RELAY_LIMITS = {
    */
   lossesMax: 2,
   /**
-   * Maximum failures of a payment that do not park it, if a simulation reproduces them. Later
-   * failures do park it, because a hostile recipient can fake such failures.
+   * How many failures of a payment are tolerated without a long backoff, if a simulation reproduces
+   * them. Later failures do cause the backoff, because a hostile recipient can fake such failures.
    */
   reproducedFailuresMax: 3,
   /**
-   * Interval for checking a matured hold that lacks approvals, in ms. Approvals can arrive in any
-   * block.
+   * Interval for checking a held payment whose delay has passed but which lacks approvals, in ms.
+   * Approvals can arrive in any block.
    */
   approvalPollMs: 15_000,
   /**
-   * With many unapproved holds, `approvalPollMs` grows to this many ms per hold, to limit the load
-   * on the endpoints.
+   * With many unapproved held payments, the polling interval grows to this many ms per payment, to
+   * limit the load on the endpoints.
    */
   approvalPollMsPerHold: 1_000,
   /**
@@ -44,7 +44,7 @@ export const RELAY_LIMITS = {
    * the monotonic clock. Normal drift is far smaller.
    */
   clockJumpMs: 60_000,
-  /** Maximum backoff of a parked payment, in ms: 30 days. */
+  /** Maximum backoff before a failed payment is retried, in ms: 30 days. */
   parkMsMax: 30 * 86_400_000,
   /**
    * Minimum for the default of `sender.usualGasMax`: nearly twice the gas of a guard's payment to a
@@ -59,8 +59,8 @@ export const RELAY_LIMITS = {
    */
   channelGraceMs: 300_000,
   /**
-   * How many attempts are looked up to detect that a forged log has spent a KEY. They fit in one
-   * call.
+   * How many voting attempts are looked up in the recorder to detect that a forged log was paid in
+   * place of a real one. That many fit in one call.
    */
   displacementAttempts: 32,
   /** Maximum backoff after failed rounds, in ms. */

@@ -20,11 +20,11 @@ export interface LogReport {
 }
 
 export interface TransactionRequest {
-  /** In lower case. */
+  /** The source transaction's hash, in lower case. */
   readonly transactionHash: Hex;
-  /** How many attempts of each log are searched. */
+  /** How many voting attempts of each log are searched in the recorder. */
   readonly attemptsMax: number;
-  /** Whether to present a log that has been presented before. */
+  /** Whether to submit a log that the consumer has already processed. */
   readonly repeats?: boolean | undefined;
   readonly onProgress: (report: LogReport) => void;
   readonly signal: AbortSignal;
@@ -38,7 +38,8 @@ const UNDER_WAY: readonly Finding["stage"][] = ["new", "recorded", "sent"];
 const BAD_ROUNDS_MAX = 5;
 
 /**
- * Presents the logs of one source transaction, and waits for their blocks. It uses no state file.
+ * Submits the logs of one source transaction to the consumer, and waits until these calls are
+ * mined. It uses no state file.
  * @throws RelayError if the transaction has no final log of the event, or a payment can't be sent
  */
 export async function relayTransaction(

@@ -12,7 +12,9 @@ interface Moment {
   readonly unapprovedHolds: number;
 }
 
-/** The longer a log has been in its stage, the less often it is examined. */
+/**
+ * When a log should next be examined. The longer it has been in its stage, the longer the interval.
+ */
 export function dueMsOf(
   { payment, untilMs, awaitsApprovals }: Finding,
   { nowMs, stageSinceMs, unapprovedHolds }: Moment,
@@ -34,7 +36,7 @@ export function longestPauseMs(stage: Stage, { sender }: RelaySettings): number 
   return Math.max(lookPauseMs(Number.POSITIVE_INFINITY), standbyMs);
 }
 
-/** How long a payment is parked once it has failed this many times. */
+/** The backoff before a payment that has failed this many times is retried. */
 export function parkMsAfter(failures: number, { sender }: RelaySettings): number {
   return backoffMs(Math.max(0, failures - 1), sender.parkMs, RELAY_LIMITS.parkMsMax);
 }

@@ -71,8 +71,8 @@ export function explainStateError(path: string, error: unknown): unknown {
 }
 
 /**
- * The cursor, the open logs, and the gas of the last day, in one SQLite file. A lost or older file
- * only repeats work, because the consumer pays each KEY once.
+ * Stores the scan cursor, the open logs and the last day's gas use in one SQLite file. A lost or
+ * older file only repeats work, because the consumer pays each deposit once.
  */
 export class RelayState {
   readonly scan: ScanState;
@@ -173,7 +173,7 @@ export class RelayState {
     this.#sql("UPDATE entry SET due_ms = 0 WHERE stage = ? AND due_ms > ?").run(stage, latestMs);
   }
 
-  /** Ends the wait of the payments that were parked only for their gas. */
+  /** Ends the backoff of the payments that were postponed only because they need too much gas. */
   unparkCostly(): void {
     this.#sql("UPDATE entry SET parked_until_ms = 0 WHERE stage = 'parked' AND failures = 0").run();
   }
@@ -197,7 +197,7 @@ export class RelayState {
     ).run(hour, gas);
   }
 
-  /** The gas of this hour and of the 24 before it. */
+  /** The gas used in the current hour and the 24 hours before it. */
   gasOfDay(nowMs: number, account: GasAccount = "gas"): bigint {
     const select = this.#sql(`SELECT total(used) AS used FROM ${account} WHERE hour >= ?`);
     return BigInt(Number(select.get(Math.floor(nowMs / HOUR_MS) - DAY_HOURS)?.["used"]));
