@@ -51,8 +51,8 @@ export function changeRounds(next: Transition): void {
 
 /**
  * Runs the round timer, and keeps honest trustees within one round of each other. A round's timer
- * starts only once a quorum (c) has asked for that round or a later one. A trustee jumps ahead when
- * N − c + 1 trustees have asked for a later round than its own.
+ * starts only once a quorum has asked for that round or a later one. A trustee jumps ahead when so
+ * many have asked for a later round that the rest are not a quorum.
  * @returns the round in which this trustee should be
  */
 function runTimer(next: Transition): number {
@@ -78,7 +78,7 @@ function timeoutMs(next: Transition): number {
 
 /**
  * Whether some trustees have left the current round, and the connected ones that remain are not a
- * quorum. A longer timeout would then only keep those with a shorter one waiting.
+ * quorum. The round can't finish then, so waiting longer would only delay those that have left.
  */
 function isDeserted(next: Transition): boolean {
   const later = heardOfType(next, "CHANGE").filter(({ round }) => round > next.state.round);

@@ -38,7 +38,7 @@ interface Skipped {
 export interface Step {
   readonly state: Replica;
   readonly effects: readonly Effect[];
-  /** When the next tick is due. */
+  /** The time at which the host must send the next `tick` event. */
   readonly dueMs: number;
 }
 
@@ -155,8 +155,9 @@ function advance(next: Transition): Certified | null {
   if (context.hasWork() || state.heard.length > 0 || waitingRejoins(next).length > 0)
     state.activeMs ??= context.nowMs;
   if (state.activeMs === null) return null;
-  // A trustee without work of its own asks too. Otherwise a faulty peer could start this trustee's
-  // timer alone, and make it leave the round before the leader knows that a block is wanted.
+  // Ask the peers for a block even without work of our own. Otherwise a faulty peer could start
+  // only this trustee's timer, and make it leave the round before the leader knows that a block is
+  // wanted.
   const isUnheard = state.proposal === null && !state.hasWanted;
   if (isUnheard && next.waitUntil(state.activeMs + TIMES.want) === "over") {
     state.hasWanted = true;

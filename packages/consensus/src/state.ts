@@ -104,7 +104,7 @@ export interface Height {
 export interface BlockTimes {
   /** The time from proposal to finality of each recent leader's latest block, newest first. */
   readonly samples: readonly { readonly leader: PeerId; readonly ms: number }[];
-  /** The first round's timeout that follows from the samples. */
+  /** The first round's timeout, computed from the samples. */
   readonly timeoutMs: number;
 }
 
@@ -126,7 +126,10 @@ export interface Replica extends Readonly<Height> {
   /** The lowest height that is not yet final. `parent` is the hash of the block before it. */
   readonly height: number;
   readonly parent: string;
-  /** Null from a `final` effect until the `executed` event. */
+  /**
+   * The trustees of the current height. Null while the host executes a block, from the `final`
+   * effect until the `executed` event.
+   */
   readonly committee: Committee | null;
   readonly peers: ReadonlyMap<PeerId, Peer>;
   /**
@@ -136,10 +139,10 @@ export interface Replica extends Readonly<Height> {
   readonly early: readonly (readonly [PeerId, Packet])[];
   /** Fetched blocks that have not yet been verified or applied. */
   readonly fetched: { readonly from: PeerId; readonly finals: readonly Certified[] } | null;
-  /** The peer with an unanswered request for blocks, if any. */
+  /** The peer that has been asked for blocks and has not answered yet, if any. */
   readonly asked: PeerId | null;
   readonly proposedMs: number;
-  /** Absent until this trustee has timed a block. */
+  /** How long recent blocks took. Absent until this trustee has timed a block. */
   readonly blockTimes?: BlockTimes;
   readonly heartbeatMs: number;
 }
@@ -186,11 +189,14 @@ export interface Context {
    * leader does not validate its own block.
    */
   plainPayload?(): string;
-  /** Whether a new block may follow the executed ones. */
+  /** Whether a proposed block is valid on top of the executed blocks. */
   isValid(block: Block): boolean;
   /** If true, this trustee follows the log but signs nothing. */
   readonly isHalted?: boolean;
-  /** The log ends with this block, which is final without COMMITs. Another log continues it. */
+  /**
+   * If a restart has ended this log, its last block, which is final without COMMITs. A new log
+   * continues from that block.
+   */
   readonly lastBlock?: { readonly height: number; readonly hash: string } | null;
 }
 

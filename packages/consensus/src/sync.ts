@@ -74,7 +74,7 @@ export function takeFetched(next: Transition): Certified | null {
   const isFinal = isLast ? follows && lastBlock.hash === hashOf(block) : isCommitted;
   if (!isFinal) shun(next, state.fetched.from);
   state.fetched = isFinal && finals.length > 0 ? { ...state.fetched, finals } : null;
-  // Only verified statements are stored.
+  // Drop the statements unless they were verified, so that no unverified signature is stored.
   return isFinal ? { block, statements: isCommitted ? statements : [] } : null;
 }
 
