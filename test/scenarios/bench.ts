@@ -12,6 +12,7 @@ import { order } from "./lib/bench/order.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
+import { scaling } from "./lib/bench/scaling.ts";
 import { idleBridge } from "./lib/cost/idle-bridge.ts";
 import { trickle } from "./lib/cost/trickle.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
@@ -37,6 +38,7 @@ const PARTS: readonly Part[] = [
   trickle,
   idleBridge,
   growth,
+  scaling,
   order,
   catchUp,
   newcomer,
@@ -63,6 +65,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     idleBridge: null,
     start: null,
     growth: null,
+    scaling: null,
     order: null,
     catchUp: null,
     newcomer: null,
@@ -106,17 +109,17 @@ const program = new Command("bench")
   .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
+    "size of the cluster (default: 5; rates: 5 and 10; trickle: 10; idle-bridge: 4; growth: up to 40; scaling: up to 100; order: 4 and 7; age: 3; backlog: 3 with etcd, else 4)",
     wholeNumberFrom(3),
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that)",
+    "transactions a second (default for rates: 20, 50, 100; trickle: 1; growth: 50; scaling: 1; order: 20; whole: as many as it takes; overload: 0.5 to 5 times that)",
     wholeNumberFrom(1),
   )
   .option(
     "--seconds <s>",
-    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; order: 8)",
+    "length of one measurement (default: 15 to 30; trickle, idle-bridge: 60; growth: 40 / N; scaling: 10; order: 8)",
     wholeNumberFrom(1),
   )
   .option(
@@ -146,7 +149,7 @@ const program = new Command("bench")
   .addOption(
     new Option(
       "--order <order>",
-      "whole, overload, trickle, idle-bridge, backlog: only this order",
+      "whole, overload, trickle, idle-bridge, scaling, backlog: only this order",
     ).choices(["etcd", "trustees"]),
   )
   .option(
@@ -171,7 +174,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, age and backlog run a submitter.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only whole, overload, trickle, idle-bridge, scaling, age and backlog run a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the reference time: the CPU time of one Ed25519 verification.
 

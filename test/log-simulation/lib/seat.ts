@@ -1,5 +1,12 @@
 import { writeFileSync } from "node:fs";
-import { NodeCourier, overriding, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import {
+  NodeCourier,
+  overriding,
+  recoverOnce,
+  TrustedCharters,
+  TrusteeNode,
+  verifyOnce,
+} from "@quorate/engine";
 import { LogOrdering } from "@quorate/ordering/internal";
 import {
   MemoryGossip,
@@ -8,7 +15,6 @@ import {
   memoryCharterFile,
   quietMetrics,
   SimProcess,
-  simVerify,
   simVoteSigner,
 } from "@quorate/testkit";
 import { createAccusationJournal } from "../../../packages/node/src/journals/accusation-journal.ts";
@@ -177,8 +183,8 @@ export class Seat {
       chain,
       signer,
       // One function for node and log, as in the product. Only then do blocks reuse heard votes.
-      verify: verifyOnce(simVerify),
-      recover: world.keys.recover,
+      verify: verifyOnce(world.keys.verify),
+      recover: recoverOnce(world.keys.recover),
       logger: this.#logger(),
       metrics: quietMetrics,
     };

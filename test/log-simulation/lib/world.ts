@@ -38,6 +38,8 @@ export interface WorldOptions {
   readonly seed?: number;
   readonly trustees?: number;
   readonly threshold?: number;
+  /** For more trustees than `KEYS` has. */
+  readonly keys?: typeof KEYS;
   readonly rules?: object;
   /** For example `{ PAYLOAD_MAX: { votes: 2 } }`. */
   readonly limits?: object;
@@ -95,7 +97,7 @@ export async function playRun(options: WorldOptions, play: (world: World) => Pro
 
 /** A cluster in the trustees' order with its chain, in one thread under virtual time. */
 export class World {
-  readonly keys = KEYS;
+  keys;
   readonly seats: Seat[] = [];
   /** What has happened how often. */
   readonly counts = {};
@@ -109,18 +111,19 @@ export class World {
   constructor(options: WorldOptions) {
     const { seed = 1, trustees = 4, threshold = trustees - 1, startMs } = options;
     this.#options = options;
+    this.keys = options.keys ?? KEYS;
     this.batchMax = options.batchMax ?? 5;
     this.anchorMs = options.anchorMs;
     this.random = prng(seed);
     this.clock = new SimClock({ startMs });
-    const founders = KEYS.nodes.slice(0, trustees);
-    const rules = { ...KEYS.set.rules, deadlineMs: 3_000, ...options.rules };
+    const founders = this.keys.nodes.slice(0, trustees);
+    const rules = { ...this.keys.set.rules, deadlineMs: 3_000, ...options.rules };
     const members = founders.map(({ trustee }) => trustee);
-    this.first = unwrap(makeCharter({ ...KEYS.set, trustees: members, threshold, rules }));
+    this.first = unwrap(makeCharter({ ...this.keys.set, trustees: members, threshold, rules }));
     /** The one that the contract has in force. */
     this.charter = this.first;
     const fault = () => (this.isChainAway ? { fail: true } : null);
-    this.chain = new MemoryChain({ cluster: { ...KEYS, set: this.first }, fault }, this);
+    this.chain = new MemoryChain({ cluster: { ...this.keys, set: this.first }, fault }, this);
     this.reports = new ChainReports(this);
     this.network = new Network(this);
     this.laws = new Laws(this);
@@ -138,7 +141,7 @@ export class World {
   }
 
   /** @param identity default: an unused one */
-  addSeat(identity = KEYS.nodes.find(({ peerId }) => !this.seatOf(peerId)), options = {}) {
+  addSeat(identity = this.keys.nodes.find(({ peerId }) => !this.seatOf(peerId)), options = {}) {
     const seat = new Seat(this, identity, options);
     if (this.#options.mistake) seat.onBuild.push(this.#options.mistake);
     seat.onBuild.push((now) => seat.isHonest && this.laws.watch(seat, now));
@@ -177,8 +180,8 @@ export class World {
 
   /** Signed with the seat's key, past its node and journal. */
   voteOf(seat, txId, value, set = this.charter) {
-    const index = KEYS.nodes.indexOf(seat.identity);
-    return vote({ ...KEYS, set }, index, txId, value, Math.floor(this.clock.nowMs()));
+    const index = this.keys.nodes.indexOf(seat.identity);
+    return vote({ ...this.keys, set }, index, txId, value, Math.floor(this.clock.nowMs()));
   }
 
   /** All trustees approve the next charter, and leave it with each running node. @returns it, signed */
@@ -191,18 +194,20 @@ export class World {
       validUntilSeconds: 2_000_000_000,
     };
     const next = unwrap(makeCharter({ ...this.charter, ...terms, ...change }));
-    const by = trustees.map(({ peerId }) => KEYS.nodes.findIndex((one) => one.peerId === peerId));
+    const by = trustees.map(({ peerId }) =>
+      this.keys.nodes.findIndex((one) => one.peerId === peerId),
+    );
     for (const { log, node } of this.seats.flatMap(({ now }) => (now?.isUp ? now : []))) {
       const { store } = log;
       if (node.set.fingerprint !== previous) continue;
       await store.propose(next);
       for (const index of by) {
-        const [signature] = signedCharter(KEYS, next, this.chain.domain, [index]).signatures;
-        await store.approve(next.fingerprint, KEYS.nodes[index].certifier.address, signature);
+        const [signature] = signedCharter(this.keys, next, this.chain.domain, [index]).signatures;
+        await store.approve(next.fingerprint, this.keys.nodes[index].certifier.address, signature);
       }
       store.blocks.sync();
     }
-    this.approved = signedCharter(KEYS, next, this.chain.domain, by);
+    this.approved = signedCharter(this.keys, next, this.chain.domain, by);
     return this.approved;
   }
 

@@ -23,6 +23,7 @@ import type { World } from "./world.ts";
 /** The trustee's own ports, as a mutant may spoil them. */
 export type NodePorts = Pick<Dependencies, "chain" | "gossip" | "verify" | "spent" | Journals> & {
   readonly store: TallyClient;
+  readonly recover?: Dependencies["recover"];
   /** What the node gets in place of its charters. */
   readonly charters: (real: TrustedCharters) => TrustedCharters;
 };
@@ -98,6 +99,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
         ...ports,
         ...withNodeFaultPoints(ports, (point) => this.atPoint(process, point)),
         ...common,
+        recover: ports.recover ?? common.recover,
         charters: ports.charters(common.charters),
         ledger: world.ledger?.ofTrustee(this.ledger, this.ledgerLinks(process)),
         signer: this.identity.signer,

@@ -31,6 +31,7 @@ export type Figures = Record<
   | "idleBridge"
   | "start"
   | "growth"
+  | "scaling"
   | "order"
   | "catchUp"
   | "newcomer"
