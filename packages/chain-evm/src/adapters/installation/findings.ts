@@ -148,7 +148,7 @@ export function judgeReverse(sender: Hex, rule: Rule, destination: string): Find
   if (!isBypassed) return ok(`${sender} accepts no message from ${destination} without an adapter`);
   return warn(
     `${sender} accepts messages from ${destination} without an adapter, so a forged one can release its tokens`,
-    "protect the reverse direction with a second cluster: see docs/build/adapters.md#the-way-back",
+    "protect the reverse direction with a second cluster: see docs/build/adapters.md#the-reverse-direction",
   );
 }
 
