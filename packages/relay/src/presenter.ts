@@ -25,11 +25,11 @@ export interface PresenterDependencies extends Connections {
   /** Called after a change of a log's stage has been stored. */
   readonly onStep: (entry: Entry, finding: Finding) => void;
   /**
-   * The attempt numbers to look up in one check. By default, more are searched the longer the log
-   * has waited.
+   * The voting attempts under which to look for a log in the recorder in one check. By default,
+   * more are searched the longer the log has waited.
    */
   readonly attemptsOf?: (entry: Entry) => readonly number[];
-  /** As in `ExaminerDependencies`. */
+  /** Whether to submit a log again although the consumer has already processed it. */
   readonly repeats?: boolean | undefined;
 }
 
@@ -42,7 +42,7 @@ interface Sent {
 interface Look {
   readonly entry: Entry;
   readonly finding: Finding;
-  /** Why the destination could not be read. The finding is then the old stage. */
+  /** Why the destination chain could not be read. The log then keeps its previous stage. */
   readonly failure: string | null;
 }
 
@@ -52,7 +52,10 @@ interface Look {
  */
 const UNHURRIED: readonly Stage[] = ["recorded", "refused", "parked", "displaced"];
 
-/** Checks the open logs that are due, and sends the consumer those that it would pay or hold. */
+/**
+ * Checks the open logs that are due, and submits a log to the consumer contract if the consumer
+ * would pay it or start its timelock.
+ */
 export class Presenter {
   readonly delays = new Delays();
   readonly #settings: RelaySettings;
@@ -79,7 +82,8 @@ export class Presenter {
     this.#settings = settings;
     this.#deps = dependencies;
     this.#budget = new GasBudget(settings.sender, dependencies);
-    // The gas settings may have been raised since the last run.
+    // Retry the payments that were postponed for their gas, because the gas settings may have been
+    // raised since the last run.
     dependencies.state.unparkCostly();
   }
 
@@ -137,8 +141,8 @@ export class Presenter {
       if (stored !== null && finding.payment !== undefined)
         payments.push([stored, finding.payment]);
     }
-    // Send releases of holds first. A release can revert if another payment takes the allowance
-    // before it, whereas a new payment is merely held.
+    // Send the releases of held payments first. A release can revert if another payment uses up the
+    // guard's rate limit before it, whereas a new payment is then merely held.
     payments.sort(([, a], [, b]) => Number(b.isRelease) - Number(a.isRelease));
     for (const [entry, payment] of payments) await this.#present(entry, payment, options);
     const failure = looks.find((look) => look.failure !== null)?.failure ?? null;
@@ -150,7 +154,10 @@ export class Presenter {
     return hasBacklog && failure === null;
   }
 
-  /** A log that was scheduled while the clock was ahead becomes due, and `#store` then corrects its times. */
+  /**
+   * Handles a backward jump of the clock: logs that were scheduled while it was ahead become due,
+   * and `#store` then corrects their times.
+   */
   #followClock(): void {
     const nowMs = this.#budget.followClock();
     for (const stage of STAGES)
@@ -272,9 +279,9 @@ export class Presenter {
   }
 
   /**
-   * Whether an unapproved hold must wait for payments in flight. Several such holds may each fit
-   * the allowance, but not together, so they are sent one at a time. A hold that has failed before
-   * waits for all other payments too.
+   * Whether a held payment without approvals must wait for payments in flight. Several such
+   * payments may each fit the guard's rate limit, but not together, so they are sent one at a time.
+   * One that has failed before waits for all other payments too.
    */
   #isAllowanceContested({ failures }: Entry): boolean {
     const underWay = [...this.#sent.values(), ...this.#ended.values()];
