@@ -2,14 +2,20 @@ import type { CommittedEvent } from "@quorate/api";
 
 const TOKEN_KEY = "quorate-token";
 
-/** For this tab only, and gone with it. */
+/**
+ * The API token. It is kept in `sessionStorage`, so it belongs to this tab and is deleted when the
+ * tab closes.
+ */
 export const token = {
   get: (): string | null => sessionStorage.getItem(TOKEN_KEY),
   set: (text: string): void => sessionStorage.setItem(TOKEN_KEY, text),
   forget: (): void => sessionStorage.removeItem(TOKEN_KEY),
 };
 
-/** Moves the token of a link out of the address bar. A browser sends the part after `#` to no server. */
+/**
+ * Stores the token from a `#token=…` link, and removes it from the address bar. Links carry it in
+ * the URL fragment, which browsers never send to a server.
+ */
 export function takeLinkedToken(): boolean {
   const linked = /^#token=([\w-]+)$/.exec(location.hash)?.[1];
   if (linked === undefined) return false;
@@ -19,7 +25,7 @@ export function takeLinkedToken(): boolean {
 }
 
 export class ApiError extends Error {
-  /** Of HTTP; 0 when nothing answers. */
+  /** The HTTP status code, or 0 if there was no response. */
   readonly status: number;
   constructor(status: number, message: string) {
     super(message);
@@ -29,10 +35,13 @@ export class ApiError extends Error {
 
 const TIMEOUT_MS = 10_000;
 
-/** Relative to the page, which a reverse proxy may serve below a path. */
+/**
+ * Resolves an API path relative to the page, because a reverse proxy may serve both under a path
+ * prefix.
+ */
 const urlOf = (path: string): string => new URL(`.${path}`, location.href).href;
 
-/** Never rejects. */
+/** Fetches JSON from the API. Never rejects: a failure is returned as an `ApiError`. */
 export async function read<T>(path: string): Promise<T | ApiError> {
   const own = token.get();
   try {
@@ -54,7 +63,10 @@ export type FeedState = "connecting" | "live" | "lost";
 
 interface FeedHandlers {
   readonly onState: (state: FeedState) => void;
-  /** A new connection: what was missed is not repeated, so the present state is to be read again. */
+  /**
+   * Called on each new connection. Missed events are not replayed, so the handler must reload the
+   * current state.
+   */
   readonly onHello: () => void;
   readonly onEvents: (events: readonly CommittedEvent[]) => void;
 }
@@ -62,7 +74,10 @@ interface FeedHandlers {
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
 
-/** Follows what is committed, over breaks. @returns ends it */
+/**
+ * Subscribes to committed events over a WebSocket, and reconnects after a disconnection.
+ * @returns a function that unsubscribes
+ */
 export function follow({ onState, onHello, onEvents }: FeedHandlers): () => void {
   let socket: WebSocket | null = null;
   let timer = 0;

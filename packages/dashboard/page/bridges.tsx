@@ -4,7 +4,10 @@ import { Badge, Dialog, Facts, Section, Table } from "./parts.tsx";
 import { standingOf } from "./stages.ts";
 import type { State } from "./state.ts";
 
-/** A consumer may have a route for each of several events. */
+/**
+ * A bridge row's id. The consumer's address is only the fallback, because one consumer may have
+ * several routes, one for each event.
+ */
 export const idOfRow = ({ tracked, consumer }: BridgeRow): string => tracked?.id ?? consumer;
 
 export function Bridges({ rows, state, onOpen }: { rows: readonly BridgeRow[]; state: State; onOpen: (id: string) => void }) {

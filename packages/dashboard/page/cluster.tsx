@@ -3,7 +3,7 @@ import { duration } from "./format.ts";
 import { checkInWords } from "./meaning.ts";
 import { Facts, Section } from "./parts.tsx";
 
-/** Only a node that takes part in the trustees' log has this check. */
+/** Whether the cluster is in BFT mode, which is the only mode with a check named `log`. */
 const isOrderedByTrustees = ({ checks }: NodeStatus): boolean => checks.some(({ name }) => name === "log");
 
 const SENDER_CHECKS = [["Delivery", "delivery"], ["Endpoints", "chain endpoint"], ["Paying account", "account"]] as const;
@@ -15,7 +15,7 @@ function logFacts(log: NonNullable<NodeStatus["log"]>) {
   ] as const;
 }
 
-/** Where results go, and by which rules, as this node knows it. */
+/** Shows the cluster's chain and voting rules, as this node reports them. */
 export function Cluster({ status }: { status: NodeStatus }) {
   const stateOf = (wanted: string) => {
     const check = status.checks.find(({ name }) => name === wanted);

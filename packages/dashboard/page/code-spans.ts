@@ -1,7 +1,9 @@
-/** The commands that take a subcommand. */
+/** The `quorate` commands that take a subcommand. */
 const GROUPS =
   "ban|bridge|cluster|dev|evidence|guard|log|records|submissions|submitter|token|trustee";
-/** A placeholder in capitals, a JSON file or a hexadecimal value. */
+/**
+ * Matches a command's argument: a placeholder in capitals, a JSON file name or a hexadecimal value.
+ */
 const VALUE = String.raw`[A-Z_]{2,}\b|[\w-]+\.json|0x\w+`;
 const COMMAND = String.raw`\bquorate (?:(?:${GROUPS}) )?[a-z-]+(?: (?:--[a-z-]+|${VALUE}))*`;
 const CODE = new RegExp(String.raw`(${COMMAND}|\b0x[0-9a-fA-F]{4,}(?:…[0-9a-f]+)?)`);

@@ -10,7 +10,10 @@ import { onTheWay, type State } from "./state.ts";
 
 type OnOpen = (kind: "tx" | "evidence", id: string) => void;
 
-/** How the trustees agree, and how their results reach the chain. */
+/**
+ * The consensus view, which shows the trustees, their votes, and the delivery of results to the
+ * chain.
+ */
 export function Consensus({ state, status, onOpen }: { state: State; status: NodeStatus; onOpen: OnOpen }) {
   return (
     <>
@@ -32,7 +35,7 @@ export function Consensus({ state, status, onOpen }: { state: State; status: Nod
   );
 }
 
-/** The newest ids, with a filter. */
+/** Lists the newest transactions, with a text filter. */
 export function Votes({ state, status, onOpen }: { state: State; status: NodeStatus; onOpen: OnOpen }) {
   const [filter, setFilter] = useState("");
   const { guards = [], totalNodes } = status;
@@ -52,7 +55,10 @@ export function Votes({ state, status, onOpen }: { state: State; status: NodeSta
   );
 }
 
-/** Without etcd a node knows only what it saw before. */
+/**
+ * Whether the node has lost its connection to etcd, so that its counts may be out of date. Also
+ * true while there is no status.
+ */
 const isBlind = ({ status }: State): boolean => status?.checks.some(({ name, ok }) => name === "etcd" && !ok) ?? true;
 
 function Tiles({ state }: { state: State }) {

@@ -9,7 +9,7 @@ import { Badge, Dialog, Facts, Icon } from "./parts.tsx";
 import { missingFor, stageOf } from "./stages.ts";
 import type { State } from "./state.ts";
 
-/** A deposit's steps, from its source to its payment. */
+/** Shows one deposit's timeline, from its source transaction to its payment. */
 export function DepositDetail(props: { known: TrackedDeposit; rows: readonly BridgeRow[]; state: State; onClose: () => void; onVotes: (txId: string) => void }) {
   const { known, state } = props;
   const answer = useDeposits({ search: known.key });
@@ -64,7 +64,9 @@ export function DepositDetail(props: { known: TrackedDeposit; rows: readonly Bri
   );
 }
 
-/** The current step has its stage's tone. */
+/**
+ * The state of a timeline step. The current step uses the colour (`Tone`) of the deposit's stage.
+ */
 type StepState = "done" | "later" | Tone;
 
 function Step({ state, title, at, children }: { state: StepState; title: string; at: string | null; children: ComponentChildren }) {

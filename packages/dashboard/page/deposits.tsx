@@ -6,12 +6,15 @@ import { Badge, Hex, Icon, Prose, Section, Table } from "./parts.tsx";
 import { describeSearch, stageOf } from "./stages.ts";
 
 const REFRESH_MS = 3_000;
-/** A search waits so long for the next key. */
+/** Debounce delay, in ms, between the last keystroke and the search request. */
 const TYPING_MS = 150;
-/** As the node takes. */
+/** Maximum length of a search term, matching the node's limit. */
 const SEARCH_CHARS_MAX = 200;
 
-/** The answer to a query, refreshed. Null until this very query is answered, so no result is shown for another term. */
+/**
+ * Polls the node for the deposits that match a query. Returns null until the current query is
+ * answered, so that results for an earlier search term are never shown.
+ */
 export function useDeposits(query: Record<string, string | undefined>): DepositPage | ApiError | null {
   const given = Object.entries(query).filter((entry): entry is [string, string] => Boolean(entry[1]));
   const path = `/v1/deposits?${new URLSearchParams(given).toString()}`;
@@ -36,11 +39,11 @@ export function useDeposits(query: Record<string, string | undefined>): DepositP
 export const rowOfDeposit = (rows: readonly BridgeRow[], { bridge }: TrackedDeposit): BridgeRow | undefined =>
   rows.find(({ tracked }) => tracked?.id === bridge);
 
-/** The answer to "where is my deposit?". */
+/** The searchable, paged list of deposits. */
 export function Deposits({ rows, nowMs, onOpen }: { rows: readonly BridgeRow[]; nowMs: number; onOpen: (deposit: TrackedDeposit) => void }) {
   const [text, setText] = useState("");
   const [isUnpaid, setIsUnpaid] = useState(false);
-  // The cursor of each page that leads to the present one.
+  // The stack of page cursors that led to the current page, for paging back.
   const [cursors, setCursors] = useState<readonly string[]>([]);
   const search = text.trim();
   const only = isUnpaid && search === "" ? "unpaid" : undefined;

@@ -5,7 +5,7 @@ import { clockTime, short, words } from "./format.ts";
 import { type Guard, outcomeOf, valueInFull } from "./meaning.ts";
 import { Badge, Dialog, Facts, Outcome, ShortValue } from "./parts.tsx";
 
-/** What a path answers, read again when `version` changes. */
+/** Fetches an API path, and fetches it again whenever `version` changes. */
 export function useAnswer<T>(path: string, version: unknown): { answer: T | null; problem: ApiError | null } {
   const [state, setState] = useState({ answer: null as T | null, problem: null as ApiError | null });
   useEffect(() => {
@@ -28,7 +28,10 @@ interface Moment {
 
 export function TransactionDetail(props: {
   txId: string;
-  /** As the feed has it; what it lacks is asked for. */
+  /**
+   * The transaction as received from the event feed, if it was. Its full details are fetched from
+   * the API.
+   */
   known: TransactionUpdate | undefined;
   guards: readonly Guard[];
   explorerUrl: string | null;

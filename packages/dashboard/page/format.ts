@@ -1,4 +1,7 @@
-/** A time of day in the reader's zone, which it names; the date too when it is not today. */
+/**
+ * Formats a time of day in the browser's time zone, with the zone's name. The date is added if it
+ * is not today.
+ */
 export function clockTime(when: string | number | null | undefined): string {
   if (when === null || when === undefined) return "–";
   const at = new Date(when);
@@ -17,7 +20,7 @@ export function ago(iso: string | null | undefined, nowMs: number): string {
   return `${Math.floor(seconds / 86_400)} days ago`;
 }
 
-/** In the largest unit that fits, to three digits. */
+/** Formats a duration in the largest unit that fits, with three significant digits. */
 export function duration(ms: number): string {
   const units = [
     ["d", 86_400_000],
@@ -29,12 +32,15 @@ export function duration(ms: number): string {
   return `${Number((ms / unitMs).toPrecision(3))} ${name}`;
 }
 
-/** `ABORTED_BYZANTINE` as words. */
+/** Turns a code such as `ABORTED_BYZANTINE` into lower-case words. */
 export function words(code: string): string {
   return code.toLowerCase().replaceAll("_", " ");
 }
 
-/** The ends of a long id; the whole of it belongs in the title. */
+/**
+ * Abbreviates a long id to its first and last characters. Callers should show the full id as a
+ * tooltip.
+ */
 export function short(id: string, ends = 6): string {
   return id.length <= 2 * ends + 1 ? id : `${id.slice(0, ends)}…${id.slice(-ends)}`;
 }

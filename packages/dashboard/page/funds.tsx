@@ -6,10 +6,16 @@ import { percent, Plot } from "./plots.tsx";
 type Report = NonNullable<Guard["funds"]>;
 type Asset = Report["assets"][number];
 
-/** An observer reads every 30 s. */
+/**
+ * The age, in ms, above which a funds report is marked as old. An observer normally refreshes it
+ * every 30 s.
+ */
 const OLD_MS = 120_000;
 
-/** A guard's money, as this trustee's own observer reads it. */
+/**
+ * Shows a guard's balances, held payments and recent payments, as read by this trustee's own
+ * observer.
+ */
 export function Funds({ guard, nowMs }: { guard: Guard; nowMs: number }) {
   const { funds } = guard;
   if (funds === undefined) return <p class="empty">Balance, holds and payments are shown once this trustee's own watch has read them.</p>;
@@ -69,7 +75,10 @@ function untilInWords(until: number | null, nowMs: number): string {
   return `${clockTime(1_000 * until)}, ${leftMs > 0 ? `in ${duration(leftMs)}` : "and payable now"}`;
 }
 
-/** @param payments of one asset */
+/**
+ * Plots the amount of each payment over time.
+ * @param payments must all be in the same asset
+ */
 function Payments({ payments }: { payments: Report["payments"] }) {
   const [largest] = payments.map(({ amount }) => amount).toSorted((a, b) => Number(b.units) - Number(a.units));
   if (largest === undefined) return null;

@@ -21,7 +21,7 @@ const WATCH_TONES: Readonly<Record<Guard["watches"][number]["state"], Tone>> = {
   "no report": "quiet",
 };
 
-/** A guard, as the trustees' watches report it. */
+/** Shows a guard's state, as reported by the trustees' watches. */
 export function GuardDetail({ guard, nowMs }: { guard: Guard; nowMs: number }) {
   const { statements, watches } = guard;
   const isStateKnown = statements.some(({ kind }) => kind === "paused" || kind === "unpaused");

@@ -61,7 +61,7 @@ function Page() {
   );
 }
 
-/** A cluster with bridges leads with its deposits, and any other with its votes. */
+/** The main view. It shows bridges and deposits if the cluster has any, and otherwise votes. */
 function Overview({ state, onOpen }: { state: State; onOpen: (open: Open) => void }) {
   const { status, nowMs } = state;
   if (status === null) return null;
@@ -111,7 +111,7 @@ function Detail({ open, state, onOpen }: { open: Open; state: State; onOpen: (op
   );
 }
 
-/** The view is in the address, so that links and the back button work. */
+/** The current view. It is stored in the URL fragment, so that links and the back button work. */
 function useView(): View {
   const [hash, setHash] = useState(location.hash);
   useLayoutEffect(() => {
@@ -124,7 +124,10 @@ function useView(): View {
 
 const selectedRow = (): HTMLElement | null => document.querySelector("tr[data-selected]");
 
-/** The focus goes along, so that the row scrolls into sight. A row that moves loses the focus, but keeps its mark. */
+/**
+ * Moves the keyboard selection by `step` rows, and focuses the row so that it scrolls into view.
+ * The selection is kept in an attribute, because a row loses the focus when the list is reordered.
+ */
 function selectRow(step: number): void {
   const rows = [...document.querySelectorAll<HTMLElement>("[data-tx], [data-deposit]")];
   const at = rows.findIndex((row) => row === selectedRow());
@@ -134,7 +137,8 @@ function selectRow(step: number): void {
 }
 
 function useKeys(isOn: boolean, own: Readonly<Record<string, () => void>>): void {
-  // At once, not after the next frame: a key that comes right after a dialog closes is meant for the page.
+  // Use a layout effect to attach the listener before the next frame, so that a key pressed just
+  // after a dialog closes is not lost.
   useLayoutEffect(() => {
     const actions: typeof own = {
       ...own,

@@ -1,7 +1,7 @@
 import type { Check, NodeStatus, TransactionUpdate } from "@quorate/api";
 import { type Tone, toneOf, words } from "./format.ts";
 
-// The API's codes in plain words. A code that is unknown here is shown as it is.
+// Translates the API's codes into plain words. Unknown codes are shown unchanged.
 
 const ABORT_REASONS: Readonly<Record<string, string>> = {
   DOUBLE_VOTING: "a trustee voted two values",
@@ -21,10 +21,16 @@ interface Outcome {
 
 export type Guard = NonNullable<NodeStatus["guards"]>[number];
 
-/** The id of an observed log is its KEY and an attempt. */
+/**
+ * Matches a deposit's transaction id: the source log's 32-byte key, a colon, and the number of the
+ * voting attempt.
+ */
 const DEPOSIT_ID = /^0x[0-9a-f]{64}:\d+$/;
 
-/** The trustees whose watches name this log among the first that they refute. */
+/**
+ * The trustees whose watches report this log as forged. A report lists only its first few
+ * forgeries.
+ */
 export function refutersOf(logHash: string, guards: readonly Guard[]): string[] {
   return guards
     .flatMap(({ watches }) => watches)
@@ -32,26 +38,33 @@ export function refutersOf(logHash: string, guards: readonly Guard[]): string[] 
     .map(({ nodeId }) => nodeId);
 }
 
-/** The cluster only records a deposit. A forged one is recorded like a true one, and paying is the consumer's job. */
+/**
+ * The outcome to show for a deposit that the cluster has recorded. Recording proves little: a
+ * forged deposit can be recorded too, and the consumer contract pays separately.
+ */
 function outcomeOfDeposit(logHash: string, guards: readonly Guard[]): Outcome {
   const refuters = refutersOf(logHash, guards);
   if (refuters.length > 0)
     return { label: "refuted", tone: "bad", reason: `according to ${refuters.join(", ")}` };
   const funds = guards.flatMap((guard) => guard.funds ?? []);
   const paid = funds.flatMap(({ payments }) => payments).find((one) => one.logHash === logHash);
-  // Not "good": a forgery is paid too, before a watch can refute it.
+  // Do not show "paid" as good, because a forged deposit can be paid before a watch detects it.
   if (paid !== undefined) return { label: "paid", tone: "quiet", reason: paid.amount.text };
   const held = funds.flatMap(({ holds }) => holds.first).find((one) => one.logHash === logHash);
   if (held !== undefined) return { label: "held", tone: "warn", reason: held.amount.text };
   return { label: "recorded", tone: "busy", reason: "recorded, which does not mean paid" };
 }
 
-/** The API calls every abort Byzantine, but a missed deadline is no attack. */
+/**
+ * The label and colour for a transaction's status. The API calls every abort Byzantine, but a
+ * missed deadline is not an attack, so it is shown as a timeout.
+ */
 export function outcomeOf(
   { txId, status, reason, value }: TransactionUpdate,
   guards: readonly Guard[] = [],
 ): Outcome {
-  // By its hash, because a forged log may have been paid under the same KEY.
+  // Look the deposit up by its log hash, because a forged log may have been paid under the same
+  // key.
   if (DEPOSIT_ID.test(txId) && status === "CONFIRMED")
     return outcomeOfDeposit(valueInFull(value ?? ""), guards);
   if (status !== "ABORTED_BYZANTINE")
@@ -61,7 +74,10 @@ export function outcomeOf(
   return { label: "aborted", tone: "bad", reason: why };
 }
 
-/** One phrase for each kind of violation, so that many absent trustees take one line. */
+/**
+ * Summarises a transaction's violations with one phrase per kind, so that many absent trustees fit
+ * on one line.
+ */
 export function violationsOf({
   violations = [],
   votes = [],
@@ -92,13 +108,19 @@ export function checkInWords({ name, ok, detail }: Check): string {
   return detail.replace(/^DEGRADED/, "no checkpoints are signed, but voting continues");
 }
 
-/** An amount in decimal, a hash in hexadecimal. The command line draws the same line, at 2^128. */
+/**
+ * Formats a value in decimal if it is below 2^128 (an amount), and otherwise in hexadecimal (a
+ * hash). The command line uses the same threshold.
+ */
 export function valueInFull(decimal: string): string {
   if (!/^\d+$/.test(decimal) || BigInt(decimal) < 2n ** 128n) return decimal;
   return `0x${BigInt(decimal).toString(16).padStart(64, "0")}`;
 }
 
-/** The feed has no row for this filter. An observed log's id is not the hash of its source transaction. */
+/**
+ * The message for an empty transaction list. If the filter looks like a source transaction's hash,
+ * it explains that deposits have different ids.
+ */
 export function whyNoTransactions(filter: string): string {
   if (filter === "") return "No trustee has voted yet.";
   const text = filter.trim();

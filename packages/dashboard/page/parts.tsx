@@ -9,7 +9,7 @@ export function Badge({ tone, children }: { tone: Tone; children: ComponentChild
   return <span class={`badge ${tone}`}>{children}</span>;
 }
 
-/** Strokes on a square of 24 units. */
+/** The icons' SVG paths, drawn as strokes on a 24 × 24 grid. */
 const ICONS = {
   check: "M6 12.5l4 4 8-9",
   alert: "M12 6v7.5M12 17.5v.1",
@@ -30,7 +30,7 @@ export function Status({ code }: { code: string }) {
   return <Badge tone={toneOf(code)}>{words(code)}</Badge>;
 }
 
-/** The ends of an address or a hash. */
+/** Shows an abbreviated address or hash, with the full text as a tooltip. */
 export const Hex = ({ text }: { text: string }) => <span class="hex" title={text}>{short(text, 6)}</span>;
 
 /** A sentence whose commands, addresses and hashes are set in monospace. */
@@ -43,7 +43,10 @@ export function Outcome({ tx, guards }: { tx: TransactionUpdate; guards: readonl
   return <Badge tone={tone}>{label}</Badge>;
 }
 
-/** A table has room for a million ether in wei. Of a longer value it shows the ends. */
+/**
+ * Shows a value in a table cell. Up to 25 digits fit, which is a million ether in wei. Longer
+ * values are abbreviated.
+ */
 export function ShortValue({ value }: { value: string }) {
   const text = valueInFull(value);
   return <span title={text}>{text.length <= 25 ? text : short(text, 8)}</span>;
@@ -76,13 +79,19 @@ export function Section(props: {
   );
 }
 
-/** On a phone each row is a card. A `feed` has numbers in its third and fourth column. A `list` has a state in its second. */
+/**
+ * A table whose rows become cards on a phone. `kind` selects the CSS layout: `feed` expects numbers
+ * in columns 3 and 4, and `list` expects a state in column 2.
+ */
 export function Table<Row>(props: {
   kind: "cards" | "feed" | "list";
   rows: readonly Row[];
-  /** Shown in place of a table without rows. */
+  /** The text to show instead of the table if there are no rows. */
   empty?: string;
-  /** Each heading, with what stands below it. The first column names the row. */
+  /**
+   * Maps each column heading to the function that renders its cells. The first column is the row's
+   * header.
+   */
   columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
   attributesOf: (row: Row, index: number) => JSX.IntrinsicElements["tr"] & { key: string };
 }) {
@@ -95,7 +104,8 @@ export function Table<Row>(props: {
       </thead>
       <tbody>
         {props.rows.map((row, index) => ({ row, ...props.attributesOf(row, index) })).map(({ row, key, ...attributes }) => (
-          // A key inside a spread is not seen, and the focus would stay at a position while the rows move.
+          // Pass `key` explicitly, because it is ignored inside a spread. Without it, the focus
+          // would stay at the same position when the rows move.
           <tr key={key} {...attributes}>
             {columns.map(([name, cell], at) =>
               at === 0 ? <th key={name} scope="row">{cell(row)}</th> : <td key={name} data-label={name}>{cell(row)}</td>,
@@ -129,7 +139,7 @@ export function Checks({ checks }: { checks: readonly Check[] }) {
   );
 }
 
-/** A modal that the browser itself keeps the focus in and closes on Escape. */
+/** A native modal dialog, so the browser traps the focus and closes it on Escape. */
 export function Dialog(props: { title: string; onClose: () => void; children: ComponentChildren }) {
   const element = useRef<HTMLDialogElement>(null);
   useEffect(() => {

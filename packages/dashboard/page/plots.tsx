@@ -6,7 +6,9 @@ import type { State } from "./state.ts";
 
 export const percent = (share: number): string => `${100 * share}%`;
 
-/** Plots the ids that the page holds anyway. Longer history is Grafana's job. */
+/**
+ * Plots the recent transactions that the page has already loaded. Use Grafana for a longer history.
+ */
 export function Plots({ state }: { state: State }) {
   const { status, transactions } = state;
   const submissions = state.submitter?.submissions ?? [];
@@ -72,7 +74,10 @@ function Latencies({ title, points }: { title: string; points: readonly Latency[
   );
 }
 
-/** The labels are HTML and the marks are placed in percent, so nothing is distorted at any width. */
+/**
+ * A plot's frame and axes. The labels are HTML and the marks are positioned in percent, so the plot
+ * is not distorted at any width.
+ */
 export function Plot(props: { title: string; summary: ComponentChildren; top: string; fromMs: number; toMs: number; children: ComponentChildren }) {
   return (
     <figure>

@@ -4,7 +4,9 @@ import { Badge, Hex, Section, Table } from "./parts.tsx";
 
 type Route = NonNullable<NodeStatus["routes"]>[number];
 
-/** Each route that an observer reports, with every trustee's cursor on it. */
+/**
+ * Lists each route that an observer reports, with the source block that each trustee has reached.
+ */
 export function Routes({ status }: { status: NodeStatus | null }) {
   if (!status?.routes?.length) return null;
   return (

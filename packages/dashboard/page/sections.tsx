@@ -8,7 +8,7 @@ export function Trustees({ state }: { state: State }) {
   const { status, submitter, nowMs } = state;
   if (status === null) return null;
   const scores = new Map(submitter?.reputations.map((r) => [r.peerId, r]));
-  // Only a submitter keeps these.
+  // These columns need a submitter, because only its history has reputations and absence counts.
   const fromHistory = {
     Reputation: ({ peerId, banned }: TrusteeView) => {
       const score = scores.get(peerId)?.score ?? (banned ? 0 : null);
@@ -44,7 +44,10 @@ export function Trustees({ state }: { state: State }) {
   );
 }
 
-/** Way and batching are in it, so a little behind is no fault of a clock. */
+/**
+ * Shows a trustee's clock offset. The measurement includes network and batching delays, so a small
+ * lag does not indicate a wrong clock.
+ */
 function ClockOffset({ offsetMs }: { offsetMs: number | null }) {
   if (offsetMs === null) return <span class="note">not heard yet</span>;
   const seconds = `${Math.abs(offsetMs / 1_000).toFixed(2)} s`;
@@ -184,7 +187,10 @@ export function Submitter({ view }: { view: SubmitterView }) {
   );
 }
 
-/** On the submitter's own page, where there is no feed of transactions. */
+/**
+ * Lists the newest submissions. The submitter's page shows this instead of the transaction feed,
+ * which only nodes have.
+ */
 export function Submissions({ submissions, total }: { submissions: readonly SubmissionView[]; total: number }) {
   const aside = total > submissions.length ? `the ${submissions.length} newest of ${total}; quorate submissions list has all` : "";
   return (

@@ -21,7 +21,7 @@ const BUCKETS = 20;
 const DAY_MS = 86_400_000;
 const STEPS_MS = [1, 2, 5, 15, 30, 60, 300, 900, 3_600, 21_600].map((seconds) => seconds * 1_000);
 
-/** Decided and aborted ids, by the time of their opening. */
+/** The opening time of each decided or aborted transaction, for plotting. */
 export function endedOf(transactions: readonly TransactionUpdate[]): Ended[] {
   return transactions
     .filter(({ status }) => status !== "COLLECTING")
@@ -32,7 +32,10 @@ export function endedOf(transactions: readonly TransactionUpdate[]): Ended[] {
     .filter(({ atMs }) => Number.isFinite(atMs));
 }
 
-/** From an id's first matching vote to the one that reached the threshold, by the voters' clocks. */
+/**
+ * Each transaction's time from the first vote for its value to the vote that reached the threshold,
+ * by the voters' clocks.
+ */
 export function decisionLatencies(
   transactions: readonly TransactionUpdate[],
   charter: { readonly epoch: number; readonly threshold: number },
@@ -44,12 +47,12 @@ export function decisionLatencies(
       .sort((a, b) => a - b);
     const atMs = times[0] ?? Number.NaN;
     const ms = (times[charter.threshold - 1] ?? Number.NaN) - atMs;
-    // An earlier charter may have had another threshold.
+    // Skip transactions of an earlier charter, whose threshold may have been different.
     return epoch === charter.epoch && ms >= 0 ? [{ txId, atMs, ms }] : [];
   });
 }
 
-/** From the submitter's queue to a final block. */
+/** Each submission's time from entering the submitter's queue to being final on the chain. */
 export function chainLatencies(submissions: readonly SubmissionView[]): Latency[] {
   return submissions.flatMap(({ txId, queuedAt, finalizedAt }) => {
     const atMs = Date.parse(queuedAt);
@@ -58,7 +61,10 @@ export function chainLatencies(submissions: readonly SubmissionView[]): Latency[
   });
 }
 
-/** Counts in equal steps of a round length, up to the newest id. `ended` must not be empty. */
+/**
+ * Builds a histogram of transactions over time. The buckets have a round width, such as 5 s or 1
+ * min, and end at the newest transaction. `ended` must not be empty.
+ */
 export function bucketsOf(ended: readonly Ended[]): {
   readonly stepMs: number;
   readonly buckets: readonly Bucket[];

@@ -1,4 +1,4 @@
-// Bridges, deposits and searches in plain words. A stage that is unknown here is shown as it is.
+// Describes bridges, deposits and searches in plain words. Unknown stages are shown unchanged.
 
 import type { Problem } from "@quorate/api";
 import {
@@ -17,7 +17,10 @@ export interface Standing {
 }
 
 interface Stage extends Standing {
-  /** For the timeline: what it waits for, and what can be done. */
+  /**
+   * The explanation in the deposit's timeline: what the deposit is waiting for, and what the user
+   * can do.
+   */
   readonly meaning: string;
 }
 
@@ -75,7 +78,10 @@ const STAGES: Readonly<Record<string, Stage>> = {
   },
 };
 
-/** The guardians that a hold still waits for. Empty if it has enough approvals, or needs none. */
+/**
+ * The guardians whose approval a held deposit still needs. Empty if it has enough approvals, or
+ * needs none.
+ */
 export function missingFor({ approvals }: TrackedDeposit, row: BridgeRow | undefined): string[] {
   if (approvals === null || approvals.given >= approvals.required) return [];
   return approvals.missing.map((address) => guardianName(address, row?.guard));
@@ -91,7 +97,7 @@ export function stageOf(deposit: TrackedDeposit, row: BridgeRow | undefined): St
   return deposit.stage === "payable" && row?.tracked?.isLate ? { ...stage, tone: "warn" } : stage;
 }
 
-/** The gravest thing that is known of a bridge. */
+/** A bridge's status label, chosen by its most severe known condition. */
 export function standingOf(row: BridgeRow, problems: readonly Problem[]): Standing {
   const { tracked, guard, isPaused } = row;
   const isCritical = (name: string): boolean =>
@@ -113,7 +119,7 @@ export function standingOf(row: BridgeRow, problems: readonly Problem[]): Standi
   return isOutdated ? { label: "Unknown", tone: "warn" } : { label: "Working", tone: "good" };
 }
 
-/** What a search without a result has compared its term with. */
+/** The message for a search without results, which explains which fields were searched. */
 export function describeSearch(term: string, bridges: readonly string[]): string {
   const where = `of ${bridges.join(", ")}`;
   const hash = /^(?:0x)?([0-9a-f]{64})(?::\d+)?$/i.exec(term)?.[1];

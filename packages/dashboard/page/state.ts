@@ -10,26 +10,28 @@ import type {
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, type FeedState, follow, read } from "./api.ts";
 
-/** An event tells a ban without its evidence. */
+/** A ban as the page stores it. `evidenceId` is optional, because ban events do not include it. */
 export type Ban = Omit<BanView, "evidenceId"> & Partial<BanView>;
 
-/** The submitter, asked by the node for the page, or asked directly. */
+/** The submitter's state, fetched either through the node or from the submitter directly. */
 export type SubmitterView = Omit<SubmitterOverview, "configured">;
 
-/** Transactions that are kept: some screens. */
+/** Maximum number of transactions kept in the feed, which fills a few screens. */
 const FEED_MAX = 200;
 const STATUS_INTERVAL_MS = 2_000;
 const SUBMITTER_INTERVAL_MS = 3_000;
 const BANS_INTERVAL_MS = 10_000;
-/** How often what has come is drawn, however much it is. */
+/**
+ * The interval, in ms, at which received events are rendered as one batch, however many there are.
+ */
 const DRAW_INTERVAL_MS = 150;
 
 export interface State {
   readonly kind: "unknown" | "node" | "submitter";
   readonly status: NodeStatus | null;
-  /** Why the last question was not answered. */
+  /** The error of the last status request, or null if it succeeded. */
   readonly problem: ApiError | null;
-  /** Null until the process has listed them. */
+  /** The problems that the node or submitter reports. Null until they are first fetched. */
   readonly problems: readonly Problem[] | null;
   readonly feed: FeedState;
   readonly transactions: readonly TransactionUpdate[];
@@ -62,7 +64,10 @@ const unknown = ({ message }: ApiError): Problem => ({
 
 type Change = (update: (before: State) => Partial<State>) => void;
 
-/** All the page shows, kept up to date. `again` asks for everything anew, as with another token. */
+/**
+ * Keeps all of the page's data up to date. `again` reloads everything, for example after the token
+ * has changed.
+ */
 export function useCluster(): { readonly state: State; readonly again: () => void } {
   const [state, setState] = useState<State>(EMPTY);
   const [round, setRound] = useState(0);
@@ -78,13 +83,13 @@ export function useCluster(): { readonly state: State; readonly again: () => voi
   return { state, again: () => setRound(round + 1) };
 }
 
-/** Finds out whether a node or a submitter serves this page. */
+/** Detects whether a node or a submitter serves this page, and starts polling it. */
 async function begin(change: Change, signal: AbortSignal): Promise<void> {
   const first = await read<NodeStatus | SubmitterStatusView>("/v1/status");
   if (signal.aborted) return;
   if (first instanceof ApiError) {
     change(() => ({ problem: first }));
-    // Without the right token asking again would be of no use.
+    // Retry, unless the token was refused, in which case a retry would fail too.
     if (first.status !== 401 && first.status !== 403)
       setTimeout(() => void begin(change, signal), STATUS_INTERVAL_MS);
     return;
@@ -102,7 +107,7 @@ async function begin(change: Change, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Now, and then at each interval. */
+/** Runs `work` now, and then every `ms` until the signal aborts. */
 function every(ms: number, signal: AbortSignal, work: () => unknown): void {
   const timer = setInterval(work, ms);
   signal.addEventListener("abort", () => clearInterval(timer));
@@ -132,7 +137,8 @@ function watchNode(change: Change, signal: AbortSignal): void {
     },
     onEvents: (events) => {
       waiting.push(...events);
-      // While the tab sleeps nothing is drawn: only what would still be shown is kept.
+      // Events pile up while the browser suspends the tab, so drop the oldest, which would no
+      // longer be shown anyway.
       if (waiting.length > 10 * FEED_MAX) waiting.splice(0, 5 * FEED_MAX);
     },
   });
@@ -157,7 +163,10 @@ function watchNode(change: Change, signal: AbortSignal): void {
   });
 }
 
-/** The newest first; what changed moves to the top. */
+/**
+ * Applies events to the transaction list. The list is sorted newest first, and an updated
+ * transaction moves to the top.
+ */
 export function merged(
   before: State["transactions"],
   events: readonly CommittedEvent[],
@@ -181,7 +190,10 @@ function withBan(bans: readonly Ban[], event: CommittedEvent): readonly Ban[] {
 
 const ON_THE_WAY = ["QUEUED", "CERTIFIED", "ASSIGNED", "INCLUDED"] as const;
 
-/** Results that are decided and not final on the chain yet; null where nobody can tell. */
+/**
+ * The number of results that are decided but not yet final on the chain. Null if the submitter's
+ * counts are unavailable.
+ */
 export function onTheWay(counts: SubmitterStatusView["counts"]): number | null {
   return counts === null ? null : ON_THE_WAY.reduce((n, state) => n + counts[state], 0);
 }

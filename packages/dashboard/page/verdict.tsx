@@ -7,7 +7,10 @@ import type { State } from "./state.ts";
 
 const ICONS = { good: "check", warn: "alert", bad: "cross" } as const;
 
-/** The answer to "is it working?". It is never green before the process has said so. */
+/**
+ * The headline card that says whether the cluster is working. It is never green until the node or
+ * submitter has reported its problems.
+ */
 export function Verdict({ state }: { state: State }) {
   const { status, problem: failure, problems, kind, nowMs } = state;
   if (failure !== null) {
@@ -42,7 +45,10 @@ function Card(props: { tone: Tone; icon: IconName; headline: string; detail: str
   );
 }
 
-/** What an alert would report, without Prometheus and at once. */
+/**
+ * Lists the current problems under the names of their Prometheus alerts. It needs no Prometheus,
+ * and has no alerting delay.
+ */
 function Problems({ problems }: { problems: readonly Problem[] }) {
   return (
     <details id="attention">

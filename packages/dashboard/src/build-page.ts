@@ -6,7 +6,10 @@ import { marked } from "marked";
 const ROOT = new URL("../", import.meta.url);
 const pathOf = (name: string): string => fileURLToPath(new URL(name, ROOT));
 
-/** The page's files, by name, as they belong in `dist-assets`. The same source always gives the same bytes. */
+/**
+ * Builds the files of `dist-assets`, keyed by name. The build is reproducible: the same source
+ * always gives the same bytes.
+ */
 export async function buildPage(): Promise<ReadonlyMap<string, string>> {
   const { outputFiles } = await build({
     entryPoints: { page: pathOf("page/main.tsx"), runbooks: pathOf("page/runbooks.css") },
@@ -27,7 +30,10 @@ export async function buildPage(): Promise<ReadonlyMap<string, string>> {
   return files.set("runbooks.html", buildRunbooks());
 }
 
-/** All runbooks on one page. Each has its alert's name as its anchor, and each mention of an alert links there. */
+/**
+ * Renders all runbooks as one HTML page. Each runbook's anchor is its alert's name, and every
+ * mention of an alert links to it.
+ */
 function buildRunbooks(): string {
   const folder = pathOf("../../deploy/runbooks");
   const names = readdirSync(folder).map((file) => file.replace(".md", ""));

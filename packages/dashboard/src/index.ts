@@ -2,18 +2,19 @@ import { readFileSync } from "node:fs";
 
 /** One static file of the web page. */
 export interface Asset {
-  /** Where it is served. */
+  /** The URL path at which the file is served. */
   readonly path: string;
   readonly contentType: string;
   readonly body: string;
 }
 
 /**
- * The operator's web page, for a node or a submitter to serve. Read from the package once; it is built beforehand
- * (`pnpm run build:dashboard`) and kept with the source, so that a running system builds and fetches nothing.
+ * Reads the files of the operator's web page, for a node or a submitter to serve. They are built in
+ * advance (`pnpm run build:dashboard`) and committed, so that a running system builds and fetches
+ * nothing.
  */
 export function dashboardAssets(): readonly Asset[] {
-  // Each path is written out, so that the bundler can take the file in.
+  // Each path is a literal, so that the bundler can inline the file.
   const html = readFileSync(new URL("../dist-assets/index.html", import.meta.url), "utf8");
   const script = readFileSync(new URL("../dist-assets/page.js", import.meta.url), "utf8");
   const style = readFileSync(new URL("../dist-assets/page.css", import.meta.url), "utf8");
