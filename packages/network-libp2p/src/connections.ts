@@ -2,8 +2,9 @@ import type { Connection, MessageStream } from "@libp2p/interface";
 import type { AbortOptions } from "@quorate/ports";
 import { GOSSIP_LIMITS } from "./options.ts";
 
-// A connection has three layers: yamux on Noise on TCP, or on a relay's circuit. libp2p has no
-// options for what this file does, so it uses their private members.
+// Tunes the layers of a connection: yamux (multiplexing) over Noise (encryption) over TCP or a
+// relayed circuit. libp2p has no options for these changes, so this file uses private members of
+// the layers.
 
 /** Called with the size of each chunk that a socket has read or is given to write. */
 export type OnBytes = (direction: "in" | "out", bytes: number) => void;
@@ -15,13 +16,16 @@ interface Muxer {
 
 interface NoiseStream {
   maxWriteBufferLength: number;
-  /** The connection below Noise. */
+  /** The raw TCP or relayed connection that Noise encrypts. */
   readonly stream: MessageStream;
 }
 
 export const muxerOf = (connection: Connection): Muxer => Reflect.get(connection, "muxer");
 
-/** Call it once for each connection, when its handshake has ended. */
+/**
+ * Limits a connection's write buffer, counts its bytes, and merges its small writes. Call it once
+ * for each connection, after the handshake.
+ */
 export function tuneConnection(connection: Connection, onBytes: OnBytes): void {
   const noise = muxerOf(connection).maConn;
   // Limit the write buffer, or a peer that pings but never reads would fill memory with replies.

@@ -37,7 +37,10 @@ export class DirectLink implements PeerLink {
     this.#onPeers();
   }
 
-  /** Call this before gossip starts. Otherwise the node does not offer the link's protocols. */
+  /**
+   * Registers the message listener. Call it before gossip starts, or the node will not offer the
+   * link's protocols.
+   */
   listen(...listener: Parameters<PeerLink["listen"]>): void {
     this.#listener = listener;
   }

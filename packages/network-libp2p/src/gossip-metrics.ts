@@ -7,9 +7,7 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
   "oversized",
 ];
 
-/**
- * Makes the adapter's metrics; call once per factory.
- */
+/** Creates the gossip metrics. Call it only once per factory. */
 export function createGossipMetrics(
   factory: MetricsFactory,
   gauges: {

@@ -113,7 +113,7 @@ export class Libp2pGossip implements Gossip {
     this.watchNotices = new Notices(`/quorate/${options.clusterId}/watches/1`, {
       clock: deps.clock,
       admits: (peer) => this.#admits(peer),
-      // Enough for 32 reports of maximum length.
+      // This size limit fits 32 watch reports of maximum length.
       bytesMax: 64 * 1_024,
     });
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
@@ -141,7 +141,10 @@ export class Libp2pGossip implements Gossip {
     return this.#starting;
   }
 
-  /** Closes within `stopTimeoutMs`, by force if need be. @see Gossip.stop */
+  /**
+   * Stops gossip within `stopTimeoutMs`, closing connections by force if necessary. @see
+   * Gossip.stop
+   */
   stop(_options?: AbortOptions): Promise<void> {
     this.#stopping ??= this.#stop();
     return this.#stopping;
@@ -167,8 +170,8 @@ export class Libp2pGossip implements Gossip {
   }
 
   /**
-   * A refusal's `data` points into a network buffer, so a listener must copy it to keep it. @see
-   * Gossip.onRefused
+   * Registers the listener for refused messages. A refusal's `data` points into a network buffer,
+   * so the listener must copy it to keep it. @see Gossip.onRefused
    */
   onRefused(listener: GossipRefusalListener): void {
     this.#refusedListener = listener;
@@ -190,7 +193,7 @@ export class Libp2pGossip implements Gossip {
         "FRAME_TOO_LARGE",
         `a gossip frame may have at most ${LIMITS.voteFrameBytesMax} bytes, but got ${data.length}`,
       );
-    // A copy, because the router keeps the message to serve it again.
+    // Publish a copy, because the router caches the message to serve it again.
     const { recipients } = await node.services.router.publish(this.#topic, new Uint8Array(data));
     this.#metrics?.published();
     return { recipients: recipients.length };
@@ -364,7 +367,7 @@ export class Libp2pGossip implements Gossip {
     };
     const message = messageOf(received);
     const { author, forwarder, data } = message;
-    // A ban may have come while the signature was being verified.
+    // Check again, because a ban may have arrived while the signature was being verified.
     if (this.#banned.has(author) || !this.#admits(forwarder)) return report("IGNORE");
     const verdict = this.#validate(message);
     if (verdict !== "ACCEPT") {
@@ -409,8 +412,8 @@ export class Libp2pGossip implements Gossip {
   #refreshPeers(): void {
     const self = this.localPeerId;
     const others = [...this.#authors].filter((peer) => peer !== self && this.#admits(peer));
-    // A node that is not yet a trustee would be refused, so it dials gossip peers only once its
-    // charter is valid.
+    // Dial gossip peers only once this node is an admitted trustee itself, because they would
+    // refuse it before that.
     this.#connector.setTargets(
       new Set([...(this.#admits(self) ? others : []), ...this.link.peers]),
     );

@@ -15,7 +15,7 @@ interface NoticesDeps {
   readonly clock: Clock;
   /** Whether the peer is a trustee that is not banned. */
   readonly admits: (peer: PeerId) => boolean;
-  /** A longer notice is dropped. By default 16 KiB. */
+  /** Maximum size of a notice, 16 KiB by default. Longer notices are dropped. */
   readonly bytesMax?: number;
 }
 
@@ -58,7 +58,7 @@ export class Notices {
       this.#sending.add(peer);
       void this.#send(connection, data)
         .catch(() => {
-          // The peer runs an older release, or has disconnected.
+          // A failure is ignored: the peer runs an older release, or has disconnected.
         })
         .finally(() => this.#sending.delete(peer));
     }

@@ -11,7 +11,10 @@ export interface GossipOptions {
   readonly privateKeySeed: Uint8Array;
   /** Multiaddrs to listen on, such as `/ip4/0.0.0.0/tcp/4001`. */
   readonly listen: readonly string[];
-  /** Multiaddrs told to others instead of the ones listened on (behind NAT or a container port). */
+  /**
+   * Multiaddrs to advertise instead of the listening ones, for a node behind NAT or a container's
+   * port mapping.
+   */
   readonly announce?: readonly string[];
   /** Whether to carry connections between trustees that can't dial each other. Default true. */
   readonly relay?: boolean | undefined;
@@ -19,14 +22,16 @@ export interface GossipOptions {
 
 export const GOSSIP_LIMITS = {
   /**
-   * A peer may need several connections: both ends can dial at once, and a restart leaves a dead
-   * connection behind.
+   * Maximum connections per peer. More than one is needed, because both ends can dial at once, and
+   * a restart leaves a dead connection behind.
    */
   connectionsPerPeerMax: 3,
   /** How long the node with the lower peer id waits for the other one to dial. */
   yieldMs: 1_000,
   ping: { everyHeartbeats: 10, timeoutMs: 20_000 },
-  /** Three connections for each trustee of two charters. */
+  /**
+   * Maximum connections in total: three for each trustee of the current and the previous charter.
+   */
   connectionsMax: 3 * 2 * LIMITS.trusteesMax,
   /** Maximum addresses that are dialled for one trustee. A machine has only a few interfaces. */
   addressesMax: 8,
@@ -59,8 +64,7 @@ export const GOSSIP_LIMITS = {
      */
     unpacedPeersMax: 15,
     /**
-     * The burst of searches that a node may make, as the number of ms of its rate that it can save
-     * up.
+     * The burst allowance for peer searches: a node may save up this many ms of its search rate.
      */
     searchBurstMs: 5_000,
   },
@@ -94,8 +98,8 @@ export const GOSSIP_LIMITS = {
     backlogBytesMax: 8 * 1_024 * 1_024,
   },
   /**
-   * `answerMs` is long because the peer may wait for a 3 s timeout at each address before it
-   * replies.
+   * Timing of the check that asks peers to dial this node back. `answerMs` is long, because a peer
+   * may wait for a 3 s timeout at each address before it replies.
    */
   dialBack: { firstMs: 3_000, everyMs: 15_000, answerMs: 30_000, restMs: 1_000, peersAskedMax: 3 },
   /** A stream's flow-control window. It allows 10 MB a second at a round trip of 100 ms. */
@@ -113,26 +117,30 @@ export const GOSSIP_LIMITS = {
 export const COST_MS = {
   handshake: 5,
   /**
-   * Per byte of a handshake. Three bytes can propose a protocol, and each proposal needs a reply.
+   * The cost per byte of a handshake. It is high, because three bytes can propose a protocol, and
+   * each proposal needs a reply.
    */
   handshakeByte: 0.01,
   stream: 1,
-  /** Per byte of a service protocol. Forty bytes are enough for a DHT query. */
+  /** The cost per byte of ping, identify or DHT traffic. Forty bytes are enough for a DHT query. */
   serviceByte: 0.002,
   chunk: 0.01,
-  /** Per relayed chunk, which must also be encrypted again and written. */
+  /** The cost per relayed chunk, which must also be encrypted again and written. */
   relayedChunk: 0.05,
   rpc: 0.02,
   /**
-   * Per byte of an RPC. Any byte may belong to a tiny field, including fields that the decoder
-   * discards.
+   * The cost per byte of a GossipSub RPC. Any byte may belong to a tiny field, including fields
+   * that the decoder discards.
    */
   byte: 0.000_1,
-  /** Per byte of a message's data, which is only copied and hashed. */
+  /** The cost per byte of a message's data, which is only copied and hashed. */
   dataByte: 0.000_015,
-  /** An id in IHAVE, IWANT or IDONTWANT. */
+  /** The cost per message id in a GossipSub control message (IHAVE, IWANT or IDONTWANT). */
   controlId: 0.002,
-  /** Per message that is not a duplicate: verifying its signature, or issuing a refusal receipt. */
+  /**
+   * The cost per message that is not a duplicate, for verifying its signature or issuing a refusal
+   * receipt.
+   */
   message: 0.5,
   /**
    * Extra cost when a peer's own message is not accepted. It limits a flood to 80 messages a
@@ -140,8 +148,8 @@ export const COST_MS = {
    */
   unwanted: 2.5,
   /**
-   * Per byte of an unaccepted message, charged instead of `unwanted` if that is more. It limits a
-   * flood of full frames to 1,000 votes a second.
+   * The cost per byte of a message that is not accepted, charged instead of `unwanted` if it is
+   * higher. It limits a flood of full frames to 1,000 votes a second.
    */
   unwantedByte: 0.002,
 } as const;
@@ -149,25 +157,28 @@ export const COST_MS = {
 /** Rate limits on the CPU work that one peer or host may cause. @see WorkBudget */
 export const SHARES = {
   /**
-   * One trustee's gossip: 470 new messages, 16 MB of votes or 100,000 message ids a second. The
-   * burst covers a minute of its own frames.
+   * The limit on one trustee's gossip: 470 new messages, 16 MB of votes or 100,000 message ids a
+   * second. The burst covers a minute's backlog of the trustee's own messages.
    */
   gossip: { msPerSecond: 250, burstMs: 1_000 },
   /**
-   * Forwarding of one author's messages. It is a fifth of the `gossip` limit, so that one author
-   * cannot use up an honest forwarder's budget at other nodes.
+   * The limit on forwarding one author's messages. It is a fifth of the `gossip` limit, so that one
+   * author cannot use up an honest forwarder's budget at other nodes.
    */
   forwarded: { msPerSecond: 50, burstMs: 200 },
-  /** A trustee's pings, identification and DHT queries. */
+  /** The limit on one trustee's ping, identify and DHT requests. */
   services: { msPerSecond: 50, burstMs: 500 },
-  /** What a trustee sends through this node to others: 16 MB a second. */
+  /** The limit on the traffic that this node relays for one trustee: 16 MB a second. */
   relayed: { msPerSecond: 250, burstMs: 1_000 },
   /**
-   * New circuits from one trustee to another: one a second, so that they cannot fill the target's
-   * handshake slots.
+   * The limit on new relayed connections from one trustee to another: one a second, so that they
+   * cannot fill the target's handshake slots.
    */
   circuits: { msPerSecond: COST_MS.handshake, burstMs: 2 * COST_MS.handshake },
-  /** A host's handshakes: ten a second, and a whole cluster at once. */
+  /**
+   * The limit on one host's handshakes: ten a second, with a burst large enough for a whole
+   * cluster.
+   */
   handshakes: { msPerSecond: 100, burstMs: 1_000 },
 } as const;
 

@@ -27,7 +27,7 @@ interface Account {
 export class WorkBudget {
   readonly #share: WorkShare;
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** An account is changed in place, because it is charged several times for each message. */
+  /** The accounts are mutable for speed, because each is charged several times per message. */
   readonly #accounts = new LRUCache<string, Account>({
     maxSize: PARTIES_MAX,
     sizeCalculation: () => 1,

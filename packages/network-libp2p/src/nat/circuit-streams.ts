@@ -5,7 +5,10 @@ import { COST_MS, GOSSIP_LIMITS, SHARES } from "../options.ts";
 import { meter, widenWindow } from "../streams.ts";
 import { WorkBudget } from "../work-budget.ts";
 
-/** A circuit is two streams: HOP from its dialer to the relay, and STOP from there to its target. */
+/**
+ * The two protocols of a relayed connection (a circuit): HOP from the dialer to the relay, and STOP
+ * from the relay to the target.
+ */
 export const CIRCUIT_PROTOCOLS: ReadonlySet<string> = new Set([
   RELAY_V2_HOP_CODEC,
   RELAY_V2_STOP_CODEC,

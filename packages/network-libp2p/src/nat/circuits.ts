@@ -21,7 +21,10 @@ import { GOSSIP_LIMITS } from "../options.ts";
 const { circuitsPerConnectionMax, relaysPerAttemptMax, dialMs } = GOSSIP_LIMITS.relay;
 
 export interface CircuitDialer {
-  /** Connects through one of a few random peers. @throws AggregateError when none of them relays */
+  /**
+   * Connects to a peer through a relay, trying a few randomly chosen connected peers.
+   * @throws AggregateError if none of them relays
+   */
   dial(peer: PeerId): Promise<void>;
 }
 
@@ -74,7 +77,8 @@ export function circuitTransport(components: CircuitRelayTransportComponents): T
     maxInboundStopStreams: circuitsPerConnectionMax,
     maxOutboundStopStreams: circuitsPerConnectionMax,
   })(overDirectConnections(components));
-  // Otherwise each incoming circuit would add a listener, and announce the relay's addresses.
+  // Pretend that a reservation exists. Otherwise each incoming circuit would add a listener, and
+  // announce the relay's addresses.
   Reflect.set(Reflect.get(transport, "reservationStore"), "hasReservation", () => true);
   return transport;
 }

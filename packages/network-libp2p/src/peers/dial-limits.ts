@@ -25,7 +25,10 @@ export class SearchPace {
     this.#kind = kind;
   }
 
-  /** @returns false if the search must wait for a later dial */
+  /**
+   * Takes one search from the rate limit.
+   * @returns false if the limit is reached, so that the search must wait for a later dial
+   */
   take(peers: number, nowMs: number): boolean {
     if (peers <= unpacedPeersMax) return true;
     if (nowMs < this.#nextMs) return false;

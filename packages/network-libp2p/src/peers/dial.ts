@@ -18,7 +18,10 @@ export function parseAddresses(claimed: readonly string[]): readonly string[] {
 }
 
 interface DialOptions {
-  /** Is told the peer's resolved IP addresses, because the peer may also connect from them. */
+  /**
+   * The inbound connection filter. It is given the peer's resolved IP addresses, because the peer
+   * may also connect from them.
+   */
   readonly door?: FrontDoor;
   /** Dials even if the peer has a direct connection. */
   readonly force?: boolean;

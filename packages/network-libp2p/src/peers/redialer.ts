@@ -5,10 +5,13 @@ interface RedialerDeps {
   readonly firstMs: number;
   readonly maxMs: number;
   readonly clock: Clock;
-  /** From 0 to 1, for the jitter. */
+  /** Returns a random number from 0 to 1, for the backoff's jitter. */
   readonly random: () => number;
   readonly logger: Logger;
-  /** @param failures the number of consecutive failed dials to this peer */
+  /**
+   * Dials a peer.
+   * @param failures the number of consecutive failed dials to this peer
+   */
   readonly dial: (peer: PeerId, failures: number) => Promise<unknown>;
   readonly isConnected: (peer: PeerId) => boolean;
   /** Maximum concurrent dials, given the number of peers. Unlimited by default. */
@@ -81,8 +84,8 @@ export class Redialer {
   onDisconnect(peer: PeerId): void {
     const target = this.#targets.get(peer);
     if (target === undefined || !this.#running) return;
-    // A peer that accepts and hangs up at once (it may have banned us) must not be
-    // dialled in a tight loop: only a connection that lasted clears the backoff.
+    // Only a stable connection resets the backoff. Otherwise a peer that accepts and disconnects at
+    // once, as after banning this node, would be dialled in a tight loop.
     const lastedMs =
       target.connectedAtMs === null ? 0 : this.#deps.clock.monotonicMs() - target.connectedAtMs;
     target.failures = lastedMs >= SETTLED_MS ? 0 : target.failures + 1;

@@ -11,7 +11,7 @@ export class BoundedTimeCache<T extends NonNullable<unknown>> {
 
   /** @param onHit called when `get` finds an entry. */
   constructor(bounds: { readonly max: number; readonly ttl: number }, onHit = () => {}) {
-    // With `max`, the cache would allocate all of its entries at once.
+    // Use `maxSize`, because with `max` the cache would allocate all of its entries up front.
     const size = { maxSize: bounds.max, sizeCalculation: () => 1, ttl: bounds.ttl };
     // A duplicate does not extend an entry's life: the TTL counts from when the message was first
     // seen.

@@ -44,7 +44,10 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
    * make this node keep announcing messages that it cannot serve.
    */
   const distrusted = new Set<string>();
-  /** Whether the outer signature is valid; null until a peer asks for the message. */
+  /**
+   * Whether the GossipSub signature of each message received directly from its author is valid.
+   * Null until a peer requests the message, which triggers the verification.
+   */
   const firstHand = new WeakMap<RPC.Message, boolean | null>();
 
   const validate = router.validateReceivedMessage.bind(router);

@@ -8,7 +8,7 @@ import { latin1, peerIdFromCanonicalMultihash, toLibp2pPeerId, toPeerId } from "
 import { COST_MS } from "../options.ts";
 import { fastMessageId, IWANT_IDS_MAX } from "./router-options.ts";
 
-/** The parts of GossipSub that its published interface leaves out but its class has. */
+/** The members of the GossipSub class that its published interface omits. */
 export interface Router extends GossipSub {
   readonly mesh: ReadonlyMap<string, Set<string>>;
   readonly peers: ReadonlyMap<string, unknown>;
@@ -16,7 +16,10 @@ export interface Router extends GossipSub {
   readonly score: { rejectInvalidMessage(from: string, topic: string): void };
   /** Opens a stream to the peer, unless there is one. */
   onPeerConnected(peer: Libp2pPeerId, connection: Connection): void;
-  /** @param rpcs made by `asInboundStream` */
+  /**
+   * Reads and handles a peer's RPCs.
+   * @param rpcs must be wrapped by `asInboundStream`
+   */
   pipePeerReadStream(from: Libp2pPeerId, rpcs: AsyncIterable<Uint8Array>): Promise<void>;
   handleReceivedRpc(from: Libp2pPeerId, rpc: RPC): Promise<void>;
   reportMessageValidationResult(id: string, from: string, result: TopicValidatorResult): void;
@@ -163,7 +166,7 @@ function costOf({ messages, control }: RPC, seen: { has(id: string): boolean }):
   return workMs;
 }
 
-/** GossipSub reads a stream's RPCs from its `source`. */
+/** Wraps RPCs as a stream for GossipSub, which reads them from the `source` property. */
 export function asInboundStream(rpcs: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   return Object.assign(rpcs, { source: rpcs });
 }
@@ -174,7 +177,8 @@ function takeOverStreams(router: Router & Internals, rules: GuardRules): void {
     if (peer !== null)
       void router.pipePeerReadStream(from, asInboundStream(rules.read(peer, stream)));
   };
-  // GossipSub opens streams one after the other: a peer that never answers would hold up all.
+  // GossipSub opens its outbound streams sequentially, so one unresponsive peer would block all the
+  // others.
   const open = router.createOutboundStream.bind(router);
   const opening = new Set<string>();
   router.createOutboundStream = async (to, connection) => {
@@ -196,7 +200,8 @@ function refusalOf(message: RPC.Message, rules: GuardRules): GossipRefusalReason
   if (seqno?.length !== 8 || signature?.length !== 64) return "malformed_envelope";
   const author = from === undefined ? null : peerIdFromCanonicalMultihash(from);
   if (author === null) return "malformed_envelope";
-  // The forwarder may not know of the ban yet and is not to blame.
+  // Refuse a banned author's message without blaming the forwarder, which may not know of the ban
+  // yet.
   if (rules.isBanned(author)) return "author_banned";
   // This node's own message has come back through a loop, and needs no validation.
   if (author === rules.self) return "own";

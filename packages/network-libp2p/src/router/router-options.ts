@@ -66,10 +66,10 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
     // cache, so a peer cannot use it to suppress another's message.
     fastMsgIdFn: fastMessageId,
     msgIdToStrFn: latin1,
-    // The author knows its own message already.
+    // Do not deliver this node's own messages back to it.
     emitSelf: false,
-    // A vote goes to every subscriber at once: one hop instead of several, and a peer
-    // outside the mesh is not left to the next heartbeat.
+    // Send each vote to every subscriber directly. That takes one hop instead of several, and peers
+    // outside the mesh need not wait for the next heartbeat.
     floodPublish: true,
     // Encodes a message once for all peers.
     batchPublish: true,
@@ -88,13 +88,15 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
     // Process one RPC per peer at a time, so that a flood causes backpressure on its own stream.
     awaitRpcHandler: true,
     awaitRpcMessageHandler: true,
-    // Without it one peer could plant any number of topics (20,000 were seen) in memory.
+    // Allow only the vote topic. Otherwise one peer could fill memory with subscriptions to
+    // arbitrary topics.
     allowedTopics: [topic],
     maxTopicBytesPerPeer: 16 * 1_024,
-    // Finite: the default allows thousands of sub-messages of each kind in one RPC.
+    // Limit what one RPC may contain, because the defaults allow thousands of sub-messages of each
+    // kind.
     decodeRpcLimits: {
       maxSubscriptions: 16,
-      // No honest RPC has more: an answer to an IWANT has the most.
+      // The largest honest RPC is the reply to an IWANT request, which fits this limit.
       maxMessages: IWANT_IDS_MAX + 16,
       maxIhaveMessageIDs: 5_000,
       maxIwantMessageIDs: 1_024,
@@ -117,7 +119,7 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
       gossipThreshold: SCORE_GOSSIP,
       publishThreshold: SCORE_PUBLISH,
       graylistThreshold: SCORE_GRAYLIST,
-      // Unattainable: peer exchange stays off on the receiving side too.
+      // No peer can reach this score, so peer exchange is disabled on the receiving side too.
       acceptPXThreshold: 1_000_000,
       opportunisticGraftThreshold: 1,
     },
@@ -129,24 +131,27 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
       IPColocationFactorWeight: 0,
       IPColocationFactorThreshold: 10,
       IPColocationFactorWhitelist: new Set<string>(),
-      // Off: an overloaded honest trustee breaks IWANT promises too, and must still be heard.
+      // Disable the behaviour penalty. An overloaded honest trustee may also fail to serve the
+      // messages that it announced, and must not be ignored for that.
       behaviourPenaltyWeight: 0,
       decayInterval: SECOND_MS,
       decayToZero: 0.01,
-      // Long enough that a peer cannot reset its score by reconnecting.
+      // Keep a disconnected peer's score long enough that it cannot reset the score by
+      // reconnecting.
       retainScore: 10 * 60 * SECOND_MS,
       topics: {
         [topic]: {
           topicWeight: 1,
-          // Time in the mesh and first deliveries earn a little, so that a single
-          // misjudged message does not cost an honest peer its place.
+          // Time in the mesh and first deliveries earn a small positive score, so that one wrongly
+          // rejected message does not remove an honest peer from the mesh.
           timeInMeshWeight: 0.05,
           timeInMeshQuantum: SECOND_MS,
           timeInMeshCap: 300,
           firstMessageDeliveriesWeight: 0.2,
           firstMessageDeliveriesDecay: 0.98,
           firstMessageDeliveriesCap: 100,
-          // Off: votes come in bursts, and a peer with nothing to deliver is not at fault.
+          // Disable the penalty for delivering too few messages, because votes come in bursts, and
+          // an idle peer is not at fault.
           meshMessageDeliveriesWeight: 0,
           meshMessageDeliveriesDecay: 0.5,
           meshMessageDeliveriesCap: 100,

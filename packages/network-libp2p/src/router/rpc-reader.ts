@@ -61,7 +61,7 @@ export class RpcReader {
     }
   }
 
-  /** Waits before the budget of the stream's peer is tried again. */
+  /** Waits before the peer's rate limit is checked again. Throws if the stream has ended. */
   async #wait(stream: Stream): Promise<void> {
     if (stream.status !== "open") throw new Error("the stream has ended");
     this.#onWait(WAIT_MS);
