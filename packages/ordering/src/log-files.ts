@@ -73,8 +73,8 @@ export class LogFiles implements CharterStore, CharterProposals {
   });
 
   /**
-   * Whether readers should see this violation. The state also holds excused silences, which are
-   * hidden.
+   * Whether readers should see this violation. The state also holds missed votes that were excused,
+   * which are hidden.
    */
   protected isHeldAgainst(violation: Violation): boolean {
     if (violation.type !== "SILENT_FAILURE") return true;

@@ -44,11 +44,11 @@ export interface LogOrderingDependencies
   readonly first: Charter;
   /** Where a failing job is reported, for the check `jobs`. Without it, failures are only logged. */
   readonly problems?: Problems | undefined;
-  /** Default: the SQLite files in `directory`. */
+  /** The stores for blocks and state. Defaults to the SQLite files in `directory`. */
   readonly storage?: LogStorage | undefined;
   /**
-   * Must give different bytes at each start, or rejoining is unsafe. Default: the system's random
-   * generator.
+   * The source of the start-up nonce. It must give different bytes at each start, or a node that
+   * lost its journal could contradict itself. Defaults to the system's random generator.
    */
   readonly randomBytes?: ((length: number) => Uint8Array) | undefined;
   /** Lets the process's other work run between two blocks. Default: `setImmediate`. */
@@ -128,7 +128,7 @@ export class LogOrdering implements Ordering {
     };
   }
 
-  /** Available only after `load`. */
+  /** This node's copy of the ledger. Available only after `load`. */
   get ledger(): LogLedger {
     return this.#loaded.ledger;
   }
@@ -241,7 +241,10 @@ export class LogOrdering implements Ordering {
     return mempool;
   }
 
-  /** Rejects if the disk fails, because a node that cannot write its journal must exit. */
+  /**
+   * Runs the log until the signal aborts. Rejects if the disk fails, because a node that cannot
+   * write its journal must exit.
+   */
   async run(options: Options): Promise<void> {
     const { store, gossip } = this.#deps;
     const { application, events } = this.#wired;
@@ -252,8 +255,8 @@ export class LogOrdering implements Ordering {
     this.#network.refresh(store);
     const withoutWaiting = { signal: AbortSignal.abort() };
     const watch = (txId: TxId): void => {
-      // Skip this during a large backlog. The courier starts watching later results as the oldest
-      // are confirmed.
+      // Do not watch the contract for this result during a large backlog. Later results are watched
+      // as the oldest are confirmed.
       if (this.deliverer.undelivered <= LIMITS.watchedResultsMax)
         void this.#wired.node.lookAtContract(txId, withoutWaiting);
     };
@@ -262,13 +265,16 @@ export class LogOrdering implements Ordering {
     const background = runTogether([delivering, reporter, stranded, poll], options);
     const handling = this.#handleEvents(options);
     await Promise.race([handling, background]);
-    // A component has ended without an abort. Returning makes the node stop.
+    // A component has ended although the signal was not aborted. Returning makes the node stop.
     if (!options.signal.aborted) return;
     await Promise.all([handling, background]);
     application.commit();
   }
 
-  /** A node that has diverged handles no more events. It keeps running, to report that. */
+  /**
+   * Runs the event loop. If this node's state diverges from the quorum's, it handles no more
+   * events, but keeps running to report that.
+   */
   async #handleEvents(options: Options): Promise<void> {
     const { application, events, mempool } = this.#wired;
     await this.#divergence.guard(() => events.run(options));
@@ -298,7 +304,7 @@ export class LogOrdering implements Ordering {
     return [log, this.#parts.wired?.reporter.withAnchors(ledger) ?? ledger];
   }
 
-  /** Null before `load`. */
+  /** The log's status. Null before `load`. */
   status(): LogStatus | null {
     const replica = this.#parts.loaded?.driver.replica;
     if (replica === undefined) return null;
@@ -320,8 +326,8 @@ export class LogOrdering implements Ordering {
   }
 
   /**
-   * Handles ids that this node has seen in the contract. A claim is confirmed only if the contract
-   * holds the claimed value.
+   * Handles ids that this node has seen in the contract. A result is confirmed only if the contract
+   * holds the value that the log decided.
    */
   #onRecorded(txIds: ReadonlySet<TxId>): void {
     const matching: TxId[] = [];

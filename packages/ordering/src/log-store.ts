@@ -14,7 +14,7 @@ import type { TallyDependencies } from "./replicated/tally-state.ts";
 
 export interface LogStoreDependencies extends TallyDependencies, RosterDependencies {
   readonly storage?: LogStorage | undefined;
-  /** Returns undefined until the node has started. */
+  /** Returns the mempool, or undefined until the node has started. */
   readonly mempool: () => Mempool | undefined;
 }
 
@@ -77,7 +77,10 @@ export class LogStore extends LogFiles implements LocalLog, OrderedTally {
     this.#deps.mempool()?.accuse(entry, options) ??
     Promise.reject(refused("the log has not begun"));
 
-  /** Under rules version 1 no block holds receipts, so they stay with this node. */
+  /**
+   * Queues refusal receipts for this node's next block. Under rules version 1, blocks can't hold
+   * receipts, so they are only kept in this node's memory.
+   */
   recordReceipts: OrderedTally["recordReceipts"] = async (receipts) => {
     const reports = this.#deps.mempool()?.reports;
     if (reports?.isOn) reports.addReceipts(receipts);

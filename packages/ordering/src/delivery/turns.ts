@@ -30,7 +30,7 @@ interface Open {
  */
 export class Turns implements OpenOutcomes {
   readonly #deps: TurnsDependencies;
-  /** Oldest first. */
+  /** The results and aborts that await delivery, oldest first. */
   readonly #open = { results: new Map<TxId, Open>(), aborts: new Map<TxId, Open>() };
   readonly #added = { results: 0, aborts: 0 };
   #restartedAtMs = Number.NEGATIVE_INFINITY;

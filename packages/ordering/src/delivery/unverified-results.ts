@@ -19,7 +19,7 @@ const STORED_MAX = 1_000;
  */
 export class UnverifiedResults {
   readonly #blocks: BlockLog;
-  /** Oldest first. */
+  /** The ids of the unverified results, oldest first. */
   readonly #txIds: Set<TxId>;
   #hasChanged = false;
 
@@ -32,7 +32,10 @@ export class UnverifiedResults {
     return this.#txIds;
   }
 
-  /** @returns false if there is no room */
+  /**
+   * Adds a result to the list.
+   * @returns false if the list is full
+   */
   add(txId: TxId): boolean {
     if (this.#txIds.size >= KEPT_MAX) return false;
     this.#txIds.add(txId);
@@ -40,7 +43,10 @@ export class UnverifiedResults {
     return true;
   }
 
-  /** @returns whether the id was in the list */
+  /**
+   * Removes a result from the list.
+   * @returns whether it was listed
+   */
   delete(txId: TxId): boolean {
     const wasThere = this.#txIds.delete(txId);
     this.#hasChanged ||= wasThere;

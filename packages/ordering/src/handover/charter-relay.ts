@@ -48,13 +48,19 @@ export class CharterRelay {
     this.#deps = dependencies;
   }
 
-  /** @param epoch the epoch of the newest charter that the peer has verified */
+  /**
+   * Records which charter a peer has, and sends it the next one if it lags.
+   * @param epoch the epoch of the newest charter that the peer has verified
+   */
   onEpoch(peer: PeerId, epoch: number): void {
     this.#epochs.set(peer, epoch);
     this.#serve(peer, epoch);
   }
 
-  /** Call it every few seconds, because a peer does not repeat its epoch. */
+  /**
+   * Resends charters to the peers that still lack them. Call it every few seconds, because a peer
+   * does not repeat its epoch.
+   */
   beat(): void {
     for (const [peer, epoch] of this.#epochs) this.#serve(peer, epoch);
   }

@@ -9,7 +9,10 @@ export function readHalt(blocks: BlockLog): Epoch | null {
   return blocks.notes<Epoch | null>("halt", "")[0] ?? null;
 }
 
-/** @param epoch null lets the node sign again */
+/**
+ * Stores the operator's request to halt this node.
+ * @param epoch the current charter's epoch, or null to let the node sign again
+ */
 export function writeHalt(blocks: BlockLog, epoch: Epoch | null): void {
   blocks.note("halt", "", epoch);
 }

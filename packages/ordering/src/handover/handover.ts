@@ -80,7 +80,10 @@ export class Handover {
     this.#relay.onEpoch(from, note.epoch);
   }
 
-  /** @returns the estimated CPU cost of handling the message, in ms */
+  /**
+   * Handles a charter that a peer has sent.
+   * @returns the estimated CPU cost of handling the message, in ms
+   */
   onCharter(from: PeerId, { signed }: NoteOf<"charter">): number {
     this.#relay.onCharter(from, signed);
     return COST_MS.fault * (1 + signed.signatures.length);

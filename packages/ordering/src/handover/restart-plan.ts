@@ -3,13 +3,13 @@ import type { Charter, LogRestart, PeerId } from "@quorate/core";
 import type { Survey } from "./survey.ts";
 
 export interface RestartPlan {
-  /** The last block to keep. */
+  /** The last block that the restarted log keeps. */
   readonly restart: LogRestart;
   /** Trustees that have not halted at this node's last final block. They may have a later block. */
   readonly missing: readonly PeerId[];
   /**
-   * How many more trustees of the next charter must halt at that block before the restarted log has
-   * a quorum.
+   * How many more trustees of the next charter must halt at the last kept block before the
+   * restarted log has a quorum.
    */
   readonly signersLacking: number;
   /**

@@ -20,7 +20,9 @@ export interface SegmentKeeperDependencies {
  */
 export class SegmentKeeper {
   readonly #deps: SegmentKeeperDependencies;
-  /** The segment that the stored journal belongs to. */
+  /**
+   * The log segment (the blocks between two restarts) that the stored consensus journal belongs to.
+   */
   #journalSegment: number;
   #haltedUnder: Epoch | null = null;
 
@@ -88,7 +90,8 @@ export class SegmentKeeper {
   #enter(segment: Epoch, height: number): Journal | null {
     const { store, logger } = this.#deps;
     const { blocks } = store;
-    // In an earlier segment the node only fetches blocks.
+    // In a segment older than its journal, the node signs nothing and only fetches blocks, so an
+    // empty journal is enough.
     if (segment < this.#journalSegment) return emptyJournal(height);
     const stored = blocks.loadJournal();
     if (segment === this.#journalSegment) return stored;

@@ -18,8 +18,8 @@ export interface StatusBoardDependencies {
 export type Report = Omit<NoteOf<"status">, "kind" | "epoch">;
 
 /**
- * A peer counts as up to date if it has the blocks that this node had this many status beats ago.
- * The peer's last heartbeat may be two beats old.
+ * A peer counts as up to date if it has the blocks that this node had this many periodic status
+ * updates ago. The peer's last heartbeat may be two updates old.
  */
 const LAG_BEATS = 3;
 
@@ -27,7 +27,7 @@ const LAG_BEATS = 3;
 export class StatusBoard {
   readonly #deps: StatusBoardDependencies;
   readonly #reports = new Map<PeerId, Report>();
-  /** This node's heights at its last beats, oldest first. */
+  /** This node's block heights at its last few status updates, oldest first. */
   #heights: readonly number[] = [];
 
   constructor(dependencies: StatusBoardDependencies) {

@@ -18,8 +18,8 @@ export interface StrandedClaimsDependencies {
   readonly charters: NodeCharters;
   readonly attest: (txId: TxId) => void;
   /**
-   * How long to wait after a claim's charter has expired before reporting the claim as expired.
-   * Default: an hour.
+   * How long to wait, after the charter of an undelivered result has expired, before reporting the
+   * result as undeliverable. Defaults to an hour.
    */
   readonly expiryPatienceMs?: number | undefined;
 }

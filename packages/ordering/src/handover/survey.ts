@@ -25,8 +25,8 @@ export interface Survey {
   /** The last final block. */
   readonly final: LogRestart;
   /**
-   * The block above `final` that a halted node has provably locked. If there are several, the one
-   * with the highest round.
+   * The block after the last final one that a halted node has provably locked, and that may
+   * therefore be final elsewhere. If there are several, the one with the highest round.
    */
   readonly locked: LogRestart | null;
   /** The trustees that sign the next block. */
@@ -35,7 +35,10 @@ export interface Survey {
   readonly nodes: ReadonlyMap<PeerId, NodeStatus>;
 }
 
-/** Null if the node has not run this release yet. */
+/**
+ * Reads the log status that the running node last stored. Null if the node has not run this release
+ * yet.
+ */
 export function readSurvey(blocks: BlockLog): Survey | null {
   return blocks.notes<Survey>("survey", "")[0] ?? null;
 }

@@ -2,7 +2,10 @@ import type { Deliverer } from "../delivery/deliverer.ts";
 import type { LocalLog } from "../peers/local-log.ts";
 import type { ReplicatedLedger } from "../replicated/ledger.ts";
 
-/** Commits what the executed blocks have written. The state must never be ahead of the blocks on disk. */
+/**
+ * Commits the state changes of the executed blocks. The stored state must never be ahead of the
+ * blocks on disk.
+ */
 export function commitState(store: LocalLog, ledger: ReplicatedLedger, deliverer: Deliverer): void {
   const { state, blocks, tally } = store;
   state.db.begin();

@@ -53,7 +53,10 @@ export class EventLoop {
     return this.#clock.monotonicMs() - (this.#heardMs.get(peer) ?? -Infinity) < HEARD_MS;
   }
 
-  /** Rejects when the disk fails, or the state has diverged. */
+  /**
+   * Processes events until the signal aborts. Rejects if the disk fails, or this node's state has
+   * diverged from the quorum's.
+   */
   async run(options: Options): Promise<void> {
     const { driver, ledger, snapshots, store } = this.#parts;
     const application = this.#application;
@@ -85,7 +88,10 @@ export class EventLoop {
     }
   }
 
-  /** Call it when `run` has ended, so that no peer's stream waits for an answer. */
+  /**
+   * Releases the senders of all queued packets. Call it after `run` has ended, so that no peer's
+   * stream stays blocked.
+   */
   releaseSenders(): void {
     for (const { onHandled } of this.#queue.splice(0)) onHandled?.(0);
   }
@@ -101,7 +107,10 @@ export class EventLoop {
     this.#enqueue({ event: { kind: "connected", peer } });
   }
 
-  /** @returns the estimated CPU cost of handling the message, in ms */
+  /**
+   * Handles one message from a peer.
+   * @returns its estimated CPU cost, in ms
+   */
   async receive(from: PeerId, data: Uint8Array, { signal }: Options): Promise<number> {
     const { divergence, stateNotes, store } = this.#parts;
     if (divergence.isFound) return COST_MS.packet;
@@ -130,7 +139,8 @@ export class EventLoop {
     if (nowMs >= this.#application.commitDueMs) this.#application.commit();
     if (nowMs >= this.#beatDueMs) {
       this.#beatDueMs = nowMs + BEAT_MS;
-      // A peer is not silent while its packet waits here, because its next one is not read yet.
+      // Count a peer with a queued packet as online. It only seems silent because its next packet
+      // is not read until this one is handled.
       for (const { event } of this.#queue)
         if (event.kind === "packet") store.roster.onPacket(event.from);
       store.roster.beat();

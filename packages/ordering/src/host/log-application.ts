@@ -36,7 +36,10 @@ export class LogApplication implements Application {
   readonly #emptyBlocks: EmptyBlocks;
   readonly #logPace = new LogPace();
   #commitDueMs = Infinity;
-  /** When this node last proposed, by the monotonic clock. Kept only while it traces. */
+  /**
+   * When this node last proposed a block, on the monotonic clock. Recorded only if tracing is
+   * enabled.
+   */
   #proposedAtMs: number | undefined;
 
   constructor(parts: LogParts, dependencies: LogApplicationDependencies) {
@@ -109,8 +112,8 @@ export class LogApplication implements Application {
       confirmed: executed.confirmed.map(({ txId }) => txId),
     });
     const { changes, written } = executed;
-    // A block with only receipts counts as empty, because a Byzantine trustee can sign any number
-    // of them.
+    // A block with only refusal receipts counts as empty, because a Byzantine trustee can sign any
+    // number of them.
     if (written.length === 0 && changes.every(({ kind }) => kind === "receipts"))
       this.#emptyBlocks.count();
     mempool.onExecuted(executed, block.proposer === self);
@@ -158,8 +161,8 @@ export class LogApplication implements Application {
     const { store, deliverer, handover, network } = this.#parts;
     deliverer.onChanges(changes);
     store.publish(changes);
-    // Review guests before refreshing the network, so that a trustee that leaves the committee
-    // keeps its connections.
+    // Update the list of non-signing followers ("guests") before refreshing the network, so that a
+    // trustee that leaves the committee keeps its connections.
     if (changes.some(({ kind }) => kind === "config")) handover.review();
     if (changes.some(({ kind }) => kind === "ban" || kind === "config")) network.refresh(store);
   }
@@ -171,7 +174,8 @@ export class LogApplication implements Application {
   skipFrom(height: number): Event {
     const { store, node, mempool, poll, gate } = this.#parts;
     const { head, committee } = store.tally;
-    // The skipped blocks may hold votes of this node that it does not remember (I6).
+    // The blocks that the snapshot skipped may hold votes that this node cast and has forgotten. It
+    // must not contradict them (invariant I6).
     node.noteGaps();
     mempool.onSnapshot();
     poll.wake();
@@ -183,8 +187,8 @@ export class LogApplication implements Application {
 
   commit(): void {
     const { store, ledger, deliverer, snapshots } = this.#parts;
-    // An interrupted snapshot installation leaves a head without its ids, which must not be
-    // committed.
+    // Do not commit while a snapshot is being installed, because the state may then have the
+    // snapshot's head without its transactions.
     if (snapshots.isInstalling) return;
     this.#commitDueMs = Infinity;
     commitState(store, ledger, deliverer);

@@ -22,7 +22,10 @@ export function isInStep(
   return level.length >= quorumSizeOf(committee.length);
 }
 
-/** @param nowMs by the monotonic clock */
+/**
+ * The log's status for the API.
+ * @param nowMs the current time on the monotonic clock
+ */
 export function logStatus(
   replica: Replica,
   tally: ReplicatedTally,
@@ -31,7 +34,8 @@ export function logStatus(
 ): Omit<LogStatus, "hasDiverged" | "snapshotHeight" | "signing" | "undelivered"> {
   const { self, peers, height, round, activeMs } = replica;
   const { committee, witnesses } = tally;
-  // Use the lead that f + 1 members report, because a single peer can claim any height.
+  // Measure how far this node is behind by the height that f + 1 members report, because a single
+  // peer can claim any height.
   const leads = committee
     .map((member) => (peers.get(member)?.height ?? 0) - height)
     .sort((a, b) => b - a);

@@ -23,10 +23,10 @@ export function claimJournal(blocks: BlockLog, self: PeerId, logger: Logger): Jo
 }
 
 /**
- * Whether the node's files may have been restored from an older copy. Its tally could then show a
- * claim that has since expired, and its outcome journal could lack the abort that it signed (I3).
- * This becomes false once all connected trustees have replied without a later statement, or the
- * node has caught up and rejoined.
+ * Whether the node's files may have been restored from an older backup. Its tally could then show a
+ * result as deliverable that has since expired, and its outcome journal could lack the abort that
+ * it signed (invariant I3). This becomes false once all connected trustees have replied without
+ * knowing a later consensus vote of this node, or the node has caught up and rejoined.
  */
 export function mayBeRestored(
   { self, standing, committee, peers }: Replica,

@@ -17,7 +17,8 @@ export interface ReplayDependencies extends StoredState {
 export async function replay(dependencies: ReplayDependencies): Promise<void> {
   const { blocks, tally, own, commit } = dependencies;
   checkFilesFit(dependencies);
-  // The last commit may have come between a block and its snapshot.
+  // The previous process may have stopped after committing a block, but before taking the snapshot
+  // that was due.
   if (own.isDue) await own.take();
   for (;;) {
     const page = blocks.from(tally.head.height + 1);
@@ -42,7 +43,7 @@ function nextBlock(json: string, { tally, directory }: ReplayDependencies): Bloc
     const isWhole = statements.length === 0 || statements[0]?.hash === hashOf(block);
     if (isWhole && block.parent === hash) return block;
   } catch {
-    // Unreadable text is damage too.
+    // A block that can't be parsed is reported as damaged too.
   }
   throw new Error(`block ${height + 1} in log.db is damaged: ${remedyFor(directory)}`);
 }
@@ -54,7 +55,8 @@ function remedyFor(directory: string): string {
 function checkFilesFit({ blocks, tally, own, directory }: ReplayDependencies): void {
   const { height } = tally.head;
   const remedy = remedyFor(directory);
-  // An installed snapshot comes without its last block.
+  // The state's last block must be in `log.db`, unless the state came from a snapshot, which does
+  // not include that block.
   const needsBlock = height > (own.last?.height ?? 0);
   if (needsBlock && blocks.from(height).length === 0)
     throw new Error(`log.db is older than state.db: ${remedy}`);

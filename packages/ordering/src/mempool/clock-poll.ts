@@ -27,13 +27,16 @@ export interface ClockPollDependencies {
   readonly store: LocalLog;
   readonly mempool: Mempool;
   /**
-   * While a snapshot is being installed the state is incomplete, so it cannot tell which timers are
-   * running.
+   * Tells whether a snapshot is being installed. The state is incomplete then, and does not show
+   * which timers are running.
    */
   readonly snapshots: { readonly isInstalling: boolean };
 }
 
-/** The timers that need a poll. The `day` timer decides no outcome, so it needs none. */
+/**
+ * The timers whose end requires polling the peers for pending votes. The `day` timer decides no
+ * outcome, so it is not listed.
+ */
 const POLLED = ["settle", "deadline"] as const;
 type Polled = (typeof POLLED)[number];
 type PolledMarks = Record<Polled, number>;
@@ -44,7 +47,7 @@ interface Polling {
   dueMs: number;
   /** When the outstanding poll was sent, or null if there is none. */
   sentAtMs: number | null;
-  /** Consecutive polls whose reply did not advance the peer's marks. */
+  /** Consecutive polls whose reply covered no further block heights. */
   fruitless: number;
 }
 
@@ -99,7 +102,10 @@ export class ClockPoll {
     }
   }
 
-  /** Call it after each block, which may have started or ended timers. */
+  /**
+   * Schedules a check for due polls. Call it after each block, which may have started or ended
+   * timers.
+   */
   wake(): void {
     this.#news.tell();
   }
@@ -114,8 +120,8 @@ export class ClockPoll {
   }
 
   /**
-   * Replies with this node's pending votes. The reply has lower marks than the poll if this node
-   * lacks blocks, or the votes do not all fit.
+   * Replies to a poll with this node's pending votes. The reply covers lower block heights than
+   * requested if this node lacks blocks, or the votes do not all fit.
    * @returns the estimated CPU cost, in ms
    */
   onPoll(from: PeerId, poll: NoteOf<"poll">): number {
@@ -234,7 +240,10 @@ export class ClockPoll {
     return null;
   }
 
-  /** Whether the vote could prevent the claim or the abort that follows when this timer ends. */
+  /**
+   * Whether the vote could change the outcome when this timer ends, by preventing the result's
+   * delivery or the abort.
+   */
   #matters(clock: Polled, { vote }: VerifiedVote): boolean {
     const { status, record } = this.#deps.store.tally.tx(vote.txId).snapshot;
     if (clock === "deadline") return status === "COLLECTING";

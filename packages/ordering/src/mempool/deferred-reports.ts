@@ -3,17 +3,22 @@ import type { Clock } from "@quorate/ports";
 import type { LocalLog } from "../peers/local-log.ts";
 
 /**
- * How long a report waits for the blocks that votes cause, in ms: until no vote has been ordered for
- * `quiet`, and at most for `longest`. That leaves 2 s for its own blocks within a lag of 10 s.
+ * How long a report may be deferred in the hope that votes cause blocks anyway, in ms. It is due
+ * once no vote has been ordered for `quiet`, and at the latest after `longest`. That leaves 2 s for
+ * its own blocks, within a total lag of 10 s.
  */
 const WAIT_MS = { quiet: 3_000, longest: 8_000 } as const;
 
-/** Maximum ids that `mayDecide` reads. With more, so many blocks are made that nothing is saved. */
+/**
+ * Maximum ids that `mayDecide` reads. With more ids, the log is busy enough that deferring their
+ * report would save no blocks.
+ */
 const READ_MAX = 100;
 
 /**
- * Whether the end of the deadlines that began in the blocks (`after`, `through`] may decide an id.
- * The deadline of an id that is already claimed or aborted only records who has not voted.
+ * Whether any id whose deadline started at a height above `after` and up to `through` may still be
+ * undecided. For a decided id, the deadline only records which trustees did not vote, so reporting
+ * it is not urgent.
  */
 export function mayDecide(
   { state, tally }: Pick<LocalLog, "state" | "tally">,
@@ -29,13 +34,16 @@ export function mayDecide(
 }
 
 /**
- * Decides when the reports that no client waits for ask for blocks of their own. A report needs the
- * blocks of f + 1 proposers, so while votes cause blocks anyway, it rides on those. Every block of
- * this node has all its reports, whether they are due or not.
+ * Defers this node's non-urgent reports to the log, such as confirmations, to avoid creating blocks
+ * just for them. A report needs blocks from f + 1 proposers, which votes often cause anyway. Any
+ * block that this node proposes includes all its reports, even those not yet due.
  */
 export class DeferredReports {
   readonly #clock: Clock;
-  /** The heights of the unreported deadline marks, each with when it began to wait. Oldest first. */
+  /**
+   * The block heights whose deadlines have ended but are not reported yet, each with the time at
+   * which it was deferred. Oldest first.
+   */
   readonly #deadlines = new Map<number, number>();
   #votesOrderedAtMs = -Infinity;
 
@@ -48,7 +56,10 @@ export class DeferredReports {
     return Math.min(sinceMs + WAIT_MS.longest, this.#votesOrderedAtMs + WAIT_MS.quiet);
   }
 
-  /** When the ended deadlines are due. Unless they were deferred, that is in the past. */
+  /**
+   * When this node must request a block to report its ended deadlines. If none was deferred, the
+   * time is in the past.
+   */
   get deadlinesDueMs(): number {
     const [sinceMs = -Infinity] = this.#deadlines.values();
     return this.dueMs(sinceMs);
@@ -58,7 +69,11 @@ export class DeferredReports {
     this.#votesOrderedAtMs = this.#clock.monotonicMs();
   }
 
-  /** @param isUrgent makes the earlier deadlines due as well, because one mark reports them all */
+  /**
+   * Notes that the deadlines started up to this height have ended.
+   * @param isUrgent makes the earlier deadlines due too, because one reported height covers them
+   * all
+   */
   addDeadlines(height: number, isUrgent: boolean): void {
     if (isUrgent) this.#deadlines.clear();
     this.#deadlines.set(height, isUrgent ? -Infinity : this.#clock.monotonicMs());

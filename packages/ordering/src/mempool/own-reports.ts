@@ -30,7 +30,10 @@ const WAITING_RECEIPTS_MAX = 200;
  */
 const RECEIPTS_PAUSE_MS = 10_000;
 
-/** What this trustee will report in its next blocks: transaction hashes, its receipts, and an anchor. */
+/**
+ * The reports that this trustee will put in its next blocks: chain transaction hashes, its refusal
+ * receipts, and the ledger checkpoint that is anchored in the contract.
+ */
 export class OwnReports {
   readonly #deps: OwnReportsDependencies;
   readonly #places = new Map<TxId, RecordPlace>();
@@ -68,7 +71,10 @@ export class OwnReports {
     for (const txId of txIds) this.#places.delete(txId);
   }
 
-  /** @throws StoreError if too many receipts are already waiting */
+  /**
+   * Queues refusal receipts for this node's next block.
+   * @throws StoreError if too many receipts are already waiting
+   */
   addReceipts(receipts: readonly Receipt[]): void {
     const { store, self, onWork } = this.#deps;
     if (this.#receipts.length >= WAITING_RECEIPTS_MAX)
@@ -82,8 +88,9 @@ export class OwnReports {
   }
 
   /**
-   * @param anchor an anchor that is final in the contract, matches this node's ledger, and has no
-   * ledger entry yet
+   * Sets the ledger anchor to report.
+   * @param anchor a checkpoint that is final in the contract, matches this node's ledger, and has
+   * no ledger entry yet
    */
   setAnchor(anchor: Anchor | null): void {
     this.#anchor = anchor;

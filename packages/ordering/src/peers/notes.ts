@@ -73,7 +73,7 @@ const NOTES = {
    * is detected.
    */
   echo: fieldsOf({ presence }),
-  /** The progress of the sender's log. */
+  /** Reports how far the sender's log has progressed. */
   status: fieldsOf({
     /** The epoch of the newest charter that the sender has found in the contract. */
     epoch: wholeNumber,
@@ -82,10 +82,10 @@ const NOTES = {
     height: wholeNumber,
     hasJournal: trueOrFalse,
     isHalted: trueOrFalse,
-    /** If the sender is halted, the PREPAREs that prove its lock on the next block. */
+    /** If the sender is halted, the PREPARE votes that prove which next block it has locked. */
     lock: readStatements,
   }),
-  /** The first charter that the receiver lacks. */
+  /** Carries the first charter that the receiver lacks. */
   charter: fieldsOf({ signed: readCharter }),
   /**
    * A request to sign a batch. A batch of aborts is sent a second time, with the collected

@@ -11,7 +11,7 @@ export interface PeerNetworkDependencies {
 }
 
 /**
- * How many status beats may pass without a quorum before more peers are connected. It gives a
+ * How many periodic checks may pass without a quorum before more peers are connected. It gives a
  * starting node time to connect.
  */
 const PATIENCE_BEATS = 3;
@@ -43,7 +43,10 @@ export class PeerNetwork {
     this.refresh(store);
   }
 
-  /** @param to null: all linked peers */
+  /**
+   * Sends a message to one peer.
+   * @param to null sends it to all linked peers
+   */
   send(to: PeerId | null, json: string, everywhere = false): void {
     const data = utf8(json);
     for (const peer of to ? [to] : this.#linked)

@@ -50,8 +50,8 @@ export class Roster {
   }
 
   /**
-   * Treats a consensus packet as a sign that the peer is online. That also holds after a silence,
-   * because a peer does not repeat a `hello` that this node has acknowledged.
+   * Treats a consensus packet as a sign that the peer is online. This also brings an offline peer
+   * back, because a peer does not repeat a `hello` that this node has acknowledged.
    */
   onPacket(peer: PeerId): void {
     const { clock, link } = this.#deps;
@@ -61,7 +61,10 @@ export class Roster {
     else if (earlier !== undefined && link.isConnected(peer)) this.#setOnline(peer, earlier);
   }
 
-  /** Greets a peer that has connected. It may be a new process, with another presence. */
+  /**
+   * Sends a `hello` to a peer that has connected. The peer may be a new process, so its old
+   * presence is forgotten.
+   */
   onConnect(peer: PeerId): void {
     this.#silent.delete(peer);
     this.greet(peer);
@@ -134,7 +137,10 @@ export class Roster {
       this.#store.publish([{ kind: "presence", peerId, presence: { ...presence, peerId } }]);
   }
 
-  /** @returns false if this only repeats a peer's known presence */
+  /**
+   * Marks a peer as online, or as offline if `presence` is null.
+   * @returns false if this only repeats the peer's known presence
+   */
   #setOnline(peerId: PeerId, presence: Presence | null): boolean {
     const before = this.#online.get(peerId)?.presence;
     if (presence === null) this.#online.delete(peerId);

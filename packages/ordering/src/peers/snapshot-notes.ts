@@ -29,6 +29,6 @@ export const SNAPSHOT_NOTES = {
   /** The sender's newest certified snapshot, and its two most recent snapshots. */
   snapshots: fieldsOf({ snapshots: listOf(snapshot, 3) }),
   getChunk: fieldsOf({ name }),
-  /** The compressed bytes, or null if the sender lacks them. */
+  /** The reply to `getChunk`: the chunk's compressed bytes, or null if the sender lacks them. */
   chunk: fieldsOf({ name, data: nullable(base64) }),
 };

@@ -20,33 +20,45 @@ export interface StateNotesDependencies {
 }
 
 /**
- * The notes that describe their sender's state, each with how often it is repeated to a peer that
- * acknowledges nothing, in ms. Releases up to 0.4.0 need a `hello` and a `status` at every beat:
- * only a `hello` brings a peer back online there, and they read its height from its `status`.
+ * For each kind of state message, how often it is repeated to a peer that sends no
+ * acknowledgements, in ms. Releases up to 0.4.0 need a `hello` and a `status` at every heartbeat:
+ * only a `hello` marks a peer as online there, and they read its height from its `status`.
  */
 const WITHOUT_ACKS_MS = { hello: 0, status: 0, snapshots: 30_000 } as const;
 type StateKind = keyof typeof WITHOUT_ACKS_MS;
 
 /**
- * How often an unchanged note is repeated to any other peer, in ms. `unacknowledged` leaves time for
- * the peer's next heartbeat, which it sends every 3 s.
+ * How often an unchanged state message is repeated to a peer that sends acknowledgements, in ms.
+ * `unacknowledged` leaves time for the peer's next heartbeat, which it sends every 3 s.
  */
 const REPEAT_MS = { unacknowledged: 3_500, acknowledged: 300_000 } as const;
 
-/** A tag has 48 bits. A collision would only delay one note until it is repeated. */
+/**
+ * The length of a tag, the hash by which a state message is acknowledged: 48 bits in base64. A
+ * collision would only delay one message until it is repeated.
+ */
 const TAG_CHARS = 8;
 const tag = textLike(new RegExp(`^[A-Za-z0-9+/]{${TAG_CHARS}}$`), "a tag");
 const readTag = fieldsOf({ tag });
-/** The limit leaves room for the kinds of later releases. */
+/**
+ * Reads a heartbeat's acknowledgements. The limit of 16 leaves room for kinds of message that later
+ * releases may add.
+ */
 const readAcks = fieldsOf({ acks: listOf(tag, 16) });
 
 /** What this node has exchanged with one peer since they connected. */
 interface Exchanged {
-  /** The newest note of each kind that was sent, with the time on the monotonic clock. */
+  /**
+   * The newest state message of each kind that was sent to the peer: its hash, and the time on the
+   * monotonic clock.
+   */
   readonly sent: Map<StateKind, { readonly tag: string; readonly atMs: number }>;
-  /** The tag of the newest note of each kind that was received. */
+  /** The hash of the newest state message of each kind that was received from the peer. */
   readonly received: Map<StateKind, string>;
-  /** The tags in the peer's last heartbeat. Null if it had no such list, or is outdated. */
+  /**
+   * The message hashes that the peer acknowledged in its last heartbeat. Null if the heartbeat had
+   * no such list, or is outdated.
+   */
   acks: readonly string[] | null;
 }
 
@@ -75,8 +87,9 @@ export class StateNotes {
   }
 
   /**
-   * Call it at every beat with the current note of each kind.
-   * @param to a peer that gets the note in any case, or null for all peers that need it
+   * Sends a state message to the peers that need it. Call it periodically with the current message
+   * of each kind.
+   * @param to a peer that gets the message in any case, or null for all peers that need it
    */
   send(to: PeerId | null, note: StateNote): void {
     const { clock, network } = this.#deps;
@@ -90,7 +103,10 @@ export class StateNotes {
     }
   }
 
-  /** @param to null: all linked peers */
+  /**
+   * Sends a consensus heartbeat with this node's acknowledgements.
+   * @param to null sends it to all linked peers
+   */
   sendHeartbeat(to: PeerId | null, head: Packet): void {
     const { network } = this.#deps;
     for (const peer of to ? [to] : network.linked) {
@@ -99,15 +115,22 @@ export class StateNotes {
     }
   }
 
-  /** @param json the heartbeat as it was received */
+  /**
+   * Stores the acknowledgements in a peer's heartbeat.
+   * @param json the heartbeat as it was received
+   */
   onHeartbeat(from: PeerId, json: unknown): void {
     const read = readAcks(json, "");
     this.#exchangedWith(from).acks = read.ok ? read.value.acks : null;
   }
 
-  /** @param json the note as it was received */
+  /**
+   * Stores the hash of a peer's state message, so that the next heartbeat acknowledges it.
+   * @param json the message as it was received
+   */
   onNote(from: PeerId, note: Note, json: unknown): void {
-    // The echo may name a second process with this key, which then receives the peer's heartbeats.
+    // An `echo` may reveal a second process with this node's key. That process would receive the
+    // peer's heartbeats instead, so discard the acknowledgements as outdated.
     if (note.kind === "echo") this.#exchangedWith(from).acks = null;
     if (!isStateNote(note)) return;
     const { received } = this.#exchangedWith(from);
@@ -116,7 +139,10 @@ export class StateNotes {
     else received.delete(note.kind);
   }
 
-  /** Starts over with a peer, which may have restarted, possibly with another release. */
+  /**
+   * Forgets what was exchanged with a reconnected peer, because it may have restarted, possibly
+   * with another release.
+   */
   onConnect(peer: PeerId): void {
     this.#peers.delete(peer);
   }
@@ -138,7 +164,10 @@ export class StateNotes {
   }
 }
 
-/** The height in a `status` is left out, because each heartbeat has it too. */
+/**
+ * Hashes a state message for acknowledgement. A `status` message's height is left out, because each
+ * heartbeat carries it too.
+ */
 function tagOf(note: StateNote): string {
   const content = JSON.stringify({ ...note, height: undefined });
   return toBase64(hash(utf8(content))).slice(0, TAG_CHARS);

@@ -11,7 +11,10 @@ export interface CallbackCourierDependencies {
   readonly store: Pick<LocalLog, "tally">;
   readonly exchange: Exchange;
   readonly chain: Pick<Chain, "recordsOf">;
-  /** Pays for a delivery, and resolves when it is in a block. Null leaves that to other trustees, or to an attached courier. */
+  /**
+   * Sends a delivery to the chain, and resolves when it is mined. If null, delivery is left to
+   * other trustees, or to an attached courier.
+   */
   readonly send: Send | null;
 }
 
@@ -22,7 +25,10 @@ interface Attempt {
 
 const POLL_MS = 250;
 
-/** The courier of a program that builds a `TrusteesLog` with its own `send`. The node does not use it. */
+/**
+ * Delivers results for a program that builds a `TrusteesLog` with its own `send` callback. The node
+ * does not use it.
+ */
 export class CallbackCourier implements Courier {
   readonly #outcomes: OpenOutcomes;
   readonly #problems: Problems;

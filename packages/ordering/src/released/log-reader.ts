@@ -6,7 +6,10 @@ export const RELEASED_READER: Pick<TallyStore, "restoreCharters" | "advanceChart
   advanceCharter: async () => "conflict",
 };
 
-/** The log's files, with the two methods of etcd's store that release 0.1.0 gave them. They do nothing. */
+/**
+ * The log's files, plus two no-op methods of etcd's store that are kept for compatibility with
+ * release 0.1.0.
+ */
 export class LogReader extends LogFiles {
   restoreCharters = RELEASED_READER.restoreCharters;
   advanceCharter = RELEASED_READER.advanceCharter;

@@ -16,7 +16,7 @@ export interface ReplicatedState {
 export class DivergedError extends Error {
   override readonly name = "DivergedError";
   readonly code = "DIVERGED";
-  /** The states differ after this block. */
+  /** The height of the block after which the states differ. */
   readonly height: number;
 
   constructor(height: number, own: string | undefined, agreed: string | undefined) {
@@ -25,7 +25,10 @@ export class DivergedError extends Error {
   }
 }
 
-/** The approximate size that one trustee's signed statement adds to a stored block. */
+/**
+ * The approximate number of characters that one trustee's signed consensus vote adds to a stored
+ * block.
+ */
 const STATEMENT_CHARS = 250;
 
 /**

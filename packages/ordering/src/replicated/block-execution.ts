@@ -50,13 +50,13 @@ export interface Executed {
   readonly changes: readonly Change[];
   /** Results that f + 1 proposers have now seen in the contract. */
   readonly confirmed: readonly ResultItem[];
-  /** Each application of the rules, with the status that its id had before. */
+  /** Each update that the voting rules made to an id, with the id's status before it. */
   readonly commits: readonly Commit[];
   /** The ids that the block wrote, in their new state, sorted by id. */
   readonly written: readonly Tx[];
   /** The encoded rows of the written ids, if rules version 2 was in force before the block. */
   readonly rows: ReadonlyMap<TxId, string>;
-  /** An anchor that f + 1 proposers have now seen in the contract. */
+  /** A ledger checkpoint that f + 1 proposers have now seen anchored in the contract. */
   readonly anchored: Anchor | null;
   /** The kinds of timer that the block started, each with its longest duration in ms. */
   readonly started: ReadonlyMap<Clock, number>;
@@ -96,7 +96,10 @@ export class BlockExecution {
     this.#run = newRun(opened.timeMs);
   }
 
-  /** Call it once, with the block whose payload was passed to the constructor. */
+  /**
+   * Executes the block. Call it only once, with the block whose payload was passed to the
+   * constructor.
+   */
   execute(block: Block, onVotes?: OnVotes): Executed {
     const { head } = this.#tally;
     const { height, proposer } = block;
@@ -176,7 +179,7 @@ export class BlockExecution {
       const bans = new Map<PeerId, EvidenceGrade>();
       for (const [peerId, { grade }] of this.#tally.head.bans) bans.set(peerId, grade);
       const { snapshot } = this.#tx(txId);
-      // Only the first iteration passes the votes, so only it is traced.
+      // Trace only the first call of `decide`, because the later iterations pass no votes.
       const told = input.votes.length > 0 ? listener : undefined;
       const decision = decide(snapshot, input, { set, bans, verify, onStep: told?.onStep });
       told?.decided(decision, snapshot);

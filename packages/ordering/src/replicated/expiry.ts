@@ -2,9 +2,13 @@ import { quorumSizeOf } from "@quorate/consensus";
 import type { Charter, PeerId } from "@quorate/core";
 import type { Tx } from "./state.ts";
 
-// The rules by which the log ends a claim that the trustees can no longer sign.
+// The rules by which the log aborts a decided result that the trustees can no longer sign for
+// delivery.
 
-/** Whether a proposer may attest that the id's claim has expired, and has not done so. */
+/**
+ * Whether a proposer may report that the id's result can no longer be delivered, and has not done
+ * so yet.
+ */
 export function awaitsExpiry(tx: Tx, proposer: PeerId, current: Charter): boolean {
   const { status, record } = tx.snapshot;
   if (current.rules.version < 2 || status !== "SUBMITTED" || record === null) return false;
@@ -12,8 +16,8 @@ export function awaitsExpiry(tx: Tx, proposer: PeerId, current: Charter): boolea
 }
 
 /**
- * Counts one proposer's report that a claim has expired. With a quorum of reports the id is
- * aborted, as the submitter would abort it in etcd mode.
+ * Counts one proposer's report that a result can no longer be delivered. With a quorum of reports
+ * the id is aborted, as the submitter would abort it in etcd mode.
  */
 export function attestExpiry(tx: Tx, proposer: PeerId, current: Charter): Partial<Tx> {
   const { snapshot, clocks } = tx;

@@ -39,7 +39,7 @@ export class ReplicatedLedger {
     this.logSigner = dependencies.signerOf(hash(utf8(`quorate/log-key/v1 ${first}`)));
   }
 
-  /** Call it after a snapshot has replaced the ledger's files. */
+  /** Reloads the ledger from its files. Call it after a snapshot has replaced them. */
   async reload(): Promise<void> {
     this.copy = await LedgerCopy.load(this.#deps.store.state.ledger, this.#deps);
   }
@@ -48,7 +48,10 @@ export class ReplicatedLedger {
     return this.copy.isFull;
   }
 
-  /** @returns the new entries */
+  /**
+   * Appends the ledger entries for an executed block.
+   * @returns the new entries
+   */
   apply({ height: revision, timeMs, changes, confirmed, anchored }: Executed): Uint8Array[] {
     const { copy } = this;
     const { store, verify } = this.#deps;
@@ -90,8 +93,8 @@ export class ReplicatedLedger {
   }
 
   /**
-   * The size and time of the current shard's last anchor, or else of the shard's beginning. Null
-   * while the ledger is empty.
+   * The size and time of the last checkpoint that was anchored in the contract for the ledger's
+   * current shard (one year), or else of the shard's beginning. Null while the ledger is empty.
    */
   get anchored(): { readonly size: number; readonly timeMs: number } | null {
     const { fold } = this.copy;

@@ -35,8 +35,9 @@ export type Marks = Readonly<Record<Clock, number>>;
 export const NO_MARKS: Marks = { settle: 0, deadline: 0, day: 0 };
 
 /**
- * Maximum entries in a block's payload. Each part costs a signature check, each confirmed id takes
- * up to 130 bytes, and evidence of a forged frame takes up to 90 kB.
+ * Maximum entries in a block's payload. Each part (the votes under one signature) costs a signature
+ * check, each confirmed id takes up to 130 bytes, and evidence of a forged message takes up to 90
+ * kB.
  */
 export const PAYLOAD_MAX = {
   votes: 2_000,
@@ -48,9 +49,9 @@ export const PAYLOAD_MAX = {
 } as const;
 
 /**
- * A block's payload under rules version 1. Votes and evidence carry their own signatures. Marks,
- * confirmations and the charter are the proposer's reports, and take effect only once enough
- * proposers (at least f + 1) agree.
+ * A block's payload under rules version 1. Votes and evidence carry their own signatures. The ended
+ * timers (`marks`), confirmations and charter are the proposer's own reports, and take effect only
+ * once enough proposers (at least f + 1) agree.
  */
 const VERSION_1 = {
   /**
@@ -61,7 +62,7 @@ const VERSION_1 = {
   parts: listOf(readPart, PAYLOAD_MAX.parts),
   evidence: listOf<Evidence>(evidenceOf, PAYLOAD_MAX.evidence),
   marks: fieldsOf({ settle: wholeNumber, deadline: wholeNumber, day: wholeNumber }),
-  /** Claimed ids whose value the contract holds at a final block. */
+  /** Decided ids whose value the proposer has seen in the contract at a final block. */
   confirmed: listOf(parsedBy(parseTxId), PAYLOAD_MAX.confirmed),
   /** The next charter, once the contract holds it at a final block. */
   charter: nullable(readCharter),
@@ -69,7 +70,7 @@ const VERSION_1 = {
 
 /** The payload fields that rules version 2 adds. A proposer omits those that are empty. */
 const ADDED_IN_2 = {
-  /** Claimed ids whose results can no longer be delivered. */
+  /** Decided ids whose results can no longer be delivered to the chain. */
   expired: optional(listOf(parsedBy(parseTxId), PAYLOAD_MAX.expired)),
   /** The hash of the state after the parent block. */
   state: optional(textLike(/^[0-9a-f]{64}$/, "a hash")),
@@ -77,7 +78,7 @@ const ADDED_IN_2 = {
   deliveries: optional(readDeliveries),
   /** The proposer's own signed receipts for messages that it refused. */
   receipts: optional(readReceipts),
-  /** An anchor of the ledger that the contract holds at a final block. */
+  /** A ledger checkpoint that the proposer has seen anchored in the contract at a final block. */
   anchor: optional(readAnchor),
 };
 
@@ -88,8 +89,8 @@ const READERS = {
   1: fieldsOf(VERSION_1),
   2: fieldsOf({ ...VERSION_1, via, ...ADDED_IN_2 }),
   /**
-   * A restart block is the only version 1 block that may have `via`. Release 0.1.0 ignores that
-   * field in any other block.
+   * The reader for a block that restarts the log, which is the only version 1 block that may list
+   * intermediate charters (`via`). Release 0.1.0 ignores that field in any other block.
    */
   restart: fieldsOf({ ...VERSION_1, via }),
 };
@@ -97,6 +98,7 @@ const READERS = {
 export type Payload = ReadBy<(typeof READERS)[1]> & Partial<ReadBy<(typeof READERS)[2]>>;
 
 /**
+ * Parses a block's payload.
  * @param version the rules version in force before the block. Fields of later versions are ignored
  */
 export function parsePayload(text: string, version: Rules["version"] = 1): Result<Payload, string> {

@@ -12,10 +12,13 @@ export interface StateTables {
   readonly parts: { put(height: number, parts: readonly FramePart[]): void };
   readonly snapshots: { markChanged(txId: TxId): void };
   readonly ledger: LedgerStore;
-  /** Null before the first `putHead`. */
+  /**
+   * The state that belongs to no single id, such as the height and charters. Null before the first
+   * `putHead`.
+   */
   head(): Head | null;
   putHead(head: Head): void;
-  /** An id that was never seen has no status. */
+  /** Reads an id's state. An id that was never seen is returned without a status. */
   tx(txId: TxId): Tx;
   withoutVotes(txId: TxId): Tx | undefined;
   /**

@@ -52,7 +52,7 @@ export interface Tx {
    * is confirmed.
    */
   readonly seenIn?: NonNullable<TxRecord["chain"]> | undefined;
-  /** The proposers that have reported that the id's claimed result can no longer be delivered. */
+  /** The proposers that have reported that the id's decided result can no longer be delivered. */
   readonly expiredBy?: readonly PeerId[];
   /**
    * The values that trustees had voted when the id expired with too few votes to start its

@@ -28,7 +28,11 @@ export class AnchorWatch {
     this.#deps = dependencies;
   }
 
-  /** The contract's last anchor, if it covers more than `knownSize` entries. @throws ChainError */
+  /**
+   * Reads the last ledger checkpoint that is anchored in the contract. Null unless it covers more
+   * than `knownSize` entries.
+   * @throws ChainError
+   */
   async read(knownSize: number, options: Options): Promise<Sighting | null> {
     const { chain, finality, readAnchorAt } = this.#deps;
     const agreed = { ...options, agreed: true };

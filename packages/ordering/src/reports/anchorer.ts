@@ -29,11 +29,11 @@ import type { OwnReports } from "../mempool/own-reports.ts";
 export interface Anchoring extends AnchorWatchDependencies {
   readonly certifier: TrusteeSigner;
   /**
-   * Sends an anchor to the chain. Null if this trustee does not pay for anchors, in which case it
-   * still signs and reports them.
+   * Sends a ledger checkpoint (an anchor) to the contract. Null if this trustee does not pay for
+   * anchors, in which case it still signs and reports them.
    */
   readonly send: SendAnchor | null;
-  /** The interval between two anchors, in ms. */
+  /** The interval between two recordings of a ledger checkpoint in the contract, in ms. */
   readonly anchorMs: number;
 }
 
@@ -87,7 +87,9 @@ export class Anchorer {
    */
   readonly #asked = new Map<PeerId, Anchor>();
   #request: Request | null = null;
-  /** This and the next two times are on the monotonic clock. */
+  /**
+   * When this node last signed an anchor. This time and the next two are on the monotonic clock.
+   */
   #signedMs = Number.NEGATIVE_INFINITY;
   #readMs = Number.NEGATIVE_INFINITY;
   #sendAfterMs = 0;
@@ -139,8 +141,8 @@ export class Anchorer {
     const asked = [...this.#asked];
     this.#asked.clear();
     for (const [peer, anchor] of asked) {
-      // Sign only up to the size that this node serves. An audit of this node would fail if the
-      // contract had anchored more.
+      // Sign only a checkpoint that is no larger than the ledger that this node serves. An audit of
+      // this node would fail if the contract had anchored more.
       const served = await ledger().certifiedAnchor();
       if (served === null || served.size < anchor.size) continue;
       if ((await ledger().compare(anchor)) !== "included") continue;

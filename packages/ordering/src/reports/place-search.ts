@@ -53,7 +53,10 @@ export class PlaceSearch {
     }
   }
 
-  /** Null if the chain has not answered in time. */
+  /**
+   * Looks up the chain transactions that recorded these ids. Null if the chain has not answered in
+   * time.
+   */
   async #search(
     txIds: readonly TxId[],
     untilMs: number,

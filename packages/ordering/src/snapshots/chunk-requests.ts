@@ -55,7 +55,7 @@ export class ChunkRequests {
     this.#deps = dependencies;
   }
 
-  /** The chunks that have come since the last call. */
+  /** Removes and returns the verified chunks that have arrived since the last call. */
   takeVerified(): readonly Chunk[] {
     return this.#verified.splice(0);
   }
@@ -84,7 +84,10 @@ export class ChunkRequests {
     }
   }
 
-  /** @returns false if this peer was not asked for the chunk, or its late reply is unusable */
+  /**
+   * Handles a peer's reply with a chunk.
+   * @returns false if this peer was not asked for the chunk, or its late reply is unusable
+   */
   onChunk(from: PeerId, { name, data }: NoteOf<"chunk">): boolean {
     const source = this.#sources.get(from);
     const isAwaited = source?.asked?.name === name;

@@ -16,14 +16,15 @@ import {
 const AHEAD = 128;
 
 /**
- * Walks a certified snapshot from its manifest down to this node's own last layer, and finds the
- * chunks that the store lacks. So a download that was interrupted continues, also with a later snapshot.
+ * Finds the chunks of a certified snapshot that the store lacks, by following its chain of
+ * incremental layers back to this node's own last layer. An interrupted download therefore resumes,
+ * even for a later snapshot.
  */
 export class Download {
   readonly target: SignedSnapshot;
-  /** Null until the manifest's chunk has arrived. */
+  /** The snapshot's manifest. Null until its chunk has arrived. */
   manifest: Manifest | null = null;
-  /** The layers to install, newest first. */
+  /** The snapshot's incremental layers that must be installed, newest first. */
   readonly layers: ChunkName[] = [];
   readonly #own: Manifest | null;
   readonly #store: SnapshotStore;
@@ -75,7 +76,10 @@ export class Download {
     return this.#lacking;
   }
 
-  /** @returns the chunks that the manifest or layer names */
+  /**
+   * Parses a stored manifest or layer.
+   * @returns the chunks that it refers to
+   */
   #read(name: ChunkName): ChunkName[] {
     if (this.manifest === null) {
       this.manifest = this.#store.readJson<Manifest>(name);

@@ -37,9 +37,9 @@ export function checkBuildsOnState(manifest: Manifest, { state, tally }: StoredS
 }
 
 /**
- * Brings an older state up to a snapshot whose chunks are stored. It writes into one transaction,
+ * Updates an older state to a snapshot whose chunks are stored. It writes into one transaction,
  * which the caller commits. Meanwhile readers see each id as it was at some final block.
- * @param layers those above this node's last snapshot, newest first
+ * @param layers the incremental layers after this node's last snapshot, newest first
  */
 export async function installSnapshot(
   manifest: Manifest,
@@ -49,7 +49,8 @@ export async function installSnapshot(
   const { state, tally, ledger, publish, yieldTurn } = dependencies;
   const { snapshots } = state;
   state.db.begin();
-  // The head goes first, because an id can't be read without its charter.
+  // Install the head first, because it holds the charters, and an id can't be read without its
+  // charter.
   const head = decodeHead(snapshots.read(manifest.head).toString());
   tally.resetTo(head);
   publish([{ kind: "config" }]);

@@ -11,7 +11,10 @@ export interface ChangedFile {
   readonly isFinished: boolean;
 }
 
-/** Enough for 2^56 entries a year. */
+/**
+ * The levels of the ledger's Merkle tiles. Seven levels of hashes are enough for 2^56 entries a
+ * year.
+ */
 const LEVELS: readonly Tile["level"][] = ["entries", 0, 1, 2, 3, 4, 5, 6];
 
 function fullTiles(level: Tile["level"], size: number): number {

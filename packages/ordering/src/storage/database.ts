@@ -25,7 +25,10 @@ export class Database {
   readonly #held = new Set<HeldWrites>();
   #isBegun = false;
 
-  /** @param isOwner false for a CLI command that opens a node's file */
+  /**
+   * Opens the file.
+   * @param isOwner true for the node itself, and false for a CLI command that opens a node's file
+   */
   constructor(file: string, format: SqliteFormat, isOwner: boolean) {
     if (isOwner) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
     this.#file = file;
@@ -152,7 +155,10 @@ export class Database {
   }
 }
 
-/** V8's format keeps bigints, maps and bytes, and later versions of Node read it. */
+/**
+ * Serializes a value in V8's format, which preserves bigints, maps and bytes, and which later
+ * versions of Node can read.
+ */
 export const pack: (value: unknown) => Uint8Array = serialize;
 
 /** V8's serialization format begins with this byte, followed by the format's version. */

@@ -66,7 +66,10 @@ interface JournalJson {
   readonly journal: StoredJournal<StoredBlock | null> | null;
 }
 
-/** @param journal null if the journal is lost */
+/**
+ * Encodes the consensus journal as its database row.
+ * @param journal null if the journal is lost
+ */
 export function encodeJournal(journal: Journal | null): Uint8Array {
   const stored = journal && storedJournal(journal);
   const document: JournalJson = { format: FORMAT, journal: stored && withOneBlock(stored) };
@@ -76,7 +79,10 @@ export function encodeJournal(journal: Journal | null): Uint8Array {
   return Buffer.concat([pack(stored), json, length, MARK]);
 }
 
-/** @throws NewerFormatError, NewerV8Error. Any other error means that the row is damaged */
+/**
+ * Decodes the consensus journal from its database row.
+ * @throws NewerFormatError, NewerV8Error. Any other error means that the row is damaged
+ */
 export function decodeJournal(row: Uint8Array): Journal | null {
   const bytes = Buffer.from(row.buffer, row.byteOffset, row.byteLength);
   if (!bytes.subarray(-MARK.length).equals(MARK)) return unpack<StoredJournal | null>(row);

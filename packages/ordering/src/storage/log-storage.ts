@@ -7,7 +7,10 @@ import type { StateStore } from "./state-store.ts";
  * durable in order: a crash loses only the newest ones since the last `persist` or `sync`.
  */
 export interface BlockLog {
-  /** Null if the journal is lost. A trustee that has never signed has an empty one. */
+  /**
+   * Loads the consensus journal. Null if it is lost. A trustee that has never signed has an empty
+   * journal.
+   */
   loadJournal(): Journal | null;
   /** Resolves when the journal and all earlier writes are durable. */
   persist(journal: Journal | null): Promise<void>;

@@ -14,8 +14,8 @@ export const PART_SCHEMA =
   "CREATE TABLE part (height INTEGER, place INTEGER, value TEXT NOT NULL, PRIMARY KEY (height, place))";
 
 /**
- * Size of the cache of decoded parts, in votes. Neighbouring ids are read together, and share their
- * parts.
+ * Capacity of the cache of decoded parts (groups of votes that share one proof), in votes.
+ * Neighbouring ids are read together, and share their parts.
  */
 const OPENED_VOTES_MAX = 4_000;
 
@@ -61,7 +61,10 @@ export class PartStore {
     return votes;
   }
 
-  /** For a snapshot: a line `HEIGHT PLACE JSON` for each part of this block and the later ones. */
+  /**
+   * Exports the votes from this height on for a snapshot, as one line `HEIGHT PLACE JSON` for each
+   * part (a group of votes that share one proof).
+   */
   linesFrom(height: number): string[] {
     const line = "height || ' ' || place || ' ' || value";
     const sql = `SELECT ${line} FROM part WHERE height >= ? ORDER BY height, place`;

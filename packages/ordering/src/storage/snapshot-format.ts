@@ -24,7 +24,7 @@ export const SNAPSHOT_LIMITS = {
   intervalChars: 512 * 1_024,
   /** Maximum size of a chunk. In base64 it fits one message, even if it does not compress. */
   chunkBytes: 384 * 1_024,
-  /** A layer ends once it has this size, because it is held in memory. */
+  /** A snapshot layer is closed once it has this many bytes, because it is built in memory. */
   layerBytes: 4 * 1_024 * 1_024,
   /**
    * How many snapshots are kept, along with the blocks since the oldest. A node that was offline
@@ -35,7 +35,7 @@ export const SNAPSHOT_LIMITS = {
 
 /** Maximum decompressed size of a chunk from a peer. */
 const EXPANDED_BYTES_MAX = 512 * 1_024;
-/** What Brotli may add to bytes that it can't compress. */
+/** The maximum number of bytes that Brotli adds to incompressible data. */
 const OVERHEAD_BYTES_MAX = 256;
 
 /**
@@ -63,7 +63,7 @@ export interface Layer {
    */
   readonly archived: readonly ChunkName[];
   readonly live: readonly ChunkName[];
-  /** Lines of the frame parts that live ids point to. */
+  /** The chunks with the votes and shared proofs that unarchived ids refer to. */
   readonly parts: readonly ChunkName[];
   readonly files: readonly LedgerFile[];
 }
@@ -73,11 +73,11 @@ export interface Manifest {
   readonly height: number;
   readonly logChars: number;
   readonly head: readonly ChunkName[];
-  /** The newest layer. */
+  /** The snapshot's newest incremental layer, which links to the earlier ones. */
   readonly layer: ChunkName;
   /**
-   * Live chunks below this height are obsolete: their ids have all been rewritten, and no id refers
-   * to votes in an earlier block.
+   * Chunks with the lifetime `live` are obsolete below this height: all their ids have been
+   * rewritten since, and no id refers to votes in an earlier block.
    */
   readonly liveFrom: number;
   readonly ledger: LedgerHead;
@@ -92,7 +92,7 @@ export const SIGNATURES_MAX = 3 * LIMITS.trusteesMax;
 
 /** A snapshot's identity, with the trustees' signatures on it. */
 export interface SignedSnapshot {
-  /** The manifest's chunk. */
+  /** The name of the chunk that holds the snapshot's manifest. */
   readonly root: ChunkName;
   /** The hash of the snapshot's last block. */
   readonly block: string;
@@ -104,7 +104,10 @@ export interface HeldSnapshot extends SignedSnapshot {
   readonly manifest: Manifest;
 }
 
-/** Names of one lifetime sort by height. */
+/**
+ * The prefix of a chunk's name. The height is zero-padded, so that the names with one lifetime sort
+ * by height.
+ */
 export function namePrefix(lifetime: Lifetime, height: number): string {
   return `${lifetime}/${String(height).padStart(16, "0")}/`;
 }
@@ -140,7 +143,7 @@ export function idChunksOf(layer: Layer, { liveFrom }: Manifest): ChunkName[] {
   return [...layer.archived, ...layer.live.filter((name) => heightOf(name) >= liveFrom)];
 }
 
-/** The chunks of a layer's frame parts that a snapshot still needs. */
+/** The chunks of a layer's votes that a snapshot still needs. */
 export function partChunksOf(layer: Layer, { liveFrom }: Manifest): ChunkName[] {
   return layer.parts.filter((name) => heightOf(name) >= liveFrom);
 }
