@@ -300,7 +300,8 @@ export class Presenter {
     const outcome = kind === "mined" ? receipt.status : kind;
     counters.transactions.inc({ outcome });
     const fields = { logKey: entry.key, hash: receipt?.hash, outcome };
-    // A success may be a payment or a hold. The log's next stage says which.
+    // A successful transaction has either paid the log or started its timelock. The log's next
+    // stage says which.
     if (outcome === "success") logger.debug("a payment transaction was mined", fields);
     else logger.info("a payment transaction has failed or was replaced", fields);
   }
