@@ -1,7 +1,7 @@
 import { LIMITS, txIdsOf } from "@quorate/core";
 import { SignerError } from "@quorate/ports";
 import { memoryChainSigner } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { DeliveryWorld, GWEI } from "./world.ts";
 
 const ids = (count: number) => Array.from({ length: count }, (_, i) => `tx-${i}`);
@@ -202,4 +202,28 @@ test("a result whose claim has expired leaves the sender's queue", async () => {
   world.expire("a");
   await world.pass(90);
   expect(world.problems()).toBe("");
+});
+
+test("an idle courier checks healthy endpoints once a minute, and failing ones every 10 s", async () => {
+  const world = await new DeliveryWorld().start({ slowsWhenIdle: true });
+  await world.pass(15);
+  const reports = vi.spyOn(world.chain, "endpointReports");
+  await world.pass(120);
+  expect(reports).toHaveBeenCalledTimes(2 * world.seats.length);
+  world.isChainDown = true;
+  await world.pass(60);
+  expect(world.problems()).toContain("chain endpoint");
+  world.isChainDown = false;
+  await world.pass(10);
+  expect(world.problems()).toBe("");
+});
+
+test("a courier lets the polls for heads slow down only until a result is decided", async () => {
+  const world = new DeliveryWorld();
+  const watchHeads = vi.spyOn(world.chain, "watchHeads");
+  await world.start();
+  const areIdle = () => watchHeads.mock.calls.map(([, { isIdle }]) => isIdle());
+  expect(areIdle()).toEqual([true, true, true, true]);
+  world.decide(["a"]);
+  expect(areIdle()).toEqual([false, false, false, false]);
 });

@@ -58,7 +58,10 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
   async function startProcess(isWaitedFor: boolean) {
     const rpcUrls = lies.map((_, index) => `http://chain-${index}.invalid`);
     const where = { rpcUrls, chainId, contractAddress, clusterId, timeoutMs: 10 * SECOND };
-    const chain = createEvmChain(where, { clock, logger: memoryLogger(), post });
+    const chain = createEvmChain(
+      { ...where, idlePollMs: 12 * SECOND },
+      { clock, logger: memoryLogger(), post },
+    );
     const process = submitter.startProcess(chain, finality);
     await world.pass(BLOCK_MS);
     if (isWaitedFor) await process.started;

@@ -52,6 +52,8 @@ export class Endpoints {
   readonly faults: readonly string[] = [];
   /** The fields that its lie has falsified so far. */
   readonly falsified = new Set<string>();
+  /** How many requests the watch has sent. */
+  calls = 0;
   readonly #setting: Setting;
   readonly #own: WatchPlan;
   readonly #guardian: { readonly address: string; readonly balance: bigint };
@@ -150,6 +152,7 @@ export class Endpoints {
     const { clock } = this.#setting;
     const endpoint = this.#byUrl.get(new URL(url).href) as Endpoint;
     const { provider, slowness, lie } = endpoint;
+    this.calls++;
     const { id, method } = JSON.parse(request.body);
     const kinds = this.#outagesOf(endpoint).map(({ kind }) => kind);
     const slowMs = slowness !== null && (slowness.method ?? method) === method ? slowness.ms : 0;

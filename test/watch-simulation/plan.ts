@@ -104,6 +104,8 @@ export interface WatchPlan {
   readonly clockJump?: Span & { readonly byMs: number };
   /** Otherwise it polls rarely and has a short margin, which makes a seed quicker. */
   readonly hasDefaultSettings?: boolean;
+  /** With default settings, it polls as if the default of `pollMs` had been given explicitly. */
+  readonly neverIdles?: boolean;
 }
 
 export interface Plan {

@@ -31,11 +31,19 @@ type Event =
   | "approval"
   | "replaced approval";
 
+interface Figures {
+  /** The requests of all watches before the theft. */
+  calls: number;
+  /** From the start of the theft to the first pause. */
+  pausedAfterMs: number | null;
+}
+
 export interface Outcome {
   /** The law that it breaks, with the plan and the watches' logs. Null if all hold. */
   readonly broken: string | null;
   /** What the seed came to. */
   readonly events: ReadonlySet<Event>;
+  readonly figures: Figures;
 }
 
 /** @param fixed takes the place of what the seed draws */
@@ -44,10 +52,11 @@ export async function playWatch(seed: number, fixed: Partial<Plan> = {}): Promis
   const play = new Play(seed, fixed);
   try {
     await play.run(directory.path);
-    return { broken: null, events: play.events };
+    return { broken: null, events: play.events, figures: play.figures };
   } catch (error) {
     if (!(error instanceof BrokenLaw)) throw error;
-    return { broken: `seed ${seed}: ${error.message}\n${play.story()}`, events: play.events };
+    const broken = `seed ${seed}: ${error.message}\n${play.story()}`;
+    return { broken, events: play.events, figures: play.figures };
   } finally {
     await play.stop();
   }
@@ -55,6 +64,7 @@ export async function playWatch(seed: number, fixed: Partial<Plan> = {}): Promis
 
 class Play {
   readonly events = new Set<Event>();
+  readonly figures: Figures = { calls: 0, pausedAfterMs: null };
   readonly #clock = new SimClock();
   readonly #random;
   readonly #plan: Plan;
@@ -68,12 +78,17 @@ class Play {
   #ms = 0;
   /** Who has paused since the last tick. */
   #pausers: string[] = [];
+  #theftAtMs: number | null = null;
 
   constructor(seed: number, fixed: Partial<Plan>) {
     this.#random = prng(seed);
     this.#plan = { ...drawPlan(this.#random), ...fixed };
     this.#chains = new Chains(this.#plan, this.#clock, this.#random);
-    this.#chains.pool.onPause = (by) => this.#pausers.push(by);
+    this.#chains.pool.onPause = (by) => {
+      this.#pausers.push(by);
+      if (this.#theftAtMs !== null)
+        this.figures.pausedAfterMs ??= this.#clock.monotonicMs() - this.#theftAtMs;
+    };
     this.#chains.guard.guardians = [STOLEN_GUARDIAN];
   }
 
@@ -135,6 +150,8 @@ class Play {
     const { guard } = this.#chains;
     const { loot, pool, delayMs, forgery, indexLagMs, approvals } = this.#plan;
     this.#log("the theft begins");
+    this.#theftAtMs = this.#clock.monotonicMs();
+    for (const { trustee } of this.#referees) this.figures.calls += trustee.endpoints.calls;
     for (const { trustee } of this.#referees)
       if (trustee.plan.isInfiltrated) trustee.endpoints.handToThieves();
     if (pool === "thieves outbid it") this.#chains.pool.leastTip = 3n * GWEI;

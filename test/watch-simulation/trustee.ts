@@ -3,6 +3,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { observerSchema } from "@quorate/settings";
+import { IDLE_POLL_MS } from "@quorate/settings/internal";
 import { quietMetrics } from "@quorate/testkit";
 import { privateKeyToAddress } from "viem/accounts";
 import { EVENT, VAULT, word } from "../../packages/deposits/src/testing/entry.ts";
@@ -45,7 +46,8 @@ export class Trustee {
     const keyFile = join(directory, `${place}.key`);
     writeFileSync(keyFile, KEYS[place] as string, { mode: 0o600 });
     const { hasDefaultSettings } = this.plan;
-    const both = { pollMs: hasDefaultSettings ? undefined : POLL_MS, startBlock: 0 };
+    const defaults = { idlePollMs: this.plan.neverIdles ? undefined : IDLE_POLL_MS };
+    const both = { ...(hasDefaultSettings ? defaults : { pollMs: POLL_MS }), startBlock: 0 };
     this.#settings = observerSchema.parse({
       source: {
         ...both,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { GAP_MS } from "./chains.ts";
 import type { Lie, Plan, WatchPlan } from "./plan.ts";
 import { playWatch } from "./play.ts";
 
@@ -168,3 +169,39 @@ test("a short outage at a watch's first look pauses nothing, however old the cla
   const plan = { historyMs: 210_000, theftAtMs: 45_000, forgery: "another amount" } as const;
   expect(await eventsOf(plan, { outages: [outage] })).not.toContain("false alarm");
 });
+
+test.each<[string, Partial<Plan>, Partial<WatchPlan>?]>([
+  ["a wrong amount", { forgery: "another amount" }],
+  ["an invented transaction", { theftAtMs: 445_000 }, { isInfiltrated: true }],
+  [
+    "a hold at an approval guard",
+    { forgery: "another amount", loot: "a hold", approvals: "a stolen guardian" },
+  ],
+])(
+  "an idle watch needs far fewer calls, and pauses at most one block later: %s",
+  async (_, plan, own) => {
+    const figuresOf = async (neverIdles: boolean) => {
+      const endpoints = { source: 3, destination: 3 };
+      const watch = { ...SOUND, endpoints, guardian: "rich", hasDefaultSettings: true, neverIdles };
+      const fixed = { ...CALM, theftAtMs: 440_000, delayMs: 1_800_000, ...plan };
+      const { broken, figures } = await playWatch(1, { ...fixed, watches: [{ ...watch, ...own }] });
+      expect(broken).toBeNull();
+      expect(figures.pausedAfterMs).not.toBeNull();
+      return figures;
+    };
+    const [idle, busy] = [await figuresOf(false), await figuresOf(true)];
+    // Polls at 6 s and 12 s instead of 2 s save up to 990 calls. Open holds cost the same in both.
+    expect(busy.calls - idle.calls).toBeGreaterThan(800);
+    expect(idle.pausedAfterMs).toBeLessThanOrEqual(busy.pausedAfterMs + GAP_MS.destination);
+  },
+);
+
+test.each(["stall", "errors"] as const)(
+  "an idle watch says in time that it is blind: %s",
+  async (kind) => {
+    const outage = { chain: "destination", kind, endpoints: 2, atMs: 120_000, forMs: Infinity };
+    const endpoints = { source: 1, destination: 3 };
+    const watch = { endpoints, outages: [outage], hasDefaultSettings: true };
+    expect(await eventsOf({ theftAtMs: 135_000 }, watch)).toContain("blind");
+  },
+);

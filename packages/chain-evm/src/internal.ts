@@ -154,6 +154,7 @@ export {
   readSender,
   type TokenEvent,
 } from "./transaction-facts.ts";
+export { idleIntervalMs, type PollSettings } from "./heads/block-time.ts";
 export { type HeadOptions, HeadReader, type Section } from "./stalls/head-reader.ts";
 export { StallMonitor, stallGauges } from "./stalls/stall-monitor.ts";
 export { countRpcCalls, rpcCallCounter } from "./rpc/call-counter.ts";

@@ -416,12 +416,13 @@ export class SubmitterService {
     const sweep = unfinishedSweep(onListed, { ...shared, store, config });
     this.#leading = true;
     this.#metrics.leader.set({}, 1);
+    const onHead = (): void => {
+      sender.noteHead();
+      check.wake();
+    };
     const heads = {
       run: (options: Options) =>
-        chain.watchHeads(() => {
-          sender.noteHead();
-          check.wake();
-        }, options),
+        chain.watchHeads(onHead, { ...options, isIdle: () => sender.isIdle }),
     };
     const exchange = this.#deps.abortRequests;
     const replay = exchange === undefined ? [] : [new AbortReplay({ ...shared, exchange })];

@@ -15,7 +15,7 @@ import {
   withVerifiedReads,
   withVerifiedViolations,
 } from "./shared/evidence/verified-violations.ts";
-import type { ConfirmationOptions } from "./trustee/outcomes/confirmations.ts";
+import type { NodeChainOptions } from "./trustee/chain-options.ts";
 import { EtcdOrdering, type EtcdOrderingDependencies } from "./etcd/etcd-ordering.ts";
 import { Witness, type WitnessDependencies, type WitnessPorts } from "./etcd/witness.ts";
 import { type Lent, type Order, withReleasedCalls } from "./released-order.ts";
@@ -66,7 +66,7 @@ export type OrderingPorts = EtcdPorts | ReleasedPorts;
 export interface OrderingOptions {
   readonly clusterId: ClusterId;
   readonly nodeId: NodeId;
-  readonly chain: ConfirmationOptions;
+  readonly chain: NodeChainOptions;
   readonly pipeline: Omit<PipelineOptions, "nodeId">;
 }
 
@@ -126,7 +126,7 @@ function wireEtcd(options: OrderingOptions, ports: EtcdPorts, shared: Shared): W
   const retired =
     spent &&
     new RetiredIds(
-      { clusterId, finality: chain.finality },
+      { clusterId, finality: chain.finality, slowsWhenIdle: chain.slowsWhenIdle },
       { ...shared, ...spent, store: verified },
     );
   const store = retired

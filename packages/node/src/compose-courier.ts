@@ -42,6 +42,7 @@ export function composeCourier(
     clusterId: settings.clusterId,
     finality: settings.chain.finality,
     delivers: settings.consensus.delivers,
+    slowsWhenIdle: settings.chain.idlePollMs !== undefined,
     resetAdvice: `stop the node, move ${file} and its -wal file aside, and start it again`,
   };
   return (ports) =>

@@ -162,7 +162,11 @@ export function composeNode(
   const node = new TrusteeNode(
     {
       ...self,
-      chain: { finality, endpoints: rpcUrls.length },
+      chain: {
+        finality,
+        endpoints: rpcUrls.length,
+        slowsWhenIdle: settings.chain.idlePollMs !== undefined,
+      },
       pipeline: { ...PIPELINE, ...settings.pipeline },
       publisher: { ...PUBLISHER, ...settings.publisher },
       presenceTtlSeconds: settings.presenceTtlSeconds ?? PRESENCE_TTL_SECONDS,

@@ -41,6 +41,11 @@ export const OBSERVER_LIMITS = {
   abortPatienceMs: 60_000,
   /** How often the node's status is read, in ms: a new charter may change the deadline. */
   statusMs: 10_000,
+  /**
+   * The share of the cluster's vote deadline that an idle poll interval may take. Trustees poll at
+   * different moments, so their votes are up to one interval apart.
+   */
+  idlePollShareOfDeadline: 0.4,
 } as const;
 
 /**
@@ -68,6 +73,13 @@ export const WATCH_LIMITS = {
    * being checked, in ms.
    */
   idleLookMs: 30_000,
+  /**
+   * With `watch.idlePollMs`, the intervals that replace `idleLookMs`, in ms: for the guard's state,
+   * for the guardian's ability to pause, and for its ability to approve while there is no hold.
+   * Each read takes five to ten calls per endpoint. No pause waits for one, because a payment or
+   * hold causes its own reads.
+   */
+  restMs: { guard: 60_000, pausing: 120_000, approving: 300_000 },
   /**
    * Delay before the destination's blocks are listed a second time, in ms, because a log index may
    * lag behind the newest block.

@@ -36,9 +36,11 @@ export class Observer {
       agenda.size < OBSERVER_LIMITS.openEventsMax
         ? null
         : `reading of the source is paused until some of ${agenda.size} open events are confirmed`;
+    const intervalMsMax = (): number =>
+      OBSERVER_LIMITS.idlePollShareOfDeadline * (this.#voter.deadlineMs ?? Infinity);
     this.#scanner = new ScanDriver(
       { ...source, startBlock: state.startBlock },
-      { check: "source", whyFull },
+      { check: "source", whyFull, intervalMsMax },
       { ...connections, state: state.scan, scope: state.scope, sink },
     );
     this.#voter = new Voter({ ...connections, state, agenda });

@@ -33,9 +33,9 @@ type RouteReport = Parameters<ReturnType<typeof createNodeClient>["reportRoutes"
 const TEND_MS = 10_000;
 /**
  * A guard may move to another cluster, so it is verified again after this many periods of
- * `TEND_MS`.
+ * `TEND_MS`. That costs the node ten calls per endpoint, so it is rarer with `source.idlePollMs`.
  */
-const GUARD_TURNS = 6;
+const GUARD_TURNS = { usual: 6, idle: 30 } as const;
 /** How often the node is asked again while the guard's first source block is unknown, in ms. */
 const ASK_MS = 1_000;
 
@@ -381,6 +381,8 @@ export class RouteRunner implements Runner {
   ): Promise<RouteVerdict> {
     const { clock, node, health, source } = connections;
     const knownMs = await knownSpreadMs(this.#route.settings.source, clock, signal);
+    const { idlePollMs } = this.#route.settings.source;
+    const guardTurns = idlePollMs === undefined ? GUARD_TURNS.usual : GUARD_TURNS.idle;
     let verdict = first;
     for (let turn = 1; ; turn++) {
       const spreadMs = Math.max(knownMs, source.spread.spreadMs);
@@ -402,7 +404,7 @@ export class RouteRunner implements Runner {
         verdict = await this.#verify(connections, verdict, signal);
         if (typeof verdict.firstSourceBlock === "number") return verdict;
         this.#followConsumer(connections, state, verdict);
-      } else if (verdict.firstSourceBlock !== null && turn % GUARD_TURNS === 0)
+      } else if (verdict.firstSourceBlock !== null && turn % guardTurns === 0)
         await this.#verify(connections, verdict, signal);
     }
   }

@@ -309,10 +309,11 @@ export interface Chain extends Lifecycle {
   /**
    * Calls `onHead` for each new head, using the highest that any endpoint reports, and resolves
    * when aborted. Heads may be skipped, and calls never overlap.
+   * @param options while `isIdle` returns true, a new head may be reported up to one block late
    */
   watchHeads(
     onHead: (head: BlockRef) => void | Promise<void>,
-    options: AbortOptions,
+    options: AbortOptions & { readonly isIdle?: () => boolean },
   ): Promise<void>;
 }
 

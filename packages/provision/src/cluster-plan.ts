@@ -33,6 +33,7 @@ export interface ChainPlace {
   /** When a block counts as final: a block tag, or a number of confirmations. */
   readonly finality: "finalized" | "safe" | number;
   readonly pollMs?: number;
+  readonly idlePollMs?: number | undefined;
 }
 
 /** The parameters of a new cluster. */

@@ -4,5 +4,5 @@ export { NO_FEE_CAP_WEI, nodeFeeCapWei } from "./fee-cap.ts";
 export { loadRoutes, type RouteSettings, type Routes } from "./observer/load-routes.ts";
 export { type RelaySettings, relaySchema } from "./relay/schema.ts";
 export { guardianKeySourceOf, type WatchSettings } from "./observer/schema.ts";
-export { FIELDS, rpcHeadersSchema } from "./schemas.ts";
+export { FIELDS, IDLE_POLL_MS, rpcHeadersSchema } from "./schemas.ts";
 export { rotatingSecurityOf } from "./server-security.ts";

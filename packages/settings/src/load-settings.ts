@@ -15,7 +15,7 @@ import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { observerSchema } from "./observer/schema.ts";
 import { withoutPrecharterSettings } from "./precharter/old-settings.ts";
 import { relaySchema } from "./relay/schema.ts";
-import { nodeSchema, submitterSchema } from "./schemas.ts";
+import { IDLE_POLL_MS, nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
 
@@ -107,7 +107,25 @@ export function settleTree<Schema extends z.ZodType>(
     if (kind === "file" && typeof name === "string" && isRecord(settled))
       put(settled, path, resolve(file === null ? "." : dirname(file), name));
   }
+  if (isRecord(settled)) defaultIdlePolls(settled, settings, sources);
   return ok(parsed.data);
+}
+
+/**
+ * Lets each chain's polls slow down while idle, unless its `pollMs` was given. A schema's default
+ * can't depend on that.
+ * @param given the paths of the settings that were given
+ */
+function defaultIdlePolls(
+  settled: Tree,
+  settings: readonly Setting[],
+  given: ReadonlyMap<string, string>,
+): void {
+  for (const { path } of settings) {
+    const [group = "", name] = path.split(".");
+    if (name !== "idlePollMs" || !isRecord(settled[group])) continue;
+    if (!given.has(path) && !given.has(`${group}.pollMs`)) put(settled, path, IDLE_POLL_MS);
+  }
 }
 
 const allPaths = (): string[] =>

@@ -124,6 +124,13 @@ const quiet = z.boolean().optional().meta({
   help: "the chain makes no empty blocks, so a long time without a block raises no alert",
 });
 
+/** The value of `idlePollMs` where neither it nor `pollMs` is given, and its maximum. */
+export const IDLE_POLL_MS = 12_000;
+
+const idlePollMs = whole(50, IDLE_POLL_MS).optional().meta({
+  help: "while idle, polls follow the chain's block time up to this interval. If unset, 12000, but if pollMs is set, polls never slow down",
+});
+
 /** Settings for reaching the cluster's contract, which holds the charters and the results. */
 const chain = {
   rpcUrls: z
@@ -148,6 +155,7 @@ const chain = {
   }),
   quiet,
   pollMs: whole(50, 60_000).default(1_000).meta({ help: "how often to poll for a new head" }),
+  idlePollMs,
   timeoutMs: whole(100, 120_000)
     .default(10_000)
     .meta({ help: "timeout of one request to an endpoint" }),
@@ -255,6 +263,7 @@ const leastTipGwei = z.number().min(0).max(1_000_000).optional().meta({
 export const FIELDS = {
   finality,
   httpUrl,
+  idlePollMs,
   leastTipGwei,
   log: common.log,
   parsed,

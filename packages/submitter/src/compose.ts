@@ -251,6 +251,7 @@ export async function composeSubmitter(
     ...shared,
     ...bare,
     lastBackupSeconds: (options) => lastBackupSeconds(pool, options),
+    slowsWhenIdle: settings.chain.idlePollMs !== undefined,
   });
   const sizes = {
     etcd: async (options: AbortOptions) => {

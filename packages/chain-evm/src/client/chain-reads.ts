@@ -79,6 +79,7 @@ export async function finalBlock(call: RpcCall, mode: FinalityMode): Promise<Blo
     "confirmations must be a whole number from 0 up",
   );
   const newest = await newestBlock(call);
+  if (mode.blocks === 0) return newest;
   const number = newest.number - BigInt(mode.blocks);
   return number < 0n ? null : await blockByNumber(call, number);
 }

@@ -1,5 +1,6 @@
 import type { AbortOptions, BlockRef, ChainError, Hex } from "@quorate/ports";
 
+import type { HeadPoller } from "../heads/head-poller.ts";
 import { newestBlock } from "./chain-reads.ts";
 import {
   type EndpointIndex,
@@ -7,6 +8,7 @@ import {
   failuresOf,
   type Reply,
   summarize,
+  type Work,
 } from "./endpoint-pool.ts";
 import { gather } from "../rpc/gather.ts";
 
@@ -36,7 +38,8 @@ interface HeadStanding {
   readonly others: Map<EndpointIndex, bigint>;
 }
 
-export function createHeadWatch(pool: EndpointPool) {
+/** @param pollers one for each endpoint, through which other readers get these heads */
+export function createHeadWatch(pool: EndpointPool, pollers: readonly HeadPoller[]) {
   const underWay = new Map<EndpointIndex, Promise<Reply<BlockRef>>>();
   const heads = new Map<EndpointIndex, BlockRef>();
   const standings = new Map<EndpointIndex, HeadStanding>();
@@ -46,8 +49,9 @@ export function createHeadWatch(pool: EndpointPool) {
   const ask = (from: EndpointIndex, { signal }: AbortOptions): Promise<Reply<BlockRef>> => {
     const before = underWay.get(from);
     if (before !== undefined) return before;
+    const work: Work<BlockRef> = (call) => newestBlock(pollers[from]?.wrap(call, {}) ?? call);
     // Don't clear the endpoint's fault: it may serve its head and still fail other requests.
-    const asked = pool.askAt(from, newestBlock, { signal, clears: false });
+    const asked = pool.askAt(from, work, { signal, clears: false });
     // The request may reject after the poll has stopped waiting for it.
     asked.catch(() => null);
     underWay.set(from, asked);

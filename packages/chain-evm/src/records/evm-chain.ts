@@ -7,8 +7,10 @@ import {
   recordKeyOf,
 } from "@quorate/core";
 import { type BlockRef, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
-import type { FullChain } from "@quorate/ports/internal";
+import { distinctEndpoints, type FullChain } from "@quorate/ports/internal";
 import { bytesToHex } from "viem";
+import { idleIntervalMs } from "../heads/block-time.ts";
+import { HeadPoller } from "../heads/head-poller.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
 import { pairOf } from "../rpc/quorum.ts";
@@ -54,6 +56,13 @@ export interface EvmChainOptions {
   readonly timeoutMs: number;
   /** The interval between polls of the chain's head, in ms. Default 1,000. */
   readonly headPollIntervalMs?: number | undefined;
+  /**
+   * While the caller of `watchHeads` is idle, the polls follow the chain's block time up to this
+   * many ms. Default: `headPollIntervalMs`.
+   */
+  readonly idlePollMs?: number | undefined;
+  /** True if the chain makes no empty blocks. Its polls then never slow down. */
+  readonly quiet?: boolean | undefined;
   /** How long a failed endpoint is tried last, in ms. Default 10,000. */
   readonly unhealthyMs?: number | undefined;
   readonly feePolicy?: FeePolicy | undefined;
@@ -61,6 +70,8 @@ export interface EvmChainOptions {
 
 const HEAD_POLL_INTERVAL_MS_DEFAULT = 1_000;
 const UNHEALTHY_MS_DEFAULT = 10_000;
+/** For this many ms after an endpoint has shown a block, it need not be asked whether it has it. */
+const JUST_SHOWN_MS = 1_000;
 /**
  * How long `start` retries if the contract is missing, in ms. A lagging endpoint sees a new
  * deployment within that time, so after it the address must be wrong.
@@ -94,6 +105,13 @@ export function createEvmChain(
   let started = false;
   /** Since when `start` has been finding no contract, by the monotonic clock. */
   let missingSinceMs: number | null = null;
+
+  /** The final block that each endpoint has last reported, by the endpoint's label. */
+  const lastFinals = new Map<string, { number: bigint | undefined; atMs: number }>();
+  const justFinal = (label: string): bigint | undefined => {
+    const last = lastFinals.get(label);
+    return last && clock.monotonicMs() - last.atMs < JUST_SHOWN_MS ? last.number : undefined;
+  };
 
   const read = <T>(what: string, work: Work<T>, how?: ReadOptions): Promise<T> =>
     how?.agreed === true ? readAgreed(pool, what, work, how) : pool.read(work, how);
@@ -130,7 +148,7 @@ export function createEvmChain(
     charterInForce: (at, how) => view("charter", codec.IN_FORCE, at, how),
     charterAt: (epoch, at, how) => view("charter", codec.charterAtView(epoch), at, how),
     recordedIn: (from, to, how) =>
-      read("events", (call) => recordedIn(call, contract, from, to), how),
+      read("events", (call, label) => recordedIn(call, contract, from, to, justFinal(label)), how),
     endpointReports: (address, mode, how) =>
       reportEndpoints(pool, { address, contract, mode }, how),
     suggestFees: async (how) =>
@@ -175,7 +193,11 @@ export function createEvmChain(
     },
 
     finalizedHead: (mode, how) => {
-      const finalOf: Work<BlockRef | null> = (call) => reads.finalBlock(call, mode);
+      const finalOf: Work<BlockRef | null> = async (call, label) => {
+        const final = await reads.finalBlock(call, mode);
+        lastFinals.set(label, { number: final?.number, atMs: clock.monotonicMs() });
+        return final;
+      };
       return how?.agreed === true ? readAgreedFinal(pool, finalOf, how) : pool.read(finalOf, how);
     },
 
@@ -230,10 +252,24 @@ export function createEvmChain(
 
     simulateDelivery: (from, delivery, how = {}) => deliveryGas.simulate(from, delivery, how),
 
-    watchHeads: async (onHead, { signal }) => {
+    watchHeads: async (onHead, { signal, isIdle }) => {
       const ended = AbortSignal.any([stopped.signal, ...(signal === undefined ? [] : [signal])]);
       const { headPollIntervalMs = HEAD_POLL_INTERVAL_MS_DEFAULT } = options;
-      const heads = createHeadWatch(pool);
+      const polling = { ...options, pollMs: headPollIntervalMs };
+      const pollers = distinctEndpoints(options.rpcUrls).map(
+        (url) => new HeadPoller(url, "latest", clock),
+      );
+      const heads = createHeadWatch(pool, pollers);
+      // Wait in steps of the normal interval, so that new work never waits longer for a poll.
+      const pause = async (idleMs: number): Promise<void> => {
+        let leftMs = idleMs;
+        do {
+          const stepMs = Math.min(leftMs, headPollIntervalMs);
+          // An abort ends the sleep early, and then the loop.
+          await clock.sleep(stepMs, { signal: ended }).catch(() => {});
+          leftMs -= stepMs;
+        } while (leftMs > 0 && !ended.aborted && isIdle?.() === true);
+      };
       let lastHash: Hex | null = null;
       const pace = new LogPace();
       try {
@@ -254,8 +290,8 @@ export function createEvmChain(
             if (outcome.hash !== lastHash) await onHead(outcome);
             lastHash = outcome.hash;
           }
-          // An abort ends the sleep early, and then the loop.
-          await clock.sleep(headPollIntervalMs, { signal: ended }).catch(() => {});
+          const blockTimesMs = pollers.map(({ blockMs }) => blockMs);
+          await pause(idleIntervalMs(polling, blockTimesMs, pool.quorum));
         }
       } finally {
         heads.close();

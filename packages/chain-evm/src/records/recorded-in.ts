@@ -7,17 +7,19 @@ import type { RpcCall } from "../rpc/json-rpc.ts";
 /**
  * The keys that the contract recorded from `fromBlock` to `toBlock` inclusive, according to one
  * endpoint.
+ * @param knownBlock a block that the endpoint has just shown
  */
 export async function recordedIn(
   call: RpcCall,
   address: Hex,
   fromBlock: bigint,
   toBlock: bigint,
+  knownBlock = -1n,
 ): Promise<RecordedKeys> {
   const range = { from: Number(fromBlock), to: Number(toBlock) };
   // Check that the endpoint has the last block, because many return an empty list for blocks that
   // they don't have yet.
-  await blockUpTo(call, range.to);
+  if (knownBlock < toBlock) await blockUpTo(call, range.to);
   const events = (await listLogs(call, { address }, range)).flatMap(eventOf);
   const keys = events.flatMap((event) => {
     if (event.kind !== "recorded") return [];

@@ -1,6 +1,7 @@
 import { isRecord } from "@quorate/core";
 import { BlockSpan } from "@quorate/core/internal";
 import type { AbortOptions, BlockRef, Clock, FinalityMode, Hex } from "@quorate/ports";
+import { HeadPoller, type HeadTag, type PollOptions } from "../heads/head-poller.ts";
 import { blockUpTo, receiptByHash } from "../logs/blocks.ts";
 import { isAboutRate, listEntries, requestLogs } from "../logs/list-logs.ts";
 import { pageLogs } from "../logs/log-pages.ts";
@@ -63,6 +64,14 @@ interface ReceiptOptions extends AbortOptions {
   readonly header?: SourceHeader;
 }
 
+interface HeaderOptions extends AbortOptions {
+  /**
+   * Uses the answer of the last poll if that was this block. A reorg may have replaced the block
+   * since, so the caller must be able to notice that later.
+   */
+  readonly acceptsPolled?: boolean;
+}
+
 interface ListOptions extends AbortOptions {
   /**
    * Lenient mode, for a caller that takes ordinals and content from `receipt`. The list may then
@@ -93,6 +102,8 @@ const RESPONSE_BYTES_MAX = 16 * 1_048_576;
  */
 const BLOCK_RECEIPTS_PAUSE_MS = 600_000;
 
+const tagOf = ({ kind }: FinalityMode): HeadTag => (kind === "confirmations" ? "latest" : kind);
+
 /**
  * One event's logs as one endpoint reports them. Nothing here is compared with another endpoint.
  * Each method rejects with an error whose message holds no secret of the URL.
@@ -113,6 +124,7 @@ export class LogEndpoint {
   readonly #bounds: HeadBounds;
   #blockReceiptsAtMs = Number.NEGATIVE_INFINITY;
   #isVerified = false;
+  #head: HeadPoller | null = null;
 
   constructor(options: LogEndpointOptions, dependencies: { readonly clock: Clock }) {
     this.#wholeEvent = wholeEventOf(options);
@@ -134,19 +146,24 @@ export class LogEndpoint {
     this.#span = new BlockSpan(RANGE_BLOCKS_FIRST, options.rangeBlocksMax);
   }
 
+  /** The polls that `finalBlock` makes. */
+  get head(): HeadPoller {
+    const { url, finality } = this.#options;
+    return (this.#head ??= new HeadPoller(url, tagOf(finality), this.#clock));
+  }
+
   /** How many blocks the endpoint is expected to serve in one `eth_getLogs` request. */
   get rangeBlocks(): number {
     return this.#span.blocks;
   }
 
   /** The endpoint's newest final block. Negative on a chain that is too short to have one. */
-  async finalBlock(options: AbortOptions): Promise<number> {
+  async finalBlock(options: PollOptions): Promise<number> {
     await this.verify(options);
     const { finality } = this.#options;
-    if (finality.kind === "confirmations")
-      return (await this.#poll("latest", options)) - finality.blocks;
+    if (finality.kind === "confirmations") return (await this.#poll(options)) - finality.blocks;
     try {
-      return await this.#poll(finality.kind, options);
+      return await this.#poll(options);
     } catch (error) {
       if (!isRefusal(error) || isAboutRate(error)) throw error;
       const advice = `If the chain has no tag ${finality.kind}, set source.finality to a number of confirmations`;
@@ -162,13 +179,16 @@ export class LogEndpoint {
    * A block's header with its transactions, and whether its bloom filter may contain the event. A
    * skipped height has no transactions, and the hash and time of the previous block.
    */
-  async header(block: number, options: AbortOptions): Promise<SourceHeader> {
+  async header(block: number, { acceptsPolled, ...options }: HeaderOptions): Promise<SourceHeader> {
     await this.verify(options);
-    const header = readHeader(await blockUpTo(this.#callWith(options), block), this.#options);
+    const last = this.#head?.last;
+    const polled = acceptsPolled && last?.block?.number === BigInt(block) ? last.answer : null;
+    const fields = isRecord(polled) ? polled : await blockUpTo(this.#callWith(options), block);
+    const header = readHeader(fields, this.#options);
     await this.#bounds.checkTime(this.#callWith(options), header.timeMs);
     return header.block === block
       ? header
-      : { ...header, block, transactions: [], mayHaveEvent: false };
+      : { ...header, block, parentHash: null, transactions: [], mayHaveEvent: false };
   }
 
   /**
@@ -277,8 +297,9 @@ export class LogEndpoint {
     return await this.#call(method, params, options);
   }
 
-  async #poll(tag: "latest" | "safe" | "finalized", options: AbortOptions): Promise<number> {
-    const block = await this.block(tag, options);
+  async #poll(options: PollOptions): Promise<number> {
+    const call = this.head.wrap(this.#callWith(options), options);
+    const block = await requireBlock(call, tagOf(this.#options.finality));
     this.#bounds.notePoll(block);
     return Number(block.number);
   }

@@ -47,6 +47,8 @@ export interface SourceLog {
 export interface SourceHeader {
   readonly block: number;
   readonly hash: Hex;
+  /** Null if the endpoint names none. */
+  readonly parentHash?: Hex | null;
   readonly timeMs: number;
   /** Null if the endpoint has dropped the block's body. */
   readonly transactions: readonly Hex[] | null;
@@ -79,6 +81,7 @@ export function readHeader(block: Fields, filter: EventFilter): SourceHeader {
   return {
     block: heightOf(block),
     hash: readBytes(block["hash"], 32, "block hash"),
+    parentHash: parseHex(block["parentHash"]),
     timeMs: 1_000 * Number(readSeconds(block["timestamp"])),
     transactions,
     mayHaveEvent: transactions?.length !== 0 && (bloomAdmits ?? true),

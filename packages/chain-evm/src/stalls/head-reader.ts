@@ -1,5 +1,6 @@
 import type { AbortOptions, BlockRef, Clock } from "@quorate/ports";
 import { distinctEndpoints } from "@quorate/ports/internal";
+import { HeadPoller, type PollOptions } from "../heads/head-poller.ts";
 import { chainIdOf, requireBlock } from "../rpc/common-reads.ts";
 import type { HttpPost } from "../rpc/http-post.ts";
 import { createRpcEndpoint, type RpcEndpoint, RpcFailure, withOptions } from "../rpc/json-rpc.ts";
@@ -23,6 +24,8 @@ export interface HeadOptions {
   readonly quorum?: number | undefined;
   /** True if the chain produces no empty blocks, so that a long gap between blocks is normal. */
   readonly quiet?: boolean | undefined;
+  /** The longest interval of the chain's idle readers, whose heads a monitor may use. */
+  readonly idlePollMs?: number | undefined;
 }
 
 /** The configuration sections that describe a chain, and each one's default quorum. */
@@ -64,6 +67,7 @@ export class HeadReader {
   readonly #options: HeadOptions;
   readonly #clock: Clock;
   readonly #panel: Panel<RpcEndpoint>;
+  readonly #pollers: readonly HeadPoller[];
   /** The endpoints that are known to serve the right chain. */
   readonly #verified = new Set<RpcEndpoint>();
 
@@ -76,13 +80,16 @@ export class HeadReader {
       clock: dependencies.clock,
       classify: (error) => (error instanceof RpcFailure ? "fault" : "bug"),
     });
+    this.#pollers = distinctEndpoints(rpcUrls).map(
+      (url) => new HeadPoller(url, "latest", dependencies.clock),
+    );
     this.quorum = this.#panel.quorum;
     this.#section = section;
     this.#options = options;
     this.#clock = dependencies.clock;
   }
 
-  async heights(options: AbortOptions): Promise<Heights> {
+  async heights(options: PollOptions): Promise<Heights> {
     const heads = this.#panel.endpoints.map((_, place) => this.#block(place, "latest", options));
     return (await Promise.all(heads)).map((head) => (head === null ? null : Number(head.number)));
   }
@@ -165,7 +172,7 @@ export class HeadReader {
   async #block(
     place: number,
     at: number | "latest",
-    options: AbortOptions,
+    options: PollOptions,
   ): Promise<BlockRef | null> {
     const read = async (endpoint: RpcEndpoint): Promise<BlockRef | null> => {
       const call = withOptions(endpoint.call, options);
@@ -173,7 +180,7 @@ export class HeadReader {
         if ((await chainIdOf(call)) !== this.#options.chainId) return null;
         this.#verified.add(endpoint);
       }
-      return await requireBlock(call, at);
+      return await requireBlock(this.#pollers[place]?.wrap(call, options) ?? call, at);
     };
     const reply = await this.#panel.askOne(this.#panel.endpointAt(place), read, options);
     return reply.kind === "answer" ? reply.value : null;

@@ -35,7 +35,7 @@ export interface MonitorDependencies extends HeadDependencies {
   readonly report: (problem: string | null) => void;
 }
 
-/** The interval between polls, in ms. Each poll costs one call per endpoint. */
+/** The interval between polls, in ms. */
 const LOOK_MS = 15_000;
 
 /**
@@ -45,6 +45,8 @@ const LOOK_MS = 15_000;
 export class StallMonitor {
   readonly #label: string;
   readonly #isQuiet: boolean;
+  /** A poll uses another reader's head up to this age, which may delay a report by as much. */
+  readonly #headAgeMsMax: number;
   readonly #deps: MonitorDependencies;
   readonly #heads: HeadReader;
   readonly #history: StallHistory;
@@ -56,6 +58,7 @@ export class StallMonitor {
   constructor(section: Section, options: HeadOptions, dependencies: MonitorDependencies) {
     this.#label = dependencies.label ?? section;
     this.#isQuiet = options.quiet === true;
+    this.#headAgeMsMax = options.idlePollMs ?? 0;
     this.#deps = dependencies;
     this.#heads = new HeadReader(section, options, dependencies);
     this.#history = new StallHistory(this.#heads.quorum, dependencies.clock.monotonicMs());
@@ -108,7 +111,7 @@ export class StallMonitor {
   async look(signal: AbortSignal): Promise<number> {
     const { clock, gauges, report } = this.#deps;
     const chain = this.#label;
-    const heights = await this.#heads.heights({ signal });
+    const heights = await this.#heads.heights({ signal, ageMsMax: this.#headAgeMsMax });
     const found = this.#history.note(heights, clock.monotonicMs());
     const standstillMs = this.#isQuiet ? 0 : found.standstillMs;
     this.#standstillSeconds = standstillMs / 1_000;

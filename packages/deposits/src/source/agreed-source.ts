@@ -35,6 +35,17 @@ export interface Range extends Bounds {
   readonly logs: readonly SourceLog[];
 }
 
+interface SurveyRange {
+  readonly from: number;
+  readonly last: number;
+  readonly expectedParent?: Hex | null | undefined;
+}
+
+interface ListedRange extends Omit<SurveyRange, "last"> {
+  readonly to: number;
+  readonly mayBePruned: boolean;
+}
+
 interface Listing extends Findings {
   readonly bounds: Bounds;
 }
@@ -91,12 +102,15 @@ export class AgreedSource {
     this.#clock = dependencies.clock;
   }
 
-  /** The newest block that a quorum calls final. */
-  async finalBlock(signal: AbortSignal): Promise<number> {
+  /**
+   * The newest block that a quorum calls final.
+   * @param ageMsMax accepts an endpoint's head that another reader has requested so recently
+   */
+  async finalBlock(signal: AbortSignal, ageMsMax = 0): Promise<number> {
     this.#finals = await this.panel.ask<number>(
       this.panel.endpoints,
       {
-        put: (endpoint, options) => endpoint.finalBlock(options),
+        put: (endpoint, options) => endpoint.finalBlock({ ...options, ageMsMax }),
         isEnough: (sofar) => this.#canSpareSlowEndpoints(sofar.map(({ value }) => value)),
       },
       signal,
@@ -123,9 +137,10 @@ export class AgreedSource {
    * Lists the candidate transactions from block `from` on, as far as the providers' range limits
    * allow.
    * @param last must not exceed the latest result of `finalBlock`
+   * @param expectedParent the hash that the caller knows for the block before `from`
    */
   async survey(
-    { from, last }: { readonly from: number; readonly last: number },
+    { from, last, expectedParent }: SurveyRange,
     audience: Audience,
     signal: AbortSignal,
   ): Promise<Survey> {
@@ -143,7 +158,8 @@ export class AgreedSource {
     const answers = await panel.ask<Listing>(
       asked,
       {
-        put: (endpoint, options) => list(endpoint, { from, to, mayBePruned }, options),
+        put: (endpoint, options) =>
+          list(endpoint, { from, to, mayBePruned, expectedParent }, options),
         isEnough: (sofar) => agreeingOf(sofar).length > 0,
         graceMs: isPatient ? SCAN_LIMITS.listingGraceMs : ENDPOINT_GRACE_MS,
       },
@@ -278,23 +294,26 @@ export const describeDoubt = ({ transactionHash, block }: Lead, problem: string)
 
 async function list(
   endpoint: LogEndpoint,
-  range: { readonly from: number; readonly to: number; readonly mayBePruned: boolean },
+  range: ListedRange,
   options: { readonly signal: AbortSignal },
 ): Promise<Listing> {
   // Read the last block first and the parent last. A reorg between these requests then shows up as
   // a changed parent hash, in this range or the next.
-  const { from, to } = range;
-  const last = await endpoint.header(to, options);
+  const { from, to, expectedParent = null } = range;
+  const last = await endpoint.header(to, { ...options, acceptsPolled: expectedParent !== null });
   // If a block's logs can't be listed, each of its transactions becomes a candidate. They are read
   // one by one, and delay no other block.
   const unlisted = new Map<number, readonly Hex[]>();
   const onUnlisted = unlisted.set.bind(unlisted);
   const logs = await endpoint.logs(from, to, { ...options, keepsUnreadable: true, onUnlisted });
-  const parent = from === 0 ? null : await endpoint.header(from - 1, options);
+  // The parent needs no request if the only new block names the expected one.
+  const isLinked = from === to && expectedParent !== null && last.parentHash === expectedParent;
+  const parent = from === 0 || isLinked ? null : await endpoint.header(from - 1, options);
+  const parentHash = isLinked ? expectedParent : (parent?.hash ?? null);
   if (range.mayBePruned)
     await requireReceipts(endpoint, parent?.transactions?.length ? parent : last, options);
   const { hash, timeMs } = last;
-  return { bounds: { block: to, hash, timeMs, parentHash: parent?.hash ?? null }, logs, unlisted };
+  return { bounds: { block: to, hash, timeMs, parentHash }, logs, unlisted };
 }
 
 /**

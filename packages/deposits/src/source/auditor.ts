@@ -160,7 +160,7 @@ async function* readReceipts(
   let problem: string | null = null;
   try {
     yield;
-    const header = await endpoint.header(block, { signal });
+    const header = await endpoint.header(block, { signal, acceptsPolled: true });
     const { hash, transactions, mayHaveEvent } = header;
     if (!mayHaveEvent) return { receipts: [], problem };
     if (transactions === null) return { receipts: [], problem: "it has pruned the block" };

@@ -1,11 +1,16 @@
+import { idleIntervalMs, type PollSettings } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import { Doubt, isDoubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
+import { oldestHeadMs } from "./polled-heads.ts";
 import { Scanner, type ScannerDependencies, type ScannerOptions } from "./scanner.ts";
 
-export interface DriverOptions extends ScannerOptions {
-  readonly pollMs: number;
-}
+export interface DriverOptions extends ScannerOptions, PollSettings {}
+
+/** A poll that is due within this many ms is made at once, because timers may fire early. */
+const TIMER_ERROR_MS = 10;
+/** Even a busy scanner accepts a head that another reader has requested this many ms ago. */
+const SIMULTANEOUS_MS = 100;
 
 /** The behaviour that each user of a scanner can customize. */
 export interface ScanPolicy {
@@ -17,19 +22,36 @@ export interface ScanPolicy {
    * Moves the cursor back after a reorg. If omitted, reading stops until an operator intervenes.
    */
   readonly rewind?: () => void;
+  /**
+   * The longest interval between polls that the scanner's user can accept now, in ms. It is zero
+   * while that user waits for a block. An interval is never shorter than `pollMs`.
+   */
+  readonly intervalMsMax?: () => number;
   /** Called after each scan that has succeeded. */
   readonly onScanned?: () => void;
 }
 
-/** Paces a scanner, and reports its outages. `read` and `audit` are steps that may run side by side. */
+/**
+ * Paces a scanner, and reports its outages. `read` and `audit` are steps that may run side by side.
+ *
+ * Both steps run every `pollMs`, but an idle scanner polls the endpoints only once per block. So
+ * retries, rechecks and the audit keep their pace, and new work ends the idle interval at once.
+ */
 export class ScanDriver {
+  readonly #polling: PollSettings;
   readonly #pollMs: number;
   readonly #policy: ScanPolicy;
   readonly #deps: ScannerDependencies;
   readonly #scanner: Scanner;
   #failedReads = 0;
+  /**
+   * When the last poll's heads were read, by the monotonic clock. Null unless that poll found the
+   * scanner up to date.
+   */
+  #headsReadMs: number | null = null;
 
   constructor(options: DriverOptions, policy: ScanPolicy, dependencies: ScannerDependencies) {
+    this.#polling = options;
     this.#pollMs = options.pollMs;
     this.#policy = policy;
     this.#deps = dependencies;
@@ -51,9 +73,11 @@ export class ScanDriver {
   async read(signal: AbortSignal): Promise<number> {
     const { health } = this.#deps;
     const whyFull = this.#policy.whyFull?.() ?? null;
-    const isBehind = await health.attempt(this.#policy.check, isDoubt, () => {
+    const isBehind = await health.attempt(this.#policy.check, isDoubt, async () => {
       if (whyFull !== null) throw new Doubt(whyFull);
-      return this.#scan(signal);
+      if (!this.#maySkipPoll()) return await this.#scan(signal);
+      this.#scanner.grantAuditCalls();
+      return false;
     });
     const hasRecheck =
       isBehind === false &&
@@ -65,7 +89,8 @@ export class ScanDriver {
       return backoffMs(this.#failedReads++, this.#pollMs, SCAN_LIMITS.retryMsMax);
     this.#failedReads = 0;
     if (leads === "refused") return this.#pollMs;
-    return isBehind || hasRecheck || leads === "more" ? 0 : this.#pollMs;
+    if (isBehind || hasRecheck || leads === "more") return 0;
+    return Math.max(1, Math.min(this.#pollMs, this.#untilPollMs()));
   }
 
   /** See `Scanner.relist`. Call it between two steps of `read`. */
@@ -78,10 +103,45 @@ export class ScanDriver {
     return this.#pollMs;
   }
 
+  #intervalMs(): number {
+    const { source, state } = this.#deps;
+    const { endpoints, quorum } = source.panel;
+    // An endpoint is asked only about blocks that it has shown, so a retry needs new heads.
+    if (state.oldestLeadMs() !== null) return this.#pollMs;
+    const blockTimesMs = endpoints.map(({ head }) => head.blockMs);
+    const idleMs = idleIntervalMs(this.#polling, blockTimesMs, quorum);
+    return Math.max(this.#pollMs, Math.min(idleMs, this.#policy.intervalMsMax?.() ?? Infinity));
+  }
+
+  /** The time until an idle scanner's next poll, in ms. It is `pollMs` for any other scanner. */
+  #untilPollMs(): number {
+    const intervalMs = this.#intervalMs();
+    if (this.#headsReadMs === null || intervalMs === this.#pollMs) return this.#pollMs;
+    return this.#headsReadMs + intervalMs - this.#deps.clock.monotonicMs();
+  }
+
+  #maySkipPoll(): boolean {
+    const isIdle = this.#headsReadMs !== null && this.#intervalMs() > this.#pollMs;
+    return isIdle && this.#untilPollMs() > TIMER_ERROR_MS;
+  }
+
+  /** How old a head from another reader may be. */
+  #headAgeMsMax(): number {
+    if (this.#polling.idlePollMs === undefined) return 0;
+    const intervalMs = this.#intervalMs();
+    return intervalMs > this.#pollMs ? intervalMs / 2 : Math.min(intervalMs / 2, SIMULTANEOUS_MS);
+  }
+
   async #scan(signal: AbortSignal): Promise<boolean> {
+    const { source, clock } = this.#deps;
     const { rewind, onScanned } = this.#policy;
+    const beganMs = clock.monotonicMs();
+    this.#headsReadMs = null;
     try {
-      const isBehind = await this.#scanner.scan(signal);
+      const isBehind = await this.#scanner.scan(signal, this.#headAgeMsMax());
+      // Count the interval from the oldest head, so that sharing a head adds no delay. That also
+      // aligns the polls of all readers that share it.
+      if (!isBehind) this.#headsReadMs = Math.min(beganMs, oldestHeadMs(source));
       onScanned?.();
       return isBehind;
     } catch (error) {

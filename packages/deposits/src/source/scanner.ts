@@ -7,6 +7,7 @@ import { SCAN_LIMITS } from "../limits.ts";
 import { type AgreedSource, describeDoubt } from "./agreed-source.ts";
 import { Auditor } from "./auditor.ts";
 import { type Lead, queueOf, witnessesOf } from "./lead.ts";
+import { polledHashOf } from "./polled-heads.ts";
 import { logsOf, type Ruling, type Verdict } from "./receipts.ts";
 import type { RouteScope } from "./route-scope.ts";
 import { type Cursor, type OpenLead, type ScanState, URGENT } from "./scan-state.ts";
@@ -131,31 +132,32 @@ export class Scanner {
 
   /**
    * Finds and stores the candidate transactions in the next range of final blocks.
+   * @param headAgeMsMax accepts heads that another reader has requested so recently
    * @returns whether more blocks are waiting
    * @throws Doubt
    */
-  async scan(signal: AbortSignal): Promise<boolean> {
+  async scan(signal: AbortSignal, headAgeMsMax = 0): Promise<boolean> {
     const { source, state, scope, clock } = this.#deps;
     const cursor = state.cursor();
     if (cursor.isReorged) throw reorgDoubt(cursor);
-    const final = Math.min(await source.finalBlock(signal), scope?.endBlock ?? Infinity);
+    const head = await source.finalBlock(signal, headAgeMsMax);
+    const final = Math.min(head, scope?.endBlock ?? Infinity);
     this.#answeredMs = clock.monotonicMs();
     this.#lowestFinal = Math.min(this.#lowestFinal, final);
-    // Allow the audit one RPC call per endpoint on each poll, so that it never costs more than the
-    // polling does.
-    this.#auditor.grant(source.panel.endpoints.length);
+    this.grantAuditCalls();
+    // A reorg may replace the newest block without adding one.
+    const hashNow = head === cursor.block ? polledHashOf(source, head) : null;
+    if (cursor.hash !== null && hashNow !== null && hashNow !== cursor.hash)
+      this.#stopAtReorg(cursor);
     if (final > cursor.block) {
       if (state.dueLeads(URGENT, 1).length > 0) return true;
-      const range = { from: cursor.block + 1, last: final };
+      const range = { from: cursor.block + 1, last: final, expectedParent: cursor.hash };
       const { block, hash, timeMs, parentHash, leads } = await source.survey(
         range,
         "prompt",
         signal,
       );
-      if (cursor.hash !== null && parentHash !== cursor.hash) {
-        state.setCursor({ ...cursor, isReorged: true });
-        throw reorgDoubt(cursor);
-      }
+      if (cursor.hash !== null && parentHash !== cursor.hash) this.#stopAtReorg(cursor);
       state.advance({ ...cursor, block, hash, timeMs }, this.#open(leads, { isRecovered: false }));
       scope?.notePassedEnd();
       if (block < final) {
@@ -166,6 +168,11 @@ export class Scanner {
     // A cursor beyond the final block counts as lag: the endpoints are behind, or the start block is wrong.
     if (final >= cursor.block) this.#caughtUpMs = clock.monotonicMs();
     return false;
+  }
+
+  /** Allows the audit one more RPC call per endpoint. Each `scan` does this. */
+  grantAuditCalls(): void {
+    this.#auditor.grant(this.#deps.source.panel.endpoints.length);
   }
 
   /** Reads one range for the second time, if one is due. Call it after `scan`. @returns whether more are due */
@@ -226,6 +233,11 @@ export class Scanner {
         : null,
     );
     return backlog;
+  }
+
+  #stopAtReorg(cursor: Cursor): never {
+    this.#deps.state.setCursor({ ...cursor, isReorged: true });
+    throw reorgDoubt(cursor);
   }
 
   async #verifyPage(signal: AbortSignal): Promise<Backlog> {

@@ -40,6 +40,8 @@ export interface NodeCourierOptions extends SenderOptions, CertifierOptions {
   /** If false, this node leaves results to the other trustees. It still certifies aborts. */
   readonly delivers: boolean;
   readonly resetAdvice: string;
+  /** If true, healthy endpoints and the balance are checked less often while nothing is open. */
+  readonly slowsWhenIdle?: boolean;
 }
 
 /** What the log and the node provide to the courier, the part of a node that delivers results. */
@@ -52,6 +54,8 @@ export interface CourierPorts extends SubmitterUses<"charters" | "spans"> {
   readonly watchResult: (txId: TxId) => void;
   /** Called for each new block of the chain. */
   readonly onHead?: () => void;
+  /** Whether the node waits for a block, so that `onHead` must not be late. */
+  readonly awaitsHead?: () => boolean;
 }
 
 export interface NodeCourierDependencies
@@ -70,6 +74,8 @@ export interface NodeCourierDependencies
 /** The interval between polls for due outcomes while any outcome is open, in ms. */
 const TURN_POLL_MS = 250;
 const CHECK_MS = 10_000;
+/** With `slowsWhenIdle`, how often healthy endpoints are checked, in ms. That takes eight calls each. */
+const IDLE_CHECK_MS = 60_000;
 const WEI_PER_ETHER = 1e18;
 const CHECKS = ["delivery", "chain endpoint", "account"] as const;
 
@@ -104,6 +110,9 @@ export class NodeCourier implements Courier {
   /** This hook and the next do nothing until the store is open and the account's nonce is known. */
   #onOutcome = (): void => {};
   #onHead = (): void => {};
+  #isSenderIdle = (): boolean => true;
+  /** While the node is idle, the endpoints need no check until this monotonic time. */
+  #checkedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: NodeCourierOptions, dependencies: NodeCourierDependencies) {
     this.#options = options;
@@ -130,7 +139,9 @@ export class NodeCourier implements Courier {
       this.#job("delivering", (call) => this.#deliver(call)),
       this.#job("checking the endpoints", (call) => this.#checkEndpoints(call)),
       // This also finds the endpoints that lag, which all reads then avoid.
-      this.#job("watching heads", (call) => chain.watchHeads(onHead, call)),
+      this.#job("watching heads", (call) =>
+        chain.watchHeads(onHead, { ...call, isIdle: () => this.#isIdle() }),
+      ),
       // The node checks only a limited number of results for confirmation, and in a backlog it
       // evicts the oldest. Register those again, because they are delivered first.
       this.#job("watching open results", async () => {
@@ -155,6 +166,11 @@ export class NodeCourier implements Courier {
       const texts = byCheck.get(name)?.map(({ text }) => text);
       return { name, ok: !texts, detail: texts?.join("; ") ?? "nothing fails", advisory: true };
     });
+  }
+
+  #isIdle(): boolean {
+    const { outcomes, awaitsHead } = this.#deps;
+    return outcomes.isEmpty && this.#isSenderIdle() && awaitsHead?.() !== true;
   }
 
   async #deliver(options: Options): Promise<void> {
@@ -230,13 +246,17 @@ export class NodeCourier implements Courier {
     );
     this.#onOutcome = () => turn.wake();
     this.#onHead = () => sender.noteHead();
+    this.#isSenderIdle = () => sender.isIdle;
     const paying = delivers ? [sender, account, review] : [];
     await runTogether([turn, certifier, ...paying], options).finally(() => exchange.withdraw());
   }
 
   /** Reports each endpoint that fails or lags, because confirmations need two that agree. */
   async #checkEndpoints(options: Options): Promise<void> {
-    const { chain, signer, problems, outcomes } = this.#deps;
+    const { chain, signer, problems, outcomes, clock } = this.#deps;
+    const beganMs = clock.monotonicMs();
+    if (beganMs < this.#checkedUntilMs && this.#isIdle()) return;
+    this.#checkedUntilMs = Number.NEGATIVE_INFINITY;
     const reports = await chain.endpointReports(signer.address, this.#options.finality, options);
     if (reports.every(({ head }) => head === null)) outcomes.restartTurns();
     const faults = reports.flatMap(({ endpoint, problem }) => {
@@ -245,9 +265,13 @@ export class NodeCourier implements Courier {
     });
     const text = `${faults.length} of ${reports.length} can't be used: ${faults.join("; ")}`;
     problems.set("endpoints", faults.length === 0 ? null : text, "chain endpoint");
-    if (!this.#options.delivers) return;
-    await this.#checkSigner(options);
-    await this.#checkBalance(reports, options);
+    if (this.#options.delivers) {
+      await this.#checkSigner(options);
+      await this.#checkBalance(reports, options);
+    }
+    const isAble = !this.#options.delivers || (this.#canPay && this.#canSign);
+    if (this.#options.slowsWhenIdle && faults.length === 0 && isAble)
+      this.#checkedUntilMs = beganMs + IDLE_CHECK_MS;
   }
 
   /**

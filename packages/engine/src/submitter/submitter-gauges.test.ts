@@ -39,6 +39,24 @@ test("the gauges show the account's money, the nonces in flight and the age of t
   await expectGauges({ submitter_nonce_gap: 0, postgres_up: 1 });
 });
 
+test("an idle submitter reads a healthy chain once a minute, and a busy one at each poll", async () => {
+  const { submissions, chain, clock, logger, metrics, problems, finality } = world;
+  const parts = { submissions, chain, clock, logger, problems, metrics, slowsWhenIdle: true };
+  const signer = memoryChainSigner(ADDRESS);
+  gauges = new SubmitterGauges(finality, { ...parts, signer, lastBackupSeconds: lastBackup });
+  await expectGauges({ submitter_balance_ether: 1 });
+  chain.fund(ADDRESS, ETHER);
+  await clock.advance(50_000);
+  await expectGauges({ submitter_balance_ether: 1 });
+  await clock.advance(10_000);
+  await expectGauges({ submitter_balance_ether: 2 });
+  await world.start();
+  await world.queue("a");
+  await expectGauges({ submitter_nonce_gap: 1 });
+  await world.heads(1);
+  await expectGauges({ submitter_nonce_gap: 0 });
+});
+
 test("a result that trustees have signed, and nobody pays for, has an age too", async () => {
   await world.lead();
   await world.queue("a");

@@ -68,9 +68,13 @@ export interface SubmitterGaugesDependencies {
   readonly logger: Logger;
   readonly problems: Problems;
   readonly metrics: MetricsFactory;
+  /** If true, healthy endpoints and the balance are read less often while nothing is pending. */
+  readonly slowsWhenIdle?: boolean;
 }
 
 const INTERVAL_MS = 10_000;
+/** With `slowsWhenIdle`, how often healthy endpoints are read, in ms. That takes eight calls each. */
+const IDLE_INTERVAL_MS = 60_000;
 /** Timeout of one poll, in ms. It ends before the next poll is due. */
 const LOOK_TIMEOUT_MS = 8_000;
 const WEI_PER_ETHER = 1e18;
@@ -85,6 +89,8 @@ export class SubmitterGauges {
   readonly #deps: SubmitterGaugesDependencies;
   readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
   readonly #leastCost: LeastCost;
+  /** The last read of the chain, if it found no problem. `untilMs` is by the monotonic clock. */
+  #sound: { readonly mined: bigint; readonly untilMs: number } | null = null;
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
     this.#finality = finality;
@@ -128,6 +134,7 @@ export class SubmitterGauges {
     }
     const gap = mined === null || nextNonce === null ? Number.NaN : Number(nextNonce - mined);
     this.#metrics.nonceGap.set({}, Math.max(0, gap));
+    if (gap > 0) this.#sound = null;
   }
 
   /** @returns the sender's next nonce, or 0 if it has never had a leader */
@@ -145,6 +152,8 @@ export class SubmitterGauges {
   /** @returns the account's mined transaction count, by the endpoint that reports the highest */
   async #lookAtChain(options: AbortOptions): Promise<bigint> {
     const { chain, signer, clock } = this.#deps;
+    const beganMs = clock.monotonicMs();
+    if (this.#sound !== null && beganMs < this.#sound.untilMs) return this.#sound.mined;
     const reports = await chain.endpointReports(signer.address, this.#finality, options);
     const good = reports.filter((report) => report.problem === null);
     this.#metrics.endpoints.set({}, reports.length);
@@ -163,19 +172,23 @@ export class SubmitterGauges {
     // Use the lowest reported balance, so that a funding alert fires early rather than late.
     const least = balances.reduce<bigint | null>((a, b) => (a === null || b < a ? b : a), null);
     this.#metrics.balance.set({}, least === null ? Number.NaN : Number(least) / WEI_PER_ETHER);
-    if (least !== null) await this.#checkBalance(least, options);
+    const isFunded = least !== null && (await this.#checkBalance(least, options));
+    if (this.#deps.slowsWhenIdle && isFunded && good.length === reports.length)
+      this.#sound = { mined, untilMs: beganMs + IDLE_INTERVAL_MS };
     return mined;
   }
 
-  async #checkBalance(balanceWei: bigint, options: AbortOptions): Promise<void> {
+  /** @returns whether the balance is known to pay for a transaction */
+  async #checkBalance(balanceWei: bigint, options: AbortOptions): Promise<boolean> {
     const { signer, problems } = this.#deps;
     // Reading the gas price is a separate request. If it fails, the poll still counts as
     // successful.
     const costWei = await this.#leastCost.readWei(options);
-    if (costWei === null) return;
+    if (costWei === null) return false;
     const isPoor = balanceWei < costWei;
     const text = `the submitter's account holds ${balanceWei} wei, which is too little for any transaction: fund ${signer.address}`;
     problems.set("checking the account", isPoor ? text : null, "account");
+    return !isPoor;
   }
 
   /**

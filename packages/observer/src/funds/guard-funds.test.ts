@@ -10,11 +10,11 @@ const asset = `0x${"00".repeat(20)}`;
 const words = (...figures) => `0x${figures.map((one) => word(one).slice(2)).join("")}`;
 
 /** The figures of a guard that has exactly its allowance of the chain's coin, and this hold. */
-async function readFunds(claim, endpoint = {}, announcements = []) {
+async function startFunds(claim, endpoint = {}, announcements = []) {
   const stage = new WatchStage([TRUE], scratchFile("observer.db"));
   onTestFinished(() => stage.stop());
   const { clock, guard, settings } = stage;
-  guard.mine({ kind: "held", claim });
+  if (claim !== null) guard.mine({ kind: "held", claim });
   await stage.step();
   // The scripted guard lacks `assets()` and `allowanceOf(address)`.
   const serveCall = (data, block) =>
@@ -34,6 +34,12 @@ async function readFunds(claim, endpoint = {}, announcements = []) {
     (hold) => stage.running.watch.witness.hasVerified(hold),
     new AnnouncedCalls(() => announcements, environment.logger),
   );
+  return { stage, funds, metrics, environment };
+}
+
+async function readFunds(claim, endpoint = {}, announcements = []) {
+  const { stage, funds, metrics, environment } = await startFunds(claim, endpoint, announcements);
+  const { clock } = stage;
   const stop = new AbortController();
   const running = funds.run(stop).catch(() => {});
   await inSimulatedTime(clock, async () => {
@@ -73,4 +79,24 @@ test("an announced call is logged once, with its amount in whole tokens", async 
   const announcement = { callHash: word(1), call, readyAtMs: 7_000 };
   const { logged } = await readFunds(claimOn(TRUE), {}, [announcement]);
   expect(JSON.stringify(logged).split(`${call}: 2.5 native`)).toHaveLength(2);
+});
+
+test.each([
+  ["settled funds", null, () => 0, 2],
+  ["a hold", claimOn(TRUE), () => 0, 6],
+  ["a guard with transactions", null, (clock) => clock.monotonicMs(), 6],
+])("an idle observer's reads in three minutes: %s", async (_, claim, transactions, reads) => {
+  const serveCall = (data) => (data.length === 10 ? words(0, 0) : words(0, 0, 0));
+  const { stage, funds } = await startFunds(claim, claim === null ? { serveCall } : {});
+  const { clock } = stage;
+  stage.settings.watch.idlePollMs = 12_000;
+  const stop = new AbortController();
+  onTestFinished(() => stop.abort());
+  funds.run(stop, () => transactions(clock)).catch(() => {});
+  const times = new Set();
+  for (let steps = 0; steps < 17; steps++) {
+    await clock.advance(10_000);
+    times.add(funds.report.readAt);
+  }
+  expect(times.size).toBe(reads);
 });

@@ -33,6 +33,11 @@ const LISTED = { assets: 16, holds: 20 } as const;
  * `whileBehindMs` while catching up.
  */
 const PAUSE = { polls: 15, ms: 30_000, whileBehindMs: 5_000 } as const;
+/**
+ * With `watch.idlePollMs`, funds that are not changing are read only this often, in ms. `status`
+ * calls a report old after two minutes.
+ */
+const IDLE_MS = 90_000;
 const NO_UNIT: AssetUnit = { decimals: null, symbol: null };
 
 /**
@@ -80,6 +85,8 @@ export class GuardFunds {
   readonly #paid = new Map<Hex, bigint>();
   #report: FundsReport | null = null;
   #readMs: number;
+  /** Whether the last round found no hold, no low balance, and no allowance that is refilling. */
+  #isSettled = false;
 
   constructor(
     destination: ObserverSettings["destination"],
@@ -107,16 +114,26 @@ export class GuardFunds {
     return this.#report;
   }
 
-  async run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+  /** @param countTransactions returns a number that grows with each transaction of the guard */
+  async run(
+    { signal }: { readonly signal: AbortSignal },
+    countTransactions: () => number = () => 0,
+  ): Promise<void> {
+    const { clock } = this.#environment;
+    const idleMs = this.#watch.idlePollMs === undefined ? 0 : IDLE_MS;
     const usualMs = Math.min(PAUSE.ms, PAUSE.polls * this.#watch.pollMs);
     for (;;) {
+      const transactions = countTransactions();
+      this.#isSettled = false;
       const hasMore = await this.#read({ signal }).catch((error: unknown) => {
         signal.throwIfAborted();
         this.#health.report("the guard's funds", messageOf(error));
         return false;
       });
       const pauseMs = hasMore ? Math.min(usualMs, PAUSE.whileBehindMs) : usualMs;
-      await this.#environment.clock.sleep(pauseMs, { signal });
+      const isIdle = (): boolean => this.#isSettled && countTransactions() === transactions;
+      do await clock.sleep(pauseMs, { signal });
+      while (isIdle() && clock.monotonicMs() - this.#readMs < idleMs - pauseMs / 2);
     }
   }
 
@@ -161,6 +178,9 @@ export class GuardFunds {
       const isLow = isLowBalance(balance, allowance?.capacity ?? 0n, verifiedHeld);
       assets.push({ asset, unit: found.unit, balance, allowance, held: sumOf(own), isLow });
     }
+    const isSteady = ({ isLow, allowance }: AssetFunds): boolean =>
+      !isLow && allowance?.available === allowance?.capacity;
+    this.#isSettled = !hasMore && holds.length === 0 && assets.every(isSteady);
     this.#readMs = clock.monotonicMs();
     this.#report = { ...this.#listsOf(assets, isPaused), block, isComplete };
     this.#measure(assets, isPaused);

@@ -25,7 +25,8 @@ export function guardTasks(
     announced,
   );
   const reading: Record<string, Task> = {
-    [`${runner.name}, reading funds`]: (options) => funds.run(options),
+    [`${runner.name}, reading funds`]: (options) =>
+      funds.run(options, () => runner.guardTransactions),
   };
   if (watch.standalone === true) return reading;
   return {

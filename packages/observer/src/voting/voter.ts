@@ -51,6 +51,11 @@ export class Voter {
     this.#superseded = new SupersededVotes(dependencies);
   }
 
+  /** The cluster's vote deadline, in ms. Null until the node has answered. */
+  get deadlineMs(): number | null {
+    return this.#status?.value.rules.deadlineMs ?? null;
+  }
+
   /** Looks up the events that are due, and casts their votes. @throws ApiError, ObserverError */
   async round(signal: AbortSignal): Promise<void> {
     const { agenda, state, clock } = this.#deps;

@@ -33,6 +33,8 @@ export interface FollowerDependencies extends WatchedChain {
   readonly take: (transaction: VerifiedTransaction) => readonly Hex[];
   /** Called after a reorg, with the block to which the cursor has returned. */
   readonly onRewind?: (block: number) => void;
+  /** Whether the watch waits for this chain's next block, so that polls must not slow down. */
+  readonly isAwaited?: () => boolean;
 }
 
 /**
@@ -90,6 +92,8 @@ export class ChainFollower {
         this.#setMark();
       },
       rewind: (): void => this.#goBack(),
+      intervalMsMax: (): number =>
+        this.#relistings.size > 0 || dependencies.isAwaited?.() === true ? 0 : Infinity,
     };
     this.#scanner = new ScanDriver({ ...options, closesDeniedLeads: true }, policy, {
       ...dependencies,

@@ -69,6 +69,8 @@ export class ClaimJudge {
   readonly #claims: ClaimBook;
   #look: GuardLook | null = null;
   #lookedMs: number;
+  /** Whether the guard has had an event since its state was last read. */
+  #hasEvent = false;
   #lookAge: LookAge = { ms: 0, isPassed: false };
   /** How many payments or holds the next round takes from each queue. */
   #share: number = WATCH_LIMITS.claimsAtOnce;
@@ -98,7 +100,19 @@ export class ClaimJudge {
 
   /** How overdue the next periodic read of the guard's state is, in ms. */
   get lookLateMs(): number {
-    return this.#deps.clock.monotonicMs() - this.#lookedMs - WATCH_LIMITS.idleLookMs;
+    return this.#deps.clock.monotonicMs() - this.#lookedMs - this.#lookIntervalMs;
+  }
+
+  /** The state is read less often only while nothing suggests that it changes, or is outdated. */
+  get #lookIntervalMs(): number {
+    const { idleLookMs, restMs } = WATCH_LIMITS;
+    const isSteady = !this.#hasEvent && !this.#lookAge.isPassed && this.#lookAge.ms < idleLookMs;
+    return isSteady && this.#settings.idlePollMs !== undefined ? restMs.guard : idleLookMs;
+  }
+
+  /** Call for each transaction with events of the guard. */
+  noteEvent(): void {
+    this.#hasEvent = true;
   }
 
   /** Why a required pause has not happened, or null. */
@@ -156,8 +170,7 @@ export class ClaimJudge {
     counters.verified.inc({}, examined.length - open.length);
     if (claims.length > 0) this.#fitShare(wasCrowdedOut);
     let isHurried = hasMore;
-    const isLookDue =
-      this.#look === null || clock.monotonicMs() - this.#lookedMs >= WATCH_LIMITS.idleLookMs;
+    const isLookDue = this.#look === null || this.lookLateMs >= 0;
     try {
       if (open.length > 0 || isLookDue) {
         const look = await this.#lookAtGuard(signal);
@@ -219,6 +232,7 @@ export class ClaimJudge {
     const { guard, clock, health } = this.#deps;
     const overdueBlock = this.#deps.overdueBlock();
     const look = await guard.look(signal);
+    this.#hasEvent = false;
     const before = this.#look;
     const hasChanged =
       before?.isPaused !== look.isPaused ||

@@ -118,7 +118,8 @@ export function planNewCluster(
       chain: {
         rpcUrls: choices.rpc ?? chain.rpcUrls,
         chainId,
-        pollMs,
+        // Leave the default out, because a given `pollMs` also fixes the pace while idle.
+        ...(pollMs !== 1_000 && { pollMs }),
         finality,
       },
       feeCapGwei: sender.feeCapGwei,

@@ -7,6 +7,7 @@ import { FIELDS, type SubmitterSettings } from "../schemas.ts";
 const {
   finality,
   httpUrl,
+  idlePollMs,
   leastTipGwei,
   log,
   parsed,
@@ -96,6 +97,7 @@ const source = z
     pollMs: whole(50, 60_000)
       .default(2_000)
       .meta({ help: "how often to poll for a new final block" }),
+    idlePollMs,
     timeoutMs,
     rangeBlocksMax,
     recheckMs: whole(0, 86_400_000).default(600_000).meta({
@@ -148,6 +150,7 @@ const watch = z
     }),
     quiet,
     pollMs: whole(50, 60_000).default(2_000).meta({ help: "how often to poll for a new block" }),
+    idlePollMs,
     timeoutMs,
     rangeBlocksMax,
   })

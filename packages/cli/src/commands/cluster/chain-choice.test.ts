@@ -38,8 +38,8 @@ async function create(...flags: readonly string[]) {
   expect(said).not.toContain("s3cret");
   if (code !== 0) return { code, said };
   const { chain, sender } = readJson(`${out}/submitter/submitter.json`);
-  const { chainId, finality, pollMs } = chain;
-  return { code, said, chosen: { chainId, finality, pollMs, ...sender } };
+  const { chainId, finality, pollMs, idlePollMs } = chain;
+  return { code, said, chosen: { chainId, finality, pollMs, idlePollMs, ...sender } };
 }
 
 const refusal = (why: string) => ({ code: 2, said: expect.stringContaining(why) });
@@ -47,7 +47,7 @@ const refusal = (why: string) => ({ code: 2, said: expect.stringContaining(why) 
 test("a public chain gets its own finality and pace, and the output says why", async () => {
   const rpc = await rpcOf(MAINNET);
   const { said, chosen } = await create(...rpc);
-  expect(chosen).toEqual({ chainId: 1, finality: "finalized", pollMs: 4_000 });
+  expect(chosen).toEqual({ chainId: 1, finality: "finalized", pollMs: 4_000, idlePollMs: 12_000 });
   expect(said).toContain(
     "chain 1: chain.finality finalized, chain.pollMs 4000 (a block takes 12.0 s, gas costs 3 gwei)",
   );
@@ -56,7 +56,13 @@ test("a public chain gets its own finality and pace, and the output says why", a
 test("a fast chain is looked at more often, and dear gas raises the fee cap", async () => {
   const rpc = await rpcOf({ id: 25, blockSeconds: 2.4, baseFeeGwei: 400, final: true });
   const { chosen } = await create(...rpc, "--chain-id", "25");
-  expect(chosen).toEqual({ chainId: 25, finality: "finalized", pollMs: 800, feeCapGwei: 4_000 });
+  expect(chosen).toEqual({
+    chainId: 25,
+    finality: "finalized",
+    pollMs: 800,
+    idlePollMs: 12_000,
+    feeCapGwei: 4_000,
+  });
 });
 
 test("a chain that can't run the contract is refused, and one that can't be tried is named", async () => {

@@ -4,6 +4,7 @@ import { hostOf, type ValueBits } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
 import type { ClusterRequest } from "@quorate/provision";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
+import { IDLE_POLL_MS } from "@quorate/settings/internal";
 import { systemClock } from "@quorate/telemetry";
 import { InvalidArgumentError } from "commander";
 import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
@@ -24,6 +25,8 @@ export interface ChainChoice {
   readonly finality: Finality;
   /** Undefined if the default should be used. */
   readonly pollMs?: number;
+  /** Set together with `pollMs` on a public chain, because `pollMs` alone also fixes the idle pace. */
+  readonly idlePollMs?: number;
   readonly feeCapGwei?: number;
   readonly why: readonly string[];
 }
@@ -113,7 +116,7 @@ function paceOf({ blockMs, baseFeePerGasWei, recorder }: ChainLook) {
   const feeCapGwei = Math.ceil(baseFeeGwei * RUSH);
   const pollMs = Math.round(Math.min(POLL_MS.max, Math.max(POLL_MS.min, (blockMs ?? 0) / 3)));
   return {
-    ...(blockMs === null ? {} : { pollMs }),
+    ...(blockMs === null ? {} : { pollMs, idlePollMs: IDLE_POLL_MS }),
     ...(feeCapGwei <= FEE_CAP_GWEI_DEFAULT ? {} : { feeCapGwei }),
     why: [
       ...(blockMs === null ? [] : [`a block takes ${(blockMs / 1_000).toFixed(1)} s`]),

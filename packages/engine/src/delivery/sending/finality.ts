@@ -69,7 +69,8 @@ export class Finality {
     const final = this.#block;
     if (final === null) return null;
     const last = this.#highest ?? final;
-    const now = await this.#chain.blockAt(last.number, { ...options, agreed: true });
+    const agreed = { ...options, agreed: true };
+    const now = last.hash === final.hash ? final : await this.#chain.blockAt(last.number, agreed);
     if (now === null || now.hash === last.hash) {
       this.#misses = 0;
       this.#highest = final.number > last.number ? final : last;

@@ -73,6 +73,8 @@ export class SubmissionSender implements Running {
    * waits.
    */
   readonly #seenMs: { head: number; final: number };
+  /** How many batches were sent, and how many of them the reconciler has seen. */
+  readonly #sent = { count: 0, followed: 0 };
 
   constructor(lease: SenderLease, options: SenderOptions, dependencies: SenderDependencies) {
     const { chain, signer, clock } = dependencies;
@@ -93,6 +95,10 @@ export class SubmissionSender implements Running {
       ...shared,
       broadcaster,
       onRecorded: (txIds) => this.noteRecorded(txIds),
+      onSent: () => {
+        this.#sent.count++;
+        dependencies.onSent?.();
+      },
     });
     const repricer = new Repricer(lease, options, { ...shared, broadcaster });
     this.#reconciler = new SlotReconciler(lease, options, {
@@ -121,7 +127,9 @@ export class SubmissionSender implements Running {
       // Needs receipts and blocks.
       follow: job("reading receipts", EVERY_MS, async (o) => {
         const { live } = this.#reconciler;
+        const { count } = this.#sent;
         await this.#reconciler.refreshStatus(o);
+        this.#sent.followed = count;
         if (live === 0 && this.#reconciler.live > 0) this.#jobs.finality.wake();
       }),
       // Needs the final block.
@@ -137,6 +145,11 @@ export class SubmissionSender implements Running {
   /** Runs until aborted. Rejects with FencedError when another process leads. */
   async run(options: Options): Promise<void> {
     await runTogether(Object.values(this.#jobs), options);
+  }
+
+  /** Whether no transaction waits to be mined or to become final. */
+  get isIdle(): boolean {
+    return this.#reconciler.live === 0 && this.#sent.followed === this.#sent.count;
   }
 
   noteQueued(txIds: readonly TxId[]): void {

@@ -79,7 +79,12 @@ export class SpentIndexer {
 
   /** Whether the index held every final record within the last `FRESH_MS`. */
   get isFresh(): boolean {
-    return this.#deps.clock.monotonicMs() - this.#currentAtMs < FRESH_MS;
+    return this.ageMs < FRESH_MS;
+  }
+
+  /** The time since the index last held every final record, in ms. */
+  get ageMs(): number {
+    return this.#deps.clock.monotonicMs() - this.#currentAtMs;
   }
 
   /** Whether the index is complete, not too old, and reaches this block. */

@@ -1,7 +1,7 @@
 import { recordKeyOf } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
 import { MemoryChain, memorySpentIndex, SimClock } from "@quorate/testkit";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { CLUSTER, DAY_MS, quietly } from "../../testing/fixtures.ts";
 import { overriding } from "../../shared/util/port-overrides.ts";
 import { SpentKeys } from "./spent-keys.ts";
@@ -33,9 +33,13 @@ function setUp() {
   });
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  async function start(forMs = 10_000) {
+  async function start(forMs = 10_000, slowsWhenIdle = false) {
     const keys = new SpentKeys(
-      { clusterId: CLUSTER.set.clusterId, finality: { kind: "confirmations", blocks: 2 } },
+      {
+        clusterId: CLUSTER.set.clusterId,
+        finality: { kind: "confirmations", blocks: 2 },
+        slowsWhenIdle,
+      },
       {
         chain: endpoints,
         index,
@@ -55,6 +59,17 @@ async function answer(keys, txId, mustAsk = false) {
   const { spent, unknown } = await keys.lookUp([txId], { mustAsk });
   return spent.get(txId) ?? (unknown.has(txId) ? "unknown" : "free");
 }
+
+test("an idle index polls every 10 s, and always answers alone", async () => {
+  const { clock, state, chain, start } = setUp();
+  const keys = await start(10_000, true);
+  const polls = vi.spyOn(chain, "finalizedHead");
+  for (let seconds = 0; seconds < 60; seconds++) {
+    await clock.advance(1_000);
+    expect(await answer(keys, "new")).toBe("free");
+  }
+  expect([polls.mock.calls.length, state.asked]).toEqual([6, 0]);
+});
 
 test("the index reads back to the deployment, follows final blocks only, and then answers alone", async () => {
   const { clock, state, chain, start } = setUp();

@@ -16,6 +16,8 @@ export interface SpentPorts {
 export interface SpentKeysOptions {
   readonly clusterId: ClusterId;
   readonly finality: FinalityMode;
+  /** If true, an index that is up to date polls the chain half as often. */
+  readonly slowsWhenIdle?: boolean | undefined;
 }
 
 export interface SpentKeysDependencies
@@ -49,6 +51,11 @@ const JOBS = {
   asking: "asking the contract for spent keys",
 } as const;
 const POLL_MS = 5_000;
+/**
+ * With `slowsWhenIdle`, an index that was current this many ms ago skips a poll of the chain. It then
+ * polls every 10 s, which keeps it fresh. A confirmation reads the events itself, and waits for no poll.
+ */
+const SKIP_POLL_MS = 7_500;
 /**
  * Timeout, in ms, for the contract read before a vote, and for the read of events before a
  * confirmation.
@@ -288,6 +295,9 @@ export class SpentKeys {
   }
 
   async #followChain(options: Options): Promise<void> {
+    const isSettled = this.#isTrusted && !this.#isChainAway && this.#doubted.size === 0;
+    const isCurrent = !this.#isCatchingUp && this.#indexer.ageMs < SKIP_POLL_MS;
+    if (this.#options.slowsWhenIdle && isSettled && isCurrent) return;
     const final = await this.#deps.chain
       .finalizedHead(this.#options.finality, { ...options, agreed: true })
       .catch((error: unknown) => {

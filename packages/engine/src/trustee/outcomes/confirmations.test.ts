@@ -395,3 +395,22 @@ describe("a node that was away", () => {
     expect(answer.value()).toEqual(CONFIRMED);
   });
 });
+
+test("a new head costs one read while the final block stays, and confirms as soon as it moves", async () => {
+  const { tally, chain, calls, confirmations, plant, after } = await start();
+  await tally.decide("a");
+  const onHead = (): Promise<Standing> => {
+    confirmations.onHead();
+    return after(300);
+  };
+  await onHead();
+  calls.count = 0;
+  await onHead();
+  expect(calls.count).toBe(1);
+  chain.mine(1);
+  await onHead();
+  // The final block, and the records at it.
+  expect(calls.count).toBe(3);
+  plant("a", 3);
+  expect(await onHead()).toEqual(CONFIRMED);
+});

@@ -177,6 +177,11 @@ export class Confirmations {
     }
   }
 
+  /** Whether any result waits for its confirmation. */
+  get isWaiting(): boolean {
+    return this.#awaited.size > 0;
+  }
+
   /**
    * Call for each new block, to trigger a read of the contract. In BFT mode nothing else signals a
    * confirmation, because there is no submitter to write CONFIRMED.
@@ -266,7 +271,7 @@ export class Confirmations {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const { chain, clock, metrics, events } = this.#deps;
+    const { chain, clock, metrics, events, view } = this.#deps;
     const options = { signal, agreed: true };
     for (const txId of this.#missing.keys())
       if (!this.#awaited.has(txId)) this.#missing.delete(txId);
@@ -283,7 +288,14 @@ export class Confirmations {
     const due = this.#dueIds();
     if (due.length > 0) await events?.followTo(final.number, { signal });
     const others = this.#hasNewHead ? [...this.#awaited.difference(new Set(due))] : [];
+    // Most new heads leave the final block as it was, and then the contract's answer is known. The
+    // reads that a timer, a client or a reported confirmation causes are never skipped.
+    const isOnlyNewHead =
+      this.#hasNewHead &&
+      !this.#looked.isAwaited &&
+      due.every((txId) => view.status(txId) === "SUBMITTED");
     this.#hasNewHead = false;
+    if (isOnlyNewHead && this.#records.wereAbsentAt([...due, ...others], final)) return;
     for (const page of pagesOf(due)) await this.#readPage(page, final, signal);
     // Stop at the first page without a confirmation. Results are delivered oldest first, so newer
     // ones are unlikely to be final.

@@ -41,7 +41,11 @@ export class ApprovalWitness {
   }
 
   async head(signal: AbortSignal): Promise<DatedBlock> {
-    return await this.blockAt(await this.#newest.finalBlock(signal), signal);
+    return await this.blockAt(await this.headNumber(signal), signal);
+  }
+
+  headNumber(signal: AbortSignal): Promise<number> {
+    return this.#newest.finalBlock(signal);
   }
 
   /** Null if no quorum names a finalized block. */

@@ -59,6 +59,9 @@ export class Approver {
   #rule: ApprovalRule | null = null;
   /** When the approval rule and the guardian's funds are read next, by the monotonic clock. */
   #ruleDueMs = Number.NEGATIVE_INFINITY;
+  /** Until this time the rule and the funds are read only if there is a hold. */
+  #restUntilMs = Number.NEGATIVE_INFINITY;
+  readonly #restMs: number;
   #guardianProblem: string | null = "its guardian is not checked yet";
   /** The current outage: since when every round has failed to read the guard, and why. */
   #outage: { readonly sinceMs: number; readonly problem: string } | null = null;
@@ -67,6 +70,7 @@ export class Approver {
   constructor(settings: WatchedSettings, dependencies: ApproverDependencies) {
     const { source, watch } = settings;
     this.#pollMs = watch.pollMs;
+    this.#restMs = watch.idlePollMs === undefined ? 0 : WATCH_LIMITS.restMs.approving;
     this.#deps = dependencies;
     this.holds = new HoldBook(dependencies.database, dependencies.clock, watch.pollMs);
     this.#witness = new ApprovalWitness(settings, dependencies);
@@ -108,8 +112,9 @@ export class Approver {
   /** Checks the holds that are due. @returns the wait before the next round, in ms */
   async checkHolds(signal: AbortSignal): Promise<number> {
     const { clock, health } = this.#deps;
+    const isResting = clock.monotonicMs() < this.#restUntilMs && this.holds.isEmpty;
     try {
-      if (clock.monotonicMs() >= this.#ruleDueMs) await this.#readRule(signal);
+      if (!isResting && clock.monotonicMs() >= this.#ruleDueMs) await this.#readRule(signal);
       if (this.#rule !== null) await this.#checkDue(signal);
     } catch (error) {
       if (!(error instanceof Doubt)) throw error;
@@ -143,7 +148,7 @@ export class Approver {
   /** @throws Doubt */
   async #readRule(signal: AbortSignal): Promise<void> {
     const { clock, guardian } = this.#deps;
-    const { block } = await this.#witness.head(signal);
+    const block = await this.#witness.headNumber(signal);
     const rule = await this.#witness.rule(block, signal);
     if (rule === null && this.#rule !== null)
       throw new Doubt(
@@ -159,6 +164,7 @@ export class Approver {
     this.#guardianProblem = await obstacleToApproval(guardian, rule, signal);
     const waitMs = this.#guardianProblem === null ? WATCH_LIMITS.idleLookMs : 5 * this.#pollMs;
     this.#ruleDueMs = clock.monotonicMs() + waitMs;
+    this.#restUntilMs = clock.monotonicMs() + (this.#guardianProblem === null ? this.#restMs : 0);
   }
 
   /** @throws Doubt if none of the due holds could be checked */
