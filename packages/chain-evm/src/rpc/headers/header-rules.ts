@@ -19,6 +19,8 @@ export interface HeaderRule {
 
 const FORM = "must be a URL, a space and a header, such as https://rpc.example x-api-key: KEY";
 const LINE = /^(\S+)[ \t]+([\w!#$%&*+.^|~-]+)[ \t]*:[ \t]*(.*)$/;
+/** A later URL that a header follows. Two joined lines would send one provider's key to another. */
+const SECOND_RULE = /[\s,].*https?:\/\/\S+[ \t]+[^\s:]+[ \t]*:/i;
 /** Headers that determine where a request goes, or how it and its response are framed. */
 const RESERVED = /^(host|connection|expect|upgrade|accept-encoding|transfer-encoding|content-.*)$/;
 
@@ -45,6 +47,8 @@ function parseLine(line: string): Result<HeaderRule, string> {
     return err(
       `has a control character or a character outside ASCII in column ${stray + 1}: type or copy the line again`,
     );
+  if (SECOND_RULE.test(line))
+    return err("has a second URL: put each URL with its header on a separate line");
   const [, address, written, value = ""] = LINE.exec(line) ?? [];
   if (address === undefined || written === undefined) return err(FORM);
   const parsed = parseHttpUrl(address);

@@ -38,12 +38,24 @@ describe("the headers file", () => {
     ["https://a.example x-api-key:", "has no value"],
     [`${LINE} # mainnet`, "ends with a comment"],
     [`https://a.example x-api-key: "${KEY}"`, "in quotes"],
+    // Appended to a file without a line end, folded by YAML, and written by `echo` without -e.
+    [`${LINE}https://b.example x-api-key: ${KEY}`, "line 1 has a second URL"],
+    [`${LINE} HTTPS://b.example/v2\tAuthorization : Bearer ${KEY}`, "line 1 has a second URL"],
+    [`${LINE}\\nhttp://b.example:8545 x-api-key: ${KEY}`, "line 1 has a second URL"],
+    [`https://a.example https://b.example x-api-key: ${KEY}`, "line 1 has a second URL"],
+    [`https://a.example,https://b.example x-api-key: ${KEY}`, "line 1 has a second URL"],
     [`${LINE}\n${LINE}2`, "line 2 repeats"],
     ["# nothing\n", "it has no header"],
   ])("%j is refused, and not quoted", async (text, why) => {
     const error = await use(text).catch((thrown) => thrown);
     expect(error.message).toContain(why);
     expect(shown(error)).not.toContain(KEY);
+  });
+
+  test("may have a URL inside an endpoint's URL, and as a header's value", async () => {
+    const url = "https://a.example/?to=https://b.example";
+    const file = await open(`${url} Origin: https://app.example:8443`);
+    expect(file.headersFor(url)).toEqual({ origin: "https://app.example:8443" });
   });
 
   test("is refused if others can read it", async () => {
