@@ -21,3 +21,15 @@ test("an idle submitter polls once per block, and once a second while a result i
   expect(await pollsDuring(world.pass(40 * SECOND))).toBeLessThanOrEqual(12);
   expect(world.problems()).toEqual([]);
 });
+
+test("an idle submitter reads its nonce only for the account's check, and once a minute for gaps", async () => {
+  let reads = 0;
+  const world = await startSubmitter([null, null, null]);
+  await world.pass(20 * SECOND);
+  world.lies[2] = (method) => {
+    if (method === "eth_getTransactionCount") reads++;
+  };
+  await world.pass(60 * SECOND);
+  expect(reads).toBeGreaterThan(0);
+  expect(reads).toBeLessThanOrEqual(9);
+});

@@ -70,6 +70,8 @@ export interface RepricerDependencies
 const LOWER_NONCE_ADVICE =
   "freeze the sender, and run: quorate submissions lower-nonce --reason TEXT";
 const GAPS_FILLED_AT_ONCE = 16;
+/** While no transaction waits and no gap is known, how often the chain is checked for gaps, in ms. */
+const IDLE_GAP_CHECK_MS = 60_000;
 
 /**
  * Unblocks stuck nonces: replaces transactions that are underpriced or refused, fills unused
@@ -84,6 +86,8 @@ export class Repricer {
   /** The gas limit of the last transaction that this repricer signed for each nonce. */
   readonly #gasLimits = new Map<bigint, bigint>();
   readonly #gapSinceMs = new Map<bigint, number>();
+  /** The account's transaction count at the last check for gaps, and that check's monotonic time. */
+  #checked: { readonly count: bigint; readonly atMs: number } | null = null;
 
   constructor(lease: SenderLease, options: RepricerOptions, dependencies: RepricerDependencies) {
     this.#lease = lease;
@@ -138,7 +142,9 @@ export class Repricer {
   async fillGaps(options: Options): Promise<void> {
     const { chain, signer, clock, submissions, signing, logger } = this.#deps;
     const { address } = signer;
+    if (await this.#canSkipGapCheck(options)) return;
     const count = await this.#usedNonces(options);
+    this.#checked = { count, atMs: clock.monotonicMs() };
     const { pooledNoncesMax } = LIMITS;
     const { resetAdvice = LOWER_NONCE_ADVICE } = this.#options;
     const gaps = await submissions.gaps(this.#lease, count, pooledNoncesMax + 1, options);
@@ -179,6 +185,20 @@ export class Repricer {
       const signed = await signing.empty(nonce, gasLimit, fees, options);
       await this.#storeAndSend(nonce, "GAPFILL", signed, options);
     }
+  }
+
+  /**
+   * Whether a recent transaction count leaves no gap, and no transaction waits. Only a reorg can
+   * then have opened a gap, which blocks nothing yet.
+   */
+  async #canSkipGapCheck(options: Options): Promise<boolean> {
+    const { submissions, clock } = this.#deps;
+    const checked = this.#checked;
+    if (checked === null || clock.monotonicMs() - checked.atMs >= IDLE_GAP_CHECK_MS) return false;
+    const live = await submissions.liveSlots(this.#lease, options);
+    if (live.length > 0) return false;
+    const gaps = await submissions.gaps(this.#lease, checked.count, 1, options);
+    return gaps.length === 0;
   }
 
   /**
