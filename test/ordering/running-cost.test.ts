@@ -136,6 +136,37 @@ describe("heartbeats", () => {
     expect(seats[1].store.roster.canDeliver(peerOf(0))).toBe(false);
   });
 
+  test("a restarted peer's unchanged status is repeated if its first copy was lost", async () => {
+    const { clock, order, sentTo, stop, start } = await begin();
+    await stop(0);
+    order.links.isLost = (_, { kind }) => kind === "status";
+    await start(0);
+    await clock.advance(10_000);
+    const sent = sentTo(1);
+    await clock.advance(20_000);
+    expect(sent.status).toBeOneOf([1, 2]);
+  });
+
+  test("an echo makes a node repeat its hello, even if an earlier heartbeat arrives after it", async () => {
+    const { clock, order, seats, peerOf, sentTo } = await begin();
+    const last = {};
+    let sender;
+    order.links.onSend = (from) => (sender = from);
+    order.links.isLost = (to, message) => {
+      if (sender === peerOf(0) && message.kind === "hello") last.hello = message;
+      if (sender === peerOf(1) && to === peerOf(0)) last.head = message;
+      return false;
+    };
+    seats[0].store.roster.greet(peerOf(1));
+    await clock.advance(4_000);
+    const sent = sentTo(1);
+    // Echoes and heartbeats travel on different streams, so either can overtake the other.
+    for (const message of [{ kind: "echo", presence: last.hello.presence }, last.head])
+      order.links.linkOf(peerOf(1)).send(peerOf(0), utf8(JSON.stringify(message)));
+    await clock.advance(2_100);
+    expect(sent.hello).toBe(1);
+  });
+
   test("a silent peer is offline within 12 s, and online again with its next heartbeat", async () => {
     const { clock, order, seats, peerOf } = await begin();
     order.links.isLost = (to) => to === peerOf(1);
@@ -143,6 +174,30 @@ describe("heartbeats", () => {
     expect(seats[1].store.isOnline(peerOf(0))).toBe(false);
     order.links.isLost = (_, { kind }) => kind === "hello";
     await clock.advance(3_100);
+    expect(seats[1].store.isOnline(peerOf(0))).toBe(true);
+  });
+
+  test("a peer whose heartbeats have stopped gets the repeats, whatever it last acknowledged", async () => {
+    const { clock, order, peerOf } = await begin();
+    let hellos = 0;
+    order.links.onSend = (from, { kind }) => {
+      if (from === peerOf(0) && kind === "hello") hellos++;
+    };
+    order.links.isLost = (to) => to === peerOf(0);
+    await clock.advance(20_000);
+    expect(hellos).toBeGreaterThan(0);
+  });
+
+  test("a restarted peer is not shown with its earlier presence", async () => {
+    const { clock, order, seats, peerOf, stop, start } = await begin();
+    await stop(0);
+    await clock.advance(4_000);
+    order.links.isLost = (_, { kind }) => kind === "hello";
+    await start(0);
+    await clock.advance(5_000);
+    expect(seats[1].store.isOnline(peerOf(0))).toBe(false);
+    order.links.isLost = () => false;
+    await clock.advance(4_100);
     expect(seats[1].store.isOnline(peerOf(0))).toBe(true);
   });
 
@@ -193,6 +248,20 @@ describe("confirmations", () => {
     expect(txOf("id-6").status).toBe("CONFIRMED");
   });
 
+  test("a restart of all nodes loses none that were waiting", async () => {
+    const { clock, vote, record, txOf, seats, stop, start } = await begin();
+    vote("a");
+    await clock.advance(500);
+    record("a");
+    await clock.advance(1_500);
+    expect(seats[0].node.standingOf(txOf("a")).status).toBe("CONFIRMED");
+    for (const index of seats.keys()) await stop(index);
+    for (const index of seats.keys()) await start(index);
+    expect(txOf("a").status).toBe("SUBMITTED");
+    await clock.advance(10_000);
+    expect(txOf("a").status).toBe("CONFIRMED");
+  });
+
   test("a client sees CONFIRMED before the log, which lags by at most 10 s", async () => {
     const { clock, vote, record, trickle, seats, txOf, msOf } = await begin({ trustees: 13 });
     vote("a");
@@ -212,15 +281,17 @@ describe("confirmations", () => {
 describe("with a silent trustee", () => {
   test("the deadlines of claimed ids take no block and no poll of their own", async () => {
     const { clock, vote, trickle, heightNow, txOf, sentTo } = await begin({ trustees: 7 });
-    vote("a", 6);
-    await clock.advance(2_000);
-    expect(txOf("a")).toMatchObject({ status: "SUBMITTED", record: { absent: null } });
-    const before = heightNow();
-    const sent = sentTo(1);
-    await trickle(10, 1_000);
-    expect(heightNow() - before).toBe(10);
-    expect(sent.poll).toBeUndefined();
-    expect(txOf("a").record.absent).toEqual(["node-007"]);
+    for (const id of ["a", "b"]) {
+      vote(id, 6);
+      await clock.advance(2_000);
+      expect(txOf(id)).toMatchObject({ status: "SUBMITTED", record: { absent: null } });
+      const before = heightNow();
+      const sent = sentTo(1);
+      await trickle(10, 1_000);
+      expect(heightNow() - before).toBe(10);
+      expect(sent.poll).toBeUndefined();
+      expect(txOf(id).record.absent).toEqual(["node-007"]);
+    }
   });
 
   test("a quiet log records the absence at the deadline", async () => {

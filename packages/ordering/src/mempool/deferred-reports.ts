@@ -4,8 +4,8 @@ import type { LocalLog } from "../peers/local-log.ts";
 
 /**
  * How long a report may be deferred in the hope that votes cause blocks anyway, in ms. It is due
- * once no vote has been ordered for `quiet`, and at the latest after `longest`. That leaves 2 s for
- * its own blocks, within a total lag of 10 s.
+ * once no vote has been ordered for `quiet`, and at the latest after `longest`. It may then take
+ * another f + 1 blocks.
  */
 const WAIT_MS = { quiet: 3_000, longest: 8_000 } as const;
 

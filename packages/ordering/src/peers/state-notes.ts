@@ -57,7 +57,7 @@ interface Exchanged {
   readonly received: Map<StateKind, string>;
   /**
    * The message hashes that the peer acknowledged in its last heartbeat. Null if the heartbeat had
-   * no such list, or is outdated.
+   * no such list.
    */
   acks: readonly string[] | null;
 }
@@ -130,8 +130,8 @@ export class StateNotes {
    */
   onNote(from: PeerId, note: Note, json: unknown): void {
     // An `echo` may reveal a second process with this node's key. That process would receive the
-    // peer's heartbeats instead, so discard the acknowledgements as outdated.
-    if (note.kind === "echo") this.#exchangedWith(from).acks = null;
+    // peer's heartbeats instead, so none would show that the peer now lacks this node's `hello`.
+    if (note.kind === "echo") this.#exchangedWith(from).sent.delete("hello");
     if (!isStateNote(note)) return;
     const { received } = this.#exchangedWith(from);
     const read = readTag(json, "");
