@@ -73,6 +73,7 @@ const EVENT_COLUMNS =
 const IS_VERIFIED =
   "EXISTS (SELECT 1 FROM verified WHERE transaction_hash = event.transaction_hash)";
 const START_BLOCK = "source.startBlock";
+const REWINDS = "rewinds";
 const firstBlockNameOf = (consumer: string): string => `firstSourceBlock of ${consumer}`;
 const confirmationsNameOf = (consumer: string): string => `confirmationsMax of ${consumer}`;
 
@@ -170,6 +171,14 @@ export class ObserverState {
   }
 
   /**
+   * How often events were deleted to be read again, or the start block was lowered. When this
+   * changes, a reader of `eventsAfter` must start from the first position.
+   */
+  get rewinds(): number {
+    return Number(this.#bound(REWINDS) ?? 0);
+  }
+
+  /**
    * The first source block that this consumer accepts, as `noteFirstSourceBlock` stored it. Null if
    * none is stored.
    */
@@ -212,6 +221,7 @@ export class ObserverState {
       this.#rebind("recorder", recorder);
       if (!hasMoved) return;
       this.#database.exec("DELETE FROM event; DELETE FROM superseded");
+      this.#rebind(REWINDS, this.rewinds + 1);
       this.scan.moveTo(this.#startBlock);
     });
     return hasMoved;
@@ -235,6 +245,7 @@ export class ObserverState {
     const isLowered = before === null ? !this.isUsed() : startBlock < before;
     const dropped = atomically(database, () => {
       this.#rebind(START_BLOCK, startBlock);
+      if (isLowered && before !== null) this.#rebind(REWINDS, this.rewinds + 1);
       if (isLowered && startBlock <= this.cursor().block) this.scan.moveTo(startBlock);
       this.scan.dropBefore(startBlock);
       return database.prepare("DELETE FROM event WHERE open = 1 AND block < ?").run(startBlock)
@@ -268,6 +279,7 @@ export class ObserverState {
     );
     atomically(this.#database, () => {
       forget.run(next);
+      this.#rebind(REWINDS, this.rewinds + 1);
       this.#database.prepare("DELETE FROM withheld WHERE block = ?").run(next);
       this.scan.moveTo(next);
       this.scan.setCursor({ ...this.cursor(), isReorged: false });

@@ -63,8 +63,8 @@ export interface Payment {
 /** What the tracker remembers beside the deposits. */
 interface Notes {
   readonly route: string;
-  /** The last event that was copied from the voter's state file. */
-  readonly copied: { readonly position: number; readonly key: Hex };
+  /** The last event that was copied from the voter's state file, and that file's `rewinds` then. */
+  readonly copied: { readonly position: number; readonly key: Hex; readonly rewinds: number };
   /**
    * When this observer first saw the newest deposit that a relay has submitted to the consumer. It
    * is used to detect deposits that relays skip.
