@@ -82,6 +82,8 @@ export function describeDoubt(bridge: TrackedBridge, nowMs: number): string | nu
     return `this trustee's observer has not reported for ${age(bridge.silentSince)}`;
   if (bridge.failingSince !== null)
     return `this trustee's observer has failed to check deposits for ${age(bridge.failingSince)}`;
+  if (bridge.untracked > 0)
+    return `deposits whose payment the consumer does not report: ${bridge.untracked}`;
   return bridge.unchecked > 0 ? `old deposits not checked yet: ${bridge.unchecked}` : null;
 }
 

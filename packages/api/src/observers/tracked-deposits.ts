@@ -35,6 +35,7 @@ const bridgeReport = route.extend({
   name: plainText(32).nullable().describe("The route's name in the observer's configuration."),
   paid: count,
   unchecked: count.describe("Old deposits that the observer has not looked up yet."),
+  untracked: count.describe("Deposits whose consumer does not report whether it has paid them."),
   unpaid: z
     .array(z.object({ stage, count, oldestSeenAt: reportedTime }))
     .max(16)

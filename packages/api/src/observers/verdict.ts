@@ -4,6 +4,7 @@
 import {
   type BridgeRow,
   bridgeRowsOf,
+  describeDoubt,
   describeStages,
   guardianName,
   missingApproversOf,
@@ -87,17 +88,23 @@ function calmVerdictOf(
   rows: readonly BridgeRow[],
   nowMs: number,
 ): Verdict {
-  const headline = "Everything is working";
+  const [gap] = rows.flatMap((row) => describeGap(row, nowMs) ?? []);
+  const headline =
+    gap === undefined
+      ? "Everything is working"
+      : "Working, but this node cannot tell whether all deposits are paid";
   if (status === null) return { tone: "good", headline, detail: "No problems are known." };
   const tracked = rows.flatMap((row) => row.tracked ?? []);
   const unpaid = unpaidOf(tracked, nowMs);
   const isCurrent = tracked.every((one) => one.failingSince === null && one.silentSince === null);
-  const trustees = describeTrustees(status);
-  if (tracked.length === 0 || !isCurrent) return { tone: "good", headline, detail: trustees };
-  if (unpaid === null)
-    return { tone: "good", headline, detail: `No deposit is waiting. ${trustees}` };
+  const context = [...(gap === undefined ? [] : [gap]), describeTrustees(status)].join(" ");
+  if (tracked.length === 0 || !isCurrent) return { tone: "good", headline, detail: context };
+  if (unpaid === null) {
+    const detail = gap === undefined ? `No deposit is waiting. ${context}` : context;
+    return { tone: "good", headline, detail };
+  }
   const stages = tracked.flatMap((one) => one.unpaid);
-  const detail = `${plural(unpaid.count, "deposit")} not paid yet: ${describeStages({ unpaid: stages })}. ${trustees}`;
+  const detail = `${plural(unpaid.count, "deposit")} not paid yet: ${describeStages({ unpaid: stages })}. ${context}`;
   // Any depositor can make its own payment fail, so failing payments leave the tone "good".
   const failing = unpaidOf(
     [{ unpaid: stages.filter(({ stage }) => FAILING_STAGES.has(stage)) }],
@@ -109,6 +116,18 @@ function calmVerdictOf(
     headline: `Working, but ${plural(failing.count, "deposit")} cannot be paid`,
     detail,
   };
+}
+
+/**
+ * Why a bridge may have unpaid deposits that this node does not count. A failing check is left out,
+ * because it is often brief, and becomes a problem if it lasts.
+ */
+function describeGap({ name, tracked }: BridgeRow, nowMs: number): string | null {
+  const doubt =
+    tracked === undefined
+      ? "no observer reports its deposits to this node"
+      : describeDoubt({ ...tracked, failingSince: null }, nowMs);
+  return doubt && `Bridge "${name}": ${doubt}.`;
 }
 
 /** The verdict's detail for an alert. Empty if the problem's own cause should be shown instead. */

@@ -15,6 +15,7 @@ const bridgeOf = (name, digit, more = {}) => ({
   consumer: addressOf(digit),
   paid: 1_200,
   unchecked: 0,
+  untracked: 0,
   unpaid: [],
   failingSince: null,
   silentSince: null,
@@ -107,8 +108,20 @@ test("a deposit that reverts is named in the verdict, although it raises no aler
 
 test("outdated figures never say that no deposit is waiting", () => {
   const bridges = [bridgeOf("dollars", "a", { failingSince: "2030-01-01T11:58:00Z" })];
-  expect(verdictOf({ bridges })).not.toContain("deposit");
+  expect(verdictOf({ bridges, guards: [guardOf("a")] })).not.toContain("deposit");
   expect(render({ bridges })).toMatch(/warning +.*failed to check deposits for 2 min/);
+});
+
+test.each([
+  ["no observer reports it", []],
+  ["its observer is silent", [bridgeOf("euros", "b", { silentSince: "2030-01-01T11:58:00Z" })]],
+  ["old deposits are not checked", [bridgeOf("euros", "b", { unchecked: 9 })]],
+  ["its consumer reports no payments", [bridgeOf("euros", "b", { untracked: 9 })]],
+])("the verdict does not vouch for a bridge if %s", (_, others) => {
+  const verdict = verdictOf({ bridges: [bridgeOf("dollars", "a"), ...others] });
+  expect(verdict).toMatch(/^Working, but this node cannot tell whether all deposits are paid\n/);
+  expect(verdict).toMatch(/\nBridge "(euros|0xbbbb…bbbb)": /);
+  expect(verdict).not.toContain("No deposit is waiting");
 });
 
 test("many problems are cut short, but an announcement is shown whole", () => {

@@ -61,6 +61,7 @@ export function bridgeReportOf(
     name: route.name,
     paid: book?.count("paid") ?? 0,
     unchecked: book?.count("unchecked") ?? 0,
+    untracked: book?.count("untracked") ?? 0,
     unpaid,
     payableSince: isoOrNull(book?.payableSinceMs()),
     reverting: book && revertingOf(book),
