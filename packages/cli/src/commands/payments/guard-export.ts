@@ -165,6 +165,10 @@ async function run(given: Given, out: Output): Promise<void> {
     out.warn(
       `${unlistedPayments} payments of the guard belong to no listed deposit: \`quorate guard check\` says whether they are forged`,
     );
+  if (unlistedPayments > 0 && after !== undefined)
+    out.warn(
+      `later exports will not list those payments. If they are genuine, the source's endpoints have pruned their transactions: discard this export, and repeat it with --after ${formatCursor(after)} and endpoints that keep old transactions`,
+    );
 }
 
 /** @throws CliError */

@@ -52,6 +52,16 @@ test("exports that follow the cursor list each payment and settlement exactly on
   expect(statesOf(await next())).toEqual([]);
 });
 
+test("a continued export says how to list a payment whose deposit the endpoints do not know", async () => {
+  const bridge = await stage();
+  const { cursor } = await bridge.read("guard", "export");
+  const { result: snapshot } = await askRpc(source.rpcUrl, "evm_snapshot", []);
+  await bridge.recordAndPresent(await bridge.finalDeposit(5n));
+  await askRpc(source.rpcUrl, "evm_revert", [snapshot]);
+  const { stderr } = await bridge.ask("guard", "export", "--after", cursor);
+  expect(stderr).toContain(`repeat it with --after ${cursor}`);
+});
+
 test("a cursor is refused after a reorg, at another guard, and with a wrong digit", async () => {
   const [bridge, other] = [await stage(), await stage()];
   const log = await bridge.finalDeposit(5n);
