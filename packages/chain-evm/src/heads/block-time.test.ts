@@ -25,6 +25,8 @@ test.each([
   ["a chain that has become faster", [...times(8, [12, 1]), ...times(5, [12, 6])], 2_000],
   ["too few blocks", gaps(12, 12), 0],
   ["a chain that mines on demand", gaps(40, 7, 300, 15), 0],
+  ["slow blocks", gaps(30, 30, 30), 30_000],
+  ["a chain that mines on demand, with a transaction every minute", gaps(60, 60, 60), 0],
   ["one early block", gaps(12, 12, 12, 12, 1), 0],
   ["timestamps that go back", gaps(12, -5, 12, 12), 0],
 ])("the block time of %s", (_, steps, expectedMs) => {

@@ -10,6 +10,11 @@ const STEPS = { min: 3, max: 8 } as const;
  * on demand, so its next block may come at any moment.
  */
 const IRREGULARITY_MAX = 1.5;
+/**
+ * The longest plausible block time, in ms. Slower regular blocks come from a periodic transaction on
+ * a chain that mines on demand, as the watch advises to send every minute.
+ */
+const BLOCK_MS_MAX = 40_000;
 /** The chain no longer has a block time once its head is this many times overdue. */
 const OVERDUE_STEPS = 3;
 /** Block timestamps that advance more than this many times faster than the local clock are false. */
@@ -53,7 +58,8 @@ export class BlockTime {
     const isRegular = shortestMs > 0 && medianMs <= IRREGULARITY_MAX * shortestMs;
     const isOverdue = nowMs - last.seenMs > OVERDUE_STEPS * Math.max(...steps.map(({ ms }) => ms));
     const isTooFast = last.timeMs - first.timeMs > SPEED_MAX * (last.seenMs - first.seenMs);
-    return isRegular && !isOverdue && !isTooFast ? shortestMs : 0;
+    const isPlausible = shortestMs <= BLOCK_MS_MAX && !isTooFast;
+    return isRegular && isPlausible && !isOverdue ? shortestMs : 0;
   }
 }
 

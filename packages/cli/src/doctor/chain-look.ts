@@ -1,7 +1,7 @@
 import { assert, type EvmAddress, type ValueBits } from "@quorate/core";
 import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
 import type { FullChain } from "@quorate/ports/internal";
-import { NO_FEE_CAP_WEI } from "@quorate/settings/internal";
+import { IDLE_POLL_MS, NO_FEE_CAP_WEI } from "@quorate/settings/internal";
 import {
   type DoctorCheck,
   PART_TIMEOUT_MS,
@@ -234,7 +234,10 @@ async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorC
   const tooOften = pollMs < POLL_WARN_MS && seconds * 1_000 > LOOKS_PER_BLOCK_WARN * pollMs;
   if (!tooOften || DEVELOPMENT_CHAINS.includes(chain.chainId)) return ok(detail);
   const betterMs = Math.round((seconds * 1_000) / 3);
-  return warn(detail, `providers rate-limit frequent requests: set chain.pollMs to ${betterMs}`);
+  return warn(
+    detail,
+    `providers rate-limit frequent requests: set chain.pollMs to ${betterMs}, and chain.idlePollMs to ${IDLE_POLL_MS}`,
+  );
 }
 
 function checkFees(

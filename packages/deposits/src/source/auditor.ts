@@ -113,7 +113,14 @@ export class Auditor {
     for (const endpoint of [...endpoints.slice(start), ...endpoints.slice(0, start)]) {
       const untilMs = clock.monotonicMs() + timeoutMs;
       const isLate = (): boolean => clock.monotonicMs() >= untilMs;
-      const { receipts, problem } = yield* readReceipts(endpoint, block, isLate, signal);
+      // A polled head that the quorum has not agreed on may be a block that was replaced since.
+      const isHeadAgreed = (): boolean => endpoint.head.last?.block?.hash === state.cursor().hash;
+      const { receipts, problem } = yield* readReceipts(
+        endpoint,
+        block,
+        { isLate, isHeadAgreed },
+        signal,
+      );
       const finders = [source.panel.nameOf(endpoint)];
       const withEvent = receipts.filter(({ logs }) =>
         logs.some((log) => isKept(log, source.filter)),
@@ -153,14 +160,17 @@ export class Auditor {
 async function* readReceipts(
   endpoint: LogEndpoint,
   block: number,
-  isLate: () => boolean,
+  {
+    isLate,
+    isHeadAgreed,
+  }: { readonly isLate: () => boolean; readonly isHeadAgreed: () => boolean },
   signal: AbortSignal,
 ): Calls<{ readonly receipts: readonly SourceReceipt[]; readonly problem: string | null }> {
   const found = new Map<Hex, SourceReceipt>();
   let problem: string | null = null;
   try {
     yield;
-    const header = await endpoint.header(block, { signal, acceptsPolled: true });
+    const header = await endpoint.header(block, { signal, acceptsPolled: isHeadAgreed() });
     const { hash, transactions, mayHaveEvent } = header;
     if (!mayHaveEvent) return { receipts: [], problem };
     if (transactions === null) return { receipts: [], problem: "it has pruned the block" };

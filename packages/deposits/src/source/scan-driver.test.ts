@@ -145,6 +145,39 @@ describe("an idle scanner", () => {
     expect(await delayOfLog(...scanners)).toBeLessThanOrEqual(5_000);
   });
 
+  test("does not follow a lagging endpoint once a slow one answers again", async () => {
+    const { clock, providers, startScanner, delayOfLog } = startChain(12_000);
+    const [lagging, slow] = providers;
+    lagging.finalAhead = -5;
+    await clock.advance(2 * MINUTE);
+    const scanner = startScanner();
+    await clock.advance(MINUTE);
+    slow.delayMs = () => MINUTE;
+    await clock.advance(3 * MINUTE);
+    slow.delayMs = (method) => (method === "eth_getBlockByNumber" ? 1_500 : 0);
+    await clock.advance(2 * MINUTE);
+    expect(await delayOfLog(scanner)).toBeLessThanOrEqual(15_000);
+  });
+
+  test("stays slow beside an endpoint that is down", async () => {
+    const { clock, providers, startScanner, callsInAMinute } = startChain(12_000);
+    providers[0].serveBlock = () => null;
+    startScanner();
+    await clock.advance(MINUTE);
+    expect((await callsInAMinute()).blocks).toBe(5);
+  });
+
+  test("is prompt on a chain whose only regular blocks come from a heartbeat", async () => {
+    const { clock, mine, startScanner, delayOfLog } = startChain(null);
+    const scanner = startScanner();
+    for (let beats = 0; beats < 6; beats++) {
+      await clock.advance(MINUTE);
+      mine();
+    }
+    await clock.advance(14_500);
+    expect(await delayOfLog(scanner)).toBeLessThanOrEqual(POLL_MS);
+  });
+
   test("is prompt on a chain that mines on demand", async () => {
     const { clock, startScanner, delayOfLog } = startChain(null);
     const scanner = startScanner();
@@ -193,6 +226,25 @@ describe("a reorg of the newest block", () => {
     if (newBlocks > 0) mine();
     await clock.advance(POLL_MS);
     expect(scanners.map(({ state }) => state.cursor().isReorged)).toEqual([true, true]);
+  });
+
+  test("does not let the audit pass a block by the header that was replaced", async () => {
+    const { clock, chain, providers, mine, startScanner } = startChain(null);
+    const scanner = startScanner();
+    // The audit asks the endpoints in turn, so one of these blocks meets the late endpoint.
+    for (let block = 1; block <= 4; block++) {
+      await clock.advance(3 * POLL_MS);
+      for (const provider of providers) provider.serve = () => [];
+      const late = providers[0];
+      late.serveBlock = (replaced) => {
+        late.serveBlock = (same) => same;
+        return { ...replaced, hash: `0x${"ee".repeat(32)}`, transactions: [] };
+      };
+      chain.logs.push(rawLog(block, block));
+      mine();
+    }
+    await clock.advance(3 * POLL_MS);
+    expect(scanner.foundMs.size).toBe(4);
   });
 
   test("that only one endpoint shows stops nothing", async () => {

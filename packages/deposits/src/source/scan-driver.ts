@@ -2,7 +2,7 @@ import { idleIntervalMs, type PollSettings } from "@quorate/chain-evm/internal";
 import { backoffMs } from "@quorate/core";
 import { Doubt, isDoubt } from "../errors.ts";
 import { SCAN_LIMITS } from "../limits.ts";
-import { oldestHeadMs } from "./polled-heads.ts";
+import { mayHaveMissed, oldestHeadMs } from "./polled-heads.ts";
 import { Scanner, type ScannerDependencies, type ScannerOptions } from "./scanner.ts";
 
 export interface DriverOptions extends ScannerOptions, PollSettings {}
@@ -108,6 +108,7 @@ export class ScanDriver {
     const { endpoints, quorum } = source.panel;
     // An endpoint is asked only about blocks that it has shown, so a retry needs new heads.
     if (state.oldestLeadMs() !== null) return this.#pollMs;
+    if (mayHaveMissed(source, state.cursor().block + 1)) return this.#pollMs;
     const blockTimesMs = endpoints.map(({ head }) => head.blockMs);
     const idleMs = idleIntervalMs(this.#polling, blockTimesMs, quorum);
     return Math.max(this.#pollMs, Math.min(idleMs, this.#policy.intervalMsMax?.() ?? Infinity));
