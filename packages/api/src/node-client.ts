@@ -373,5 +373,7 @@ function partsOf(id: string): Readonly<Record<string, string>> {
   const [tx, peer, type, ...rest] = id.split("/");
   const parts = routes.evidenceOf.params.safeParse({ tx, peer, type });
   if (parts.success && rest.length === 0) return parts.data;
-  throw new TypeError("evidence id must be TX/PEER/TYPE");
+  throw new TypeError(
+    "evidence id must be TX/PEER/TYPE (a transaction id, a peer id and a violation type)",
+  );
 }

@@ -124,4 +124,6 @@ export class VoteBatcher {
 }
 
 const partAnswered = (): ApiError =>
-  new ApiError("NOT_A_NODE", "the node has answered only part of a batch", { httpStatus: 200 });
+  new ApiError("NOT_A_NODE", "the node has answered only part of a batch of votes", {
+    httpStatus: 200,
+  });

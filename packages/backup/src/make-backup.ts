@@ -170,9 +170,13 @@ async function writeEtcd(
         async (snapshot) => {
           const { revisionAtLeast, content } = snapshot;
           if (!isSnapshotOf(lineage, snapshot))
-            throw new StoreError("UNAVAILABLE", `${hostOf(host)} is in another etcd cluster`, {
-              retryable: true,
-            });
+            throw new StoreError(
+              "UNAVAILABLE",
+              `${hostOf(host)} is in another etcd cluster than the one that is being backed up`,
+              {
+                retryable: true,
+              },
+            );
           return {
             file: ETCD_FILE,
             ...(await writeFileFrom(create, path, content)),

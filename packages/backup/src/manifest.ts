@@ -74,9 +74,11 @@ export function parseManifest(text: string): Result<Manifest, string> {
   // The pre-charter release used the same format marker for a different layout.
   if (isRecord(postgres) && "migrations" in postgres) return err(precharterMessage("this backup"));
   if (!isEntry(etcd, ETCD_FILE) || !isEntry(postgres, POSTGRES_FILE))
-    return err("a part of it is missing");
+    return err(
+      "a part of it is missing: the manifest must list both the etcd file and the PostgreSQL file",
+    );
   if (!isList(postgres["tables"], isTable) || !isList(postgres["senders"], isRecord))
-    return err("its list of tables or senders is not readable");
+    return err("the manifest's list of tables or senders is not readable");
   // The cast relies on the digest, which shows that the other fields are as this program wrote
   // them.
   return ok(rest as unknown as Manifest);

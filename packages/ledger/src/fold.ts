@@ -376,7 +376,11 @@ export class Fold {
         const isNew =
           size > (state.anchor?.size ?? state.shard.before) &&
           size <= state.shard.before + this.size;
-        return isNew ? ok({ size, root, timeMs }) : err("anchors must grow, and lie in this shard");
+        return isNew
+          ? ok({ size, root, timeMs })
+          : err(
+              "an anchor must cover more entries than the previous anchor, and must end within this shard",
+            );
       }
       default:
         return assertNever(claim);
@@ -400,7 +404,7 @@ export class Fold {
           before === last.before + this.size &&
           lineage === this.lineage &&
           SAME_FOR_EVER.every((field) => claim[field] === last[field]);
-    if (!follows) return err("the shard does not follow the one before");
+    if (!follows) return err("the shard does not follow the previous shard");
     const previous = claim.previous && {
       year: claim.previous.year,
       size: claim.previous.size,
@@ -417,7 +421,8 @@ export class Fold {
     if (checked?.ok === false) return checked;
     const isFirst =
       fingerprint === shard.charter && clusterId === shard.clusterId && chainId === shard.chainId;
-    if (current === null && !isFirst) return err("it is not the cluster's first charter");
+    if (current === null && !isFirst)
+      return err("the ledger entry's charter is not the cluster's first charter");
     return ok({ fingerprint, charter: charterToJson(signed) });
   }
 }

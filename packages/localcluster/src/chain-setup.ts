@@ -39,6 +39,6 @@ export async function deployOnAnvil(
   const deploying = (deployments.get(anvil) ?? Promise.resolve()).then(deploy, deploy);
   deployments.set(anvil, deploying);
   const { address, made } = await deploying;
-  if (made === null) throw new LocalClusterError(`${address} was deployed before`);
+  if (made === null) throw new LocalClusterError(`the contract at ${address} was deployed before`);
   return { address, blockNumber: made.blockNumber };
 }

@@ -9,7 +9,8 @@ export async function watchSigner(
 ): Promise<void> {
   while (!signal.aborted) {
     await signer.probe({ signal }).catch((error: unknown) => {
-      if (!signal.aborted) logger.warn("the remote signer fails: see evmSigner", { error });
+      if (!signal.aborted)
+        logger.warn("the remote signer fails its check: see the setting evmSigner", { error });
     });
     // `sleep` rejects only when the signal aborts.
     await clock.sleep(PROBE_MS, { signal }).catch(() => {});

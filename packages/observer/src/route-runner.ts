@@ -343,7 +343,10 @@ export class RouteRunner implements Runner {
     if (firstSourceBlock === null || cluster === undefined) return;
     state.followStartBlock(logger, firstSourceBlock);
     if (state.followMove(cluster))
-      logger.warn("the guard has moved, so every log gets a new vote", cluster);
+      logger.warn(
+        "the guard has moved to another cluster or recorder, so every log gets a new vote",
+        cluster,
+      );
   }
 
   /**

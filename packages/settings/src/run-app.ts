@@ -51,7 +51,7 @@ async function runApp(name: string, app: App, shutdownMs: number): Promise<numbe
   const signalled = new Promise<{ readonly kind: "signal"; readonly signal: string }>((resolve) => {
     for (const signal of ["SIGTERM", "SIGINT"] as const)
       process.once(signal, () => {
-        starting.abort(new Error(`${signal} while starting`));
+        starting.abort(new Error(`the process received ${signal} while starting`));
         process.once(signal, () => process.exit(1));
         resolve({ kind: "signal", signal });
       });

@@ -13,7 +13,7 @@ export function refuseOlderSubmitters(running: readonly RunningSubmitter[]): voi
   const names = older.map(({ name }) => name).join(", ");
   throw new StoreError(
     "SCHEMA",
-    `the schema is migrated to version ${SCHEMA_VERSION} once no older submitter runs. Stop ${names}`,
+    `the schema will be migrated to version ${SCHEMA_VERSION} once no older submitter runs. Stop ${names}`,
     { retryable: true },
   );
 }

@@ -90,7 +90,11 @@ export class AgreedChain {
 
   async #head(options: AbortOptions, wait?: Wait): Promise<BlockRef> {
     const head = await readAgreedFinal(this.pool, reads.newestBlock, options, wait);
-    if (head === null) throw passing("RPC_DISAGREE", "no quorum of endpoints has a common block");
+    if (head === null)
+      throw passing(
+        "RPC_DISAGREE",
+        "no quorum of endpoints has a common block: check that the chain endpoints are in sync",
+      );
     return head;
   }
 }

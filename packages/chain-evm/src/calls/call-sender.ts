@@ -325,7 +325,7 @@ export class CallSender {
         await this.#open(nonce, empty, options);
     } else if (remedy === "abandon") {
       this.#logger.warn(
-        "the account's eth_getTransactionCount has decreased, so a pending call gives up its nonce",
+        "the account's eth_getTransactionCount has decreased, so a pending call gives up its nonce. A reorg or a lagging endpoint can cause this",
         {
           endpoints: this.#account.pool.labels.join(),
           nonce: lowest.nonce.toString(),

@@ -74,7 +74,7 @@ export async function readConsumer(
 
 async function readAt(call: RpcCall, chainId: number, address: string): Promise<ConsumerLook> {
   if (readQuantity(await call("eth_chainId", []), "chain id") !== BigInt(chainId))
-    throw new Error("the endpoint serves another chain");
+    throw new Error("the endpoint serves another chain than the configured one");
   if (readData(await call("eth_getCode", [address, "latest"]), "code") === "0x")
     return { found: "no contract", views: null };
   const [recorder, clusterId, sourceChainId, source, firstSourceBlock, sourceEvent, blocks] =

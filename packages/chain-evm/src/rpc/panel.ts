@@ -116,7 +116,7 @@ export class Panel<Endpoint extends { readonly label: string }> {
       answersOf(replies).map(({ from, value }) => ({ endpoint: this.endpointAt(from), value }));
     const enough = (replies: readonly Reply<T>[]): boolean => isEnough(answersIn(replies));
     const replies = await gather(asked, { enough, graceMs }, this.#hooks.clock);
-    late.abort(new Error("it is slower than the others"));
+    late.abort(new Error("this endpoint is slower than the others"));
     signal.throwIfAborted();
     this.requireQuorum(replies);
     return answersIn(replies);

@@ -113,7 +113,9 @@ function argumentOf(type: string, value: Value): Result<Argument, string> {
       : err(`0x and ${size} bytes in hexadecimal`);
   return hex?.length === 66
     ? ok({ text: hex, topic: hex })
-    : err(`the log's topic, 0x and 32 bytes: a log has only the hash of a ${type}`);
+    : err(
+        `the argument's hash (0x and 32 bytes), as in the log's topic, because a log has only the hash of a ${type}`,
+      );
 }
 
 function integerOf(type: string, value: Value): bigint | null {

@@ -122,7 +122,9 @@ const bans = command({
         `${client.url} lists no lifted bans: it runs 0.1.0, or has no etcd. See the minority votes in quorate evidence list`,
       );
     if (list.bans.length === 0 && isBlind(await client.status()))
-      throw new CliError(`${client.url} does not reach etcd, and may lack a ban: ask another node`);
+      throw new CliError(
+        `${client.url} does not reach etcd, so its list of bans may be incomplete: ask another node`,
+      );
     const rows = list.bans.map((ban) => [
       ban.nodeId ?? "-",
       ban.bannedAt,

@@ -96,7 +96,7 @@ async function perform(
   };
   const nodeOf = (nodeId: string) => {
     const node = cluster.nodes.find((candidate) => candidate.nodeId === nodeId);
-    if (node === undefined) throw new CliError(`the cluster has no ${nodeId}`);
+    if (node === undefined) throw new CliError(`the cluster has no node named ${nodeId}`);
     return node;
   };
   const until = (what: string, condition: () => boolean | Promise<boolean>) => {
@@ -121,7 +121,8 @@ async function perform(
       say(`${nodeId} votes ${value}: ${outcome}`);
     },
     publish: async (nodeId, value, { tampered } = { tampered: false }) => {
-      if (peer?.nodeId !== nodeId) throw new CliError(`no peer has taken ${nodeId}'s place`);
+      if (peer?.nodeId !== nodeId)
+        throw new CliError(`no misbehaving peer has taken ${nodeId}'s place`);
       const peers = await peer.publish(txId, unwrap(parseValue(value)), { tampered });
       const what = tampered
         ? `publishes ${value} with an invalid signature`

@@ -45,7 +45,7 @@ export function supervise(
 ): Promise<void> {
   const onSignal = (name: NodeJS.Signals): Error => {
     terminal.note(`\n${name}: stopping everything (repeat to exit at once)…`);
-    return new Error("stopped while it was starting");
+    return new Error("the cluster was stopped while it was starting");
   };
   return interruptible(onSignal, async (signal) => {
     const { dir, shape, rules, last } = options;

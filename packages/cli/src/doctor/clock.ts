@@ -27,7 +27,7 @@ export async function readClock(
     await response.body?.cancel();
     const after = clock.nowMs();
     const theirs = Date.parse(response.headers.get("date") ?? "");
-    if (Number.isNaN(theirs)) throw new Error("its answer has no date");
+    if (Number.isNaN(theirs)) throw new Error("the server's answer has no valid Date header");
     // The header is truncated to whole seconds, so add the average loss of half a second.
     return { source, offsetMs: theirs + 500 - (before + after) / 2 };
   }, TIMEOUT_MS);

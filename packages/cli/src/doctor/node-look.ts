@@ -159,7 +159,7 @@ async function checkMembership(
   if (trustee?.nodeId === nodeId) return ok(`${nodeId} is a trustee of epoch ${set.epoch}`);
   if (trustee !== undefined)
     return fail(
-      `this key is ${trustee.nodeId}'s in the charter, and nodeId is ${nodeId}`,
+      `this key is ${trustee.nodeId}'s in the charter, but the setting nodeId is ${nodeId}`,
       "another trustee's key file or nodeId is configured: never run two nodes with one key",
     );
   if (named !== undefined)

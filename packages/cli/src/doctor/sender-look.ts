@@ -83,7 +83,7 @@ function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
     return fail(state.problem, "check postgres.schema and quorate --version");
   if (state.kind === "older" && state.obstacles !== undefined)
     return fail(
-      `schema ${name} has version ${state.version}, and objects of your own stop its migration`,
+      `schema ${name} has version ${state.version}, and database objects that you added block its migration`,
       state.obstacles.join("; and "),
     );
   if (state.kind === "older")

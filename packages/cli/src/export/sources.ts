@@ -43,7 +43,7 @@ export async function* resultsInLedger(
     );
   if (fromYear > head.year || (fromYear === head.year && fromEntry >= head.size))
     throw new CliError(
-      `${files.name} ends before --after: it is behind, or belongs to another cluster`,
+      `${files.name} ends before --after, the cursor to continue from: this ledger is behind, or belongs to another cluster`,
     );
   for (const shard of await shardsOf(files, head, { fromYear })) {
     const { year } = shard.head;

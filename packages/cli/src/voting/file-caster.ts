@@ -110,7 +110,7 @@ export class FileCaster {
         }
         if (this.#abortsInARow >= this.#window)
           throw new CliError(
-            `${this.#abortsInARow} ids in a row were aborted, so the rest is held back. Enough trustees must cast the same votes within the deadline`,
+            `${this.#abortsInARow} ids in a row were aborted, so the rest of the file is held back. Enough trustees must cast the same votes within the deadline`,
           );
         await this.#sendNextBatch();
       },

@@ -211,7 +211,10 @@ export function verifyEvidenceFile(
   const lie = STATED.find(
     (key) => JSON.stringify(content[key]) !== JSON.stringify(statement.value[key]),
   );
-  if (lie !== undefined) return err(`the file's ${lie} is not what its evidence proves`);
+  if (lie !== undefined)
+    return err(
+      `the file's ${lie} is not what its evidence proves: that field differs from the result of verifying the evidence`,
+    );
   return ok({
     id: content.id,
     clusterId: content.clusterId,
@@ -292,7 +295,10 @@ function neededSets(
   if (tally !== null && needsTally(evidence.type)) epochs.push(tally.record.epoch);
   for (const epoch of epochs) {
     const set = available.get(epoch);
-    if (set === undefined) return err(`the charter of epoch ${epoch} is not there`);
+    if (set === undefined)
+      return err(
+        `the charter of epoch ${epoch} is not there: the evidence needs it, but it was not supplied`,
+      );
     needed.set(epoch, set);
   }
   const newestFirst = [...available.values()].sort((a, b) => b.epoch - a.epoch);
@@ -331,7 +337,10 @@ type Statement = Pick<EvidenceFile, (typeof STATED)[number]>;
 function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   const { evidence, tally, sets } = claim;
   const { type } = claim.id;
-  if (evidence.type !== type) return err(`the evidence is of ${evidence.type}, not of ${type}`);
+  if (evidence.type !== type)
+    return err(
+      `the evidence is of ${evidence.type}, not of ${type}, the violation type that its id names`,
+    );
   if (needsTally(type) !== (tally !== null))
     return err(`evidence of ${type} must come ${tally === null ? "with" : "without"} the tally`);
   if (tally !== null) {
@@ -348,7 +357,8 @@ function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   assert(member !== undefined, "who is found guilty is in one of the sets");
   // Valid evidence may still prove a different violation from the one that was recorded.
   const id = evidenceIdText({ txId, peerId, type });
-  if (id !== evidenceIdText(claim.id)) return err(`the evidence is of ${id}`);
+  if (id !== evidenceIdText(claim.id))
+    return err(`the evidence is of ${id}, which is not the violation that was named`);
   return ok({
     id,
     accused: { nodeId, peerId, publicKey: bytesToHex(member.publicKey) },

@@ -19,7 +19,10 @@ export function tallyOf(
   verify: Verify,
 ): Result<TallyJson, string> {
   const { txId, status, record } = snapshot;
-  if (status === null || record === null) return err(`the tally holds nothing of ${txId} any more`);
+  if (status === null || record === null)
+    return err(
+      `the tally holds nothing of ${txId} any more: its status or its decision record is no longer stored`,
+    );
   if (isArchived(snapshot)) return err(`the votes of ${txId} are archived`);
   const set = sets.get(record.epoch);
   if (set === undefined) return err(`the charter of epoch ${record.epoch} is not known`);
@@ -48,10 +51,16 @@ export function checkTally(
 ): Result<null, string> {
   const { epoch } = tally.record;
   const set = sets.get(epoch);
-  if (set === undefined) return err(`the charter of epoch ${epoch} is not there`);
+  if (set === undefined)
+    return err(
+      `the charter of epoch ${epoch} is not there: the tally needs it to verify its votes, but it was not supplied`,
+    );
   let last = "";
   for (const { nodeId, vote } of tally.votes) {
-    if (nodeId <= last) return err("the tally's votes are not one a trustee, sorted by name");
+    if (nodeId <= last)
+      return err(
+        "the tally's votes are not one a trustee, sorted by name: the tally must list at most one vote for each trustee, in that order",
+      );
     last = nodeId;
     const read = voteFromJson(vote);
     const good = read.ok ? verifyVote(read.value, set, verify) : read;

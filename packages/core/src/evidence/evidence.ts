@@ -93,7 +93,9 @@ export function verifyEvidence(
     case "INVALID_SIGNATURE":
       return verifyInvalidSignature(evidence.envelope, sets, verify);
     case "SILENT_FAILURE":
-      return err("silence leaves no signature: it is an observation of the cluster, not a proof");
+      return err(
+        "a missed vote leaves no signature to verify: it is an observation of the cluster, not a proof",
+      );
     default:
       return assertNever(evidence);
   }

@@ -331,7 +331,7 @@ async function requireReceipts(
   if ((await endpoint.blockReceipts(block, options)).length > 0) return;
   options.signal.throwIfAborted();
   throw new Error(
-    `it serves no receipts of block ${block}, so it may have pruned the logs too. Use an endpoint that keeps them from source.startBlock on`,
+    `the endpoint serves no receipts of block ${block}, so it may have pruned the logs too. Use an endpoint that keeps them from source.startBlock on`,
   );
 }
 

@@ -180,7 +180,7 @@ async function* readReceipts(
         if (receipt.blockHash === hash) found.set(receipt.transactionHash, receipt);
     }
     for (const missing of transactions.filter((one) => !found.has(one))) {
-      if (isLate()) throw new Error("it serves the receipts too slowly");
+      if (isLate()) throw new Error("the endpoint serves the receipts too slowly");
       yield;
       const receipt = await endpoint.receipt(missing, { signal, header });
       if (receipt?.blockHash === hash) found.set(missing, receipt);

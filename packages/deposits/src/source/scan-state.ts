@@ -96,7 +96,10 @@ export class ScanState {
     const [row] = this.#all<Omit<Cursor, "isReorged"> & { reorged: number }>(
       "SELECT block, hash, time_ms AS timeMs, rechecked, reorged FROM cursor",
     );
-    if (row === undefined) throw new Error("the state file has no cursor");
+    if (row === undefined)
+      throw new Error(
+        "the state file has no cursor (the last scanned block), so it may be damaged",
+      );
     const { reorged, ...rest } = row;
     return { ...rest, isReorged: reorged === 1 };
   }

@@ -96,7 +96,11 @@ export function createReviewFile(
         if (access === "owner")
           query("INSERT OR IGNORE INTO progress (id, cluster) VALUES (1, ?)", cluster);
         if (query("SELECT 1 FROM progress WHERE cluster = ?", cluster).length === 0)
-          throw new SqliteFileError(path, REVIEW_FILE, new Error("it belongs to another cluster"));
+          throw new SqliteFileError(
+            path,
+            REVIEW_FILE,
+            new Error("the file belongs to another cluster"),
+          );
       } catch (error) {
         close();
         throw error;

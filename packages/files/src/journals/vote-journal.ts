@@ -101,7 +101,7 @@ function openDatabase(path: string, { cluster }: JournalOwner, hasRunBefore: boo
       .prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, ?)")
       .run(cluster, Number(hasRunBefore));
     const own = database.prepare("SELECT has_gaps FROM journal WHERE cluster = ?").get(cluster);
-    if (own === undefined) throw new Error("it belongs to another cluster");
+    if (own === undefined) throw new Error("the file belongs to another cluster");
     return {
       database,
       hasGaps: own["has_gaps"] === 1,

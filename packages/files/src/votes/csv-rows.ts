@@ -25,7 +25,7 @@ export async function* csvRows(
     if (looksLikeVote(title, header))
       yield {
         line: at + 1,
-        cells: err("it looks like a vote, but is above the header: move or remove it"),
+        cells: err("this row looks like a vote, but is above the header: move or remove it"),
       };
 
   async function* body(): AsyncGenerator<string> {

@@ -120,7 +120,7 @@ async function* rowsOf(bytes: Bytes, names: ColumnNames): AsyncGenerator<Row> {
     if (first === "" && head.length < HEAD_LINES) return;
     if (/^(?:[[{]$|\[\s*[{[\]])/.test(first))
       throw new InputError(
-        "it is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
+        "the file is JSON, but not JSON Lines: write one object on each line, as jq -c '.[]' does for a list",
       );
     const isJson = head
       .find((text) => !BLANK_OR_COMMENT.test(text))

@@ -39,7 +39,9 @@ export async function auditIntoCopy(
     throw new Error(`${directory} is a node's own ledger: name another folder for the copy`);
   const hasCheckpoint = names.includes(CHECKPOINT);
   if (names.length > 0 && !hasCheckpoint && !names.includes(INDEX))
-    throw new Error(`${directory} is no audit's copy: name one, or a new folder`);
+    throw new Error(
+      `${directory} is no audit's copy of a ledger: name a folder that an earlier audit has written, or a new folder`,
+    );
 
   using index = openAuditIndex(join(directory, INDEX));
   const incoming = join(directory, INCOMING);

@@ -45,7 +45,9 @@ export class Connector {
       isConnected: (peer) => this.#openTo(peer).length > 0,
       dial: async (peer) => {
         if (!this.#maySearch("circuits"))
-          throw new Error("searches for other peers are still in progress");
+          throw new Error(
+            "no relayed connection is tried yet, because searches for other peers are still in progress",
+          );
         await this.#node?.services.circuits.dial(peer);
       },
     });

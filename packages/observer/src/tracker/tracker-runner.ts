@@ -80,7 +80,8 @@ export class TrackerRunner {
       const { book, tracker } = this.#open;
       const pauseMs = await tracker.round({ signal }).finally(() => this.#measure(book));
       // Without the voter's events, new deposits would go unnoticed.
-      if (this.#feeds.voterState() === null) throw new ObserverError("its route has stopped");
+      if (this.#feeds.voterState() === null)
+        throw new ObserverError("deposits can't be tracked, because the route has stopped");
       this.#failure = null;
       return pauseMs;
     } catch (error) {
@@ -102,7 +103,8 @@ export class TrackerRunner {
     if (!topic.ok) throw new ObserverError(`source.event ${topic.error}`);
     // Wait for the voter's file to accept the settings. Opening the deposit file with wrong
     // settings would empty it.
-    if (this.#feeds.voterState() === null) throw new ObserverError("its route has stopped");
+    if (this.#feeds.voterState() === null)
+      throw new ObserverError("deposits can't be tracked, because the route has stopped");
     const chains = composeChains(settings, topic.value, this.#environment);
     const path = depositFileOf(settings.stateFile);
     const book = new DepositBook(path, nameOfRoute(routeOf(settings), topic.value));

@@ -84,7 +84,7 @@ export class StrandedClaims {
     const [recorded] = await chain.recordsOf([txId], "latest", { ...options, agreed: true });
     if (recorded !== null) return;
     logger.error(
-      "a claim expires: its charter is no longer valid, and too few trustees sign the result. Once the abort is final, vote again under another id",
+      "a claimed transaction will be aborted: its charter is no longer valid, and too few trustees sign the result. Once the abort is final, vote again under another id",
       { txId, epoch: record.epoch },
     );
     attest(txId);

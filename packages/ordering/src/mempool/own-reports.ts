@@ -78,9 +78,13 @@ export class OwnReports {
   addReceipts(receipts: readonly Receipt[]): void {
     const { store, self, onWork } = this.#deps;
     if (this.#receipts.length >= WAITING_RECEIPTS_MAX)
-      throw new StoreError("UNAVAILABLE", "earlier receipts still wait for a block", {
-        retryable: true,
-      });
+      throw new StoreError(
+        "UNAVAILABLE",
+        "earlier receipts still wait for a block, so no more are accepted yet",
+        {
+          retryable: true,
+        },
+      );
     // Drop receipts with a wrong `nodeId`, which would make all of this trustee's blocks invalid.
     const valid = receipts.filter(({ nodeId }) => nodeId === store.tally.nameOf(self));
     this.#keepReceipts([...this.#receipts, ...valid]);

@@ -94,7 +94,8 @@ export function decodeJournal(row: Uint8Array): Journal | null {
   const { lock, proposal } = journal;
   if (lock === null) return { ...journal, lock };
   const block = lock.block ?? proposal?.block;
-  if (block === undefined) throw new Error("the journal's lock has no block");
+  if (block === undefined)
+    throw new Error("the consensus journal is damaged: the journal's lock has no block");
   return { ...journal, lock: { ...lock, block } };
 }
 

@@ -84,7 +84,10 @@ export function verifyEvidenceFile(
   const statement = prove(claim, verify);
   if (!statement.ok) return statement;
   const lie = differenceOf(content, statement.value);
-  if (lie !== null) return err(`the file's ${lie} is not what its evidence proves`);
+  if (lie !== null)
+    return err(
+      `the file's ${lie} is not what its evidence proves: that field differs from the result of verifying the evidence`,
+    );
   return ok({
     id: content.id,
     clusterId: content.clusterId,

@@ -90,8 +90,10 @@ function doubleVote(
   const peerId = unwrap(parsePeerId(first.peer_id));
   const a = voteSignedBy(peerId, first, clusterId);
   const b = voteSignedBy(peerId, second, clusterId);
-  if (a === null || b === null) return err("its votes are not both signed by one key");
-  if (a.txId !== b.txId || a.value === b.value) return err("its votes do not conflict");
+  if (a === null || b === null)
+    return err("the two votes in the ban's evidence are not both signed by one key");
+  if (a.txId !== b.txId || a.value === b.value)
+    return err("the two votes in the ban's evidence do not conflict");
   return ok({ peerId, txId: a.txId });
 }
 

@@ -68,7 +68,7 @@ async function* recordsAt(
   );
   const head = await events.look();
   if (head.chainId !== contract.chainId)
-    throw new Error(`it serves chain ${head.chainId}, not ${contract.chainId}`);
+    throw new Error(`the endpoint serves chain ${head.chainId}, not ${contract.chainId}`);
   const toBlock = BigInt(contract.toBlock ?? head.block);
   const rows: Cells[] = [];
   for await (const event of events.read(contract.contractAddress, toBlock)) {

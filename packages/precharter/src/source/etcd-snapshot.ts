@@ -53,14 +53,14 @@ function openTree(file: number): { readonly readPage: ReadPage; readonly root: B
   };
   const first = read(0, META.end);
   if (first.readUInt32LE(META.magic) !== MAGIC || first.readUInt32LE(META.version) !== VERSION)
-    throw new Error("it has another format");
+    throw new Error("the file does not begin with the header of a supported etcd database");
   const pageBytes = first.readUInt32LE(META.pageBytes);
   const second = read(pageBytes, META.end);
   const transactionOf = (meta: Buffer): bigint => meta.readBigUInt64LE(META.transaction);
   const meta = transactionOf(second) > transactionOf(first) ? second : first;
   const seen = new Set<bigint>();
   const readPage: ReadPage = (id) => {
-    if (seen.has(id)) throw new Error("its pages do not form a tree");
+    if (seen.has(id)) throw new Error("the file is damaged: its pages do not form a tree");
     seen.add(id);
     const position = Number(id) * pageBytes;
     const page = read(position, pageBytes);
@@ -72,7 +72,7 @@ function openTree(file: number): { readonly readPage: ReadPage; readonly root: B
 
 function* entriesOf(page: Buffer, readPage: ReadPage): Generator<readonly [Buffer, Buffer]> {
   const flags = page.readUInt16LE(PAGE.flags);
-  if (flags !== BRANCH && flags !== LEAF) throw new Error("a page has an unknown type");
+  if (flags !== BRANCH && flags !== LEAF) throw new Error("a page of the file has an unknown type");
   for (let i = 1; i <= page.readUInt16LE(PAGE.count); i++) {
     const element = page.subarray(i * HEADER_BYTES);
     if (flags === BRANCH) {

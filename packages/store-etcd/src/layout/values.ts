@@ -170,7 +170,9 @@ export function readVote(
   const name = proofsNamedBy(text);
   const shared = name === null ? undefined : proofsOf?.(name)?.find(place.txId, place.nodeId);
   if (name !== null && String(shared?.vote.value) !== object.value["value"])
-    return err(`the key proofs/${name} of its revision has no such vote`);
+    return err(
+      `the stored vote refers to the etcd key proofs/${name} for its signature, but that key held no such vote at the same revision`,
+    );
   const signed = shared === undefined ? voteFromJson(object.value) : ok(shared);
   if (!signed.ok) return err(signed.error.message);
   const peerId = parsePeerId(object.value["peer_id"]);
@@ -297,7 +299,7 @@ export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly
   if (!read.ok) return read;
   for (const [at, { nodeId, runStartedAtMs, sequence }] of read.value.entries()) {
     if (nodeId !== key.nodeId || runStartedAtMs !== key.runStartedAtMs)
-      return err("the receipt's node or run does not match its etcd key");
+      return err("the receipt's node or process start time does not match its etcd key");
     const before = read.value[at - 1]?.sequence;
     if (before === undefined ? sequence !== key.sequence : sequence <= before)
       return err("receipts are not in the order of their numbers");

@@ -31,7 +31,10 @@ export async function announcePresence(
         await hosts.txn("presence", { success }, { signal });
         retryMs = RETRY_MS_MIN;
         await keepLease(hosts, clock, lease, signal);
-        logger.warn("presence lease was lost, announcing again", { peerId });
+        logger.warn(
+          "the etcd lease that shows this process as online was lost; announcing its presence again",
+          { peerId },
+        );
       } finally {
         await revokeLease(hosts, lease);
       }
@@ -41,7 +44,9 @@ export async function announcePresence(
       // this process runs.
       const { code, message } = storeErrorOf(error, "presence");
       if (pace.isDue(code, clock.monotonicMs()))
-        logger.warn("presence could not be announced, trying again", { error: message });
+        logger.warn("this process could not announce in etcd that it is online; trying again", {
+          error: message,
+        });
       // An abort ends the sleep early, and then the loop.
       await clock.sleep(retryMs, { signal }).catch(() => {});
       retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);

@@ -54,7 +54,7 @@ export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> & TransactionLists 
       const status = readKey(keys, "status", kv)?.status ?? null;
       const record = readKey(keys, "record", records[at]?.[0])?.record;
       if (status !== null && record !== undefined) return [{ txId, status, record }];
-      logger.warn("transaction without a readable status and record is not listed", { txId });
+      logger.warn("a transaction without a readable status and record is not listed", { txId });
       return [];
     });
   };

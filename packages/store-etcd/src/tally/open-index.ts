@@ -136,7 +136,7 @@ function pageOf(
     // A missing record is not worth a warning, because garbage collection may have purged the id
     // between the two reads.
     if (row.record !== undefined)
-      logger.warn("transaction without a readable status and record is not listed", { txId });
+      logger.warn("a transaction without a readable status and record is not listed", { txId });
   }
   return { transactions, orphans, next };
 }

@@ -77,7 +77,7 @@ export function judgeVerifiers(rule: Rule, own: OwnAdapter): Finding {
     return unknown(`whether another verifier is required, in ${wordsOf(rule, own)}`);
   if (isAlone)
     return fail(
-      `no other verifier is required, so t stolen keys can forge any message. The application requires ${wordsOf(rule, own)}`,
+      `no other verifier is required, so a threshold of stolen trustee keys can forge any message. The application requires ${wordsOf(rule, own)}`,
       "require an independent verifier and the adapter together",
     );
   const [account] = accountsIn(rule);

@@ -78,7 +78,7 @@ export function checkPlannedApprovals(
   if (!takesApprovals(artifact))
     return [
       fail(
-        `${artifact.name}'s constructor has no parameter of this name, so k cannot be checked before the deployment. Add the parameter`,
+        `${artifact.name}'s constructor has no parameter of this name, so the number of required approvals cannot be checked before the deployment. Add the parameter`,
       ),
     ];
   if (writtenApprovals(bridge) === undefined) return [fail(UNKNOWN_THRESHOLD)];
@@ -87,7 +87,7 @@ export function checkPlannedApprovals(
   if (required > guardians.length)
     return [
       fail(
-        `k = ${required} needs as many guardians, but guard.guardians has ${guardians.length}. Add guardians, which need no node: see ${COMMAND} bridge configure watch`,
+        `the approval threshold k = ${required} needs as many guardians, but guard.guardians has ${guardians.length}. Add guardians, which need no node: see ${COMMAND} bridge configure watch`,
       ),
     ];
   const risk = threshold === null ? UNKNOWN_THRESHOLD : whyTooFew(required, threshold);

@@ -265,7 +265,9 @@ async function checkBlock(
   // the state before `deployment.block`.
   const earlier = await probe(() => hasCode(chains.destination, address, block - 1));
   if (!earlier.ok) return [skip(earlier.problem)];
-  return earlier.value ? [fail("the guard was deployed earlier")] : [];
+  return earlier.value
+    ? [fail("the guard was deployed earlier than deployment.block says: correct that block number")]
+    : [];
 }
 
 function checkStart(startBlock: number, firstBlock: number): DoctorCheck {

@@ -82,7 +82,9 @@ export async function resumeAction(out: Output, cluster: ClusterAccess): Promise
   const haltedUnder = readHalt(blocks);
   if (haltedUnder === null) return out.answer({ halted: false }, "this node is not halted");
   if (config.signed.slice(haltedUnder).some(({ charter }) => charter.restart !== undefined))
-    throw new CliError("a restart is in force: the node resumes once it has the restart's block");
+    throw new CliError(
+      "a restart is in force for the log: this node resumes by itself once it has the block that restarts the log",
+    );
   for (const { charter, signatures } of await store.readProposals()) {
     if (charter.restart === undefined || !checkProposal(charter, config.set, nowSeconds).ok)
       continue;

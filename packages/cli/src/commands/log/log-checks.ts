@@ -115,7 +115,7 @@ export function checkRestart(charter: Charter, out: Output, cluster: ClusterAcce
     );
   if (signersLacking > 0)
     throw new CliError(
-      `the restarted log could not produce blocks: it needs ${signersLacking} more of ${names}, halted and caught up`,
+      `the restarted log could not produce blocks: it needs ${signersLacking} more of ${names}, halted and caught up. Those trustees must start their nodes and run ${COMMAND} log halt`,
     );
   if (missing.length > 0) out.warn(`the restart goes ahead without ${names}`);
   if (mayLoseBlocks) out.note(out.style.bad(`WARNING: ${LOSS}`));

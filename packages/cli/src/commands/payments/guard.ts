@@ -112,7 +112,10 @@ const rearm = printing(
     if (stranger !== undefined) throw new CliError(`${stranger} is not a guardian`);
     const used = guardians.flatMap((one) => (one.isArmed ? [] : [one.address]));
     const chosen = named.length > 0 ? named : used;
-    if (chosen.length === 0) throw new CliError("all guardians are armed");
+    if (chosen.length === 0)
+      throw new CliError(
+        "all guardians are armed (able to pause the guard), so there is none to rearm",
+      );
     return chosen.map((guardian) => atOnce(access, guardCalls.rearm(guardian)));
   },
 );

@@ -117,7 +117,7 @@ export async function checkEndpoint(
   const newest = await read(Math.max(0, final.value));
   if (!newest.ok)
     return fail(
-      `it can't serve the final block ${final.value}: ${newest.problem}`,
+      `the endpoint can't serve the final block ${final.value}: ${newest.problem}`,
       "put an endpoint that serves eth_getLogs and receipts into source.rpcUrls",
     );
   const detail = `its final block is ${final.value}`;

@@ -93,7 +93,8 @@ async function checkEndpoint(
     const logs = new LogProbe({ url, timeoutMs }, outlastingLag({ clock }), { signal });
     await destination.source.panel.endpoints[place]?.verify({ signal });
     const block = await logs.newestBlock();
-    if (block < startBlock) throw new Error(`its newest block ${block} is before watch.startBlock`);
+    if (block < startBlock)
+      throw new Error(`the endpoint's newest block ${block} is before watch.startBlock`);
     await logs.readBlock(route.consumer, BigInt(startBlock));
     return block;
   });

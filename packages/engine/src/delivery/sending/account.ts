@@ -116,7 +116,7 @@ function reportBehind(used: bigint, nextNonce: bigint, deps: AccountDependencies
   if (deps.isKeyShared)
     return deps.logger.info("another program has sent a transaction with this key", nonces);
   deps.logger.error(
-    "the account has used nonces that the database does not record; the sender skips them unless it is frozen. Unless the database was restored or lost commits in a failover, another program uses the key: replace the key",
+    "the account has used nonces that the database does not record. The sender skips them unless it is frozen. This is expected if the database was restored or lost commits in a failover. Otherwise another program uses the key: replace the key",
     nonces,
   );
 }

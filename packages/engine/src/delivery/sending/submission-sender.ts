@@ -201,7 +201,10 @@ export class SubmissionSender implements Running {
     if (final?.hash !== before?.hash) this.#jobs.follow.wake();
     const broken = await finality.findBroken(options);
     if (broken === null) return;
-    logger.error("finality was broken; the sender is frozen", { broken });
+    logger.error(
+      "finality was broken; the sender is frozen: the chain has replaced a block that was final, so nothing is sent until an operator resumes the sender",
+      { broken },
+    );
     const reason = `${broken}: results that were confirmed may be gone; check the chain, and ${this.#unfreezeAdvice}`;
     await submissions.freeze(this.#lease, reason, options);
     finality.noteBroken();

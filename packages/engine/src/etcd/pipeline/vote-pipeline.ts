@@ -334,7 +334,11 @@ export class VotePipeline implements VoteRecorder {
       if (error instanceof StoreError && error.code === "TIMEOUT") this.#pace.timedOut();
       const retryable = error instanceof StoreError ? error.retryable : false;
       const fields = { error, transactions: open.length };
-      if (retryable) this.#deps.logger.warn("commit failed, its result is unknown", fields);
+      if (retryable)
+        this.#deps.logger.warn(
+          "an etcd commit failed, and it is unknown whether etcd applied it; retrying",
+          fields,
+        );
       else this.#deps.logger.error("commit failed", fields);
       // Retry the transactions of the failed commit. If etcd applied it after all, the watch or the
       // retry's guard shows that.

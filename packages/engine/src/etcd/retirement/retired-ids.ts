@@ -152,7 +152,10 @@ export class RetiredIds {
       });
       await Promise.all(judged);
     } catch (error) {
-      logger.error("the index of spent keys can't be read, so nothing is signed", { error });
+      logger.error(
+        "the index of spent keys (this node's list of ids that the contract has recorded) can't be read, so nothing is signed",
+        { error },
+      );
       for (const txId of txIds) refused.set(txId, { kind: "UNCHECKED" });
     }
     return refused;

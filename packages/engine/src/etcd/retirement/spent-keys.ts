@@ -273,7 +273,9 @@ export class SpentKeys {
     const head = await agreedHead(chain, options);
     // Endpoints that are still syncing would report every newer id as unused.
     if (head < (this.#mark ?? 0n))
-      throw new Error(`the chain endpoints are at block ${head}, which is before ${this.#mark}`);
+      throw new Error(
+        `the chain endpoints are at block ${head}, which is before ${this.#mark}, the block up to which results were removed from etcd: they may still be syncing`,
+      );
     return await readSpent(chain, txIds, head, options);
   }
 
@@ -326,7 +328,7 @@ export class SpentKeys {
       for (const txId of some) this.#doubted.delete(txId);
       if (found.length > 0)
         logger.warn(
-          "results were removed from etcd before the chain endpoints showed their events. If this recurs, see docs/operate/recovery.md#rebuild-the-index-of-spent-keys",
+          "results were removed from etcd before the chain endpoints showed their events, so the node read them from the contract. If this recurs, rebuild the node's index of recorded ids: see docs/operate/recovery.md#rebuild-the-index-of-spent-keys",
           { txId: found[0]?.[0], results: found.length },
         );
     }

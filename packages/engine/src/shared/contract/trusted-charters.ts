@@ -296,7 +296,7 @@ export class TrustedCharters {
     const address = addressOf(charter);
     if (address !== chain.contractAddress)
       throw new CharterError(
-        `the contract of charter ${first} stands at ${address}, and this process was told ${chain.contractAddress}: compare the settings chain.contractAddress and chain.factoryAddress with another trustee's. If all name that one, another version of Quorate has deployed it: go on with that version, or begin a new cluster`,
+        `the contract of charter ${first} stands at ${address}, and this process is configured with ${chain.contractAddress}: compare the settings chain.contractAddress and chain.factoryAddress with another trustee's. If all name that one, another version of Quorate has deployed it: go on with that version, or begin a new cluster`,
       );
     if (saved.length === 0) await file.save({ charters: known, approved });
     this.#known = known;

@@ -37,9 +37,12 @@ export class BarredIds {
     const text = `${this.#barred.size} decided results are not claimed, ${first} among them: PostgreSQL says that their abort is final. If "quorate certificate" shows no signed abort, another client has written to the database`;
     problems.set("barred", first === undefined ? null : text);
     if (aborted.size > 0)
-      logger.error("transactions whose abort is final are open again in etcd", {
-        txIds: [...aborted],
-      });
+      logger.error(
+        "transactions whose abort is final are open again in etcd; they are not submitted",
+        {
+          txIds: [...aborted],
+        },
+      );
     return aborted;
   }
 }

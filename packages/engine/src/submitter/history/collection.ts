@@ -245,7 +245,10 @@ export class Collection {
     } catch (error) {
       this.#abort.signal?.throwIfAborted();
       this.#hasRetiringFailed = true;
-      logger.warn("purged results keep their decisions in etcd for now", { error });
+      logger.warn(
+        "the decision records of purged results could not be removed from etcd, and stay there for now",
+        { error },
+      );
     }
   }
 

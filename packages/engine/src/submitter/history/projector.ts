@@ -232,7 +232,10 @@ export class Projector {
     }
     const outcome = await audit.append(null, { revision, rows: [] }, options);
     const position = outcome === "stale" ? await audit.position(options) : revision;
-    if (position !== revision) throw new Error("another projector moved the position");
+    if (position !== revision)
+      throw new Error(
+        "another projector moved the position up to which history is copied to PostgreSQL",
+      );
     this.#position = revision;
     logger.warn(
       "the beginning of etcd's history is compacted away: its present state was recorded",

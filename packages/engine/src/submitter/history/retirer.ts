@@ -175,7 +175,7 @@ export class Retirer {
     if (head < (await retention.newestResultBlock(options))) return;
     if (await store.moveRetiredThrough(mark, head, options))
       logger.error(
-        "the retirement mark in etcd was beyond the chain's newest block, and is corrected",
+        "the retirement mark in etcd was beyond the chain's newest block, and is corrected. The mark is the block up to which confirmed ids were removed from etcd",
         {
           mark: mark.toString(),
           head: head.toString(),

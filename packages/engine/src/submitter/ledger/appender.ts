@@ -201,7 +201,10 @@ export class Appender {
       return null;
     }
     for (const txId of found)
-      logger.error("etcd has a new decision on a retired id, which gets no ledger entry", { txId });
+      logger.error(
+        "etcd has a new decision on a retired id (one that was confirmed and removed from etcd), so the decision gets no ledger entry",
+        { txId },
+      );
     return { ...claim, decisions: claim.decisions.filter(({ txId }) => !found.has(txId)) };
   }
 
@@ -237,7 +240,10 @@ export class Appender {
     this.#copy.offer(claim, own);
     for (const { txId, value } of left)
       if (value !== null)
-        this.#deps.logger.error("a claim has too few votes, so it gets no ledger entry", { txId });
+        this.#deps.logger.error(
+          "a result that is claimed for submission has too few votes, so it gets no ledger entry",
+          { txId },
+        );
   }
 
   #hasResult(txId: TxId): boolean {

@@ -312,7 +312,9 @@ export class Cosigner implements BatchListener {
     if (final === null) return err("the chain has no final block");
     const { number } = await recentBlock(chain, final, options);
     if (number < least)
-      return err(`the endpoints are at block ${number}, which is before ${least}`);
+      return err(
+        `the endpoints are at block ${number}, which is before ${least}: they may be behind`,
+      );
     return ok(await chain.recordsOf(txIds, number, agreed));
   }
 

@@ -253,7 +253,11 @@ export class ReceiptBook implements RefusalSink {
     const left = [...this.#unwritten, ...this.#counted.values()];
     const messages = left.reduce((sum, { count }) => sum + count, 0);
     this.#metrics.lost.inc({}, messages);
-    if (messages > 0) logger.error("refused messages have no receipt in the store", { messages });
+    if (messages > 0)
+      logger.error(
+        "refused messages have no receipt in the store: the node stopped before it could write them",
+        { messages },
+      );
   }
 }
 

@@ -259,11 +259,14 @@ export class RecordReview implements Running {
     const [first] = file.list("unjudged", 1);
     if (first === undefined || first.block > throughBlock) return;
     const records = file.move("unjudged", "unexplained", throughBlock);
-    logger.error("the contract holds records that no decision explains: keys may be stolen", {
-      records,
-      key: first.key,
-      txHash: first.txHash,
-    });
+    logger.error(
+      "the contract holds records that no decision explains: trustees' keys may be stolen",
+      {
+        records,
+        key: first.key,
+        txHash: first.txHash,
+      },
+    );
   }
 
   /**

@@ -408,7 +408,10 @@ export class VotePublisher {
     }
     gossip.publish(encodeFrame(frame.value)).catch((error: unknown) => {
       // The vote is in this node's own queue and will be recorded from there.
-      logger.warn("vote frame was not published", { error, votes: votes.length });
+      logger.warn("votes could not be gossiped to the other nodes; this node still records them", {
+        error,
+        votes: votes.length,
+      });
     });
   }
 }

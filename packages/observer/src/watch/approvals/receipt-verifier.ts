@@ -97,7 +97,7 @@ export class ReceiptVerifier {
     }
     const found = await findTransaction(this.#source, transactionHash, signal);
     if (found.kind !== "final")
-      throw new Doubt("no quorum of source.rpcUrls has its receipt in a final block");
+      throw new Doubt("no quorum of source.rpcUrls has the deposit's receipt in a final block");
     return found;
   }
 }

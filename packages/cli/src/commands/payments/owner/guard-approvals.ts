@@ -41,7 +41,7 @@ export const setApprovals = printing(
     const { required: before, guardians } = await requireApprovalGuard(access, "has no approvals");
     if (required > guardians.length)
       throw new CliError(
-        `k = ${required} needs as many guardians, but the guard has ${guardians.length}. First add guardians with \`quorate guard set-guardians\``,
+        `the approval threshold k = ${required} needs as many guardians, but the guard has ${guardians.length}. First add guardians with \`quorate guard set-guardians\``,
       );
     const isLower = required < before;
     const risk = threshold === undefined ? null : whyTooFew(required, threshold);
@@ -86,7 +86,7 @@ async function refuseRelease(
   );
   if (omission !== null)
     throw new CliError(
-      `the list of holds is incomplete, so a lower k may release a forgery. ${advice}`,
+      `the list of holds is incomplete, so a lower k (the number of approvals that release a hold) may release a forgery. ${advice}`,
     );
   const judged = await inTurns(await openHoldsAmong(events, access), async ({ logHash }) => {
     const { length } = await access.history.guard.approversOf(logHash, access.block);
@@ -95,7 +95,7 @@ async function refuseRelease(
   const released = judged.flat();
   if (released.length > 0)
     throw new CliError(
-      `k = ${required} would release holds that lack approvals now, and may be forged: ${released.length} in all, such as ${released[0]}. ${advice}`,
+      `the approval threshold k = ${required} would release holds that lack approvals now, and may be forged: ${released.length} in all, such as ${released[0]}. ${advice}`,
     );
 }
 
